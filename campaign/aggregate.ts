@@ -2,6 +2,7 @@
 import { episodeNumber } from "../run/episodes.ts";
 import type { FaultCounts } from "../run/result.ts";
 import { type AimedReport, PairCoverage } from "./search/aimed.ts";
+import type { Account } from "./account.ts";
 import { episodesOf, type EpisodesReport } from "./episodes.ts";
 import { Novelty, type NoveltyReport, perRun } from "./novelty.ts";
 import { Reachability } from "./reachability.ts";
@@ -77,6 +78,8 @@ export type ScenarioReport = {
   readonly restarts?: { readonly [host: string]: number };
   /** Only if it had runs of episodes. */
   readonly episodes?: EpisodesReport;
+  /** Only for an application with routes. */
+  readonly account?: Account;
   /** Only where runs were validated against a specification. */
   readonly specification?: SpecificationReport;
 };

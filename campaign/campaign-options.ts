@@ -2,6 +2,7 @@
 import type { ValidationMode } from "../run/validation.ts";
 import type { Cataloged } from "./catalog.ts";
 import type { Elsewhere } from "./crew.ts";
+import type { EpisodesReport } from "./episodes.ts";
 import type { FailureDetails } from "./protocol.ts";
 import type { RunLine } from "./run-line.ts";
 import type { PlannedRun, RunPlan } from "./run-plan.ts";
@@ -35,6 +36,8 @@ export type CampaignOptions = {
   readonly failuresMax?: number;
   /** If given, only runs that violate this property count towards `failuresMax`, and shrinking prefers them. */
   readonly failuresOf?: string;
+  /** For the account of coverage: the episodes of the only scenario, if another campaign has just run them. */
+  readonly earlierEpisodes?: EpisodesReport | undefined;
   /** Stop when the next run is expected to add less new coverage than this (`newPerRun` of the report). */
   readonly newPerRunMin?: number;
   /** Execute every run twice to check determinism, instead of a sample. */
@@ -67,6 +70,7 @@ export type RunningOptions = Pick<
   | "runMsMax"
   | "failuresMax"
   | "failuresOf"
+  | "earlierEpisodes"
   | "newPerRunMin"
   | "isVerifyingAll"
   | "hasMonitors"

@@ -1,9 +1,10 @@
 /** What a campaign came to: its document and its exit code. */
 import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
+import { accountOf, uncovered } from "./account.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { CodeCoverage } from "./coverage/summary.ts";
-import { episodesLeftOut, episodesPlanned } from "./episodes.ts";
+import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Unreached } from "./reachability.ts";
 import { mostlyUntested } from "./untested.ts";
@@ -27,7 +28,7 @@ export type CampaignReport = {
   readonly unreached: readonly Unreached[];
   /** How much new coverage the next run is expected to add (docs/reference/cli.md). */
   readonly newPerRun: number;
-  /** One sentence for each scenario in which no fault of the given plan was injected. The verdict is then unknown. */
+  /** Why the runs together tested too little, such as a plan without effect. The verdict is then unknown. */
   readonly vacuous?: readonly string[];
   /** Why some planned runs were not executed; absent if all were. */
   readonly stopped?: StopReason;
@@ -54,6 +55,7 @@ export type Conclusion = {
   /** Of each scenario one run was promised, and no more. */
   readonly isEndless?: boolean | undefined;
   readonly isPlanGiven?: boolean | undefined;
+  readonly earlierEpisodes?: EpisodesReport | undefined;
   readonly plan: RunPlan;
   readonly aggregate: Aggregate;
   readonly stopReason: StopReason | null;
@@ -69,15 +71,22 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   for (const [name, planned] of plan.counts)
     notRun.set(name, Math.max(0, (isEndless ? 1 : planned) - aggregate.done(name)));
   const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
-  const scenarios = aggregate.scenarios(notRun, (name) => episodesPlanned(plan, name));
+  const scenarios = aggregate
+    .scenarios(notRun, (name) => episodesPlanned(plan, name))
+    .map((each) => withAccount(each, conclusion));
   const totals = aggregate.totals(conclusion.wallMs, missing);
   const { determinism } = aggregate;
   const unreached = aggregate.reachability.missed();
   const isInterrupted = stopReason === "interrupted";
   const idle = conclusion.isPlanGiven === true ? scenarios.flatMap(idlePlan) : [];
-  const leftOut = totals.failed > 0 || isInterrupted ? [] : scenarios.flatMap((each) => episodesLeftOut(plan, each));
+  const leftOut =
+    totals.failed > 0 || isInterrupted
+      ? []
+      : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...uncovered(each)]);
   const vacuous = [...idle, ...scenarios.flatMap(mostlyUntested), ...leftOut];
-  const isUnknown = totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
+  const isUnsound = determinism.differed > 0 || conclusion.hasBug;
+  const isUnknown =
+    isUnsound || totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
   const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
   const report: CampaignReport = {
     tool: "seedbed",
@@ -105,6 +114,17 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
     codes.push(EXIT.nothingMatched);
   return { report, exitCode: worstExit(codes) };
+}
+
+function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusion): ScenarioReport {
+  const { routes, episodes } = plan.entries.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
+  if (routes === undefined || routes.all.length === 0 || report.runs + report.corpusRuns === 0) return report;
+  const account = accountOf(routes, {
+    episodes: earlierEpisodes ?? report.episodes,
+    plansAllEpisodes: earlierEpisodes !== undefined || episodesPlanned(plan, report.name) === episodes?.count,
+    hasRandomRuns: report.runs > (report.episodes?.runs ?? 0),
+  });
+  return { ...report, account };
 }
 
 /**

@@ -72,11 +72,16 @@ export function episodesOf(lines: readonly RunLine[], planned: number): Episodes
     missing + own.filter(({ properties }) => properties.some(({ verdict }) => verdict === "unknown")).length;
   const unfinished = undecided === 0 ? [] : [`${undecided} of ${own.length + missing} runs of episodes did not finish`];
   const routes = new Set(all((report) => report.routes));
+  const effective = new Set(all((report) => report.effective ?? report.routes));
   return {
     runs: own.length,
     wallMs: Math.round(sum(own.map(({ wallMs }) => wallMs))),
     routes: [...routes],
     missed: [...new Set(all(({ missed = [] }) => missed))].filter((route) => !routes.has(route)),
+    effective: [...effective],
+    ineffective: all(({ ineffective = [] }) => ineffective).filter(({ route }) => !effective.has(route)),
+    untested: all(({ untested = [] }) => untested),
+    leftOut: [...new Set(all(({ leftOut = [] }) => leftOut))],
     episodes: sum(all(({ episodes }) => [episodes])),
     schedules: sum(all(({ schedules }) => [schedules])),
     gaps: [...unfinished, ...new Set(all(({ gaps }) => gaps))],

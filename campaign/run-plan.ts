@@ -30,6 +30,7 @@ export type RunPlan = Iterable<PlannedRun> & {
   readonly corpusLength: number;
   /** How many runs each scenario has, by its name. */
   readonly counts: ReadonlyMap<string, number>;
+  readonly entries: readonly Cataloged[];
   /** Whether a run of this plan has this number, from 0. */
   has(index: number): boolean;
   /** Makes the run with this number. */
@@ -137,6 +138,7 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
     size: [...counts.values()].reduce((sum, count) => sum + count, 0),
     corpusLength: ofFirst.filter(({ isCorpus }) => isCorpus).length,
     counts,
+    entries: [...new Set([...scenarios, ...first.map(({ entry }) => entry)])],
     has,
     at,
     indexOf: (run) => {

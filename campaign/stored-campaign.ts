@@ -40,7 +40,7 @@ export type StoredFlags = {
 /** The part of a report that is available for the stores of all releases. */
 export type StoredReport = Pick<
   CampaignReport,
-  "verdict" | "base" | "workers" | "determinism" | "sometimesMissed" | "stopped" | "residentMbPeak"
+  "verdict" | "base" | "workers" | "determinism" | "sometimesMissed" | "stopped" | "vacuous" | "residentMbPeak"
 > & {
   readonly scenarios: readonly StoredScenario[];
   readonly totals: Omit<CampaignReport["totals"], "notRun">;

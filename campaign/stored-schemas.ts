@@ -28,6 +28,7 @@ export const configSchema: z.ZodType = z.looseObject({
 });
 
 const texts = z.array(z.string());
+const routeGaps = z.array(z.looseObject({ route: z.string(), reason: z.string() }));
 
 export const episodesSchema: z.ZodType = z.looseObject({
   routes: texts,
@@ -35,6 +36,10 @@ export const episodesSchema: z.ZodType = z.looseObject({
   schedules: count,
   gaps: texts,
   notes: texts,
+  effective: texts.optional(),
+  ineffective: routeGaps.optional(),
+  untested: routeGaps.optional(),
+  leftOut: texts.optional(),
   findings: z.array(
     z.looseObject({
       accept: z.string(),
@@ -66,6 +71,9 @@ const scenario = z.looseObject({
     effectiveFaultsMedian: count,
   }),
   episodes: episodesSchema.optional(),
+  account: z
+    .looseObject({ routes: z.array(z.looseObject({})), gaps: texts, leftOut: texts, warnings: texts })
+    .optional(),
   failures: z.array(z.looseObject({ ...run, reason: z.string().optional(), signature: z.string().optional() })),
   unknowns: z.array(z.looseObject({ ...run, reason: z.string(), runs: count })).optional(),
 });
@@ -76,6 +84,7 @@ export const reportSchema: z.ZodType = z.looseObject({
   base: z.string().nullable(),
   workers: count,
   determinism: z.looseObject({ checked: count, differed: count }),
+  vacuous: texts.optional(),
   sometimesMissed: z.array(z.string()),
   stopped: z.enum(["time", "failures", "novelty", "interrupted", "shards"]).optional(),
   scenarios: z.array(scenario),

@@ -39,13 +39,37 @@ export type FindingStep = {
   readonly site?: string;
 };
 
+export type RouteGap = { readonly route: string; readonly reason: string };
+
+/** Begins the entry of `accept` that lets a route stay untested. */
+export const UNTESTED = "untested: ";
+
+/** A route of an application, before any run. */
+export type KnownRoute = {
+  readonly route: string;
+  readonly isWrite: boolean;
+  /** It is a handler, and flows send routes that lie behind it. */
+  readonly hidesRoutes: boolean;
+  /** The names under which episodes report its steps. */
+  readonly inEpisodes: readonly string[];
+  /** Why nothing sends it; null if something does. */
+  readonly gap: string | null;
+  readonly isAccepted: boolean;
+};
+
+export type KnownRoutes = { readonly mustCover: boolean; readonly all: readonly KnownRoute[] };
+
 export type EpisodeReport = {
-  /** The write routes that were tested. */
+  /** The write routes whose episodes ran. */
   readonly routes: readonly string[];
   /** The write routes that did not get their status without faults, other than the scenario's `skipped`. */
   readonly missed?: readonly string[];
-  /** The write routes that do not count as tested, even if `routes` has them. */
-  readonly untested?: readonly { readonly route: string; readonly reason: string }[];
+  /** The routes that got their status without faults and, if they are writes, changed data. */
+  readonly effective?: readonly string[];
+  /** The routes of the other steps. Another step may test the same route. */
+  readonly ineffective?: readonly RouteGap[];
+  /** The routes that do not count as tested, even if they are effective. */
+  readonly untested?: readonly RouteGap[];
   /** The data that comparisons left out, each as "place (reason)". */
   readonly leftOut?: readonly string[];
   /** The executions of requests from a restored state, serial references included. */

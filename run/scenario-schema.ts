@@ -94,6 +94,7 @@ const scenarioSchema = z.strictObject({
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
+  routes: z.strictObject({ mustCover: z.boolean(), all: z.array(z.looseObject({})) }).optional(),
   episodes: z.strictObject({ count: z.int().min(0), scenarioOf: anyFunction }).optional(),
   floors: z
     .strictObject({

@@ -15,7 +15,7 @@ import type { Host, Program } from "../sim/host.ts";
 import type { NetworkOptions } from "../sim/net/network.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
-import type { EpisodeReport, EpisodeRuns } from "./episodes.ts";
+import type { EpisodeReport, EpisodeRuns, KnownRoutes } from "./episodes.ts";
 import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./scenario-schema.ts";
 import type { Sentences } from "./sentences.ts";
@@ -259,6 +259,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
   /** Set by `application`: runs that a campaign has before its seeds (docs/services/episodes.md). */
   readonly episodes?: EpisodeRuns;
+  /** Set by `application`: what the account of coverage lists. */
+  readonly routes?: KnownRoutes;
   readonly floors?: Floors;
   readonly limits?: Partial<Limits>;
   /** Options of the simulated network and disks; default: latency from the setting latencyUs. */

@@ -26,6 +26,7 @@ import { type Flow, routeOfStep } from "./flows/flow.ts";
 import { flowOfRequests, flowsOf, identifyFlows } from "./flows/of-application.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
+import { knownRoutesOf } from "./known-routes.ts";
 import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
 import { responderOf } from "./outside/responder.ts";
@@ -83,6 +84,7 @@ export function application(definition: Application): Scenario {
     return states.get(context)!;
   };
   const flows = flowsOf(whole, layout);
+  const routes = knownRoutesOf(whole, flows);
   const client = clientOf(whole, layout, flows, { startupUs, settleUs });
   const hasSqlite = Object.values(whole.hosts).some((host) => "sqlite" in host);
   const hasServers = programs.length < layout.nodes.length || hasSqlite;
@@ -133,6 +135,7 @@ export function application(definition: Application): Scenario {
       return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout, flows)] };
     },
     aimsFaults: whole.aimsFaults ?? false,
+    routes,
     checks: checksOf(whole, flows),
     floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole, flows) },
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },
@@ -141,7 +144,10 @@ export function application(definition: Application): Scenario {
   const { ignore = [], accept = [] } = whole;
   const episodes = episodeRuns({
     ...{ random, layout, ignore, accept, settleUs, timeoutUs: Math.max(EPISODE_TIMEOUT_US, ...timeoutsUs) },
-    skipped: Object.keys(whole.skipped ?? {}),
+    skipped: [
+      ...Object.keys(whole.skipped ?? {}),
+      ...routes.all.flatMap(({ isAccepted, inEpisodes }) => (isAccepted || routes.mustCover ? inEpisodes : [])),
+    ],
     flows: whole.flows === undefined ? [flowOfRequests(whole)] : flows,
     makeSupervisor: () => new Supervisor(layout, setup, {}, templateOf(layout, setup)),
   });

@@ -5,7 +5,7 @@ import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import { bsonOf } from "../servers/mongodb/json.ts";
-import { CHECKS } from "../run/episodes.ts";
+import { CHECKS, UNTESTED } from "../run/episodes.ts";
 import { isNodeName, NODE_NAMES } from "../run/node-names.ts";
 import { needsDisk } from "../run/undecided.ts";
 import { SERVERS } from "../servers/kinds.ts";
@@ -136,6 +136,8 @@ const application = z.strictObject({
   aimsFaults: z.boolean().optional(),
   mustWrite: z.boolean().optional(),
   skipped: strings.optional(),
+  routes: z.record(z.string(), z.strictObject({ gap: text.optional() })).optional(),
+  mustCover: z.boolean().optional(),
   startup: duration.optional(),
   settle: duration.optional(),
 });
@@ -221,9 +223,16 @@ function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, com
   }
 }
 
-function requireRequests({ hosts, requests = {}, client, mustWrite, skipped }: Application, complain: Complain): void {
+function requireRequests(
+  { hosts, requests = {}, client, mustWrite, skipped, routes = {}, mustCover }: Application,
+  complain: Complain,
+): void {
   if (mustWrite === true && client !== undefined)
     complain("mustWrite", "cannot recognize the writes of a client file.");
+  if (mustCover === true && client !== undefined && Object.keys(routes).length === 0)
+    complain("mustCover", "cannot recognize the routes of a client file.");
+  for (const name of Object.keys(routes).filter((each) => !/^[A-Z]+ \S/.test(each)))
+    complain(formatPath(["routes", name]), 'expected a method and a path, such as "POST /orders/:id".');
   if (skipped !== undefined && mustWrite !== true) complain("skipped", "has no effect without mustWrite: true.");
   const listening = Object.keys(hosts).filter((name) => (hosts[name] as ProgramHost).port !== undefined);
   if (client !== undefined && Object.keys(requests).length === 0)
@@ -248,10 +257,11 @@ function requireEpisodes(
   { hosts, flows, episodes, ignore, accept, requests = {}, client }: Application,
   complain: Complain,
 ): void {
-  for (const [field, given] of Object.entries({ ignore, accept }))
+  const finding = accept?.find((entry) => !entry.startsWith(UNTESTED));
+  for (const [field, given] of Object.entries({ ignore, accept: finding }))
     if (given !== undefined && episodes !== true) complain(field, "has no effect without episodes: true.");
   for (const [i, entry] of (accept ?? []).entries())
-    if (!CHECKS.some((check) => entry.startsWith(`${check}: `)))
+    if (!entry.startsWith(UNTESTED) && !CHECKS.some((check) => entry.startsWith(`${check}: `)))
       complain(
         `accept[${i}]`,
         "must begin with a check and a colon, as a finding prints it.",

@@ -134,7 +134,7 @@ export type Application = {
   readonly episodes?: boolean;
   /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
   readonly ignore?: readonly string[];
-  /** With `episodes`: the findings that do not fail a run, as their reports name them. */
+  /** With `episodes`: the findings that do not fail a run, as their reports name them. Also routes that may stay untested. */
   readonly accept?: readonly string[];
   /** A file that exports `invoke(operation)`. Default: an HTTP client. */
   readonly client?: string;
@@ -162,6 +162,13 @@ export type Application = {
   readonly mustWrite?: boolean;
   /** With `mustWrite`: the routes that `requests` leaves out, each with its response. The unknown verdict lists them. */
   readonly skipped?: { readonly [request: string]: string };
+  /**
+   * The routes that the account of coverage lists, besides those of the flows and requests. `gap` says why no flow sends
+   * one. A name such as "ALL /api/*" stands for a handler that hides its routes.
+   */
+  readonly routes?: { readonly [route: string]: { readonly gap?: string } };
+  /** A campaign is unknown if a write route is untested, unless `accept` has an entry such as "untested: POST /login". */
+  readonly mustCover?: boolean;
   /** How long the application needs to start; faults begin after that. Default: "3s". */
   readonly startup?: Duration;
   /** How long the application may work without requests before the invariants are checked. Default: "5s". */

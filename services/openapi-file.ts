@@ -9,12 +9,16 @@ const BYTES_MAX = 16 * MIB;
 const LEVELS_MAX = 200;
 const VERSION = /^\W*(?:openapi|swagger)["']?\s*:\s*["']?\d|[{,]\s*"(?:openapi|swagger)"\s*:\s*"\d/m;
 
+/** The URL of an entry of `servers`, with the defaults of its variables. */
+export function urlOf(server: Foreign): string {
+  return String(server?.url).replace(/\{([^{}]*)\}/g, (_, name: string) => String(server.variables?.[name]?.default));
+}
+
 /** Each host with the start of its paths, such as "api.example.com/v1". */
 export function basesOf(document: Foreign): string[] {
-  const servers: Foreign[] = Array.isArray(document.servers) ? document.servers : [];
-  const urls = servers.map((server) =>
-    String(server?.url).replace(/\{([^{}]*)\}/g, (_, name: string) => String(server.variables?.[name]?.default)),
-  );
+  const parts = Object.values<Foreign>(document.paths ?? {}).flatMap((item) => [item, ...Object.values(item ?? {})]);
+  const servers = [document, ...parts].flatMap((each) => (Array.isArray(each?.servers) ? each.servers : []));
+  const urls = [...new Set(servers.map(urlOf))];
   if (typeof document.host === "string") urls.push(`https://${document.host}${document.basePath ?? ""}`);
   return urls
     .filter((url) => /^https?:/i.test(url) && URL.canParse(url))

@@ -23,6 +23,7 @@ export class GuidedPlan implements RunPlan {
   readonly size: number;
   readonly corpusLength: number;
   readonly counts: ReadonlyMap<string, number>;
+  readonly entries: RunPlan["entries"];
   readonly rounds: Rounds = {
     end: () => this.#start + this.#round.length,
     learn: (index, line) => this.#learn(index, line),
@@ -39,6 +40,7 @@ export class GuidedPlan implements RunPlan {
     this.#lanes = scenarios.map((entry) => ({ entry, search: searchOf(entry), left: runCount }));
     this.length = first.length + runCount * scenarios.length;
     this.size = this.length;
+    this.entries = scenarios;
     const { corpusLength, counts } = this.#round;
     this.corpusLength = corpusLength;
     this.counts = new Map(scenarios.map(({ scenario: { name } }) => [name, runCount + (counts.get(name) ?? 0)]));

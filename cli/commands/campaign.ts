@@ -32,7 +32,7 @@ export async function campaignCommand(args: CampaignArguments): Promise<number> 
   return (await campaignWithShrinking(args)).exitCode;
 }
 
-export type CampaignExtras = Pick<RunningOptions, "failuresOf"> & {
+export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisodes"> & {
   /** Sees every run, also those of shrinking. Returns true to interrupt the campaign. */
   readonly endsAt?: (properties: readonly PropertyResult[]) => boolean;
 };

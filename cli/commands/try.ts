@@ -3,12 +3,14 @@
  * episodes. If those find nothing, it injects random faults and explains the first failure.
  */
 import * as path from "node:path";
+import { uncovered } from "../../campaign/account.ts";
 import type { CampaignResult } from "../../campaign/conduct.ts";
 import { forgetUserFile } from "../../campaign/load-file.ts";
 import { type FailureKind, FailureKinds, isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { PropertyResult } from "../../run/result.ts";
 import { EXIT, worstExit } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
+import { accountLines } from "../report/account.ts";
 import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
 import { counted } from "../report/style.ts";
 import { restartLines, untestedLines } from "../report/untested.ts";
@@ -47,7 +49,7 @@ async function tryOnce(
   choice: EngineChoice,
   isRepeated: boolean,
 ): Promise<number> {
-  const { scenario, retention, isFailing, failing, lacksWrites } = prepare(args, terminal, choice, isRepeated);
+  const { scenario, retention, isFailing, failing, record } = prepare(args, terminal, choice, isRepeated);
   if (isFailing) return EXIT.failed;
   const { workers, base, color, seeds = SEEDS } = args;
   const flags = { bail: false, lastFailed: false, json: false, quiet: true, verbose: false, verifyDeterminism: false };
@@ -59,10 +61,11 @@ async function tryOnce(
     return refusal !== null;
   };
   const isAbandoned = (): boolean => refusal !== null;
-  const ofEpisodes = await runEpisodes(shared, terminal, endsAt, isAbandoned);
+  const { exitCode: ofEpisodes, report } = await runEpisodes(shared, terminal, endsAt, isAbandoned);
   // --durable asks for a check that only random faults have.
   if (refusal === null && (ofEpisodes === EXIT.interrupted || (ofEpisodes === EXIT.failed && !args.durable))) {
     const go = terminal.command(`campaign ${shellPath(scenario)}`);
+    for (const line of accountLines(report?.account)) terminal.out(`${line}\n`);
     if (ofEpisodes === EXIT.failed)
       terminal.out(`\nnext: fix or accept the findings. Then run them again, with random faults too:\n  ${go}\n`);
     return ofEpisodes;
@@ -72,9 +75,11 @@ async function tryOnce(
   const withFaults = (): Promise<CampaignResult> => {
     terminal.err("injecting faults …\n");
     const campaign = { ...shared, ...limits, seeds, base, episodes: "skip" };
-    return campaignWithShrinking(campaign, [briefly(terminal, kinds, isAbandoned)], { ...wanted, endsAt });
+    const extras = { ...wanted, endsAt, earlierEpisodes: report?.episodes };
+    return campaignWithShrinking(campaign, [briefly(terminal, kinds, isAbandoned)], extras);
   };
-  const { exitCode, shrunk } = refusal === null ? await withFaults() : { exitCode: ofEpisodes, shrunk: [] };
+  const { exitCode, shrunk, stored }: CampaignResult =
+    refusal === null ? await withFaults() : { exitCode: ofEpisodes, shrunk: [] };
   if (refusal !== null) {
     const { name, engine } = choice;
     choice.fallBack(refusal);
@@ -89,8 +94,13 @@ async function tryOnce(
   await explainFirst(reprosOf(kinds.list(), shrunk), args, terminal);
   if (failing.length > 0) terminal.out(`failing without any fault, as shown above: ${failing.join(", ")}\n`);
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
-  const step = lacksWrites ? "correct the skipped requests in" : "add your own invariants to";
-  terminal.out(`\nnext: ${step} ${scenario}, then run\n  ${go}\n`);
+  if (stored?.report.scenarios.flatMap(uncovered).length) {
+    const source = record
+      ? `record the project's tests (${record})`
+      : "put working requests in an .http, HAR or Postman file";
+    terminal.out(`\nnext: to reach the untested routes, ${source}, and run try again.\n`);
+    terminal.out(`Or accept them in ${scenario}, then run\n  ${go}\n`);
+  } else terminal.out(`\nnext: add your own invariants to ${scenario}, then run\n  ${go}\n`);
   return worstExit([exitCode, ofEpisodes, failing.length === 0 ? EXIT.held : EXIT.failed]);
 }
 
@@ -110,6 +120,7 @@ function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boo
       const lines = [
         `${report.interrupted === true ? "interrupted after " : ""}${counted(runs, "run")}: ${found}${unknown === 0 ? "" : `, ${unknown} unknown`}`,
         ...report.scenarios.flatMap(restartLines),
+        ...report.scenarios.flatMap(({ account }) => accountLines(account)),
         ...(report.vacuous === undefined ? untestedLines(report.scenarios) : []),
         ...report.scenarios.flatMap(({ unknowns }) => unknowns.map(({ reason }) => `unknown: ${reason}`)),
         ...(report.vacuous ?? []).map((reason) => `unknown: ${reason}`),

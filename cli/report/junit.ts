@@ -8,21 +8,37 @@ import * as path from "node:path";
 import type { FailureReport, ScenarioReport } from "../../campaign/aggregate.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { printable } from "../../runtime/printable.ts";
+import { remarkLines } from "./account.ts";
 
 type Counts = { readonly tests: number; readonly failures: number; readonly errors: number; readonly skipped: number };
 
 export function formatJunit(report: CampaignReport): string {
   const suites = report.scenarios.map((scenario) => ({ scenario, counts: countsOf(scenario) }));
-  const vacuous = vacuousSuite(report.vacuous ?? []);
+  const others = [...report.scenarios.flatMap(accountSuite), vacuousSuite(report.vacuous ?? [])];
   const sum = (pick: (counts: Counts) => number): number =>
-    [...suites, vacuous].reduce((all, { counts }) => all + pick(counts), 0);
+    [...suites, ...others].reduce((all, { counts }) => all + pick(counts), 0);
   // Jenkins has no place for what was skipped in all: junit.xsd.
   const all = `tests="${sum(({ tests }) => tests)}" failures="${sum(({ failures }) => failures)}" errors="${sum(({ errors }) => errors)}"`;
   return (
     '<?xml version="1.0" encoding="UTF-8"?>\n' +
     `<testsuites name="seedbed" ${all} time="${seconds(report.totals.wallMs)}">\n` +
-    `${suites.map(({ scenario, counts }) => suite(scenario, counts, report.stopped)).join("")}${vacuous.text}</testsuites>\n`
+    `${suites.map(({ scenario, counts }) => suite(scenario, counts, report.stopped)).join("")}${others.map(({ text }) => text).join("")}</testsuites>\n`
   );
+}
+
+/** A case for each route. One that was not tested is skipped; if that decides the verdict, the last suite has the error. */
+function accountSuite({ name, account }: ScenarioReport): { counts: Counts; text: string }[] {
+  if (account === undefined) return [];
+  const title = escapeAttribute(`${name} coverage`);
+  const skipped = account.routes.filter(({ status }) => status !== "tested").length;
+  const counts = { tests: account.routes.length, failures: 0, errors: 0, skipped };
+  const cases = account.routes.map(({ route, status, reason }) => {
+    const inner = status === "tested" ? "" : `<skipped message="${escapeAttribute(`${status}: ${reason}`)}"/>`;
+    return `    <testcase classname="${title}" name="${escapeAttribute(route)}" time="0.000">${inner}</testcase>\n`;
+  });
+  const remarks = `    <system-out>${escapeText(remarkLines(account).join("\n"))}</system-out>\n`;
+  const text = `  <testsuite name="${title}" ${attributes(counts)} time="0.000">\n${cases.join("")}${remarks}  </testsuite>\n`;
+  return [{ counts, text }];
 }
 
 function vacuousSuite(reasons: readonly string[]): { counts: Counts; text: string } {

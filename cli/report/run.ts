@@ -5,7 +5,7 @@
 import { limitWarnings } from "../../run/production-limits.ts";
 import type { RunOutcome, RunResult } from "../../run/result.ts";
 import { formatTraceRecord } from "../../sim/trace.ts";
-import { episodeLines } from "./episodes.ts";
+import { episodeLines, episodeRemarks } from "./episodes.ts";
 import { formatFailure } from "./failure.ts";
 import type { Terminal } from "./reporters.ts";
 import { counted } from "./style.ts";
@@ -35,7 +35,9 @@ export function printRun(terminal: Terminal, { outcome, wallMs, warnings, replay
 /** "held" and what there is to say of it, or the failure. */
 export function printVerdict(terminal: Terminal, outcome: RunOutcome, held: string, replay: string): void {
   const { result, verdicts, faultWindows } = outcome;
-  for (const line of result.episodes === undefined ? [] : episodeLines(result.episodes, terminal))
+  for (const line of result.episodes === undefined
+    ? []
+    : [...episodeLines(result.episodes, terminal), ...episodeRemarks(result.episodes)])
     terminal.out(`${line}\n`);
   if (result.verdict === "held") terminal.out(`${terminal.style.green.bold("held")}${held}\n`);
   else

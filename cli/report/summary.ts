@@ -9,6 +9,7 @@ import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import type { CampaignFinding } from "../../campaign/episodes.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
+import { accountLines } from "./account.ts";
 import { episodeLines } from "./episodes.ts";
 import { aimedLines, noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table } from "./style.ts";
@@ -30,9 +31,11 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const isDetailed = wish.isVerbose || scenarios.length === 1;
   const lines = codeCoverageLines(report.codeCoverage, wish.isVerbose);
-  for (const { name, episodes } of scenarios) {
+  for (const { name, episodes, account } of scenarios) {
     const replay = ({ repro, seed }: CampaignFinding): string => wish.replayCommand(repro, name, seed);
-    if (episodes !== undefined) lines.push("", ...episodeLines(episodes, { style, isVerbose: wish.isVerbose, replay }));
+    if (episodes !== undefined) lines.push("", ...episodeLines(episodes, { style, replay }));
+    if (account !== undefined && scenarios.length > 1) lines.push(`coverage of ${name}:`);
+    lines.push(...accountLines(account));
   }
   lines.push("", ...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND));
   if (isDetailed) {
@@ -73,9 +76,9 @@ function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
   const { totals } = report;
   const hasDiffered = report.determinism.differed > 0;
   const word = {
-    held: hasDiffered ? style.red.bold("nondeterminism") : style.green.bold("held"),
+    held: style.green.bold("held"),
     failed: style.red.bold("failed"),
-    unknown: style.yellow.bold("unknown"),
+    unknown: hasDiffered ? style.red.bold("nondeterminism") : style.yellow.bold("unknown"),
   }[report.verdict];
   return [
     `${report.interrupted === true ? "interrupted: " : ""}${word}: ${countsLine(report)}`,

@@ -1,6 +1,6 @@
-/** Which routes are tested, which are not, and which fail without any fault, as the user sees it. */
-import { methodOf, routeOfStep } from "../../services/flows/flow.ts";
-import { type Answer, isWrite, type Known, type Looked } from "../../services/probe/looked.ts";
+/** Which routes the probe has reached, which it has not, and which fail without any fault, as the user sees it. */
+import { isWriteStep, namesOf } from "../../services/flows/flow.ts";
+import { type Answer, type Application, isWrite, type Known, type Looked } from "../../services/probe/looked.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 import { counted } from "../report/style.ts";
 
@@ -8,10 +8,12 @@ import { counted } from "../report/style.ts";
 export type Failure = Answer & Partial<Pick<Known, "body">> & { readonly isCrash: boolean };
 
 export type Coverage = {
-  /** The status of each write route that is tested. */
-  readonly tested: ReadonlyMap<string, number>;
-  /** The response of each other one. */
-  readonly skipped: ReadonlyMap<string, string>;
+  /** The status of each write route that works. The episodes decide whether it is tested. */
+  readonly reached: ReadonlyMap<string, number>;
+  /** The response of each other one, and the handlers that hide their routes. */
+  readonly gaps: ReadonlyMap<string, string>;
+  /** For the scenario. */
+  readonly routes: NonNullable<Application["routes"]>;
 };
 
 type Probed = Pick<Looked, "spoken" | "replayed">;
@@ -19,7 +21,6 @@ type Probed = Pick<Looked, "spoken" | "replayed">;
 const RESPONSE_CHARS_MAX = 90;
 /** More are only counted. */
 const READS_SHOWN_MAX = 6;
-const SKIPPED_SHOWN_MAX = 12;
 const FLOWS_SHOWN_MAX = 5;
 const FAILURES_SHOWN_MAX = 5;
 const REFUSAL = /\bGuestError: (.*)/;
@@ -30,18 +31,18 @@ export function requestsOf({ spoken }: Pick<Looked, "spoken">): readonly Known[]
 
 /** Without flows, the requests that need no other are tested. */
 export function coverageOf(looked: Probed, usesFlows: boolean): Coverage {
-  const steps = looked.replayed.flatMap(({ flow }) => flow.steps).filter((step) => isWrite(methodOf(step)));
+  const steps = looked.replayed.flatMap(({ flow }) => flow.steps).filter(isWriteStep);
   // A test may expect a refusal.
   const done = steps.filter(({ status }) => status! < 400);
   const alone = requestsOf(looked).filter(({ isAlone, method }) => !usesFlows && isAlone && isWrite(method));
-  const tested = new Map([
-    ...done.map((step) => [routeOfStep(step), step.status!] as const),
+  const reached = new Map([
+    ...done.flatMap((step) => namesOf(step).map((name) => [name, step.status!] as const)),
     ...alone.map(({ route, status }) => [route, status!] as const),
   ]);
   const dropped = looked.replayed.flatMap((each) => each.dropped);
   const crashes = failuresOf(looked).filter(({ isCrash }) => isCrash);
-  const skipped = requestsOf(looked)
-    .filter(({ method, route }) => isWrite(method) && !tested.has(route))
+  const refused = requestsOf(looked)
+    .filter(({ method, route }) => isWrite(method) && !reached.has(route))
     .map((known): [string, string] => {
       const again = dropped.findLast(({ route }) => route === known.route);
       if (known.isAccepted && again !== undefined) return [known.route, `in a new boot: ${responseOf(again)}`];
@@ -49,14 +50,38 @@ export function coverageOf(looked: Probed, usesFlows: boolean): Coverage {
       const isCrash = (known.status ?? 0) < 400 && crashes.some(({ route }) => route === known.route);
       return [known.route, isCrash ? "it ends the program" : responseOf(known)];
     });
-  return { tested, skipped: new Map(skipped) };
+  const hidden = Object.values(looked.spoken).flatMap((each): [string, string][] =>
+    each.speaks === "http"
+      ? Object.entries(each.gaps)
+      : [["ALL /*", `the messages of a ${each.speaks} port are not known`]],
+  );
+  const supplied = looked.replayed.filter(({ isDiscovered }) => !isDiscovered);
+  // A step that was meant to work shows a route, and why that is not reached.
+  const failed = supplied
+    .flatMap((each) => each.dropped)
+    .filter(({ route, isWrite, status }) => isWrite && status !== 404 && !refused.some(([other]) => other === route))
+    .filter(({ route, isSent }) => isSent || hidden.some(([other]) => other === route))
+    .map((each): [string, string] => [each.route, responseOf(each)]);
+  const gaps = new Map([...refused, ...hidden, ...failed].filter(([route]) => !reached.has(route)));
+  // A route that only a supplied flow lists closes the gap of the handler that hides it. A guess does not.
+  const sent = supplied.flatMap(({ flow }) => flow.steps.flatMap(namesOf));
+  const listed = requestsOf(looked).filter(({ route, isUndeclared }) => !isUndeclared || !sent.includes(route));
+  const routes = Object.fromEntries([
+    ...listed.map((known) => [
+      known.route,
+      known.isAccepted || sent.includes(known.route) ? {} : { gap: responseOf(known) },
+    ]),
+    ...hidden.map(([route]) => [route, {}]),
+    ...[...gaps].map(([route, gap]) => [route, { gap }]),
+  ]);
+  return { reached, gaps, routes };
 }
 
 /** The routes of one port. */
-export function routeLines(requests: readonly Known[], { tested }: Coverage): string[] {
+export function routeLines(requests: readonly Known[], { reached }: Coverage): string[] {
   const reads = requests.filter(({ method }) => !isWrite(method));
   const isShort = reads.length <= READS_SHOWN_MAX;
-  const shown = requests.filter(({ method, route }) => (isWrite(method) ? tested.has(route) : isShort));
+  const shown = requests.filter(({ method, route }) => (isWrite(method) ? reached.has(route) : isShort));
   const width = Math.max(...shown.map(({ route }) => route.length));
   const lines = shown.map((known) => {
     const { route, path, status, keeps, isIdempotent } = known;
@@ -64,7 +89,7 @@ export function routeLines(requests: readonly Known[], { tested }: Coverage): st
     return [
       "",
       route.padEnd(width),
-      tested.get(route) ?? (known.isAccepted ? status : responseOf(known)),
+      reached.get(route) ?? (known.isAccepted ? status : responseOf(known)),
       ...notes,
     ].join("  ");
   });
@@ -72,9 +97,8 @@ export function routeLines(requests: readonly Known[], { tested }: Coverage): st
   return [...(isShort ? [] : [`  ${working} of ${reads.length} GET routes work`]), ...lines];
 }
 
-/** `record` is the command that records the project's tests; null if it has none, or they have been recorded. */
-export function coverageLines(looked: Probed, { tested, skipped }: Coverage, record: string | null): string[] {
-  const total = tested.size + skipped.size;
+/** The flows that lost steps. */
+export function flowLines(looked: Probed): string[] {
   const pruned = looked.replayed.filter(({ dropped }) => dropped.length > 0);
   const flows = pruned.slice(0, FLOWS_SHOWN_MAX).map(({ flow, dropped }) => {
     const { name, steps } = flow;
@@ -86,29 +110,7 @@ export function coverageLines(looked: Probed, { tested, skipped }: Coverage, rec
   return [
     ...flows,
     ...(pruned.length > flows.length ? [`${counted(pruned.length - flows.length, "other flow")} also lost steps`] : []),
-    ...(total === 0
-      ? []
-      : [`write routes: ${tested.size} of ${total} tested${skipped.size === 0 ? "" : "; not tested:"}`]),
-    ...skippedLines(skipped),
-    ...(skipped.size === 0 || record === null
-      ? []
-      : [`The project's tests may reach more. To use their requests, run ${record}`]),
   ];
-}
-
-/** If they are many, those with the same response share a line. The scenario lists them all. */
-function skippedLines(skipped: Coverage["skipped"]): string[] {
-  const groups = new Map<string, string[]>();
-  for (const [route, why] of skipped) {
-    const key = skipped.size > SKIPPED_SHOWN_MAX ? why : route;
-    groups.set(key, [...(groups.get(key) ?? []), route]);
-  }
-  const rows = [...groups.values()].map(([first, ...others]) => ({
-    routes: others.length === 0 ? first! : `${first} and ${others.length} more`,
-    why: skipped.get(first!),
-  }));
-  const width = Math.max(...rows.map(({ routes }) => routes.length));
-  return rows.map(({ routes, why }) => `  ${routes.padEnd(width)}  ${why}`);
 }
 
 /** Crashes, and the 5xx statuses and silences of requests without a guessed part. One for each route. */

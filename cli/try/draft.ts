@@ -59,7 +59,7 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
             )
           : clientOperations(looked.operations),
       ...(flows === null ? {} : { flows: relative(folder, flows) }),
-      ...(coverage.tested.size === 0 ? {} : { episodes: true }),
+      ...(coverage.reached.size === 0 ? {} : { episodes: true, mustWrite: true }),
       ...(setup.length === 0 ? {} : { setup: setup.map((step) => withFile(step, (file) => relative(folder, file))) }),
       ...(client === null ? {} : { client: relative(folder, client) }),
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
@@ -67,22 +67,17 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
       aimsFaults: true,
       ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),
       ...(hasServers ? {} : { faults: KINDS_WITHOUT_SERVERS, comesToRest: true }),
-      ...(client === null ? writeFloor(coverage) : {}),
+      ...(Object.keys(coverage.routes).length === 0 ? {} : { mustCover: true, routes: coverage.routes }),
     },
     env,
     // If no write works, these are what the user can correct.
-    failing: requestsWith(({ isAccepted, method }) => coverage.tested.size === 0 && !isAccepted && method !== "GET"),
+    failing: requestsWith(({ isAccepted, method }) => coverage.reached.size === 0 && !isAccepted && method !== "GET"),
     missing: looked.missing,
     remembers:
       written === undefined
         ? null
         : { write: written.f, read: `GET ${written.known.path}`, keeps: written.known.keeps! },
   };
-}
-
-function writeFloor({ tested, skipped }: Coverage): Pick<Draft["application"], "mustWrite" | "skipped"> {
-  if (tested.size + skipped.size === 0) return {};
-  return { mustWrite: true, ...(skipped.size === 0 ? {} : { skipped: Object.fromEntries(skipped) }) };
 }
 
 /** Where two programs have the same route, the first one gets it. */

@@ -1,5 +1,7 @@
 /** The episodes of `try`: runs all of them, and prints one finding for each cause. */
 import * as path from "node:path";
+import { uncovered } from "../../campaign/account.ts";
+import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import type { CampaignFinding } from "../../campaign/episodes.ts";
@@ -10,15 +12,15 @@ import { writeReport } from "../library/report.ts";
 import { episodeLines } from "../report/episodes.ts";
 import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
 
-/** Returns the exit code; that of a pass if the scenario has no episodes. */
+/** A scenario without episodes passes. The caller prints the account of coverage, which random runs may add to. */
 export async function runEpisodes(
   campaign: Omit<CampaignArguments, "shrink">,
   terminal: Terminal,
   endsAt: NonNullable<CampaignExtras["endsAt"]>,
   isAbandoned: () => boolean,
-): Promise<number> {
+): Promise<{ readonly exitCode: number; readonly report?: ScenarioReport | undefined }> {
   const [entry] = await selectScenarios({ arguments: campaign.scenarios, isAll: false });
-  if (!entry?.scenario.episodes?.count) return EXIT.held;
+  if (!entry?.scenario.episodes?.count) return { exitCode: EXIT.held };
   terminal.err("running episodes: races, crashes and errors of each write …\n");
   const progress = progressReporter({ ...terminal, out: () => {} });
   const announced = new Set<string>();
@@ -43,19 +45,19 @@ export async function runEpisodes(
   );
   if (exitCode === EXIT.failed && stored !== undefined && announced.size > 0)
     terminal.out(`report: ${path.relative(process.cwd(), (await writeReport(stored.folder)).file)}\n`);
-  return exitCode;
+  return { exitCode, report: stored?.report.scenarios[0] };
 }
 
 function linesOf({ scenarios, vacuous = [] }: CampaignReport, { style, replayCommand }: Terminal): string[] {
   return scenarios.flatMap(({ name, episodes, unknowns }) => {
     if (episodes === undefined) return [];
     const replay = ({ repro, seed }: CampaignFinding): string => replayCommand(repro, name, seed);
-    // `try` has no --verbose.
-    const lines = episodeLines({ ...episodes, notes: [] }, { style, isVerbose: false, replay });
+    const lines = episodeLines(episodes, { style, replay });
+    const reasons = vacuous.filter((reason) => !scenarios.flatMap(uncovered).includes(reason));
     return [
       ...(episodes.findings.length === 0 ? [] : [""]),
       ...lines,
-      ...[...unknowns.map(({ reason }) => reason), ...vacuous].map((reason) => `unknown: ${reason}`),
+      ...[...unknowns.map(({ reason }) => reason), ...reasons].map((reason) => `unknown: ${reason}`),
     ];
   });
 }

@@ -10,7 +10,7 @@ const OUTPUT_BYTES_MAX = 10_000_000;
 
 /** Throws UsageError for a program that cannot be loaded. */
 export function lookAt(request: LookRequest): Looked | Refused {
-  const { status, stdout, stderr, error } = spawnSync(
+  const { status, signal, stdout, stderr, error } = spawnSync(
     process.execPath,
     ownProgram("../../services/probe/main", import.meta.url),
     {
@@ -22,6 +22,8 @@ export function lookAt(request: LookRequest): Looked | Refused {
     throw new UsageError(
       `The application blocked the event loop for ${LOOK_MS_MAX / 1000} s without any fault. Check it for an infinite loop.`,
     );
+  // Ctrl-C reaches the whole process group, but no listener of this process can run while it waits.
+  if (signal === "SIGINT" || signal === "SIGTERM" || status === EXIT.interrupted) process.exit(EXIT.interrupted);
   if (status === EXIT.usage) throw new UsageError(stderr);
   if (status !== 0) throw new Error(`Probing the application failed with exit code ${status}: ${stderr}`);
   return JSON.parse(stdout) as Looked | Refused;

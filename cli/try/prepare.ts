@@ -4,13 +4,14 @@ import { createRequire } from "node:module";
 import * as path from "node:path";
 import type { Looked, ProgramHost } from "../../services/probe/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
+import { escapeControls } from "../../runtime/printable.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { pairs } from "../arguments.ts";
 import { commandToRecord, findFlows } from "../../services/importers/find.ts";
 import { isRecorded } from "../../services/importers/stamp.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "../../services/project/clients.ts";
-import { coverageLines, coverageOf, failingLines, failuresOf, refusalLines, refusalOf } from "./coverage.ts";
+import { coverageOf, failingLines, failuresOf, flowLines, refusalLines, refusalOf } from "./coverage.ts";
 import { draftOf } from "./draft.ts";
 import type { EngineChoice } from "./engine.ts";
 import { Environment } from "../../services/project/environment.ts";
@@ -44,8 +45,8 @@ export type Prepared = {
   readonly isFailing: boolean;
   /** The routes that fail without faults. They have been printed; the exit code must be 1 once the rest is tested. */
   readonly failing: readonly string[];
-  /** The application has write routes, and none of them accepted a guessed request. */
-  readonly lacksWrites?: boolean;
+  /** The command that records the project's tests, if it has some that have not been recorded. */
+  readonly record?: string | null;
 };
 
 /** `isRepeated`: an earlier campaign had to leave its engine. Throws UsageError if there is nothing to test. */
@@ -118,13 +119,12 @@ export function prepare(
     throw new UsageError([...troubleLines(looked), ...advice].join("\n"));
   }
   const coverage = coverageOf(looked, usesFlows);
-  const tests =
-    usesFlows && !flowsFile.own.some(isRecorded) && coverage.skipped.size > 0 ? commandToRecord(project.root) : null;
+  const tests = usesFlows && !flowsFile.own.some(isRecorded) ? commandToRecord(project.root) : null;
   const out = args.programs.length === 0 ? "" : `--out ${shellPath(path.relative(".", flowsFile.file))} `;
   const record = tests === null ? null : terminal.command(`record ${out}-- ${tests}`);
-  say([...foundLines(looked, coverage), ...coverageLines(looked, coverage, record), ...engine]);
+  say([...foundLines(looked, coverage), ...flowLines(looked), ...engine]);
   const flows = flowsFile.flowsAfter(looked.replayed);
-  const hasWrites = coverage.tested.size > 0;
+  const hasWrites = coverage.reached.size > 0;
 
   const generated = given === null ? generatedClient(looked) : null;
   const client = generated === null ? given : own;
@@ -162,11 +162,12 @@ export function prepare(
     say([...failingLines(failures), "", ...advice, ...(fix === null || !hasWrites ? [] : [`Perhaps ${fix}.`])]);
   else if (looked.tables.missing.length > 0) say(advice);
   if (failures.length > 0 && !hasWrites) {
+    say([...coverage.gaps].map(([route, gap]) => escapeControls(`untested: ${route}: ${gap}`)));
     if (advice.length === 0) say([`next: ${fix ?? "fix the service"},`, `  ${then}`]);
     return { scenario, retention: null, isFailing: true, failing };
   }
   const isHttp = Object.values(looked.spoken).some(({ speaks }) => speaks === "http");
-  if (isHttp && !hasWrites && Object.keys(draft.application.requests ?? {}).length === 0)
+  if (isHttp && !hasWrites && coverage.gaps.size === 0 && Object.keys(draft.application.requests ?? {}).length === 0)
     throw new UsageError(`No request succeeded, even without faults. Add your requests to ${scenario}, ${then}`);
   if (args.durable && draft.remembers === null)
     throw new UsageError("--durable has nothing to check: no path returns written data in a later GET.");
@@ -175,7 +176,7 @@ export function prepare(
     retention: looked.retention,
     isFailing: false,
     failing,
-    lacksWrites: !hasWrites && coverage.skipped.size > 0,
+    record,
   };
 }
 

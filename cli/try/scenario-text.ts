@@ -17,7 +17,7 @@ export type Draft = {
 };
 
 export function scenarioText({ application, env, failing, missing, remembers }: Draft): string {
-  const { name, hosts, requests = {}, skipped = {}, setup = [], ...others } = application;
+  const { name, hosts, requests = {}, routes = {}, setup = [], ...others } = application;
   const hasEnv = Object.keys(env).length > 0;
   const hostLines = Object.entries(hosts).map(([host, fields]) => {
     if ("server" in fields) return member(host, literal(fields));
@@ -46,8 +46,8 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     ),
     ...Object.entries(others).map(([field, value]) => member(field, literal(value))),
     ...block(
-      "skipped: {",
-      Object.entries(skipped).map(([f, response]) => member(f, literal(response))),
+      "routes: {",
+      Object.entries(routes).map(([route, each]) => member(route, literal(each))),
       "},",
     ),
     ...block(

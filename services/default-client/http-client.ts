@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
-import { isSuccess, numberOf, type Reply, send, type Template } from "./http-request.ts";
+import { isOpen, isSuccess, numberOf, type Reply, send, type Template } from "./http-request.ts";
 
 export type ClientRequest = Template & {
   readonly port: number;
@@ -51,7 +51,6 @@ async function attempt(host: string, request: ClientRequest, number: number): Pr
 
 function outcomeOf(request: ClientRequest, replies: readonly Reply[]): Outcome {
   const bodies = replies.filter(isSuccess).map(({ text }) => text);
-  const isOpen = (reply: Reply): boolean => (reply.status === null ? reply.isSent : reply.status >= 500);
   const open = request.method === "GET" ? undefined : replies.findLast(isOpen);
   if (request.isProbe && replies.some(({ status }) => status !== null && status < 500)) return { type: "ok" };
   if (bodies.length === 0 || (open !== undefined && !request.isKeyed)) {

@@ -1,6 +1,7 @@
 /** Sends one HTTP request from a template. Part of guest programs: it knows nothing of the simulation. */
 import * as http from "node:http";
 import type { PlainJson } from "../../checkers/history.ts";
+import { EMBEDDED, embeddedIn, hasOnlyErrors, operationsIn, TOKEN } from "./graphql.ts";
 
 export type Template = {
   readonly method: string;
@@ -11,10 +12,12 @@ export type Template = {
 
 /** `isSent` is false if the connection was refused, so that the request had no effect. */
 export type Reply =
-  | { readonly status: number; readonly text: string }
+  | { readonly status: number; readonly text: string; readonly hasOnlyErrors?: boolean }
   | { readonly status: null; readonly error: string; readonly isSent: boolean };
 
 const KEYS = 3;
+const PLACEHOLDER = /\$(?:id|n|key)\b/g;
+const PART = new RegExp(`${EMBEDDED.source}|${PLACEHOLDER.source}`, "g");
 
 /** The word that stands for `$id` in the operation with this number. */
 export function wordOf(number: number): string {
@@ -29,16 +32,32 @@ export function numberOf(word: PlainJson): number {
 export function filled(template: PlainJson, number: number): PlainJson {
   const values: { readonly [name: string]: PlainJson } = { $id: wordOf(number), $n: number, $key: 1 + (number % KEYS) };
   if (typeof template === "string")
-    return Object.hasOwn(values, template)
-      ? values[template]!
-      : template.replace(/\$(?:id|n|key)\b/g, (name) => String(values[name]));
+    return Object.hasOwn(values, template) ? values[template]! : filledText(template, (name) => String(values[name]));
   if (Array.isArray(template)) return template.map((item) => filled(item, number));
   if (typeof template !== "object" || template === null) return template;
   return Object.fromEntries(Object.entries(template).map(([name, item]) => [name, filled(item, number)]));
 }
 
+/** A variable that a GraphQL document declares is no placeholder, except in the document's strings. */
+function filledText(text: string, textOf: (name: string) => string): string {
+  if (text.search(PLACEHOLDER) < 0) return text;
+  const variablesIn = (document: string): string[] => operationsIn(document).flatMap(({ variables }) => variables);
+  const own = variablesIn(text);
+  if (own.length > 0)
+    return text.replace(TOKEN, (token) => (own.includes(token) ? token : token.replace(PLACEHOLDER, textOf)));
+  return text.replace(PART, (part) => {
+    const kept = part.startsWith("$") ? [] : variablesIn(embeddedIn(part));
+    return part.replace(PLACEHOLDER, (name) => (kept.includes(name) ? name : textOf(name)));
+  });
+}
+
 export function isSuccess(reply: Reply): reply is Reply & { readonly status: number } {
-  return reply.status !== null && reply.status < 400;
+  return reply.status !== null && reply.status < 400 && reply.hasOnlyErrors !== true;
+}
+
+/** Whether a request that failed may have had an effect. */
+export function isOpen(reply: Reply): boolean {
+  return reply.status === null ? reply.isSent : reply.status >= 500 || (reply.status < 400 && !isSuccess(reply));
 }
 
 export function send(
@@ -72,7 +91,11 @@ export function send(
       response.setEncoding("utf8").on("data", (chunk: string) => {
         text += chunk;
       });
-      response.on("error", fail).on("end", () => end({ status: response.statusCode!, text }));
+      response
+        .on("error", fail)
+        .on("end", () =>
+          end({ status: response.statusCode!, text, hasOnlyErrors: hasOnlyErrors(path, content, text) }),
+        );
     });
     request.end(content);
   });

@@ -9,9 +9,10 @@ import type { Keeps, Known, Spoken } from "../probe/looked.ts";
 import { schemesOf } from "./accounts.ts";
 import { type Call, type Outcome, textOf, upgrades } from "./caller.ts";
 import { Explorer } from "./explorer.ts";
+import { type Gaps, graphqlEndpoints, hiddenHandlers, isAsNowhere, NOWHERE, post } from "./hidden.ts";
 import { documentIn, keyHeadersOf, operationsOf, placesOf } from "./openapi.ts";
 import { roleOf } from "./order.ts";
-import { nameOf, type Route, routesOf } from "./routes.ts";
+import { isWildcard, nameOf, type Route, routesOf, stemOf } from "./routes.ts";
 import { type Attempt, isAccepted, isDenied } from "./search.ts";
 import type { Sources } from "./sources.ts";
 import { Tour } from "./tour.ts";
@@ -19,13 +20,15 @@ import { Tour } from "./tour.ts";
 export type Service = {
   readonly sources: Sources;
   readonly declared: readonly DeclaredRoute[];
+  /** The program has loaded a package for GraphQL. */
+  readonly hasGraphql?: boolean;
   /** The OpenAPI documents among the project's files. */
   readonly documents: readonly Foreign[];
 };
 
 type Traits = Pick<Known, "keeps" | "isIdempotent">;
 
-const NOWHERE = "/seedbed-asks-for-what-is-not-there";
+const ROUTES_MAX = 300;
 const TEXT_MAX = 500;
 const LOG_LINES_MAX = 8;
 const TOKEN_HEADER = /^(?:x-[\w-]*(?:token|key|auth\w*)|(?:auth|access|api)-?(?:token|key)|token|jwt)$/;
@@ -36,13 +39,18 @@ export async function speaksOf(host: Host, to: Address, call: Call, service: Ser
   return (await upgrades(host, to)) ? { speaks: "websocket" } : discover(call, service);
 }
 
-export async function discover(call: Call, { sources, declared, documents: files }: Service): Promise<Spoken> {
+export async function discover(
+  call: Call,
+  { sources, declared, documents: files, hasGraphql }: Service,
+): Promise<Spoken> {
   const nowhere = {
     GET: await call({ method: "GET", path: NOWHERE, headers: {} }),
-    other: await call({ method: "POST", path: NOWHERE, headers: { "content-type": "application/json" }, body: "{}" }),
+    other: await post(call, NOWHERE),
   };
   const documents = [...(await servedDocuments(call, sources, declared)), ...files];
-  const routes = routesOf(sources, declared, documents.flatMap(operationsOf));
+  const all = routesOf(sources, declared, documents.flatMap(operationsOf));
+  // Writes come last.
+  const routes = all.slice(-ROUTES_MAX);
   const headers = [...documents.flatMap(keyHeadersOf), ...sources.headers(TOKEN_HEADER)];
   const schemes = schemesOf(
     headers.filter((name) => !/[cx]srf|idempot|refresh/.test(name)),
@@ -65,7 +73,23 @@ export async function discover(call: Call, { sources, declared, documents: files
     if (attempt.step.body !== undefined && standsAlone(route, attempt))
       traits.set(route, await traitsOf(call, attempt.step, 2 + 4 * traits.size));
   await tour.tearDown();
+  const gaps: Gaps = await hiddenHandlers(call, declared, nowhere.other);
+  if (
+    all.every(({ isGuessed }) => isGuessed) &&
+    declared.every(({ isMounted }) => isMounted) &&
+    Object.keys(gaps).length === 0
+  )
+    gaps["ALL /*"] = "no known framework or OpenAPI document lists the routes, so they are guessed";
+  for (const route of all.slice(0, -ROUTES_MAX)) gaps[nameOf(route)] = `discovery tries only ${ROUTES_MAX} routes`;
+  const posts = routes.filter(({ method }) => method === "POST").map(({ path }) => path);
+  const stems = declared.filter(isWildcard).map((each) => encodeURI(stemOf(each)));
+  const endpoints = await graphqlEndpoints(call, hasGraphql ? ["/graphql", ...stems, ...posts].filter(Boolean) : []);
+  for (const [path, mutations] of endpoints) {
+    delete gaps[`ALL ${path}/*`];
+    Object.assign(gaps, mutations);
+  }
   const requests = routes.flatMap((route): Known[] => {
+    if (route.method === "POST" && endpoints.has(route.path)) return [];
     const attempt = tour.results.get(route);
     if (attempt === undefined && route.isGuessed !== true) return [spared(route)];
     if (attempt === undefined || !exists(route, attempt.outcome, nowhere[route.method === "GET" ? "GET" : "other"]))
@@ -75,7 +99,7 @@ export async function discover(call: Call, { sources, declared, documents: files
   const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt, sources));
   const isHttp = nowhere.GET.response.status !== null || requests.some(({ status }) => status !== null);
   const steps = tour.steps.filter((step) => requests.some(({ route }) => route === step.route));
-  return isHttp ? { speaks: "http", requests, crashes, steps } : { speaks: "tcp" };
+  return isHttp ? { speaks: "http", requests, crashes, steps, gaps } : { speaks: "tcp" };
 }
 
 /** What a request has got, for the summary. */
@@ -102,10 +126,7 @@ function exists({ isGuessed, isDoubtful, path }: Route, outcome: Outcome, nowher
   const { status } = outcome.response;
   // 501 is the service's own statement that the route is not implemented, and no failure.
   if (isGuessed !== true) return status !== 501;
-  const isAsNowhere =
-    status === nowhere.response.status &&
-    textOf(outcome.response) === textOf(nowhere.response).replaceAll(NOWHERE, outcome.request.path);
-  const isUnknown = [404, 405, 426, 501].includes(status ?? 0) || (isAsNowhere && path !== "/");
+  const isUnknown = [404, 405, 426, 501].includes(status ?? 0) || (isAsNowhere(outcome, nowhere) && path !== "/");
   return !isUnknown && (isDoubtful !== true || isAccepted(outcome));
 }
 
@@ -124,6 +145,7 @@ function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): K
     ...(body === undefined ? {} : { body }),
     isGuessed:
       usesBody || lacksQuery || route.path.includes(":") || (route.query ?? []).length > 0 || isDenied(outcome),
+    isUndeclared: route.isGuessed === true,
     isAccepted: isAccepted(outcome),
     isAlone: false,
     ...answerOf(outcome),

@@ -58,7 +58,7 @@ export class Journal {
     for (const step of this.steps) {
       const request = session.requestOf(step);
       const response = "missing" in request ? null : (await this.#call(request)).response;
-      if (response !== null && isExpected(step, response.status)) session = session.after(step, response);
+      if (response !== null && isExpected(step, response)) session = session.after(step, response);
       else if (!step.request.startsWith("GET ")) return false;
     }
     this.#session = session;

@@ -1,12 +1,13 @@
 /** The operations of an OpenAPI 2 or 3 document, and where a running service may have one. */
 import { parse } from "yaml";
+import { urlOf } from "../openapi-file.ts";
 import type { Foreign } from "./frameworks/framework.ts";
 import { type Field, fieldsOfSchema, resolved } from "./hints.ts";
 import { distinct } from "./words.ts";
 
 export type Operation = {
   readonly method: string;
-  /** Of all paths, such as "/api/v1". */
+  /** The path of its server, such as "/api/v1". */
   readonly prefix: string;
   /** With parameters as in "/todos/:id". */
   readonly path: string;
@@ -24,8 +25,6 @@ const PLACES_MAX = 30;
 
 /** Parts of another shape than the specification's are skipped. */
 export function operationsOf(document: Foreign): Operation[] {
-  const base = [document.basePath, document.servers?.[0]?.url].find((each) => typeof each === "string") ?? "";
-  const prefix = base.replace(/^(?:[\w{}]+:)?\/\/[^/]*|\/$/g, "");
   const listed = (value: unknown): Foreign[] => (Array.isArray(value) ? value : []);
   return Object.entries<Foreign>(document.paths ?? {}).flatMap(([path, given]) => {
     const item = resolved(given, document);
@@ -42,6 +41,8 @@ export function operationsOf(document: Foreign): Operation[] {
       const content = resolved(resolved(operation.requestBody, document).content, document);
       const json = Object.keys(content).find((type) => type.includes("json"));
       const schema = content[json ?? FORM]?.schema ?? parameters.find((each) => each.in === "body")?.schema;
+      const [server] = [operation, item, document].flatMap(({ servers }) => listed(servers));
+      const prefix = String(document.basePath ?? urlOf(server)).replace(/^(?:\w+:)?\/\/[^/]*|\/$/g, "");
       return {
         method: method.toUpperCase(),
         prefix: /^\/[\w./-]*$/.test(prefix) ? prefix : "",

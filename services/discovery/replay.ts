@@ -1,12 +1,12 @@
 /** Sends the steps of a flow without faults, and leaves out those that do not get their status. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { type Flow, isExpected, methodOf, pathOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { type Flow, isExpected, isWriteStep, methodOf, pathOf, namesOf, type Step } from "../flows/flow.ts";
 import { jsonOrText, Session } from "../flows/session.ts";
 import type { Dropped, Replayed } from "../probe/looked.ts";
 import type { Call } from "./caller.ts";
 import { answerOf } from "./discover.ts";
 import { withFittingFields } from "./fit.ts";
-import { matches } from "./routes.ts";
+import { routeAmong } from "./routes.ts";
 
 /** `routes`: the names of those that the service has. `number` stands for `$n`. `isDraft`: references may be corrected. */
 export async function replay(
@@ -23,14 +23,15 @@ export async function replay(
     const given = isDraft ? withFittingFields(written, bodies) : written;
     const step = { ...given, route: routeAmong(routes, given) };
     const [request, call] = [session.requestOf(step), callOf(step)];
-    const head = { route: step.route, method: methodOf(step), path: pathOf(step) };
+    const isWrite = isWriteStep(step) && (step.status ?? 200) < 400;
+    const head = { isWrite, route: namesOf(step)[0]!, method: methodOf(step), path: pathOf(step) };
     if ("missing" in request || call === undefined) {
       const text = "missing" in request ? `${request.missing} has no value` : "its program does not speak HTTP";
       dropped.push({ ...head, status: null, text, isSent: false, isCrash: false });
       continue;
     }
     const outcome = await call(request);
-    if (isExpected(step, outcome.response.status) && !outcome.isCrash) {
+    if (isExpected(step, outcome.response) && !outcome.isCrash) {
       session = session.after(step, outcome.response);
       if (step.name !== undefined && outcome.response.status !== null)
         bodies.set(step.name, jsonOrText(outcome.response.text));
@@ -38,11 +39,4 @@ export async function replay(
     } else dropped.push({ ...head, ...answerOf(outcome), isSent: true, isCrash: outcome.isCrash });
   }
   return { flow: { ...flow, steps }, dropped };
-}
-
-/** The route with the fewest parameters that the step fits, or else the step's own name for it. */
-export function routeAmong(routes: readonly string[], step: Step): string {
-  if (step.route !== undefined && routes.includes(step.route)) return step.route;
-  const fitting = routes.filter((route) => matches(route, step.request));
-  return fitting.sort((x, y) => x.split(":").length - y.split(":").length)[0] ?? routeOfStep(step);
 }

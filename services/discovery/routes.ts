@@ -2,6 +2,7 @@
  * The routes of a service. They come from its framework, or else from its OpenAPI document. Without either they are
  * guessed from the paths and methods in its sources, and those that the service does not know are dropped later.
  */
+import { routeOfStep, type Step } from "../flows/flow.ts";
 import type { DeclaredRoute } from "./frameworks/framework.ts";
 import { type Field, fieldsOfSchema } from "./hints.ts";
 import type { Operation } from "./openapi.ts";
@@ -35,7 +36,9 @@ const ANY_PATH = new RegExp(QUOTED_PATH, "g");
 const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 const WITH_BODY = ["POST", "PUT", "PATCH"];
 const GUESSES_MAX = 60;
-const DECLARED_MAX = 300;
+const WILDCARD = /\/?\{?\/?(?:\*|\(\.[*+]\)|:\w+(?:[*+]|[({]\.?[*+][)}])).*/;
+/** A path that a handler compares with that of the request. */
+const COMPARED = new RegExp(`(?:===?|\\bcase)\\s*${QUOTED_PATH}`, "g");
 /** `:id`, also with a pattern as in `:id(\d+)` or `:id{[0-9]+}`, or with a modifier. */
 const PARAMETER = /(:\w+)(?:\((?:[^()]|\([^()]*\))*\)|\{(?![/.])(?:[^{}]|\{[^{}]*\})*\})?[?+*]?/g;
 /** Segments that name no resource. */
@@ -47,11 +50,16 @@ export function routesOf(
   operations: readonly Operation[] = [],
 ): readonly Route[] {
   const calls = sources.files.flatMap(callsIn);
-  const live = ofDeclared(declared, calls, sources).map((route) => described(route, operations));
+  const live = ofDeclared(
+    declared.filter(({ isMounted }) => isMounted !== true),
+    calls,
+    sources,
+  ).map((route) => described(route, operations));
   const documented = operations.filter(({ method }) => METHODS.includes(method));
   const known =
     live.length > 0 ? live : documented.map(({ prefix, ...each }) => ({ ...each, path: prefix + each.path }));
-  const routes: Route[] = known.length > 0 ? known.slice(0, DECLARED_MAX) : guessed(calls, sources);
+  const routes: Route[] = known.length > 0 ? known : guessed(calls, sources);
+  routes.push(...compared(routes, declared, sources));
   // Middleware may serve it, such as that for static files.
   if (!routes.some((route) => nameOf(route) === "GET /"))
     routes.unshift({ method: "GET", path: "/", fields: [], isGuessed: true });
@@ -80,17 +88,53 @@ export function matches(pattern: string, name: string): boolean {
   return wanted.length === given.length && wanted.every((part, i) => part.includes(":") || part === given[i]);
 }
 
+/** The route with the fewest parameters that the step fits, or else the step's own name for it. */
+export function routeAmong(routes: readonly string[], step: Step): string {
+  if (step.route !== undefined && routes.includes(step.route)) return step.route;
+  const fitting = routes.filter((route) => matches(route, step.request));
+  return fitting.sort((x, y) => x.split(":").length - y.split(":").length)[0] ?? routeOfStep(step);
+}
+
+export function isWildcard({ path }: DeclaredRoute): boolean {
+  return WILDCARD.test(path);
+}
+
+/** The path before the wildcard. */
+export function stemOf({ path }: DeclaredRoute): string {
+  return patternOf(path.replace(WILDCARD, ""));
+}
+
+/** Whether a route belongs to a handler such as "ALL /api/*", or is an operation of a GraphQL endpoint. */
+export function isBehind(handler: string, route: string): boolean {
+  if (!handler.endsWith("/*")) return route.startsWith(`${handler} `);
+  const [method, path = ""] = route.split(" ");
+  const pattern = handler.slice(0, -2).replace(/^ALL/, method!);
+  return matches(pattern, `${method} ${path.split("/").slice(0, pattern.split("/").length).join("/")}`);
+}
+
+/** Guesses at the writes that handlers dispatch by themselves, next to those of a framework. */
+function compared(known: readonly Route[], declared: readonly DeclaredRoute[], sources: Sources): Route[] {
+  const mounts = declared.filter(({ isMounted, takesNext }) => isMounted && !takesNext).map(stemOf);
+  const paths = [...sources.text.matchAll(COMPARED)].map(({ groups }) => patternOf(groups!["path"]!));
+  return [...new Set(["", ...mounts].flatMap((mount) => paths.map((path) => mount + path)))]
+    .filter(
+      (path) => declared.length > 0 && !known.some((route) => route.method !== "GET" && matches(route.path, path)),
+    )
+    .slice(0, GUESSES_MAX)
+    .map((path) => ({ method: "POST", path, fields: [], isGuessed: true, isDoubtful: true }));
+}
+
 function ofDeclared(declared: readonly DeclaredRoute[], calls: readonly Call[], sources: Sources): Route[] {
   const byName = new Map<string, DeclaredRoute[]>();
   for (const route of declared) {
-    // A wildcard for all methods is middleware, or the handler of unknown paths.
+    // A wildcard for all methods names no route. `hiddenHandlers` reports it.
     const methods = route.method !== "ALL" ? [route.method] : route.path.includes("*") ? [] : ["GET", "POST"];
     for (const method of methods.filter((each) => METHODS.includes(each))) {
       const name = `${method} ${encodeURI(patternOf(route.path).replace(/^\/?/, "/"))}`;
       byName.set(name, [...(byName.get(name) ?? []), route]);
     }
   }
-  return [...byName].slice(0, DECLARED_MAX).map(([name, same]) => {
+  return [...byName].map(([name, same]) => {
     const [method, path] = name.split(" ") as [string, string];
     const isGuessed = same.every((each) => each.method === "ALL" || each.path.includes("*"));
     if (!WITH_BODY.includes(method)) return { method, path, fields: [], isGuessed };
@@ -155,7 +199,7 @@ function callsIn(source: string): Call[] {
   }));
 }
 
-function patternOf(path: string): string {
+export function patternOf(path: string): string {
   return path
     .replace(PARAMETER, "$1")
     .replace(/\*\w*|\(\.\*\)/g, "x")

@@ -5,6 +5,7 @@
 import { type Change, changeOf } from "../../checkers/states/change.ts";
 import { type Difference, differenceOf, type Effect, effectOf, type Masks } from "../../checkers/states/effect.ts";
 import { Noise } from "../../checkers/states/noise.ts";
+import { isSuccess } from "../default-client/http-request.ts";
 import { type Flow, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
@@ -258,7 +259,9 @@ export class Bench {
 }
 
 export function statusesOf({ sent }: Pick<Execution, "sent">): string {
-  return sent.map(({ response }) => response!.status ?? "none").join(" and ");
+  return sent
+    .map(({ response }) => ("hasOnlyErrors" in response! ? "errors" : (response!.status ?? "none")))
+    .join(" and ");
 }
 
 export function messagesOf({ log }: Pick<Execution, "log">): Message[] {
@@ -271,5 +274,5 @@ export function isError({ response }: Sent): boolean {
 }
 
 export function hasSucceeded({ response }: Sent): boolean {
-  return response !== undefined && response.status !== null && response.status < 400;
+  return response !== undefined && isSuccess(response);
 }

@@ -1,7 +1,7 @@
 /** The runs of episodes: one for each write of the flows, and one for the other steps of a flow. */
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { isWrite } from "../definition.ts";
-import { type Flow, methodOf, REFERENCE, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { type Flow, methodOf, namesOf, REFERENCE, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 
 /** The `value` of an episode's operation. Steps count from 0. */
 export type EpisodeValue = {
@@ -21,7 +21,7 @@ const FORMS_MAX = 3;
 export function planEpisodes(flows: readonly Flow[]): PlannedOperation[][] {
   const forms = new Map<string, Set<string>>();
   const isNew = (step: Step): boolean => {
-    const route = routeOfStep(step);
+    const route = namesOf(step).join();
     const form = `${step.status ?? ""} ${JSON.stringify(step.body ?? null).match(/"[^"]*":/g)}`;
     const known = forms.get(`${isTested(step)} ${route}`) ?? new Set();
     if (known.has(form) || known.size === FORMS_MAX) return false;

@@ -1,6 +1,6 @@
 /** One pass through a flow without faults, to see what each step touches. */
 import { type Change, changeOf } from "../../checkers/states/change.ts";
-import type { Flow, Step } from "../flows/flow.ts";
+import { type Flow, isExpected, type Step } from "../flows/flow.ts";
 import type { HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
 import { mentions } from "./messages.ts";
@@ -17,6 +17,8 @@ export type Point = {
 export type Profile = {
   readonly point: Point;
   readonly status: number | null;
+  /** It got the response that its step expects. */
+  readonly works: boolean;
   readonly change: Change;
   /** The texts of its messages. */
   readonly text: string;
@@ -88,7 +90,15 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
     snapshots = early !== null && tap.activity === activity && lab.boots === point.boots ? early : await lab.read();
     const isLate = early === null || changeOf(stateOf(early), stateOf(snapshots)).changed.length > 0;
     const change = changeOf(stateOf(point.snapshots), stateOf(snapshots));
-    profiles.push({ point, status: response.status, change, text, isLate, isHarmful: lab.boots > point.boots });
+    profiles.push({
+      point,
+      status: response.status,
+      works: isExpected(step, response),
+      change,
+      text,
+      isLate,
+      isHarmful: lab.boots > point.boots,
+    });
     session = session.after(step, response);
   }
   return profiles;

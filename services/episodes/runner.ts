@@ -1,8 +1,8 @@
 /** The client of a run of episodes. It carries out each operation, and repeats it in a fresh boot if it finds something. */
 import { type Change, changeOf } from "../../checkers/states/change.ts";
-import type { EpisodeReport, Finding } from "../../run/episodes.ts";
+import type { EpisodeReport, Finding, RouteGap } from "../../run/episodes.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
-import { type Flow, isExpected } from "../flows/flow.ts";
+import { type Flow, isExpected, isWriteStep, namesOf, type Step } from "../flows/flow.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Bench, type Execution } from "./bench.ts";
 import { crash } from "./crashes.ts";
@@ -69,6 +69,8 @@ export class Runner {
     gaps: new Set<string>(),
     notes: new Set<string>(),
     leftOut: new Set<string>(),
+    effective: new Set<string>(),
+    ineffective: new Map<string, string>(),
     untested: new Map<string, string>(),
     episodes: 0,
     schedules: 0,
@@ -86,11 +88,13 @@ export class Runner {
   }
 
   get report(): EpisodeReport {
-    const { routes, gaps, notes, leftOut, untested, episodes, schedules } = this.#report;
+    const { routes, gaps, notes, leftOut, effective, ineffective, untested, episodes, schedules } = this.#report;
     return {
       routes: [...routes],
       missed: [...new Set(this.#missed)],
-      untested: [...untested].map(([route, reason]) => ({ route, reason })),
+      effective: [...effective],
+      ineffective: gapsOf(ineffective),
+      untested: gapsOf(untested),
       leftOut: [...leftOut],
       episodes,
       schedules,
@@ -118,28 +122,34 @@ export class Runner {
     } catch (error) {
       this.trouble =
         error instanceof StoreError ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
+      const step = flow?.steps[given.step];
+      if (step !== undefined) this.#onUntested(step, "its episodes did not finish");
       return { type: "fail", error: this.trouble.split("\n")[0]! };
     }
   }
 
   async #perform(lab: Lab, operation: PlannedOperation, flow: Flow, value: EpisodeValue): Promise<void> {
     const { f } = operation;
-    const { change, isHarmful } = (await this.#profilesOf(lab, flow))[value.step]!;
+    const { change, isHarmful, status, works } = (await this.#profilesOf(lab, flow))[value.step]!;
+    if (f === "other")
+      this.#record(flow.steps[value.step]!, works ? null : `it gets ${status ?? "no response"} without any fault`);
     if (f === "other" && change.changed.length === 0 && !isHarmful) return;
     if (this.#station?.bench.step !== flow.steps[value.step])
       this.#station = await this.#open(lab, flow, value.step, false);
     const station = this.#station!;
     const { bench, solo, found } = station;
-    const isTestable =
-      solo.crashes.length === 0 && (f === "other" || isExpected(bench.step, solo.sent[0]!.response!.status));
+    const isTestable = solo.crashes.length === 0 && (f === "other" || isExpected(bench.step, solo.sent[0]!.response!));
     if (!isTestable && solo.crashes.length === 0) {
       this.untested = `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
-      if (!this.#rules.skipped.includes(bench.route)) this.#missed.push(bench.route);
+      if (![bench.route, ...namesOf(bench.step)].some((name) => this.#rules.skipped.includes(name)))
+        this.#missed.push(bench.route);
+      this.#record(bench.step, `it gets ${responseText(solo.sent[0]!)} without any fault`);
       return this.onGap(this.untested);
     }
-    if (f !== "other") this.#report.routes.add(bench.route);
-    if (bench.profiles.every((each) => each.change.changed.length === 0))
-      this.onGap(`the flow ${JSON.stringify(flow.name)} changes no stored data, so only its errors are checked`);
+    if (f !== "other") {
+      this.#report.routes.add(bench.route);
+      this.#record(bench.step, whyIneffective(station, this.#rules));
+    }
     if (isTestable) await EPISODES[f]!(this.#contextOf(station, null), value);
     for (const name of bench.noise.collections)
       this.#report.notes.add(`${name} is not compared: the number of its rows differs between equal executions`);
@@ -161,6 +171,17 @@ export class Runner {
     for (const key of open)
       if (fresh.found.has(key)) this.#findings.push({ ...fresh.found.get(key)!, operation });
       else this.#report.notes.add(`did not recur in a fresh boot: ${key}`);
+  }
+
+  /** `reason`: why the step does not test its route; null if it does. One that expects a refusal never does. */
+  #record(step: Step, reason: string | null): void {
+    for (const name of (step.status ?? 200) < 400 ? namesOf(step) : [])
+      if (reason === null) this.#report.effective.add(name);
+      else this.#report.ineffective.set(name, reason);
+  }
+
+  #onUntested(step: Step, reason: string): void {
+    for (const name of namesOf(step)) this.#report.untested.set(name, reason);
   }
 
   async #profilesOf(lab: Lab, flow: Flow): Promise<readonly Profile[]> {
@@ -225,10 +246,24 @@ export class Runner {
       onFinding: adding(found),
       onNote: (note) => void this.#report.notes.add(note),
       onGap: (reason) => this.onGap(reason),
-      onUntested: (reason) => void this.#report.untested.set(bench.route, reason),
+      onUntested: (reason) => this.#onUntested(bench.step, reason),
       onLeftOut: (what) => void this.#report.leftOut.add(what),
     };
   }
+}
+
+function whyIneffective({ bench, solo }: Station, { ignore }: Rules): string | null {
+  if (solo.crashes.length > 0) return "it ends the program";
+  const changed = solo.change.changed.map(({ collection }) => collection.name);
+  const isCompared = (name: string): boolean => !ignore.includes(name) && !bench.noise.collections.has(name);
+  if (!isWriteStep(bench.step) || changed.some(isCompared)) return null;
+  return changed.length === 0
+    ? "it changed no data that Seedbed can see"
+    : `it changed only ${changed.join(", ")}, which is not compared`;
+}
+
+function gapsOf(reasons: ReadonlyMap<string, string>): RouteGap[] {
+  return [...reasons].map(([route, reason]) => ({ route, reason }));
 }
 
 /** Keeps the first finding of each cause. */

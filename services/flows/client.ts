@@ -2,6 +2,7 @@
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
+import { isOpen, isSuccess } from "../default-client/http-request.ts";
 import type { Layout } from "../layout.ts";
 import { type Flow, isExpected, isKeyed, methodOf, referencesOf, routeOfStep, type Step } from "./flow.ts";
 import { type HttpResponse, sendHttp } from "./http.ts";
@@ -91,7 +92,7 @@ export async function performFlow(
   const advance = (each: Step, response: HttpResponse | null): void => {
     if (response === null || (response.status ?? 500) >= 500 || progress.done.has(each)) return;
     progress.done.add(each);
-    if (isExpected(each, response.status)) progress.session = progress.session.after(each, response);
+    if (isExpected(each, response)) progress.session = progress.session.after(each, response);
   };
   const named = new Set(flow.steps.flatMap(referencesOf));
   for (const earlier of flow.steps.slice(0, index)) {
@@ -109,9 +110,8 @@ export async function performFlow(
   const isSpent = response === null || methodOf(step) === "DELETE" || [401, 404].includes(response.status ?? 0);
   if (isSpent && executions.current.get(flow) === progress) executions.current.delete(flow);
   if (response === null) return { type: "fail", error: "an earlier step has failed" };
-  if (response.status !== null && response.status < 400) return { type: "ok" };
-  const isOpen = methodOf(step) !== "GET" && (response.status === null ? response.isSent : response.status >= 500);
-  return { type: isOpen ? "info" : "fail", error: errorOf(response) };
+  if (isSuccess(response)) return { type: "ok" };
+  return { type: methodOf(step) !== "GET" && isOpen(response) ? "info" : "fail", error: errorOf(response) };
 }
 
 function errorOf(response: HttpResponse): string {

@@ -1,5 +1,8 @@
 /** Flows: ordered HTTP requests whose values may refer to earlier responses (docs/services/flows.md). */
 import type { PlainJson } from "../../checkers/history.ts";
+import { executedBy } from "../default-client/graphql.ts";
+import { isSuccess, type Reply } from "../default-client/http-request.ts";
+import { isWrite } from "../definition.ts";
 
 /**
  * In the path, headers and body, `$id` is a word and `$n` a number unique to one execution of the flow. A reference
@@ -51,15 +54,31 @@ export function routeOfStep({ route, request }: Step): string {
   return named.split("?")[0]!;
 }
 
+/** Its names in the account of coverage: its route, or one such as "POST /graphql mutation like" for each root field. */
+export function namesOf(step: Step): string[] {
+  const names = executedBy(pathOf(step), step.body).flatMap(({ type, name, fields }) => {
+    const own = fields.filter((field) => field !== "__typename");
+    return (own.length > 0 ? own : [name ?? "…"]).map((field) => `${routeOfStep(step)} ${type} ${field}`);
+  });
+  return names.length > 0 ? names : [routeOfStep(step)];
+}
+
+/** A GraphQL query is a read, even in a POST. */
+export function isWriteStep(step: Step): boolean {
+  const operations = executedBy(pathOf(step), step.body);
+  return isWrite(methodOf(step)) && (operations.length === 0 || operations.some(({ type }) => type === "mutation"));
+}
+
 /** The names of the steps that it refers to. */
 export function referencesOf({ request, headers, body }: Step): string[] {
   const text = JSON.stringify([request, headers ?? null, body ?? null]);
   return [...new Set([...text.matchAll(REFERENCE)].map(([, name]) => name!))];
 }
 
-/** Whether a response with this status lets the flow go on. Null is no response. */
-export function isExpected(step: Step, status: number | null): boolean {
-  return status !== null && (step.status === undefined ? status < 400 : status === step.status);
+/** Whether this response lets the flow go on. */
+export function isExpected({ status }: Step, response: Reply): boolean {
+  if (status === undefined) return isSuccess(response);
+  return response.status === status && (status >= 400 || isSuccess(response));
 }
 
 /** Whether the server can recognize a repetition by a header. */

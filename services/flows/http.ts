@@ -1,6 +1,7 @@
 /** An HTTP/1.1 client on a simulated host, with one connection for each request. */
 import type { Address, Connection, Host } from "../../sim/host.ts";
 import { bodyOf, headOf } from "../../servers/http/message.ts";
+import { hasOnlyErrors } from "../default-client/graphql.ts";
 
 export type HttpRequest = {
   readonly method: string;
@@ -16,6 +17,8 @@ export type Answered = {
   /** The names are in lower case. */
   readonly headers: readonly (readonly [name: string, value: string])[];
   readonly text: string;
+  /** A GraphQL operation failed, whatever the status. */
+  readonly hasOnlyErrors?: true;
 };
 
 /** `isSent` is false if no connection was made, so that the request had no effect. */
@@ -51,7 +54,8 @@ export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutU
     const read = (hasEnded: boolean): void => {
       const parsed = parseResponse(received, method, hasEnded);
       if (typeof parsed === "string") fail(parsed);
-      else if (parsed !== undefined) end(parsed);
+      else if (parsed !== undefined)
+        end(hasOnlyErrors(path, body, parsed.text) ? { ...parsed, hasOnlyErrors: true } : parsed);
       else if (hasEnded) fail("the connection was closed");
     };
     const handlers = {

@@ -27,7 +27,11 @@ export type Declared = {
   /** `Authorization: Basic user:password` is not encoded yet. */
   readonly headers: HeaderList;
   /** As in `RawRequest`, or a query of GraphQL with its variables. */
-  readonly body: string | HeaderList | null | { readonly query: string; readonly variables: string };
+  readonly body:
+    | string
+    | HeaderList
+    | null
+    | { readonly query: string; readonly variables: string; readonly operationName?: string };
   /** The scripts that run before and after it. */
   readonly before: string;
   readonly after: string;
@@ -106,7 +110,8 @@ function bodyOf(
     return json === undefined ? text : JSON.stringify(json);
   }
   if (!("query" in body)) return body.map(([name, value]) => [expand(name), expand(value)]);
-  return JSON.stringify({ query: expand(body.query), variables: lenientJson(expand(body.variables)) });
+  const operationName = expand(body.operationName ?? "") || undefined;
+  return JSON.stringify({ query: expand(body.query), operationName, variables: lenientJson(expand(body.variables)) });
 }
 
 function withBasicEncoded(value: string): string {

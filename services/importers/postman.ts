@@ -46,7 +46,7 @@ const request = z.object({
       raw: text,
       urlencoded: pairs,
       formdata: pairs,
-      graphql: z.object({ query: text, variables: z.unknown().optional() }).nullish(),
+      graphql: z.object({ query: text, operationName: text, variables: z.unknown().optional() }).nullish(),
       options: z.object({ raw: z.object({ language: text }).nullish() }).nullish(),
     })
     .nullish(),
@@ -141,7 +141,14 @@ function bodyOf({ body }: Request): { type: string; body: Declared["body"] } {
   if (mode === "formdata") return { type: MULTIPART, body: listOf(formdata?.filter(({ type }) => type !== "file")) };
   if (mode === "file") return { type: "", body: null };
   if (mode === "graphql")
-    return { type: "application/json", body: { query: graphql?.query ?? "", variables: textOf(graphql?.variables) } };
+    return {
+      type: "application/json",
+      body: {
+        query: graphql?.query ?? "",
+        variables: textOf(graphql?.variables),
+        operationName: graphql?.operationName ?? "",
+      },
+    };
   return { type: options?.raw?.language === "xml" ? "application/xml" : "application/json", body: raw ?? "" };
 }
 

@@ -1,7 +1,7 @@
 /** Divides the requests of a test suite into flows, and removes those that add nothing. */
 import type { PlainJson } from "../../checkers/history.ts";
 import { STEPS_MAX } from "../flows/file.ts";
-import { type Flow, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { type Flow, namesOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { barePathOf, fieldsOf, isLogin, isSignUp, isWrite } from "./fields.ts";
 import { type Exchange, type Linked, linked } from "./links.ts";
 import { accountsOf, repeatable, signUpAmong, strangeLogins } from "./repeatable.ts";
@@ -128,8 +128,7 @@ function shapeOf(step: Step): string {
   const route = routeOfStep(step).replace(/(?<=\/)(?!v\d+(?:\/|$))[^/]*[\d$][^/]*/g, ":n");
   const query = fieldsOf(step).flatMap(({ place, name }) => (place === "query" ? name : []));
   // One path serves all operations of GraphQL.
-  const { query: graphql } = Object(step.body) as { query?: unknown };
-  const operation = typeof graphql === "string" ? /\{\s*\w+/.exec(graphql)?.[0] : "";
+  const operation = namesOf({ ...step, route: "" }).join();
   const headers = Object.keys(step.headers ?? {}).filter((name) => /^authorization$|idempoten/.test(name));
   return JSON.stringify([route, query, operation, headers, keysOf(step.body), step.status]);
 }

@@ -8,10 +8,12 @@ import { watchKoa } from "../discovery/frameworks/koa.ts";
 export class Census {
   /** As the guest names them. */
   readonly ownFiles: string[] = [];
+  hasGraphql = false;
   readonly #frameworks: readonly Framework[] = [watchExpress(), watchKoa(), watchHono()];
   readonly #fastifyRoutes: DeclaredRoute[] = [];
 
   onModule(file: string, exports: unknown): void {
+    this.hasGraphql ||= /graphql/i.test(file);
     if (!file.includes("/node_modules/")) this.ownFiles.push(file);
     else for (const { onModule } of this.#frameworks) onModule(file, exports);
   }

@@ -134,6 +134,7 @@ async function ask(probe: Probe, group: string, port: number, request: LookReque
   const service = {
     sources: new Sources(texts.slice(0, sources.length), texts.slice(sources.length), env),
     declared: census.routes(),
+    hasGraphql: census.hasGraphql,
     documents: request.documents ?? [],
   };
   return onClient(probe, (client) =>

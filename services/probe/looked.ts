@@ -41,6 +41,8 @@ export type Known = Answer & {
   readonly body?: PlainJson;
   /** A failure may be the fault of a guessed parameter or body, or of a missing login. */
   readonly isGuessed: boolean;
+  /** Only the sources, or a wildcard, suggest the route. */
+  readonly isUndeclared?: boolean;
   readonly isAccepted: boolean;
   /** It is accepted without a login, and takes nothing from an earlier response. */
   readonly isAlone: boolean;
@@ -57,15 +59,17 @@ export type Spoken =
       readonly crashes: readonly Known[];
       /** The discovered flow, before its replay. */
       readonly steps: readonly Step[];
+      /** The handlers that hide their routes, and the routes that were not tried, each with the reason. */
+      readonly gaps: { readonly [route: string]: string };
     }
   | { readonly speaks: "websocket" }
   | { readonly speaks: "tcp" };
 
 /** A step that did not get its status. It is not sent if one of its references has no value. */
-export type Dropped = Answer & { readonly isSent: boolean; readonly isCrash: boolean };
+export type Dropped = Answer & { readonly isWrite: boolean; readonly isSent: boolean; readonly isCrash: boolean };
 
 /** `flow` has the steps that work in a new boot, each with its route and status. */
-export type Replayed = { readonly flow: Flow; readonly dropped: readonly Dropped[] };
+export type Replayed = { readonly flow: Flow; readonly dropped: readonly Dropped[]; readonly isDiscovered?: true };
 
 export type Retention = {
   readonly path: string;

@@ -75,7 +75,7 @@ export async function replayAll(
       isStable = !next.dropped.some(({ isSent, method }) => isSent && isWrite(method));
       result = { flow: next.flow, dropped: [...result.dropped, ...next.dropped] };
     }
-    all.push(result);
+    all.push({ ...result, isDiscovered: true });
   }
   return all;
 }

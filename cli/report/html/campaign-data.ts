@@ -3,9 +3,16 @@ import type { EpisodesReport } from "../../../campaign/episodes.ts";
 import type { StoredReport, StoredScenario } from "../../../campaign/stored-campaign.ts";
 import type { EpisodeReport } from "../../../run/episodes.ts";
 import type { RunResult } from "../../../run/result.ts";
-import { coverageText } from "../episodes.ts";
+import { remarkLines, sectionsOf } from "../account.ts";
+import { coverageText, episodeRemarks } from "../episodes.ts";
 import { failureKinds } from "../kinds.ts";
-import type { CampaignPage, CampaignPageFinding, CampaignPageScenario, PageEpisodes } from "./page-data.ts";
+import type {
+  CampaignPage,
+  CampaignPageFinding,
+  CampaignPageScenario,
+  PageAccount,
+  PageEpisodes,
+} from "./page-data.ts";
 
 const SEEDS_MAX = 20;
 
@@ -32,6 +39,8 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
     episodes: scenarios.flatMap(({ name, episodes }) =>
       episodes === undefined ? [] : [episodesPart(name, episodes, stored.replayOf)],
     ),
+    accounts: scenarios.flatMap(({ name, account, episodes }) => accountPart(name, account, episodes)),
+    vacuous: report.vacuous ?? [],
     missed: sometimesMissed,
   };
 }
@@ -50,8 +59,16 @@ export function episodesPage({ scenario, verdict }: RunResult, report: EpisodeRe
     scenarios: [],
     findings: [],
     episodes,
+    accounts: accountPart(scenario, undefined, report),
     missed: [],
   };
+}
+
+/** A single run, or a campaign of an earlier version, has only the remarks of its episodes. */
+function accountPart(scenario: string, account: StoredScenario["account"], episodes?: EpisodeReport): PageAccount[] {
+  if (account !== undefined) return [{ scenario, sections: sectionsOf(account), remarks: remarkLines(account) }];
+  const remarks = episodes === undefined ? [] : episodeRemarks(episodes);
+  return remarks.length === 0 ? [] : [{ scenario, sections: [], remarks }];
 }
 
 function episodesPart(
@@ -63,7 +80,7 @@ function episodesPart(
     const repro = "repro" in each ? each.repro : null;
     return { ...each, replay: repro === null ? null : (replayOf?.(repro) ?? null) };
   });
-  return { scenario, coverage: coverageText(report), gaps: report.gaps, notes: report.notes, findings };
+  return { scenario, coverage: coverageText(report), findings };
 }
 
 function rowOf(scenario: StoredScenario): CampaignPageScenario {

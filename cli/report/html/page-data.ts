@@ -207,8 +207,6 @@ export type CampaignPageFinding = {
 export type PageEpisodes = {
   readonly scenario: string;
   readonly coverage: string;
-  readonly gaps: readonly string[];
-  readonly notes: readonly string[];
   readonly findings: readonly {
     readonly check: string;
     readonly title: string;
@@ -226,6 +224,15 @@ export type PageEpisodes = {
   }[];
 };
 
+export type PageAccount = {
+  readonly scenario: string;
+  readonly sections: readonly {
+    readonly title: string;
+    readonly routes: readonly { readonly route: string; readonly status: string; readonly reason?: string }[];
+  }[];
+  readonly remarks: readonly string[];
+};
+
 export type CampaignPage = {
   readonly page: "campaign";
   readonly verdict: PageVerdict;
@@ -236,6 +243,9 @@ export type CampaignPage = {
   readonly scenarios: readonly CampaignPageScenario[];
   readonly findings: readonly CampaignPageFinding[];
   readonly episodes: readonly PageEpisodes[];
+  readonly accounts?: readonly PageAccount[];
+  /** Why the runs together are unknown. */
+  readonly vacuous?: readonly string[];
   /** Reachability properties that no run reached. */
   readonly missed: readonly string[];
 };

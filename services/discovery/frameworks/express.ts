@@ -1,18 +1,39 @@
 /** The routes of Express 4 and 5. A router forgets the path at which it is mounted, so `use` is watched. */
-import { afterCall, type DeclaredRoute, type Foreign, type Framework, pathsIn } from "./framework.ts";
+import { afterCall, type DeclaredRoute, type Foreign, type Framework, pathsIn, takesNext } from "./framework.ts";
 
 type Mount = { readonly parent: Foreign; readonly paths: readonly string[]; readonly child: Foreign };
 
 /** `app.all` registers every method of HTTP by itself. */
 const METHODS_MAX = 10;
+/** A function with this many parameters handles errors. */
+const ERROR_PARAMETERS = 4;
 
 export function watchExpress(): Framework {
   const routers = new Set<Foreign>();
   const mounts: Mount[] = [];
+  const handlers: Mount[] = [];
   const onUse = (parent: Foreign, args: Foreign[]): void => {
     const all = args.flat(Number.POSITIVE_INFINITY);
     const paths = typeof all[0] === "function" ? [""] : pathsIn(args[0]);
     for (const child of all) if (typeof child?.handle === "function") mounts.push({ parent, paths, child });
+  };
+  // An application passes each function on to its router, and wraps another application in `mounted_app`.
+  const onRouterUse = (parent: Foreign, args: Foreign[]): void => {
+    onUse(parent, args);
+    const all = args.flat(Number.POSITIVE_INFINITY);
+    const paths = typeof all[0] === "function" ? [""] : pathsIn(args[0]);
+    for (const child of all.filter((each) => typeof each === "function" && each.length < ERROR_PARAMETERS))
+      if (typeof child.route !== "function" && child.name !== "mounted_app") handlers.push({ parent, paths, child });
+  };
+  const mounted = ({ parent, paths, child }: Mount): DeclaredRoute[] => {
+    // What is mounted together with static files, such as Swagger UI, serves pages.
+    const isStatic = handlers.some(
+      (each) => each.parent === parent && each.child.name === "serveStatic" && `${each.paths}` === `${paths}`,
+    );
+    const traits = { method: "ALL", handlers: [child], isMounted: true, takesNext: takesNext(child, 3) };
+    return prefixesOf(parent, [])
+      .flatMap((prefix) => paths.map((path) => prefix + path.replace(/\/$/, "")))
+      .flatMap((path) => (isStatic && path !== "" ? [] : [{ ...traits, path: `${path}/*` }]));
   };
   const prefixesOf = (router: Foreign, below: readonly Foreign[]): string[] => {
     const own = mounts.filter(({ child }) => routerOf(child) === router);
@@ -31,10 +52,13 @@ export function watchExpress(): Framework {
       // In Express 4 the function itself is the prototype of routers.
       const prototype = express.Router?.route === undefined ? express.Router?.prototype : express.Router;
       afterCall(prototype, "route", (router) => routers.add(router));
-      afterCall(prototype, "use", onUse);
+      afterCall(prototype, "use", onRouterUse);
       afterCall(express.application, "use", onUse);
     },
-    routes: () => [...routers].flatMap((router) => prefixesOf(router, []).flatMap((each) => routesOf(router, each))),
+    routes: () => [
+      ...[...routers].flatMap((router) => prefixesOf(router, []).flatMap((each) => routesOf(router, each))),
+      ...handlers.flatMap(mounted),
+    ],
   };
 }
 
@@ -53,6 +77,7 @@ function routesOf(router: Foreign, prefix: string): DeclaredRoute[] {
       pathsIn(route.path).map((path) => ({
         method: method.replace("_", "").toUpperCase(),
         path: path === "/" && prefix !== "" ? prefix : prefix + path,
+        takesNext: takesNext(steps.at(-1)?.handle, 3),
         handlers: steps
           .filter((step) => method === "_all" || (step.method ?? method) === method)
           .map((step) => step.handle),

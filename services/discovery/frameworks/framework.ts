@@ -11,6 +11,10 @@ export type DeclaredRoute = {
   readonly path: string;
   /** Its middleware and its handler. */
   readonly handlers: readonly unknown[];
+  /** It was added with `use`, and gets every request below its path. */
+  readonly isMounted?: boolean;
+  /** Its handler can pass a request on, so it may be middleware. */
+  readonly takesNext?: boolean;
   /** The JSON schema of its body. */
   readonly schema?: Foreign;
 };
@@ -33,7 +37,15 @@ export function afterCall(owner: Foreign, name: string, listener: (self: Foreign
   };
 }
 
-/** The texts among one path or a list of paths. No request can be derived from a regular expression. */
+/** Of one path or a list of paths. A regular expression becomes a wildcard after its literal segments. */
 export function pathsIn(given: unknown): string[] {
-  return [given].flat(Number.POSITIVE_INFINITY).filter((path) => typeof path === "string");
+  return [given].flat(Number.POSITIVE_INFINITY).flatMap((path: Foreign) => {
+    if (typeof path?.source !== "string") return typeof path === "string" ? [path] : [];
+    return [`${/^\^?((?:\/[\w-]+(?=[/$]|$))*)/.exec(path.source.replaceAll("\\/", "/"))![1]}/*`];
+  });
+}
+
+/** `position` is that of `next` among the parameters, from 1. A wrapper may take them all as a list. */
+export function takesNext(handler: Foreign, position: number): boolean {
+  return handler?.length >= position || (handler?.length === 0 && /\.\.\.|\barguments\b/.test(String(handler)));
 }

@@ -1,5 +1,5 @@
 /** The routes of Hono. An application passes each to its router, and `route` copies those of another application. */
-import { afterCall, type DeclaredRoute, type Foreign, type Framework } from "./framework.ts";
+import { afterCall, type DeclaredRoute, type Foreign, type Framework, takesNext } from "./framework.ts";
 
 const MODULE = /\/node_modules\/hono\/dist\/(?:cjs\/)?(?:(hono-base)|router\/[\w-]+\/router)\.js$/;
 
@@ -9,8 +9,9 @@ export function watchHono(): Framework {
   const onAdd = (router: Foreign, [method, path, data]: Foreign[]): void => {
     const handler = data?.[0];
     // Middleware is a route for all methods that also takes `next`.
-    if (typeof handler === "function" && (method !== "ALL" || handler.length < 2))
-      added.push({ router, method, path, handlers: [handler] });
+    const isMounted = method === "ALL" && takesNext(handler, 2);
+    if (typeof handler === "function")
+      added.push({ router, method, path, handlers: [handler], isMounted, takesNext: takesNext(handler, 2) });
   };
   return {
     onModule: (file, exports) => {

@@ -1,5 +1,5 @@
 /** The routes of @koa/router and koa-router. A router copies the routes of those nested in it, with its prefix. */
-import { afterCall, type Foreign, type Framework, pathsIn } from "./framework.ts";
+import { afterCall, type Foreign, type Framework, pathsIn, takesNext } from "./framework.ts";
 
 /** `router.all` registers every method of HTTP by itself. */
 const METHODS_MAX = 10;
@@ -22,7 +22,7 @@ export function watchKoa(): Framework {
         .flatMap((router) => (nested.has(router) ? [] : (router.stack as Foreign[])))
         .flatMap(({ methods, path, stack: handlers }) =>
           (methods.length > METHODS_MAX ? ["ALL"] : (methods as string[])).flatMap((method) =>
-            pathsIn(path).map((each) => ({ method, path: each, handlers })),
+            pathsIn(path).map((each) => ({ method, path: each, handlers, takesNext: takesNext(handlers.at(-1), 2) })),
           ),
         ),
   };

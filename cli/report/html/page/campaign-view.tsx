@@ -4,6 +4,7 @@
 import type { JSX } from "preact";
 import { counted, grouped } from "../../numbers.ts";
 import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "../page-data.ts";
+import { AccountView } from "./account-view.tsx";
 import { EpisodesView } from "./episodes-view.tsx";
 
 export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Element {
@@ -18,11 +19,17 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
             {(wallMs / 1000).toFixed(0)} s, {grouped(eventsPerSecond)} events/s
           </small>
         </h1>
+        {page.vacuous?.map((reason) => (
+          <p key={reason}>{reason}</p>
+        ))}
         {episodes.map((each) => (
           <EpisodesView key={each.scenario} episodes={each} />
         ))}
         {findings.map((finding) => (
           <Finding key={`${finding.scenario} ${finding.property} ${finding.reason}`} finding={finding} />
+        ))}
+        {page.accounts?.map((each) => (
+          <AccountView key={each.scenario} account={each} />
         ))}
         {missed.length > 0 && <p>Never reached, and so not tested: {missed.join(", ")}</p>}
       </header>

@@ -5,15 +5,12 @@ import type { PageEpisodes } from "../page-data.ts";
 type Finding = PageEpisodes["findings"][number];
 
 export function EpisodesView({ episodes }: { readonly episodes: PageEpisodes }): JSX.Element {
-  const { scenario, coverage, findings, gaps, notes } = episodes;
+  const { scenario, coverage, findings } = episodes;
   return (
     <>
       <p>
         {scenario}: {coverage}
       </p>
-      {gaps.map((gap) => (
-        <p key={gap}>Not covered: {gap}</p>
-      ))}
       {findings.length > 1 && (
         <ol>
           {findings.map(({ accept, title }) => (
@@ -26,14 +23,6 @@ export function EpisodesView({ episodes }: { readonly episodes: PageEpisodes }):
       {findings.map((finding) => (
         <FindingView key={finding.accept} finding={finding} />
       ))}
-      {notes.length > 0 && (
-        <details>
-          <summary>Differences that fail no check ({notes.length})</summary>
-          {notes.map((note) => (
-            <p key={note}>{note}</p>
-          ))}
-        </details>
-      )}
     </>
   );
 }

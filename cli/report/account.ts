@@ -1,0 +1,50 @@
+/** The account of coverage as text. */
+import type { Account, RouteCoverage } from "../../campaign/account.ts";
+import { escapeControls } from "../../runtime/printable.ts";
+
+/** Of more routes, those with the same reason share a line. The other reports list them all. */
+const ROUTES_SHOWN_MAX = 12;
+
+export function accountLines(account: Account | undefined): string[] {
+  if (account === undefined) return [];
+  const routes = sectionsOf(account).flatMap(({ title, routes }) => [title, ...routeLines(routes)]);
+  return [...routes, ...remarkLines(account)].map(escapeControls);
+}
+
+/** The write routes, and the read routes. */
+export function sectionsOf(account: Account): { title: string; routes: RouteCoverage[] }[] {
+  return ["write", "read"].flatMap((kind) => {
+    const routes = account.routes.filter(({ isWrite }) => isWrite === (kind === "write"));
+    const count = (wanted: string): number => routes.filter(({ status }) => status === wanted).length;
+    const others = ["untested", "skipped"].map((status) => (count(status) === 0 ? "" : `, ${count(status)} ${status}`));
+    const title = `${kind} routes: ${count("tested")} of ${routes.length} tested${others.join("")}`;
+    return routes.length === 0 ? [] : [{ title, routes }];
+  });
+}
+
+export function remarkLines({ gaps, leftOut, warnings }: Pick<Account, "gaps" | "leftOut" | "warnings">): string[] {
+  const parts = leftOut.map((each) => /^(.*?)( \(.*\))?$/s.exec(each)!);
+  return [
+    ...gaps.map((gap) => `not covered: ${gap}`),
+    ...groupsOf(parts, ([whole, , why]) => why ?? whole).map(
+      (same) => `not compared: ${same.map(([, place]) => place).join(", ")}${same[0]![2] ?? ""}`,
+    ),
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ];
+}
+
+function routeLines(routes: readonly RouteCoverage[]): string[] {
+  const open = routes.filter(({ status }) => status !== "tested");
+  const rows = groupsOf(open, ({ route, status, reason }) =>
+    open.length > ROUTES_SHOWN_MAX ? status + reason : route,
+  ).map(([first, ...others]) => ({
+    ...first!,
+    route: first!.route + (others.length === 0 ? "" : ` and ${others.length} more`),
+  }));
+  const width = Math.max(...rows.map(({ route }) => route.length));
+  return rows.map(({ route, status, reason }) => `  ${status.padEnd(8)}  ${route.padEnd(width)}  ${reason}`);
+}
+
+function groupsOf<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
+  return [...new Set(items.map(keyOf))].map((key) => items.filter((item) => keyOf(item) === key));
+}

@@ -1,0 +1,89 @@
+/**
+ * What a client must know of GraphQL over HTTP. A document in a flow may hold references and placeholders, which a
+ * validating parser would reject, so it is only split into tokens.
+ */
+export type GraphqlOperation = {
+  readonly type: string;
+  readonly name: string | null;
+  /** With their dollar signs. */
+  readonly variables: string[];
+  /** The fields at its root, without their aliases. */
+  readonly fields: string[];
+};
+
+/** Strings, comments and references are single tokens. */
+export const TOKEN: RegExp = /"""[\s\S]*?(?<!\\)"""|"(?:[^"\\\n]|\\.)*"|#.*|\{\{[^{}]*\}\}|[$@]?\w+|\.\.\.|[^\s,]/g;
+/** A document inside a text: in JSON, a multipart body, a form or a URL. */
+export const EMBEDDED: RegExp = /"query"\s*:\s*"(?:[^"\\]|\\.)*"|\bquery=[^&]*/g;
+
+const TYPES = ["query", "mutation", "subscription"];
+const NAME = /^[A-Za-z_]\w*$/;
+
+/** None if the text is no GraphQL document. */
+export function operationsIn(document: string): GraphqlOperation[] {
+  if (!document.includes("{")) return [];
+  const tokens = (document.match(TOKEN) ?? []).filter((token) => !token.startsWith("#"));
+  const all: GraphqlOperation[] = [];
+  let [braces, parentheses, isOpen] = [0, 0, false];
+  for (const [i, token] of tokens.entries()) {
+    const next = tokens[i + 1] ?? "";
+    if (!isOpen) {
+      const isShorthand = token === "{" && NAME.test(next);
+      if (!isShorthand && token !== "fragment" && !TYPES.includes(token)) return [];
+      const name = !isShorthand && NAME.test(next) ? next : null;
+      if (name === null && !/^[({@\w]/.test(next)) return [];
+      all.push({ type: isShorthand ? "query" : token, name, variables: [], fields: [] });
+      isOpen = true;
+    }
+    const { variables, fields } = all.at(-1)!;
+    if (token === "(" || token === ")") parentheses += token === "(" ? 1 : -1;
+    else if (parentheses > 0) {
+      if (braces === 0 && token.startsWith("$") && next === ":") variables.push(token);
+    } else if (token === "{") braces++;
+    else if (token === "}") isOpen = --braces > 0;
+    else if (braces === 1 && NAME.test(token) && next !== ":" && !["...", "on"].includes(tokens[i - 1]!))
+      fields.push(token);
+  }
+  return isOpen ? [] : all.filter(({ type }) => type !== "fragment");
+}
+
+/** The document in a match of `EMBEDDED`. */
+export function embeddedIn(match: string): string {
+  return match.startsWith('"') ? String(parsed(`{${match}}`)["query"]) : new URLSearchParams(match).get("query")!;
+}
+
+/** The operations that a request executes: several for a batch, and none if it is not GraphQL. */
+export function executedBy(path: string, body: unknown): GraphqlOperation[] {
+  const value = typeof body === "string" ? parsed(body) : body;
+  const text = typeof body === "string" ? body : "";
+  const chosen = (document: unknown, wanted: unknown): GraphqlOperation[] =>
+    operationsIn(typeof document === "string" ? document : "")
+      .filter(({ name }) => !wanted || name === wanted)
+      .slice(0, 1);
+  const inJson = [value].flat().flatMap((each) => chosen(Object(each).query, Object(each).operationName));
+  if (inJson.length > 0) return inJson;
+  const whole = `${path}&${text}`;
+  const [embedded] = whole.match(EMBEDDED) ?? [];
+  return chosen(
+    embedded === undefined ? text : embeddedIn(embedded),
+    /\boperationName(?:=|":\s*")(\w+)/.exec(whole)?.[1],
+  );
+}
+
+/** Whether a response to a GraphQL request has errors and no result. Its status is usually 200. */
+export function hasOnlyErrors(path: string, body: string | undefined, response: string): boolean {
+  if (!response.includes('"errors"') || executedBy(path, body).length === 0) return false;
+  return [parsed(response)].flat().every((each) => {
+    const { errors, data } = Object(each);
+    const hasResult = Object.entries(data ?? {}).some(([name, value]) => value !== null && name !== "__typename");
+    return Array.isArray(errors) && errors.length > 0 && !hasResult;
+  });
+}
+
+function parsed(text: string): { readonly [name: string]: unknown } {
+  try {
+    return Object(JSON.parse(text));
+  } catch {
+    return {};
+  }
+}

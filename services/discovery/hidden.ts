@@ -1,0 +1,74 @@
+/** Finds the handlers whose routes no framework lists. Each is a gap in the account of coverage. */
+import { isWrite } from "../definition.ts";
+import { jsonOrText } from "../flows/session.ts";
+import { type Call, type Outcome, textOf } from "./caller.ts";
+import type { DeclaredRoute, Foreign } from "./frameworks/framework.ts";
+import { isBehind, isWildcard, patternOf, stemOf } from "./routes.ts";
+import { isDenied } from "./search.ts";
+
+/** Why each route is not tested. */
+export type Gaps = { [route: string]: string };
+
+export const NOWHERE = "/seedbed-asks-for-what-is-not-there";
+const INTROSPECTION = JSON.stringify({
+  query: "{ __schema { mutationType { fields(includeDeprecated: true) { name } } } }",
+});
+
+export function post(call: Call, path: string, body = "{}"): Promise<Outcome> {
+  return call({ method: "POST", path, headers: { "content-type": "application/json" }, body });
+}
+
+/** Whether a request got the response of a path that does not exist. */
+export function isAsNowhere({ request, response }: Outcome, nowhere: Outcome): boolean {
+  const text = textOf(nowhere.response).replaceAll(NOWHERE, request.path);
+  return response.status === nowhere.response.status && textOf(response) === text;
+}
+
+/** Wildcards and mounted handlers, except middleware and handlers that only report a 404. */
+export async function hiddenHandlers(call: Call, declared: readonly DeclaredRoute[], nowhere: Outcome): Promise<Gaps> {
+  const plain = declared.filter((each) => !isWildcard(each));
+  const refusers = declared.filter((each) => isWildcard(each) && each.handlers.every(onlyRefuses));
+  const gaps: Gaps = {};
+  for (const route of declared.filter((each) => isWildcard(each) && isWrite(each.method))) {
+    const { method, isMounted = false, takesNext = false } = route;
+    const stem = stemOf(route);
+    const name = `${method} ${stem}/*`;
+    if (refusers.includes(route) || (takesNext && isMounted && stem === "")) continue;
+    const guarded = plain.filter((each) => isBehind(name, `${each.method} ${patternOf(each.path)}`));
+    if (takesNext && guarded.some((each) => isMounted || isWrite(each.method))) {
+      const outcome = await post(call, encodeURI(stem) + NOWHERE);
+      // Middleware passes a request on, or rejects it.
+      const status = outcome.response.status ?? 500;
+      const expects404 =
+        stem.includes(":") || refusers.map(stemOf).some((each) => each !== "" && stem.startsWith(each));
+      const isOwnResponse = status < 300 || (status === 404 && !expects404);
+      if (!isOwnResponse || isAsNowhere(outcome, nowhere) || isDenied(outcome)) continue;
+    }
+    gaps[name] = `${isMounted ? "a mounted" : "a wildcard"} handler hides its routes`;
+  }
+  return gaps;
+}
+
+/** The paths that speak GraphQL, each with its mutations. Without introspection, the endpoint itself is the gap. */
+export async function graphqlEndpoints(call: Call, paths: readonly string[]): Promise<Map<string, Gaps>> {
+  const endpoints = new Map<string, Gaps>();
+  for (const path of new Set(paths)) {
+    const ask = async (body: string): Promise<Foreign> =>
+      Object(jsonOrText(textOf((await post(call, path, body)).response))).data;
+    if (typeof (await ask('{"query":"{ __typename }"}'))?.__typename !== "string") continue;
+    const type = (await ask(INTROSPECTION))?.__schema?.mutationType;
+    const fields: Foreign[] | undefined = type === null ? [] : type?.fields;
+    const gaps = Array.isArray(fields)
+      ? fields.map((each) => [`POST ${path} mutation ${each?.name}`, "no flow sends it"])
+      : [[`POST ${path}`, "a GraphQL endpoint without introspection hides its mutations"]];
+    endpoints.set(path, Object.fromEntries(gaps));
+  }
+  return endpoints;
+}
+
+/** It mentions a 404, and has no branch or lookup by which it could do anything else. */
+function onlyRefuses(handler: unknown): boolean {
+  const source = String(handler);
+  const code = source.replace(/(["'`])(?:\\.|(?!\1)[^\\])*\1/g, "");
+  return /\b404\b|not.?found/i.test(source) && !/\b(?:if|switch|await|then|catch)\b|[?[]|&&|\|\|/.test(code);
+}
