@@ -48,6 +48,7 @@ export {
   unknownVerdict,
   validVerdict,
 } from "./run/checks.ts";
+export { type Composition, compose } from "./run/compose/compose.ts";
 export { type CrashCheck, type CrashCheckOptions, checkEveryCrash } from "./run/crash/check-every-crash.ts";
 export type { Crash, CrashCoverage, CrashFailure, CrashOperation, CrashReport } from "./run/crash/report.ts";
 export { remembers, type RemembersOptions } from "./run/remembers.ts";

@@ -1,6 +1,21 @@
 /** The catch-up phase: which planned operations a run continues with when faults have kept it below its floor. */
 import type { HistoryEvent } from "../checkers/history.ts";
-import type { PlannedOperation } from "./scenario.ts";
+import type { Floors, PlannedOperation } from "./scenario.ts";
+
+export type Shortfall = { readonly prefix: string; readonly completed: number; readonly floor: number };
+
+/** The floors of `byPrefix` that a history misses, even with the `expected` operations. */
+export function shortfallsOf(
+  floors: Floors | undefined,
+  history: readonly HistoryEvent[],
+  expected: readonly PlannedOperation[] = [],
+): Shortfall[] {
+  return Object.entries(floors?.byPrefix ?? {}).flatMap(([prefix, floor]) => {
+    const done = [...history.filter(({ type }) => type === "ok"), ...expected];
+    const completed = done.filter(({ f }) => f.startsWith(prefix)).length;
+    return completed < floor ? [{ prefix, completed, floor }] : [];
+  });
+}
 
 /**
  * The operations of `workload` that no process has invoked, in their planned order. `history` must hold invocations

@@ -6,6 +6,7 @@ import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../checkers/writes.ts";
 import type { Undecided } from "../runtime/undecided.ts";
+import { shortfallsOf } from "./catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import { mismatchLines } from "./mismatch.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
@@ -148,11 +149,12 @@ function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): Name
   ];
 }
 
-function tooFewOperations({ scenario, thrown }: Evidence, completed: number): NamedVerdict | null {
+function tooFewOperations({ scenario, history, thrown }: Evidence, total: number): NamedVerdict | null {
   const name = "enough-operations";
-  const floor = scenario.floors?.operationsMin ?? 1;
+  const whole = { prefix: "", completed: total, floor: scenario.floors?.operationsMin ?? 1 };
+  const { prefix, completed, floor } = shortfallsOf(scenario.floors, history)[0] ?? whole;
   if (completed >= floor) return null;
-  const reason = `only ${completed} operation${completed === 1 ? "" : "s"} completed; a pass requires at least ${floor}${firstThrown(thrown)}`;
+  const reason = `only ${completed} ${prefix && `${prefix}* `}operation${completed === 1 ? "" : "s"} completed; a pass requires at least ${floor}${firstThrown(thrown)}`;
   return { name, verdict: unknownVerdict(name, completed, reason), monitor: false };
 }
 

@@ -12,7 +12,7 @@ import type { Undecided } from "../runtime/undecided.ts";
 import type { Eventually, Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import { invalidVerdict, validVerdict, violatedVerdict } from "./checks.ts";
 import { asked } from "./asked.ts";
-import { remainingOperations } from "./catch-up.ts";
+import { remainingOperations, shortfallsOf } from "./catch-up.ts";
 import { simulatedClients } from "./client-stage.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import { Control } from "../sim/control.ts";
@@ -72,7 +72,7 @@ export type RunOptions = {
   readonly yieldPolicy?: YieldPolicy;
 };
 
-const LIMITS: Limits = { eventsMax: 4_000_000, livenessUsMax: 15_000_000, checkerStepsMax: 5_000_000 };
+export const LIMITS: Limits = { eventsMax: 4_000_000, livenessUsMax: 15_000_000, checkerStepsMax: 5_000_000 };
 
 const WORKLOAD_START_US = 250_000;
 /** How often `eventually` is asked after healing. */
@@ -350,7 +350,7 @@ export class Run {
     const reads = this.#scenario.finalOperations?.(this.#context) ?? [];
     const { operationsMin = 1, catchUpUsMax } = this.#scenario.floors ?? {};
     // Final reads count towards the floor, and all of them complete in a run that holds.
-    if (catchUpUsMax !== undefined) await this.#catchUp(operationsMin - reads.length, catchUpUsMax);
+    if (catchUpUsMax !== undefined) await this.#catchUp(operationsMin - reads.length, reads, catchUpUsMax);
     if (this.#goesOn && reads.length > 0) await this.#completeAll(reads, "final-reads", FINAL_READS_US_MAX);
   }
 
@@ -358,18 +358,21 @@ export class Run {
    * Continues the workload until `target` operations have completed in the whole run. It comes after liveness and
    * `eventually`, so that it gives a system no extra time to recover.
    */
-  async #catchUp(target: number, withinUs: number): Promise<void> {
+  async #catchUp(target: number, reads: readonly PlannedOperation[], withinUs: number): Promise<void> {
     const workload = this.#workload;
-    const missing = target - workload.counts.ok;
+    const missing = (): number => {
+      const shortfalls = shortfallsOf(this.#scenario.floors, workload.history, reads);
+      return Math.max(target - workload.counts.ok, ...shortfalls.map(({ floor, completed }) => floor - completed));
+    };
     // A workload that is too small for the floor, such as a shrunk one, runs as it would without this phase.
-    if (missing <= 0 || this.#remaining.length < missing) return;
+    if (missing() <= 0 || this.#remaining.length < missing()) return;
     const endUs = this.#control.nowUs + withinUs;
     const runWhile = async (isNeeded: () => boolean): Promise<void> => {
       while (this.#goesOn && !workload.isIdle && this.#control.nowUs < endUs && isNeeded())
         await this.#runUntil(Math.min(endUs, this.#control.nowUs + CATCH_UP_STEP_US));
     };
     workload.assign(this.#remaining, { mustSucceed: false });
-    await runWhile(() => workload.counts.ok < target);
+    await runWhile(() => missing() > 0);
     // The final reads expect a quiet system: outstanding operations end, and what they changed settles.
     workload.assign([], { mustSucceed: false });
     await runWhile(() => true);

@@ -99,6 +99,7 @@ const scenarioSchema = z.strictObject({
   floors: z
     .strictObject({
       operationsMin: count,
+      byPrefix: z.record(text, count).optional(),
       catchUpUsMax: count.max(US_MAX).optional(),
       mustTest: z.boolean().optional(),
       writes: z.array(z.string()).optional(),
@@ -208,7 +209,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
     case "upgrade":
       return Object.keys(upgradeSchema.shape);
     case "floors":
-      return ["operationsMin", "catchUpUsMax", "mustTest", "writes", "gap"];
+      return ["operationsMin", "catchUpUsMax", "mustTest", "writes", "gap", "byPrefix"];
     case "limits":
       return ["eventsMax", "livenessUsMax", "checkerStepsMax"];
     case "specification":

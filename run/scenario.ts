@@ -199,6 +199,8 @@ export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
 export type Floors = {
   /** The number of `ok` operations required. Below it, an otherwise valid run is unknown. */
   readonly operationsMin: number;
+  /** Further floors, each for the operations whose `f` begins with its key. */
+  readonly byPrefix?: { readonly [prefix: string]: number };
   /**
    * A run that would end below the floor continues its workload after healing until it reaches the floor, for at most
    * this many microseconds of true time. Absent: the workload ends with the chaos phase.

@@ -15,6 +15,7 @@ import * as supervisor from "./supervisor/index.ts";
 import type { Listed } from "./listed.ts";
 import * as ranges from "./ranges/index.ts";
 import * as sql from "./sql/index.ts";
+import * as stack from "./stack/index.ts";
 import * as txn from "./txn/index.ts";
 import * as organizer from "./organizer/index.ts";
 
@@ -25,6 +26,7 @@ const SYSTEMS = [
   crdt,
   balancer,
   membership,
+  stack,
   lsm,
   blink,
   ranges,

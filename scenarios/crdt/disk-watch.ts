@@ -9,6 +9,7 @@ import type { Listeners, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/index.ts";
 import { DurableImageReader } from "../../systems/crdt/replication/durable-image.ts";
+import { JOURNAL } from "../../systems/crdt/replication/record.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { contentsOf, contentsOfCounts } from "./history.ts";
 import type { CrdtRecords } from "./records.ts";
@@ -102,7 +103,10 @@ class DiskWatch {
     const known = this.#images.get(host);
     if (known?.version === version) return known.image;
     const reader = known?.reader ?? new DurableImageReader();
-    const { seen, states } = reader.read(disk.durableView());
+    // Other systems on the machine have journals with the same file names.
+    const { seen, states } = reader.read(
+      disk.durableView().filter(({ path }) => path.startsWith(`${JOURNAL.folder}/`)),
+    );
     const holds = new Map<string, readonly number[]>();
     for (const [key, clock] of seen) uniteInto(holds, contentsOf(clock, key));
     const image = {

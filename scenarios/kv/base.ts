@@ -7,7 +7,8 @@ import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts";
 import type { KvOperation } from "../../systems/kv/operation.ts";
 import { KV_CLIENT_DEFAULTS, KV_SERVER_DEFAULTS, type KvServerSettings } from "../../systems/kv/options.ts";
-import { type KvMember, kvServer } from "../../systems/kv/server.ts";
+import { type KvMember, type KvServerOptions, kvServer } from "../../systems/kv/server.ts";
+import { acceptStreams, dialStreams } from "../../systems/kv/transport.ts";
 import { durableWrites, linearizable } from "../../run/checks.ts";
 import { RAFT_STATES, RAFT_TARGETS, watchRaft } from "../raft/watch.ts";
 import { membershipSpecification } from "../raft/membership-specification.ts";
@@ -60,6 +61,8 @@ export type KvVariant = {
   /** Nodes whose disks may be harmed for good; default: a minority. */
   readonly lastingHarmMax?: number;
   readonly checks?: readonly Check[];
+  /** Servers speak TCP, and clients know only the proxies that listen on this port of the nodes. */
+  readonly proxy?: { readonly port: number } & Required<Pick<KvServerOptions, "onServing">>;
 };
 
 export function kvScenario(variant: KvVariant): Scenario {
@@ -75,13 +78,14 @@ export function kvScenario(variant: KvVariant): Scenario {
         members: membersOf(context),
         settings: serverSettings(context.settings, variant.hasLeaseReads),
         ...(variant.founders === undefined ? {} : { founders: variant.founders }),
+        ...(variant.proxy && { transport: acceptStreams, onServing: variant.proxy.onServing }),
       }),
     client: (host, context) => {
       const isLoyal =
         context.settings.hasLoyalClients && variant.plan === undefined && context.clients.indexOf(host.name) < LOYAL;
-      const client = createKvClient(host, clientOptions(context, isLoyal ? DEPOSED_US : 0));
+      const client = createKvClient(host, clientOptions(context, variant, isLoyal ? DEPOSED_US : 0));
       if (context.settings.hasStrays && host.name === context.clients.at(-1)) sendStrays(host, straysOf(host, context));
-      operate(host, context, (random) => createKvClient(host, { ...clientOptions(context), random }));
+      operate(host, context, (random) => createKvClient(host, { ...clientOptions(context, variant), random }));
       variant.operate?.(host, context);
       return { invoke: (operation) => client.invoke(asKv(operation)) };
     },
@@ -153,16 +157,17 @@ function straysOf(host: Host, { nodes, settings }: KvContext): Strays {
   };
 }
 
-function clientOptions(context: KvContext, patienceUs = 0): KvClientOptions {
+function clientOptions(context: KvContext, { proxy }: KvVariant, patienceUs = 0): KvClientOptions {
   const { settings } = context;
   return {
-    servers: membersOf(context).map(({ id, host: name }) => ({ id, address: { host: name, port: CLIENT_PORT } })),
+    servers: membersOf(context).map(({ id, host }) => ({ id, address: { host, port: proxy?.port ?? CLIENT_PORT } })),
+    ...(proxy && { transport: dialStreams }),
     settings: {
       ...KV_CLIENT_DEFAULTS,
       attemptTimeoutUs: settings.attemptTimeoutUs,
       operationTimeoutUs: settings.operationTimeoutUs,
       patienceUs,
-      readsFromAnyServer: settings.hasFollowerReads,
+      readsFromAnyServer: settings.hasFollowerReads && proxy === undefined,
     },
   };
 }

@@ -49,7 +49,7 @@ const FORGETFUL = { refreshUs: 500_000, trimAfterUs: 2_500_000, trimEveryUs: 300
  * probe, which sweeps everything out of reach once in `sweepUs`; then two rounds of anti-entropy bring the map, each
  * after once or twice its period.
  */
-function healUsOf({ probe, kv }: MembershipOptions): number {
+export function healUsOf({ probe, kv }: MembershipOptions): number {
   return 5_000_000 + probe.sweepUs + 4 * kv.entropyEveryUs;
 }
 

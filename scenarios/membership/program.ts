@@ -17,12 +17,13 @@ const QUERY_EVERY = 16;
 const NOTICES_MAX = 7;
 const PREFIXES = ["", "k0", "k1", "k"];
 
-/** A node that only serves clients. */
-export function plainNode(options: MembershipOptions): Program {
+/** A node that serves clients, and runs what `onStart` starts on top of membership. */
+export function plainNode(options: MembershipOptions, onStart?: (host: Host, membership: Membership) => void): Program {
   return async (host) => {
     const membership = await startMembership(host, options);
     membership.multicast.subscribe(MEMBERSHIP_TOPIC, () => {});
     serveMembership(host, membership, SERVICE_PORT);
+    onStart?.(host, membership);
   };
 }
 

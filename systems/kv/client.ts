@@ -11,6 +11,7 @@ import type { Write } from "./command.ts";
 import type { KvOperation, Outcome } from "./operation.ts";
 import type { KvClientSettings } from "./options.ts";
 import { type KvMessage, type KvReply, type KvRequest, kvCodec, subjectKey, subjectOf } from "./protocol.ts";
+import { datagrams, type KvTransport } from "./transport.ts";
 
 /** Violated by a server that gives the result of one command as the answer to another. */
 export const ANSWER_PROPERTY = "kv.answer-names-its-command" as const;
@@ -20,6 +21,8 @@ export type KvClientOptions = {
   readonly settings: KvClientSettings;
   /** Which server to ask first, and how long to pause; default: the stream of the host. */
   readonly random?: HostRandom;
+  /** Default: datagrams. */
+  readonly transport?: KvTransport;
 };
 
 export type KvClient = {
@@ -69,7 +72,7 @@ class Client implements KvClient {
     this.#random = options.random ?? host.random;
     this.#nextRequest = (host.boot.incarnation % BOOTS_MAX) * REQUESTS_MAX + 1;
     this.#target = this.#random.below(options.servers.length);
-    this.#socket = host.net.open<KvMessage>({
+    this.#socket = (options.transport ?? datagrams)(host, {
       port: 0,
       codec: kvCodec,
       onMessage: (message) => this.#onMessage(message),

@@ -28,6 +28,7 @@ import {
   subjectOf,
 } from "./protocol.ts";
 import { type CommandResult, KvStore } from "./store.ts";
+import { datagrams, type KvTransport } from "./transport.ts";
 import { type Waiting, WaitingClients } from "./waiting.ts";
 
 export type KvMember = {
@@ -46,6 +47,10 @@ export type KvServerOptions = {
    */
   readonly founders?: number;
   readonly settings: KvServerSettings;
+  /** How clients are served. Default: by datagrams. */
+  readonly transport?: KvTransport;
+  /** Called once the port for clients is open. */
+  readonly onServing?: (host: Host, node: RaftNode) => void;
 };
 
 const DIRECTORY = "/raft";
@@ -79,6 +84,7 @@ export function kvServer(options: KvServerOptions): Program {
     });
     if (node === null) return;
     server.serve(node, self.clientPort);
+    options.onServing?.(host, node);
   };
 }
 
@@ -107,7 +113,8 @@ class KvServer {
 
   serve(node: RaftNode, port: number): void {
     this.#node = node;
-    this.#socket = this.#host.net.open<KvMessage>({
+    const { transport = datagrams } = this.#options;
+    this.#socket = transport(this.#host, {
       port,
       codec: kvCodec,
       onMessage: (message, from) => {

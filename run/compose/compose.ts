@@ -1,0 +1,183 @@
+/** Runs several scenarios on the same nodes, under one fault plan. See docs/simulation/composing.md. */
+import { noWriteReason, writesOf } from "../../checkers/writes.ts";
+import { showValue, suggestion } from "../../nemesis/issue.ts";
+import { LIMITS } from "../phases.ts";
+import {
+  type Check,
+  type FaultPolicy,
+  type Floors,
+  type Scenario,
+  type ScenarioContext,
+  type Specification,
+  scenario,
+} from "../scenario.ts";
+import { requireScenario } from "../scenario-schema.ts";
+import { composeFaults, unite } from "./faults.ts";
+import { createNamer, Part } from "./part.ts";
+import { composePrograms } from "./program.ts";
+import { composeSettings } from "./settings.ts";
+import { composeWatches } from "./watch.ts";
+
+/** A run has only one of each. */
+const SHARED = ["network", "disk", "clocks", "groups", "plan"] as const;
+const OWN = ["name", "title", "default", "settings", "limits", "hasProductionLimits", "aimsFaults"] as const;
+
+/** The argument of `compose`. Its optional fields replace what is derived from the parts. */
+export type Composition = Pick<Scenario, (typeof OWN)[number] | (typeof SHARED)[number]> & {
+  /** With the key `kv`, a part's setting `keys` becomes `kv.keys`, and its operation `put` becomes `kv/put`. */
+  readonly parts: { readonly [name: string]: Scenario };
+  readonly faults?: Partial<FaultPolicy>;
+  /** Further checks, which see the operations of all parts. */
+  readonly checks?: readonly Check[];
+};
+
+type Refuse = (what: string) => never;
+
+/**
+ * Returns a scenario in which every node runs the programs of all parts. Each part keeps its clients, workload, monitors,
+ * checks and floor. Throws TypeError if the parts cannot run together.
+ */
+export function compose(composition: Composition): Scenario {
+  const refuse: Refuse = (what) => {
+    throw new TypeError(`scenario ${showValue(composition?.name)}: ${what}`);
+  };
+  const parts = partsOf(composition, refuse);
+  const { parts: _, settings = {}, faults, checks = [], limits, ...own } = composition;
+  const scenarios = parts.map((part) => part.scenario);
+  const partOf = (process: number): Part => parts[process % parts.length]!;
+  const policy = { ...composeFaults(parts), ...faults };
+  if (faults?.kinds === undefined && policy.kinds.length === 0 && scenarios.some((it) => it.faults.kinds.length > 0))
+    refuse("the parts have no fault kind in common. List the kinds in the composition's faults.kinds.");
+  const targetOf = createNamer();
+  const [specification, ...also] = parts.flatMap(specificationsOf);
+  return scenario({
+    settings: composeSettings(parts, settings, refuse),
+    node: (name, context) => composePrograms(parts.map((part) => part.scenario.node(name, part.context(context)))),
+    client: (host, context) => {
+      const part = partOf(context.clients.indexOf(host.name));
+      return part.client(part.scenario.client(host, part.context(context)));
+    },
+    operations: (random, context) =>
+      parts.flatMap((part) => part.operations(context, (it) => part.scenario.operations(random.fork(part.name), it))),
+    livenessOperations: (process, context) => {
+      const part = partOf(process);
+      return part.operations(context, (it) => part.scenario.livenessOperations?.(part.ownProcess(process), it));
+    },
+    finalOperations: (context) =>
+      parts.flatMap((part) => part.operations(context, (it) => part.scenario.finalOperations?.(it))),
+    faults: policy,
+    targets: parts.flatMap((part) => (part.scenario.targets ?? []).map((name) => targetOf(part, name))),
+    watch: (control, context, options) => {
+      const watches = parts.map((part) => part.scenario.watch?.(control, part.context(context), options) ?? {});
+      return composeWatches(parts, watches);
+    },
+    checks: checksOf(parts).concat(checks),
+    ...(specification && { specification: { ...specification, also } }),
+    ...(scenarios.some(({ sentences }) => sentences !== undefined) && {
+      sentences: async () => Object.assign({}, ...(await Promise.all(scenarios.map((it) => it.sentences?.())))),
+    }),
+    floors: floorsOf(parts),
+    limits: { ...unite(scenarios.map((it) => ({ ...LIMITS, ...it.limits }))), ...limits },
+    uncaughtIsFailure: scenarios.some((it) => it.uncaughtIsFailure !== false),
+    hasProductionLimits: scenarios.some((it) => it.hasProductionLimits === true),
+    aimsFaults: composition.plan === undefined && scenarios.every((it) => it.aimsFaults === true),
+    ...sharedFields(parts, composition, refuse),
+    ...own,
+  });
+}
+
+function partsOf(composition: Composition, refuse: Refuse): Part[] {
+  const fields: readonly string[] = [...OWN, ...SHARED, "parts", "faults", "checks"];
+  const stray = Object.keys(composition ?? {}).find((field) => !fields.includes(field));
+  if (stray !== undefined) refuse(`unknown field ${showValue(stray)}. ${suggestion(stray, fields, "Fields")}`);
+  const entries = Object.entries(composition?.parts ?? {});
+  if (entries.length === 0 || entries.some(([name]) => !/^[a-z][a-z0-9-]*$/.test(name)))
+    refuse("parts: expected scenarios by lower-case names, as in parts: { store, queue }.");
+  return entries.map(([name, part], index) => {
+    if (typeof part !== "object" || part === null)
+      refuse(`parts.${name}: expected a scenario, found ${showValue(part)}.`);
+    requireScenario(part);
+    if (part.upgrade !== undefined || part.episodes !== undefined)
+      refuse(`parts.${name}: an upgrade test or an application cannot be a part. Run it on its own.`);
+    return new Part(name, part, { index, count: entries.length });
+  });
+}
+
+/** Takes each field from the one part that has it. */
+function sharedFields(parts: readonly Part[], composition: Composition, refuse: Refuse): Partial<Scenario> {
+  const { nodeNames } = parts[0]!.scenario;
+  if (parts.some((part) => String(part.scenario.nodeNames) !== String(nodeNames)))
+    refuse("the parts name their nodes differently. Give all of them the same nodeNames.");
+  const fields: { [field: string]: unknown } = nodeNames === undefined ? {} : { nodeNames };
+  for (const field of SHARED) {
+    const [part, other] = parts.filter((it) => it.scenario[field] !== undefined);
+    if (part === undefined || composition[field] !== undefined) continue;
+    if (other !== undefined)
+      refuse(`the parts ${part.name} and ${other.name} both define ${field}. Define it in the composition.`);
+    const plan: Scenario["plan"] = (random, context) => part.scenario.plan!(random, part.context(context));
+    fields[field] =
+      field === "plan" ? plan : (context: ScenarioContext) => part.scenario[field]!(part.context(context));
+  }
+  return fields;
+}
+
+function checksOf(parts: readonly Part[]): Check[] {
+  const nameOf = createNamer();
+  return parts.flatMap((part, i) =>
+    part.scenario.checks.map(
+      ({ name, check }): Check => ({
+        name: nameOf(part, name),
+        // `clients` stays whole, because the entries keep their process numbers.
+        check: (run) =>
+          check({
+            ...run,
+            settings: { ...part.settings(run.settings), clients: run.clients.length },
+            history: part.history(run.history),
+            witness: (run.witness as readonly unknown[] | undefined)?.[i] ?? undefined,
+          }),
+      }),
+    ),
+  );
+}
+
+function specificationsOf(part: Part): Omit<Specification, "also">[] {
+  if (part.scenario.specification === undefined) return [];
+  const { also = [], ...first } = part.scenario.specification;
+  return [first, ...also].map((it) => ({
+    ...it,
+    // The first specification decides for all, and another part may modify its observations.
+    isBatched: false,
+    config: (context) => it.config(part.context(context)),
+    observe: (control, context, tell) => it.observe(control, part.context(context), tell),
+  }));
+}
+
+/** A busy part must not make up for one that did nothing. */
+function floorsOf(parts: readonly Part[]): Floors {
+  const floors = parts.map((part): Floors => part.scenario.floors ?? { operationsMin: 1 });
+  const catchUpUsMax = Math.max(...floors.map((it) => it.catchUpUsMax ?? 0));
+  return {
+    operationsMin: floors.reduce((sum, it) => sum + it.operationsMin, 0),
+    byPrefix: Object.fromEntries(
+      parts.flatMap(({ prefix }, i) =>
+        Object.entries({ "": floors[i]!.operationsMin, ...floors[i]!.byPrefix }).map(([own, min]) => [
+          prefix + own,
+          min,
+        ]),
+      ),
+    ),
+    ...(catchUpUsMax > 0 && { catchUpUsMax }),
+    mustTest: floors.some((it) => it.mustTest === true),
+    ...(floors.every((it) => it.writes !== undefined) && {
+      writes: parts.flatMap(({ prefix }, i) => floors[i]!.writes!.map((f) => prefix + f)),
+    }),
+    gap: (all) => {
+      for (const [i, part] of parts.entries()) {
+        const [history, { gap, writes }] = [part.history(all), floors[i]!];
+        const reason = noWriteReason(writesOf(history, writes)) === null ? gap?.(history) : "no write succeeded";
+        if (typeof reason === "string") return `${part.name}: ${reason}`;
+      }
+      return null;
+    },
+  };
+}

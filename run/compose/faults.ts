@@ -1,0 +1,46 @@
+/** The fault policy of a composition: the faults that every part survives, at the trigger points of any part. */
+import type { Episodes } from "../../nemesis/episodes.ts";
+import type { Points } from "../../nemesis/kinds/record.ts";
+import { type FaultKind, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
+import type { Timing } from "../../nemesis/timing.ts";
+import type { FaultPolicy } from "../scenario.ts";
+import type { Settings } from "../settings.ts";
+import type { Part } from "./part.ts";
+
+export function composeFaults(parts: readonly Part[]): FaultPolicy {
+  const policies = parts.map(({ scenario }) => scenario.faults);
+  const each = <T>(settings: Settings, ask: (policy: FaultPolicy, own: Settings) => T | undefined): T[] =>
+    parts.flatMap((part) => ask(part.scenario.faults, part.settings(settings)) ?? []);
+  const handling = (kind: FaultKind): number => policies.filter((it) => it.selfQuarantined?.includes(kind)).length;
+  // A quarantine applies to the whole node, so a part that expects the node back cannot share it with one that does not.
+  const isAgreed = (kind: FaultKind): boolean =>
+    !UNDETECTABLE_KINDS.includes(kind) || handling(kind) === 0 || handling(kind) === parts.length;
+  const kinds = policies[0]!.kinds.filter((kind) => isAgreed(kind) && policies.every((it) => it.kinds.includes(kind)));
+  return {
+    kinds,
+    selfQuarantined: kinds.filter((kind) => handling(kind) === parts.length),
+    lastingHarmMax: (settings) => Math.min(...each(settings, (it, own) => it.lastingHarmMax?.(own) ?? 0)),
+    killsClients: policies.every(({ killsClients }) => killsClients === true),
+    intensityPerMille: Math.min(...policies.map(({ intensityPerMille = 1000 }) => intensityPerMille)),
+    points: unite<Partial<Points>>(policies.map(({ points = {} }) => points)),
+    ...(policies.some(({ episodes }) => episodes !== undefined) && {
+      episodes: (settings) => unite<Episodes>(each(settings, (it, own) => it.episodes?.(own))),
+    }),
+    ...(policies.some(({ timing }) => timing !== undefined) && {
+      timing: (settings) => unite<Timing>(each(settings, (it, own) => it.timing?.(own))),
+    }),
+  };
+}
+
+/** Merges records field by field: the union of lists, the largest number, and true if any is true. */
+export function unite<T extends object>(records: readonly T[]): T {
+  const united: { [field: string]: unknown } = {};
+  for (const [field, value] of records.flatMap((record) => Object.entries(record))) {
+    if (value === undefined) continue;
+    const known = united[field] ?? value;
+    if (Array.isArray(value)) united[field] = [...new Set([...known, ...value])];
+    else if (typeof value === "object") united[field] = unite([known, value]);
+    else united[field] = value > known ? value : known;
+  }
+  return united as T;
+}

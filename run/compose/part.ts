@@ -1,0 +1,89 @@
+/** One scenario within a composition: its share of the settings, the clients and the history. */
+import type { HistoryEvent } from "../../checkers/history.ts";
+import { guarded } from "../asked.ts";
+import type { Client, PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
+import { COMMON_SETTINGS, type Settings, type SettingsSpec } from "../settings.ts";
+
+export class Part {
+  readonly name: string;
+  /** Guarded, so that an invalid result is reported before it is merged with those of other parts. */
+  readonly scenario: Scenario;
+  /** Begins the names of its operations in the composition. */
+  readonly prefix: string;
+  /** Clients are dealt to the parts in turn: this one has client `index`, then every `count`-th. */
+  readonly #index: number;
+  readonly #count: number;
+  readonly #ownSettings: readonly string[];
+
+  constructor(name: string, scenario: Scenario, place: { readonly index: number; readonly count: number }) {
+    this.name = name;
+    this.scenario = guarded(scenario);
+    this.prefix = `${name}/`;
+    this.#index = place.index;
+    this.#count = place.count;
+    this.#ownSettings = Object.keys(scenario.settings ?? {}).filter((key) => !Object.hasOwn(COMMON_SETTINGS, key));
+  }
+
+  /** Its own settings, as the composition names them. */
+  settingsSpec(): SettingsSpec {
+    return Object.fromEntries(this.#ownSettings.map((key) => [`${this.name}.${key}`, this.scenario.settings![key]!]));
+  }
+
+  settings(all: Settings): Settings {
+    return Object.fromEntries([
+      ...Object.keys(COMMON_SETTINGS).map((key) => [key, all[key]]),
+      ...this.#ownSettings.map((key) => [key, all[`${this.name}.${key}`]]),
+      ["clients", this.ownProcess(all.clients + this.#count - 1 - this.#index)],
+    ]);
+  }
+
+  context({ settings, nodes, clients }: ScenarioContext): ScenarioContext {
+    const own = clients.filter((_, process) => process % this.#count === this.#index);
+    return { settings: this.settings(settings), nodes, clients: own };
+  }
+
+  ownProcess(process: number): number {
+    return Math.floor(process / this.#count);
+  }
+
+  /** The operations that `plan` returns, as the composition runs them. A part without clients has none. */
+  operations(
+    context: ScenarioContext,
+    plan: (own: ScenarioContext) => readonly PlannedOperation[] | undefined,
+  ): PlannedOperation[] {
+    const own = this.context(context);
+    if (own.clients.length === 0) return [];
+    return (plan(own) ?? []).map((operation) => ({
+      ...operation,
+      process: operation.process * this.#count + this.#index,
+      f: this.prefix + operation.f,
+    }));
+  }
+
+  client(own: Client): Client {
+    return {
+      invoke: ({ process, f, ...rest }) =>
+        // Shrinking moves operations between clients.
+        f.startsWith(this.prefix)
+          ? own.invoke({ ...rest, process: this.ownProcess(process), f: f.slice(this.prefix.length) })
+          : Promise.resolve({ type: "fail", error: `this client belongs to ${this.name}` }),
+    };
+  }
+
+  /** Entries keep their indexes and process numbers, so that evidence refers to the stored history. */
+  history(all: readonly HistoryEvent[]): HistoryEvent[] {
+    const { prefix } = this;
+    return all.filter(({ f }) => f.startsWith(prefix)).map((entry) => ({ ...entry, f: entry.f.slice(prefix.length) }));
+  }
+}
+
+export type Namer = (part: Part, name: string) => string;
+
+/** The first part that uses a name keeps it. For a later part it becomes `<part>-<name>`. */
+export function createNamer(): Namer {
+  const owners = new Map<string, Part>();
+  return function nameOf(part, name): string {
+    if (!owners.has(name)) owners.set(name, part);
+    return owners.get(name) === part ? name : nameOf(part, `${part.name}-${name}`);
+  };
+}

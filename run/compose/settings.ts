@@ -1,0 +1,46 @@
+/** The settings of a composition: those of each part, and for each common one the values that all parts allow. */
+import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../settings.ts";
+import type { Part } from "./part.ts";
+
+/** `overrides` replace what the parts declare. */
+export function composeSettings(
+  parts: readonly Part[],
+  overrides: SettingsSpec,
+  refuse: (what: string) => never,
+): SettingsSpec {
+  const spec: { [name: string]: Setting } = {};
+  for (const [name, usual] of Object.entries<Setting>(COMMON_SETTINGS)) {
+    if (Object.hasOwn(overrides, name)) continue;
+    const [first = usual, ...others] = parts.flatMap(({ scenario }) => scenario.settings?.[name] ?? []);
+    const shared = others.reduce<Setting | null>((a, b) => a && intersect(a, b), first);
+    if (shared === null)
+      refuse(`the parts allow no common value of ${name}. Declare it in the composition's settings.`);
+    spec[name] = name === "clients" ? multiplied(shared, parts.length) : shared;
+  }
+  return Object.assign(spec, ...parts.map((part) => part.settingsSpec()), overrides);
+}
+
+function intersect(a: Setting, b: Setting): Setting | null {
+  if (a.kind === "integer" && b.kind === "integer") {
+    const [min, max] = [Math.max(a.min, b.min), Math.min(a.max, b.max)];
+    return min <= max ? { ...a, min, max } : null;
+  }
+  if (a.kind === "integer") return intersect(b, a);
+  const of = valuesOf(a).filter((value) =>
+    b.kind === "integer" ? Number(value) >= b.min && Number(value) <= b.max : valuesOf(b).includes(value),
+  );
+  if (of.length === 0) return null;
+  return of.length === valuesOf(a).length ? a : { kind: "choice", of, about: a.about };
+}
+
+function valuesOf(setting: Setting): readonly SettingValue[] {
+  if (setting.kind === "choice") return setting.of;
+  if (setting.kind === "integer")
+    return Array.from({ length: setting.max - setting.min + 1 }, (_, i) => setting.min + i);
+  return [true, false].filter((value) => setting.truePerMillion !== (value ? 0 : 1_000_000));
+}
+
+function multiplied(clients: Setting, partCount: number): Setting {
+  const of = valuesOf(clients).map((count) => Number(count) * partCount);
+  return { kind: "choice", of, about: "number of clients, dealt to the parts in turn" };
+}

@@ -1,0 +1,38 @@
+/** The monitors, conditions, targets and counts of all parts, as one Watch. */
+import type { Eventually, RunEnd, Watch } from "../scenario.ts";
+import { createNamer, type Namer, type Part } from "./part.ts";
+
+type Table<T> = { readonly [name: string]: T };
+
+/** The witness is the list of the parts' witnesses. */
+export function composeWatches(parts: readonly Part[], watches: readonly Watch[]): Watch {
+  const each = <T>(ask: (watch: Watch, part: Part) => readonly T[] | undefined): T[] =>
+    parts.flatMap((part, i) => ask(watches[i]!, part) ?? []);
+  const table = <T>(ask: (watch: Watch, part: Part) => Table<T> | undefined): Table<T> => {
+    const nameOf = createNamer();
+    return Object.fromEntries(
+      each((watch, part) => Object.entries(ask(watch, part) ?? {}).map(([name, value]) => [nameOf(part, name), value])),
+    );
+  };
+  const propertyOf: Namer = createNamer();
+  for (const part of parts) for (const { name } of part.scenario.checks) propertyOf(part, name);
+  const conditions = (field: "eventually" | "silently"): Eventually[] =>
+    each((watch, part) => watch[field]?.map((condition) => ({ ...condition, name: propertyOf(part, condition.name) })));
+  const endOf = (part: Part, run: RunEnd): RunEnd => ({ ...run, history: part.history(run.history) });
+  return {
+    targets: table(({ targets }) => targets),
+    monitors: each(({ monitors }, part) =>
+      monitors?.map(({ name, verdict }) => ({
+        name: propertyOf(part, name),
+        verdict: (run: RunEnd) => verdict(endOf(part, run)),
+      })),
+    ),
+    silently: conditions("silently"),
+    eventually: conditions("eventually"),
+    canRecover: (core) => watches.every(({ canRecover }) => canRecover?.(core) !== false),
+    counts: () => table(({ counts }) => counts?.()),
+    sometimes: (run) => table(({ sometimes }, part) => sometimes?.(endOf(part, run))),
+    witness: () => watches.map(({ witness }) => witness?.()),
+    states: Object.assign({}, ...watches.map(({ states }) => states)),
+  };
+}

@@ -1,0 +1,106 @@
+/**
+ * The path from a client to the KV store. Each KV server reports to the balancer on its machine whether it leads. The
+ * balancer publishes it as a backend, with the weight 0 unless it leads, and proxies to the backends of all nodes.
+ */
+import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import type { Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { type Directory, type Registration, startDirectory } from "../../systems/balancer/directory.ts";
+import { startProxy } from "../../systems/balancer/proxy.ts";
+import { proxyOptions } from "../../systems/balancer/proxy-options.ts";
+import { jsonCodec } from "../../systems/kit/json-codec.ts";
+import { addressText } from "../../systems/kit/single-port.ts";
+import type { Membership } from "../../systems/membership/membership.ts";
+import type { RaftNode } from "../../systems/raft/node.ts";
+import { tapped } from "../balancer/tcp-tap.ts";
+import { CLIENT_PORT } from "../kv/base.ts";
+
+export const PROXY_PORT = 80;
+const HEALTH_PORT = 81;
+const SERVICE = "kv";
+const POLL_US = 100_000;
+/** Scaled to a run of a few seconds. */
+const PROXY = proxyOptions({ connectTimeoutUs: 150_000, idleUs: 800_000, failuresMax: 2, backoffUs: 500_000 });
+
+type Health = { readonly type: "health"; readonly isLeader: boolean };
+type Records = { readonly "stack.directory": Directory; readonly "stack.server": () => boolean };
+
+export function reportHealth(host: Host, node: RaftNode): void {
+  const socket = host.net.open<Health>({ port: 0, codec: jsonCodec(), onMessage: () => {} });
+  const report = (): void => {
+    socket.send({ host: host.name, port: HEALTH_PORT }, { type: "health", isLeader: node.isLeader });
+    host.timers.after(POLL_US, report, { sync: true });
+  };
+  report();
+  host.observe("stack.server", () => () => node.isLeader);
+}
+
+export function startBalancer(host: Host, membership: Membership): void {
+  let own: readonly Registration[] = [];
+  const onMessage = ({ isLeader }: Health): void => {
+    own = [{ service: SERVICE, host: host.name, port: CLIENT_PORT, weight: Number(isLeader) }];
+  };
+  host.net.open<Health>({ port: HEALTH_PORT, codec: jsonCodec(), onMessage, sync: true });
+  const directory = startDirectory(host, { membership, own: () => own, pollUs: POLL_US });
+  host.observe("stack.directory", () => directory);
+  const backends = (): ReturnType<Directory["backendsOf"]> => {
+    const all = directory.backendsOf(SERVICE);
+    const leaders = all.filter(({ weight }) => weight > 0);
+    host.sometimes(leaders.length > 1, "a proxy lists two leaders");
+    host.observe("proxy.backends", () => leaders.map(addressText));
+    return all;
+  };
+  startProxy(tapped(host), { port: PROXY_PORT, backends, options: PROXY });
+}
+
+/** Adds the proxy's monitor, and requires that every directory is right within `healUs`, before clients go on. */
+export function withBalancerMonitors(
+  watch: Watch,
+  control: Control,
+  nodes: readonly string[],
+  options: WatchOptions & { readonly healUs: number },
+): Watch {
+  const directories = new Map<string, Directory>();
+  const leads = new Map<string, () => boolean>();
+  listenTo<Records>(
+    control,
+    {
+      "stack.directory": (directory, { host }) => void directories.set(host, directory),
+      "stack.server": (isLeader, { host }) => void leads.set(host, isLeader),
+      "host.down": (host) => {
+        directories.delete(host);
+        leads.delete(host);
+      },
+    },
+    nodes,
+  );
+  const pending = (): string | null => {
+    const expected = listing([...leads].map(([host, isLeader]) => ({ host, weight: Number(isLeader()) })));
+    for (const node of nodes) {
+      const backends = directories.get(node)?.backendsOf(SERVICE);
+      if (backends === undefined) return `the balancer of ${node} has not started`;
+      const found = listing(backends.filter(({ isReachable }) => isReachable));
+      if (found !== expected) return `${node} has the backend weights {${found}}, expected {${expected}}`;
+    }
+    return null;
+  };
+  const proxy = new ProxyMonitor(PROXY);
+  return {
+    ...watch,
+    monitors: [...(watch.monitors ?? []), ...watchMonitors(control, nodes, options, [proxy]).monitors],
+    silently: [...(watch.silently ?? []), { name: "balancer-directory", withinUs: options.healUs, pending }],
+    eventually: [
+      ...(watch.eventually ?? []),
+      { name: "proxy-releases", withinUs: options.healUs, pending: () => proxy.held() },
+    ],
+  };
+}
+
+function listing(backends: readonly Pick<Registration, "host" | "weight">[]): string {
+  return backends
+    .map(({ host, weight }) => `${host}: ${weight}`)
+    .sort()
+    .join(", ");
+}

@@ -1,0 +1,88 @@
+/** The KV store behind the balancer, the membership layer and the CRDT store, on the same machines. */
+import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
+import { compose } from "../../run/compose/compose.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import type { MembershipOptions } from "../../systems/membership/options.ts";
+import { productionOptions } from "../../systems/membership/production.ts";
+import { crdtSets } from "../crdt/sets.ts";
+import { kvScenario } from "../kv/base.ts";
+import { healUsOf, membershipScenario } from "../membership/base.ts";
+import { VALUE_BYTES_MAX } from "../membership/workload.ts";
+import { PROXY_PORT, reportHealth, startBalancer, withBalancerMonitors } from "./balancing.ts";
+import { listed } from "./index.ts";
+import { plainNode } from "../membership/program.ts";
+import { MEMBERSHIP_SETTINGS } from "../membership/settings.ts";
+import { watchMembership } from "../membership/watch.ts";
+
+const kinds = [...FAULT_KINDS, "reader-stall"] as const;
+const { keys, keysDrift, thinkUsMax, clientPace } = MEMBERSHIP_SETTINGS;
+
+const QUICK_SWIM = { startUs: 200_000, directUs: 220_000, indirectUs: 220_000, suspectUs: 400_000 };
+
+const kv = kvScenario({ ...listed("stack"), kinds, proxy: { port: PROXY_PORT, onServing: reportHealth } });
+
+/** The workload and monitors of membership, with the nodes of `serve balancer`. */
+const membership: Scenario = {
+  ...membershipScenario({ ...listed("stack"), kinds }),
+  settings: { keys, keysDrift, thinkUsMax, clientPace },
+  node: (_name, { nodes }) => plainNode(servedOptions(nodes), startBalancer),
+  finalOperations: () => [],
+  watch: (control, context, watchOptions) => {
+    const served = servedOptions(context.nodes);
+    const options = { ...watchOptions, membership: served, healUs: healUsOf(served) };
+    // The bound on detection does not hold under clock-rho, and the protocol monitor knows no publisher.
+    const scope = { judgesDetection: false, judgesProtocol: false, needsContacts: false };
+    const watch = watchMembership(control, context, { ...options, ...scope });
+    // Half links are judged only in seconds of quiet after convergence, which would double the cost of a run.
+    const monitors = (watch.monitors ?? []).filter(({ name }) => name !== "membership-half-links");
+    return withBalancerMonitors(
+      { ...watch, monitors, eventually: watch.silently ?? [] },
+      control,
+      context.nodes,
+      options,
+    );
+  },
+};
+
+/** A replica has no connections, so a stalled reader does not affect it. */
+const crdt: Scenario = {
+  ...crdtSets,
+  faults: { ...crdtSets.faults, kinds: [...crdtSets.faults.kinds, "reader-stall"] },
+};
+
+export const stack: Scenario = compose({
+  ...listed("stack"),
+  parts: { kv, crdt, membership },
+  settings: {
+    nodes: { kind: "choice", of: [3, 3, 3, 3, 3, 3, 3, 5], about: "machines, each of which runs all systems" },
+    clients: { kind: "choice", of: [7], about: "clients, dealt in turn to kv, crdt and membership" },
+    chaosUs: { kind: "integer", min: 2_000_000, max: 3_500_000, about: "length of the chaos phase, in microseconds" },
+    "kv.thinkUsMax": { kind: "integer", min: 40_000, max: 200_000, about: "maximum think time of a client" },
+    "kv.electionTimeoutUsMin": { kind: "integer", min: 120_000, max: 200_000, about: "minimum election timeout" },
+    "crdt.roundUs": {
+      kind: "integer",
+      min: 60_000,
+      max: 150_000,
+      about: "maximum interval between replication rounds",
+    },
+    "crdt.roundBytesMax": { kind: "integer", min: 600, max: 3_000, about: "maximum bytes sent to one peer per round" },
+    "crdt.thinkUsMax": { kind: "integer", min: 100_000, max: 300_000, about: "maximum think time of a client" },
+  },
+  faults: {
+    intensityPerMille: 1500,
+    // Long enough for SWIM to declare a node dead.
+    timing: () => ({ timeoutsUs: [1_200_000] }),
+  },
+});
+
+/** The options of `serve balancer`, with quicker detection, free ports and the workload's limit on values. */
+function servedOptions(nodes: readonly string[]): MembershipOptions {
+  const { overlay, detector, kv: map, ...rest } = productionOptions(nodes);
+  if (detector.kind !== "swim") throw new RangeError("stack expects that served nodes use SWIM.");
+  return {
+    ...rest,
+    overlay: { ...overlay, port: 7110 },
+    detector: { ...detector, swim: { ...detector.swim, port: 7111, ...QUICK_SWIM } },
+    kv: { ...map, rejectBytes: VALUE_BYTES_MAX },
+  };
+}
