@@ -78,7 +78,14 @@ export type RunningOptions = Pick<
 >;
 
 export type CampaignEvent =
-  | { readonly type: "run"; readonly line: RunLine; readonly done: number; readonly total: number }
+  | {
+      readonly type: "run";
+      readonly line: RunLine;
+      readonly done: number;
+      readonly total: number;
+      /** Every property that was checked. The line has only those that are not valid. */
+      readonly properties?: RunLine["properties"];
+    }
   | {
       readonly type: "failure";
       readonly line: RunLine;

@@ -182,7 +182,7 @@ export class Campaign {
 
   #onResult(task: Task, result: Exclude<PoolResult, { type: "killed" }>): void {
     if (result.type !== "done") this.#onError(task, result);
-    else this.#record(task, this.#records.lineOf(task, result), result.details);
+    else this.#record(task, this.#records.lineOf(task, result), result.details, result.summary.properties);
   }
 
   /** Wrong input ends the campaign, as every run has it; a bug of ours is told, and the other runs go on. */
@@ -194,11 +194,11 @@ export class Campaign {
     this.#record(task, this.#records.lineWithout(task, { name: "internal-error", reason }), null);
   }
 
-  #record(task: Task, line: RunLine, details: FailureDetails | null): void {
+  #record(task: Task, line: RunLine, details: FailureDetails | null, properties = line.properties): void {
     this.#records.write(task, line, details);
     this.#count(task.index, line);
     const total = this.#options.isEndless === true ? Number.POSITIVE_INFINITY : this.#plan.size;
-    this.#options.onEvent?.({ type: "run", line, done: this.#done, total });
+    this.#options.onEvent?.({ type: "run", line, done: this.#done, total, properties });
     if (line.verdict !== "failed") return;
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);

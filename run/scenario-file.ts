@@ -3,8 +3,8 @@ import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { loadedIn } from "../runtime/caller.ts";
 
-/** `scenario` and what it calls. */
-const OWN = /^scenario(-file)?\.[jt]s$/;
+/** `compose`, `scenario` and what it calls. */
+const OWN = /^(scenario(-file)?|compose[\\/]compose)\.[jt]s$/;
 const HERE = path.dirname(fileURLToPath(import.meta.url));
 
 /** The stack is read only on demand, because that loads source maps. */
@@ -17,6 +17,6 @@ export function rememberPlace(definition: object): void {
 
 /** The file that called `scenario`; null for a record that did not come from there. */
 export function fileOf(definition: object): string | null {
-  const isOwn = (file: string): boolean => path.dirname(file) === HERE && OWN.test(path.basename(file));
+  const isOwn = (file: string): boolean => OWN.test(path.relative(HERE, file));
   return loadedIn(origins.get(definition)?.stack ?? "", isOwn);
 }

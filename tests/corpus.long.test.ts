@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { seedbed, temporaryFolder } from "./cli/seedbed.ts";
 import { repository } from "./docs/pages.ts";
 
-// `npm start` runs that of the default scenarios only.
+// `seedbed campaign` runs that of the default scenarios only.
 test("every line of the corpus holds", async () => {
   const folder = path.join(repository, "corpus");
   const files = fs.readdirSync(folder);

@@ -35,13 +35,15 @@ export async function campaignCommand(args: CampaignArguments): Promise<number> 
 export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisodes"> & {
   /** Sees every run, also those of shrinking. Returns true to interrupt the campaign. */
   readonly endsAt?: (properties: readonly PropertyResult[]) => boolean;
+  /** Prints neither the seed prefix nor, after a pass, the folder of the results. */
+  readonly isBrief?: boolean;
 };
 
 /** The command, with its whole result. `ownReporters` replace the reporters that the flags name. */
 export async function campaignWithShrinking(
   args: CampaignArguments,
   ownReporters?: readonly Reporter[],
-  { endsAt, ...more }: CampaignExtras = {},
+  { endsAt, isBrief = false, ...more }: CampaignExtras = {},
 ): Promise<CampaignResult> {
   const terminal = campaignTerminal(makeTerminal(args), args);
   // Every flag is read before a folder is made or anything is printed: a mistyped one must leave no trace.
@@ -68,13 +70,14 @@ export async function campaignWithShrinking(
     if (step.type === "started") {
       // Until now there was nothing to keep, and a signal ended the process.
       releaseSignals = abortOnSignals(interrupt);
-      printStep(step, args, terminal);
+      if (!isBrief) printStep(step, args, terminal);
       print = dashboard?.cover(step.folder, () => interrupt.abort(), print) ?? print;
       return;
     }
     if (step.type === "reported") {
       await dashboard?.close();
       for (const reporter of reporters) reporter.onEnd(step.report);
+      if (isBrief && step.report.verdict === "held") return;
     }
     printStep(step, args, terminal);
   };

@@ -1,5 +1,5 @@
 /** The commands that run scenarios and manage campaigns. */
-import { type CommandGroup, command } from "../../runtime/command/definition.ts";
+import { type Command, type CommandGroup, command } from "../../runtime/command/definition.ts";
 import { BASE, OUTPUT, PLAN, queue, RESULTS_FOLDER, RUN_INPUT, SET, STRATEGY, VALIDATE, WORKERS } from "./flags.ts";
 import {
   enabled,
@@ -14,9 +14,7 @@ import {
 } from "../../runtime/command/flags.ts";
 import { MUTATE } from "./mutation.ts";
 
-const campaign = command({
-  name: "campaign",
-  summary: "run scenarios with many seeds and report failures",
+const CAMPAIGN_INPUT = {
   positionals: { scenarios: zeroOrMore("names, globs, or files that export scenarios") },
   flags: {
     seed: list("run exactly this seed"),
@@ -52,7 +50,21 @@ const campaign = command({
     "verify-determinism": toggle("execute every run twice, in different processes, and compare"),
     ...OUTPUT,
   },
+};
+
+const campaign = command({
+  name: "campaign",
+  summary: "run scenarios with many seeds and report failures",
+  ...CAMPAIGN_INPUT,
   run: async (args) => (await import("../commands/campaign.ts")).campaignCommand(args),
+});
+
+export const START: Command = command({
+  name: "start",
+  summary: "test the KV store, CRDTs, membership and balancer",
+  ...CAMPAIGN_INPUT,
+  flags: { ...CAMPAIGN_INPUT.flags, base: text("prefix of the seeds of --seeds N (default: seedbed)") },
+  run: async (args) => (await import("../commands/start.ts")).startCommand(args),
 });
 
 export const RUNNING: CommandGroup = {

@@ -1,11 +1,13 @@
 /** The commands for a first start, and those about the tool itself. */
 import { type Command, type CommandGroup, command } from "../../runtime/command/definition.ts";
+import { START } from "./campaigns.ts";
 import { BASE, QUIET, STRATEGY, WORKERS } from "./flags.ts";
 import { JSON_OUTPUT, list, text, toggle, withDefault, zeroOrMore } from "../../runtime/command/flags.ts";
 
 export const STARTING: CommandGroup = {
   title: "Get started",
   commands: [
+    START,
     command({
       name: "try",
       summary: "test a Node service and its database under faults",

@@ -47,27 +47,28 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   }
   lines.push(...executedAgain(report, style, isDetailed), ...noveltyLines(report, wish.isVerbose));
   lines.push(...aimedLines(report, wish.isVerbose));
-  lines.push(...concerns(report, style), ...verdictLines(report, style));
+  lines.push(...concerns(report, style, wish.isVerbose), ...verdictLines(report, style));
   return [...lines, ...nextLine(report, wish)];
 }
 
 /** What a reader must not miss, in any campaign. */
-function concerns(report: CampaignReport, style: ChalkInstance): string[] {
+export function concerns(report: CampaignReport, style: ChalkInstance, isVerbose: boolean): string[] {
   return [
     ...untestedLines(report.scenarios).map((line) => style.yellow(line)),
     ...report.scenarios.flatMap(({ name, marks }) =>
       limitWarnings(marks).map((line) => style.yellow(`${name}: ${line}`)),
     ),
-    ...unreachedLines(report).map((line) => style.yellow(line)),
+    ...(isVerbose ? unreachedLines(report) : unreachedCount(report)).map((line) => style.yellow(line)),
     ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style)),
     ...(report.vacuous ?? []).map((reason) => style.yellow(`unknown: ${reason}`)),
     ...notRunLines(report).map((line) => style.yellow(line)),
   ];
 }
 
-/** How many runs came to what, and which they were. */
-export function countsLine({ totals, seeds, base }: CampaignReport): string {
-  const { runs, failed, unknown, wallMs } = totals;
+/** Counts the runs as the progress and the table do: with those of the corpus. */
+export function countsLine({ totals, scenarios, seeds, base }: CampaignReport): string {
+  const { failed, unknown, wallMs } = totals;
+  const runs = scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, totals.runs);
   const of = `seeds ${seeds}${base === null ? "" : `, base ${base}`}`;
   return `${counted(runs, "run")}, ${failed} failed, ${unknown} unknown in ${(wallMs / 1000).toFixed(1)} s (${of})`;
 }
@@ -101,7 +102,7 @@ function nextLine(report: CampaignReport, { command, replayCommand }: SummaryWis
 }
 
 /** Runs that were executed twice, and where one line is to do, those that were compared with a specification. */
-function executedAgain(report: CampaignReport, style: ChalkInstance, isDetailed: boolean): string[] {
+export function executedAgain(report: CampaignReport, style: ChalkInstance, isDetailed: boolean): string[] {
   const { checked, differed } = report.determinism;
   const parts: string[] = [];
   if (checked > 0 || differed > 0) {
@@ -130,6 +131,10 @@ function faultSum(scenarios: readonly ScenarioReport[]): string[] {
   const line = `faults: ${grouped(sum("injected"))} injected (${counted(kinds.length, "kind")}), ${grouped(sum("effective"))} had an effect${missed}`;
   const idle = kinds.filter(([, { effective }]) => effective === 0).map(([kind]) => kind);
   return idle.length === 0 ? [line] : [line, ...wrapped("  kinds that had no effect: ", idle, ", ")];
+}
+
+function unreachedCount({ unreached: { length } }: CampaignReport): string[] {
+  return length === 0 ? [] : [`reachability: ${counted(length, "condition")} did not occur; see --verbose`];
 }
 
 const UNREACHED_SHOWN_MAX = 5;

@@ -40,7 +40,7 @@ export function unite<T extends object>(records: readonly T[]): T {
     const known = united[field] ?? value;
     if (Array.isArray(value)) united[field] = [...new Set([...known, ...value])];
     else if (typeof value === "object") united[field] = unite([known, value]);
-    else united[field] = value > known ? value : known;
+    else united[field] = typeof value === "number" ? Math.max(value, known) : value || known;
   }
   return united as T;
 }

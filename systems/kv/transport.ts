@@ -119,7 +119,7 @@ function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void
   return {
     handlers: { onData, onDrain, onEnd: () => connection.end(), onClose },
     send: (payload) => {
-      isWritable &&= connection.write(streamFrame(payload));
+      if (isWritable) isWritable = connection.write(streamFrame(payload));
     },
   };
 }

@@ -31,7 +31,7 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
     page: "campaign",
     verdict,
     base,
-    runs: totals.runs,
+    runs: scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, totals.runs),
     wallMs: totals.wallMs,
     eventsPerSecond: totals.eventsPerSecond,
     scenarios: scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0).map(rowOf),

@@ -1,0 +1,37 @@
+/** `seedbed start`, which is `npm start` in a clone: a short campaign of the core systems, with a summary by system. */
+import type { CampaignArguments } from "../campaign-arguments.ts";
+import { CORE_SYSTEMS, coreReporter } from "../report/core-summary.ts";
+import { makeTerminal } from "../terminal.ts";
+import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
+
+/** For each scenario. */
+const SEEDS = "8";
+const BASE = "seedbed";
+
+/** Takes the flags of `campaign`, and differs only in its defaults. */
+export async function startCommand(given: CampaignArguments): Promise<number> {
+  if (given.lastFailed) return campaignCommand(given);
+  const isCore = given.scenarios.length === 0 && !given.all && given.grep === undefined;
+  const hasSeeds = given.seed.length > 0 || (given.seeds ?? given.until) !== undefined;
+  const isExact = given.seed.length > 0 || given.seeds?.includes("..") === true;
+  const args: CampaignArguments = {
+    ...given,
+    scenarios: isCore ? CORE_SYSTEMS.flatMap(({ scenarios }) => scenarios) : given.scenarios,
+    seeds: isCore && !hasSeeds ? SEEDS : given.seeds,
+    base: given.base ?? (isExact || given.resume !== undefined ? undefined : BASE),
+  };
+  // These flags change the output, or make runs that a seed alone does not repeat.
+  const special = [
+    ...args.set,
+    args.reporter,
+    args.resume,
+    args.plan,
+    args.nemesis,
+    args.strategy,
+    args.coverageFiles?.[0],
+  ];
+  const isPlain = isCore && !args.json && !args.verbose && !args.coverage && special.every((it) => it === undefined);
+  if (!isPlain) return campaignCommand(args);
+  const reporter = coreReporter(makeTerminal(args), args.out);
+  return (await campaignWithShrinking(args, [reporter], { isBrief: true })).exitCode;
+}

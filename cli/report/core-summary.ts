@@ -1,0 +1,103 @@
+/** The output of `seedbed start`: a row for each core system, the verdict and what to try next, in 80 by 24 characters. */
+import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { RunLine } from "../../campaign/run-line.ts";
+import { isAimedRun } from "../../campaign/search/strategy.ts";
+import { compareSeeds } from "../../campaign/seed-order.ts";
+import { shellFlag, shellPath } from "../../runtime/shell.ts";
+import { progressReporter, type Reporter, type Terminal } from "./reporters.ts";
+import { grouped, table } from "./style.ts";
+import { concerns, countsLine, executedAgain, formatSummary } from "./summary.ts";
+
+type CoreSystem = {
+  readonly name: string;
+  readonly scenarios: readonly string[];
+  /** Properties to name in its row, if its runs have checked them. */
+  readonly examples: readonly string[];
+};
+
+export const CORE_SYSTEMS: readonly CoreSystem[] = [
+  { name: "KV store", scenarios: ["kv", "kv-partitions"], examples: ["linearizable", "durable-writes"] },
+  {
+    name: "CRDTs",
+    scenarios: ["crdt-counters", "crdt-sets", "crdt-maps"],
+    examples: ["crdt-converged", "crdt-durability"],
+  },
+  { name: "membership", scenarios: ["membership"], examples: ["membership-reaches-all"] },
+  { name: "balancer", scenarios: ["balancer", "balancer-tcp"], examples: ["balancer-traffic", "balancer-proxy"] },
+  { name: "stack", scenarios: ["stack"], examples: ["linearizable", "crdt-converged"] },
+];
+
+const LEGEND = [
+  "stack: all four on the same machines, with the KV store behind the balancer",
+  "operations: those that succeeded; faults: those that had an effect",
+];
+
+/** A campaign that does not pass gets the usual summary, which names each scenario. `folder` is that of --out. */
+export function coreReporter(terminal: Terminal, folder: string | undefined): Reporter {
+  const progress = progressReporter({ ...terminal, out: () => {} });
+  const checked = new Map(CORE_SYSTEMS.map((system) => [system, new Set<string>()]));
+  let sample: RunLine | undefined;
+  return {
+    onEvent: (event) => {
+      progress.onEvent(event);
+      if (event.type !== "run") return;
+      const { line, properties = [] } = event;
+      for (const [{ scenarios }, names] of checked)
+        if (scenarios.includes(line.scenario)) for (const { name } of properties) names.add(name);
+      if (isSample(line) && (sample === undefined || compareSeeds(line.seed, sample.seed) < 0)) sample = line;
+    },
+    onEnd: (report) => {
+      progress.onEnd(report);
+      const { style } = terminal;
+      const hasPassed = report.verdict === "held" && report.determinism.differed === 0 && report.interrupted !== true;
+      const lines = hasPassed
+        ? [
+            "",
+            ...systemTable(report, checked),
+            ...LEGEND.map((line) => style.dim(line)),
+            "",
+            ...executedAgain(report, style, false),
+            ...concerns(report, style, false),
+            `${style.green.bold("held")}: ${countsLine(report)}`,
+            "",
+            ...nextSteps(terminal, sample, folder),
+          ]
+        : formatSummary(report, style, terminal);
+      terminal.out(`${lines.join("\n")}\n`);
+    },
+  };
+}
+
+/** A run of `stack` under faults that its seed alone repeats. */
+function isSample({ scenario, seed, isCorpus, faults }: RunLine): boolean {
+  return scenario === "stack" && !isCorpus && !isAimedRun(seed) && effectiveFaults({ faults }) > 0;
+}
+
+function effectiveFaults({ faults }: Pick<RunLine, "faults">): number {
+  return Object.values(faults).reduce((sum, { effective }) => sum + effective, 0);
+}
+
+function systemTable(report: CampaignReport, checked: ReadonlyMap<CoreSystem, ReadonlySet<string>>): string[] {
+  const rows = [["system", "runs", "operations", "faults", "checks"]];
+  const named = ["such as"];
+  for (const [{ name, scenarios, examples }, properties] of checked) {
+    const total = (count: (scenario: ScenarioReport) => number): number =>
+      report.scenarios.reduce((sum, each) => sum + (scenarios.includes(each.name) ? count(each) : 0), 0);
+    const runs = total((each) => each.runs + each.corpusRuns);
+    const counts = [runs, total(({ operations }) => operations.ok), total(effectiveFaults), properties.size];
+    rows.push([name, ...counts.map((count) => grouped(count))]);
+    named.push(examples.filter((example) => properties.has(example)).join(", "));
+  }
+  return table(rows).map((row, i) => `${row}  ${named[i]}`.trimEnd());
+}
+
+function nextSteps({ command }: Terminal, sample: RunLine | undefined, folder: string | undefined): string[] {
+  const steps = [
+    ...(sample === undefined ? [] : [["replay a seed", `replay stack ${shellFlag("--seed", sample.seed)}`] as const]),
+    ["open the report", `report${folder === undefined ? "" : ` ${shellPath(folder)}`} --open`],
+    ["watch it find a bug", "lesson"],
+    ["try fresh seeds", "campaign stack"],
+  ] as const;
+  return steps.map(([purpose, words]) => `${`${purpose}:`.padEnd(21)}${command(words)}`);
+}
