@@ -66,6 +66,7 @@ export type RunChoice = {
   /** Only these kinds of faults are drawn; null for all that a scenario has. */
   readonly kinds: readonly FaultKind[] | null;
   readonly episodes?: EpisodeChoice;
+  readonly isExhaustive?: boolean;
   /** Leaves out the corpus and the episodes. */
   readonly isSeedsOnly?: boolean;
   /** Only the runs of this shard. */
@@ -108,10 +109,14 @@ export async function chooseRuns(choice: RunChoice, base: string | null, notice:
   const hasSettings = Object.keys(choice.settings).length > 0;
   if (seeds.kind === "counted" && plan === undefined && !hasSettings && kinds === null && choice.isSeedsOnly !== true) {
     first.push(...corpusRuns(selected, { notice }));
-    first.push(...episodeRuns(selected, choice.episodes));
+    first.push(...episodeRuns(selected, choice.episodes, choice.isExhaustive));
     // What a newcomer sees first: each kind of fault at work, one by one.
     if (isDefault) first.push(...directedRuns(selected, usedBase ?? ""));
   }
+  if (choice.isExhaustive && first.every(({ isCorpus }) => isCorpus))
+    throw new UsageError(
+      "--exhaustive applies to episodes, and this campaign has none. Remove --episodes skip, --set, --nemesis, --plan and exact seeds.",
+    );
   const shard = choice.shard === undefined ? {} : { shard: choice.shard };
   const rows = choice.episodes === "only" ? listedSeeds([]) : seedList;
   const selection = { first, seeds: rows, scenarios: selected, inputOf: input, ...shard };

@@ -1,5 +1,5 @@
 /** The runs of episodes in a campaign, and what they add up to. */
-import { type EpisodeReport, episodeSeed, type Finding } from "../run/episodes.ts";
+import { type EpisodeReport, episodeRunsOf, episodeSeed, type Finding } from "../run/episodes.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { Cataloged } from "./catalog.ts";
 import type { RunLine } from "./run-line.ts";
@@ -21,14 +21,20 @@ export type EpisodesReport = Omit<EpisodeReport, "findings"> & {
 };
 
 /** Throws UsageError if only episodes are wanted, and there are none. */
-export function episodeRuns(selected: readonly Cataloged[], choice: EpisodeChoice | undefined): PlannedRun[] {
+export function episodeRuns(
+  selected: readonly Cataloged[],
+  choice: EpisodeChoice | undefined,
+  isExhaustive = false,
+): PlannedRun[] {
   if (choice === "skip") return [];
-  if (choice === "only" && selected.every(({ scenario }) => scenario.episodes === undefined))
-    throw new UsageError("--episodes only: no selected scenario has episodes: true.");
+  if ((choice === "only" || isExhaustive) && selected.every(({ scenario }) => scenario.episodes === undefined))
+    throw new UsageError(
+      `${isExhaustive ? "--exhaustive" : "--episodes only"}: no selected scenario has episodes: true.`,
+    );
   return selected.flatMap((entry) =>
-    Array.from({ length: entry.scenario.episodes?.count ?? 0 }, (_, i) => ({
+    Array.from({ length: episodeRunsOf(entry.scenario, isExhaustive)?.count ?? 0 }, (_, i) => ({
       entry,
-      input: { seed: episodeSeed(i + 1) },
+      input: { seed: episodeSeed(i + 1, isExhaustive) },
       isCorpus: false,
     })),
   );
@@ -36,8 +42,9 @@ export function episodeRuns(selected: readonly Cataloged[], choice: EpisodeChoic
 
 /** How many runs of episodes of this scenario a plan has. */
 export function episodesPlanned(plan: RunPlan, scenario: string): number {
+  const isExhaustive = plan.indexOf({ scenario, seed: episodeSeed(1, true) }) >= 0;
   let count = 0;
-  while (plan.indexOf({ scenario, seed: episodeSeed(count + 1) }) >= 0) count++;
+  while (plan.indexOf({ scenario, seed: episodeSeed(count + 1, isExhaustive) }) >= 0) count++;
   return count;
 }
 

@@ -34,6 +34,7 @@ export type StoredFlags = {
   readonly strategy?: string | undefined;
   readonly until?: string | undefined;
   readonly episodes?: string | undefined;
+  readonly exhaustive?: boolean | undefined;
   readonly [flag: string]: unknown;
 };
 

@@ -23,6 +23,7 @@ export const configSchema: z.ZodType = z.looseObject({
     strategy: z.string().optional(),
     until: z.string().optional(),
     episodes: z.string().optional(),
+    exhaustive: z.boolean().optional(),
   }),
   sources: z.record(z.string(), z.string()),
 });

@@ -40,6 +40,7 @@ export type CampaignArguments = ShrinkFlags & {
   readonly grep?: string | undefined;
   readonly nemesis?: string | undefined;
   readonly episodes?: string | undefined;
+  readonly exhaustive?: boolean | undefined;
   readonly shard?: string | undefined;
   readonly plan?: string | undefined;
   readonly strategy?: string | undefined;
@@ -76,6 +77,7 @@ type ChoiceFlags = Pick<
   | "until"
   | "all"
   | "episodes"
+  | "exhaustive"
 >;
 
 /** As good as without an end: --until ends it. */
@@ -93,6 +95,7 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
     ...searchStrategyOf(args),
     kinds: args.nemesis === undefined ? null : (words("--nemesis", args.nemesis, KNOWN_KINDS) as FaultKind[]),
     ...episodesOf(args),
+    ...(args.exhaustive ? { isExhaustive: true } : {}),
     ...(args.grep === undefined ? {} : { grep: args.grep }),
     ...(args.base === undefined ? {} : { base: args.base }),
     ...(args.shard === undefined ? {} : { shard: shardOf(args.shard) }),
@@ -126,8 +129,9 @@ export function storedChoice({ flags }: CampaignConfig): RunChoice {
     strategy,
     until,
     episodes,
+    exhaustive,
   } = flags;
-  const choice = choiceOf({ scenarios, seed, seeds, set, grep, nemesis, all, strategy, until, episodes });
+  const choice = choiceOf({ scenarios, seed, seeds, set, grep, nemesis, all, strategy, until, episodes, exhaustive });
   return plan === undefined
     ? choice
     : { ...choice, plan: { file: `${CAMPAIGN_FILES.config}: flags: plan`, value: plan } };
@@ -155,6 +159,7 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags
     validation,
     shard,
     episodes: args.episodes,
+    exhaustive: args.exhaustive || undefined,
   };
 }
 

@@ -84,20 +84,25 @@ export type EpisodeReport = {
 };
 
 /** The runs that a campaign has before its seeds. They are numbered from 1, and have the settings of the scenario. */
-export type EpisodeRuns = { readonly count: number; readonly scenarioOf: (number: number) => Scenario };
+export type EpisodeRuns = {
+  readonly count: number;
+  readonly scenarioOf: (number: number) => Scenario;
+  /** The runs that skip no schedule. */
+  readonly exhaustive?: () => EpisodeRuns;
+};
 
 const WIDTH_MAX = 140;
 const REPLY_MIN = 24;
 /** A longer source line gets a line of its own. */
 const SITE_MAX = 44;
 
-export function episodeSeed(number: number): string {
-  return `episodes/${number}`;
+export function episodeSeed(number: number, isExhaustive = false): string {
+  return `episodes/${isExhaustive ? "exhaustive/" : ""}${number}`;
 }
 
 /** Null for the seed of a run with random faults. */
 export function episodeNumber(seed: string): number | null {
-  return /^episodes\/[1-9]\d*$/.test(seed) ? Number(seed.slice(seed.indexOf("/") + 1)) : null;
+  return /^episodes\/(?:exhaustive\/)?[1-9]\d*$/.test(seed) ? Number(seed.slice(seed.lastIndexOf("/") + 1)) : null;
 }
 
 export function findingLines({ check, title, requests, steps, rows, remedy, accept }: Finding): string[] {
@@ -133,5 +138,10 @@ function cut(line: string, max: number): string {
 /** The scenario that defines the run with this seed. */
 export function scenarioFor(scenario: Scenario, seed: string): Scenario {
   const number = episodeNumber(seed);
-  return number === null || scenario.episodes === undefined ? scenario : scenario.episodes.scenarioOf(number);
+  if (number === null) return scenario;
+  return episodeRunsOf(scenario, seed === episodeSeed(number, true))?.scenarioOf(number) ?? scenario;
+}
+
+export function episodeRunsOf({ episodes }: Scenario, isExhaustive: boolean): EpisodeRuns | undefined {
+  return isExhaustive ? episodes?.exhaustive?.() : episodes;
 }

@@ -95,7 +95,9 @@ const scenarioSchema = z.strictObject({
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
   routes: z.strictObject({ mustCover: z.boolean(), all: z.array(z.looseObject({})) }).optional(),
-  episodes: z.strictObject({ count: z.int().min(0), scenarioOf: anyFunction }).optional(),
+  episodes: z
+    .strictObject({ count: z.int().min(0), scenarioOf: anyFunction, exhaustive: anyFunction.optional() })
+    .optional(),
   floors: z
     .strictObject({
       operationsMin: count,

@@ -2,6 +2,7 @@
 import type { PlainJson } from "../checkers/history.ts";
 import type { State } from "../checkers/states/state.ts";
 import type { Host } from "../sim/host.ts";
+import type { CatalogEntry } from "./kit/statement.ts";
 
 /** It may hold more than the state: whatever the store needs to restore it. */
 export type Snapshot = { readonly state: State };
@@ -14,6 +15,8 @@ export type Store<S extends Snapshot = Snapshot> = {
   restore(wanted: S, now: S): Promise<void>;
   /** Whether the programs must be down for that. They boot again afterwards. */
   needsBoot?(wanted: S, now: S): boolean;
+  /** What the schema adds to statements, as of the last `read`. Without it, those that need it are unknown. */
+  catalog?(): Promise<readonly CatalogEntry[]>;
   /** The locks that programs hold outside of transactions, as phrases such as "an advisory lock". */
   locks?(): Promise<readonly string[]>;
 };

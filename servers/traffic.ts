@@ -6,7 +6,7 @@ import { http, isHttp } from "./http/decoder.ts";
 import { isMysql, mysql } from "./mysql/decoder.ts";
 import { mongodb } from "./mongodb/decoder.ts";
 import { isPostgres, postgres } from "./postgres/decoder.ts";
-import { type Protocol, Reader } from "./kit/reader.ts";
+import { type Protocol, Reader, type Request, type Response } from "./kit/reader.ts";
 import { isRedis, redis } from "./redis/decoder.ts";
 import { isHandshake } from "./kit/tls.ts";
 
@@ -15,8 +15,8 @@ type Decoding = {
   /** Numbers the connections of a run, so that responses can be matched with requests. */
   readonly connection: number;
   readonly client: string;
-  readonly requests: Reader;
-  readonly responses: Reader;
+  readonly requests: Reader<Request>;
+  readonly responses: Reader<Response>;
 };
 
 /** The first request may follow a greeting. */
@@ -41,13 +41,14 @@ export function trafficDecoder(): DescribeWrite {
     const decoding = decodings.get(id);
     if (decoding === undefined) return null;
     const { protocol, connection, client, requests, responses } = decoding;
-    const texts = (client === end ? requests : responses).read(bytes);
+    const texts = (client === end ? requests : responses).read(bytes).map(({ text }) => text);
     if (texts.length === 0) return null;
     return { protocol, connection, ...(client === end ? { port: from.port, requests: texts } : { responses: texts }) };
   };
 }
 
-function protocolOf(bytes: Buffer): Protocol | null {
+/** From the first bytes of a client. */
+export function protocolOf(bytes: Buffer): Protocol | null {
   if (isMongodb(bytes)) return mongodb();
   if (isHttp(bytes)) return http();
   if (isMysql(bytes)) return mysql();

@@ -24,6 +24,7 @@ import { explainCommand } from "./explain.ts";
 
 export type TryArguments = PrepareArguments & {
   readonly engine?: string | undefined;
+  readonly exhaustive?: boolean | undefined;
   readonly seeds?: string | undefined;
   readonly base?: string | undefined;
   readonly workers?: string | undefined;
@@ -61,7 +62,8 @@ async function tryOnce(
     return refusal !== null;
   };
   const isAbandoned = (): boolean => refusal !== null;
-  const { exitCode: ofEpisodes, report } = await runEpisodes(shared, terminal, endsAt, isAbandoned);
+  const systematic = { ...shared, exhaustive: args.exhaustive };
+  const { exitCode: ofEpisodes, report } = await runEpisodes(systematic, terminal, endsAt, isAbandoned);
   // --durable asks for a check that only random faults have.
   if (refusal === null && (ofEpisodes === EXIT.interrupted || (ofEpisodes === EXIT.failed && !args.durable))) {
     const go = terminal.command(`campaign ${shellPath(scenario)}`);

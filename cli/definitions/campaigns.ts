@@ -30,6 +30,7 @@ const CAMPAIGN_INPUT = {
     grep: text("run only scenarios whose name matches this regular expression", "g"),
     nemesis: text("inject only these kinds of faults: partition,kill"),
     episodes: text("only: run nothing but a service's episodes; skip: only random faults"),
+    exhaustive: toggle("skip no schedule of the episodes, however long that takes"),
     plan: PLAN,
     strategy: STRATEGY,
     queue: queue("distribute the runs to `seedbed work` processes through Redis"),

@@ -20,6 +20,7 @@ export const STARTING: CommandGroup = {
         env: list("an environment variable in addition to .env: NAME=value"),
         flows: list("a HAR, Postman, .http or flows file with requests (default: those in the project)"),
         durable: toggle("also check that no acknowledged write is lost"),
+        exhaustive: toggle("skip no schedule of the episodes, however long that takes"),
         engine: text("what serves as Postgres: installed, seedbed or pglite (default: the first that can)"),
         seeds: text("number of runs (default 30)"),
         base: BASE,

@@ -1,6 +1,7 @@
 /** Describes the messages of HTTP/1.1 as "POST /orders {…}" and "201 {…}". */
+import { ALL, EMPTY, type Statement } from "../kit/statement.ts";
 import { bodyOf, headOf } from "./message.ts";
-import { type Parser, type Protocol, readable } from "../kit/reader.ts";
+import { type Parser, type Protocol, type Request, readable } from "../kit/reader.ts";
 
 export function isHttp(bytes: Buffer): boolean {
   return /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/.test(bytes.toString("latin1", 0, 4096));
@@ -11,7 +12,7 @@ export function http(): Protocol {
   const methods: string[] = [];
   let isUpgraded = false;
   const parser =
-    (isRequest: boolean): Parser =>
+    (isRequest: boolean): Parser<Request> =>
     (bytes) => {
       if (isUpgraded) return { length: bytes.length };
       const head = headOf(bytes);
@@ -33,7 +34,15 @@ export function http(): Protocol {
       // Only the name tells one outside service from another.
       const service = /^(?:[\w-]+\.)+[a-z]{2,}(?=:|$)/i.exec(header(/^host$/) ?? "")?.[0] ?? "";
       const start = isRequest ? `${method} ${service}${target}${key === undefined ? "" : ` (key ${key})`}` : target;
-      return { length: body.end, text: `${start} ${readable(body.bytes)}` };
+      return {
+        length: body.end,
+        value: { text: `${start} ${readable(body.bytes)}`, statement: () => httpStatement(method, service) },
+      };
     };
   return { name: "http", request: parser(true), response: parser(false) };
+}
+
+export function httpStatement(method: string, host = ""): Statement {
+  const places = [ALL, host.toLowerCase()];
+  return { ...EMPTY, reads: places, writes: method === "GET" || method === "HEAD" ? [] : places };
 }

@@ -1,46 +1,99 @@
 /** The bytes of one direction of a connection, cut into the messages of its protocol. */
+import type { Advice } from "./advice.ts";
+import type { Statement } from "./statement.ts";
 
-/** Takes one message from the start of `bytes`; undefined while it is incomplete. It may complete a text. */
-export type Parser = (bytes: Buffer) => { readonly length: number; readonly text?: string } | undefined;
+/** `text` is for display only. `statement` is lazy, since a trace needs none. */
+export type Request = {
+  readonly text: string;
+  readonly statement: () => Statement;
+  readonly isUnacknowledged?: boolean;
+  /** Names its transaction, if that belongs to no connection. */
+  readonly session?: string | undefined;
+};
+
+export type Response = {
+  readonly text: string;
+  /** Whether a transaction is open afterwards. Undefined if the server does not say. */
+  readonly isInTransaction?: boolean | undefined;
+  readonly error?: "conflict" | "duplicate" | "other" | undefined;
+  /** It responds to no request. */
+  readonly isPushed?: boolean;
+};
+
+/**
+ * Takes one message from the start of `bytes`; undefined while it is incomplete. It may complete a request or a
+ * response, or be a part of one.
+ */
+export type Parser<T> = (
+  bytes: Buffer,
+) => { readonly length: number; readonly value?: T | "part" | undefined } | undefined;
+
+/** How to make a statement fail as its timeout would: `request` replaces it, and `reply` what the server answers. */
+export type Failure = {
+  readonly request: Buffer;
+  /** The statement itself follows `request`. */
+  readonly isPrefix?: true;
+  readonly reply: (received: Buffer) => Buffer | undefined;
+};
 
 /** The parsers of one connection. They may share state. */
-export type Protocol = { readonly name: string; readonly request: Parser; readonly response: Parser };
+export type Protocol = {
+  readonly name: string;
+  readonly request: Parser<Request>;
+  readonly response: Parser<Response>;
+  readonly failure?: Failure;
+  readonly advice?: Advice;
+};
 
 /** A message that grows beyond this ends the decoding of its direction. */
 const PENDING_BYTES_MAX = 1 << 20;
 const TEXT_MAX = 2_000;
 
-export class Reader {
-  readonly #parse: Parser;
+export class Reader<T extends { readonly text: string }> {
+  readonly #parse: Parser<T>;
+  readonly #bytesMax: number;
   #pending: Buffer | null = Buffer.alloc(0);
+  #hasPart = false;
 
-  constructor(parse: Parser) {
+  constructor(parse: Parser<T>, bytesMax: number = PENDING_BYTES_MAX) {
     this.#parse = parse;
+    this.#bytesMax = bytesMax;
   }
 
-  /** The texts of the messages that these bytes complete. Bytes that break the protocol end the decoding. */
-  read(bytes: Uint8Array): string[] {
+  get isBroken(): boolean {
+    return this.#pending === null;
+  }
+
+  /** Whether a request or a response has begun, and is not complete. */
+  get isMidway(): boolean {
+    return this.#pending !== null && (this.#hasPart || this.#pending.length > 0);
+  }
+
+  /** What these bytes complete. Bytes that break the protocol end the decoding. */
+  read(bytes: Uint8Array): T[] {
     if (this.#pending === null) return [];
     let rest = Buffer.concat([this.#pending, bytes]);
-    const texts: string[] = [];
+    const values: T[] = [];
     try {
       while (rest.length > 0) {
         const message = this.#parse(rest);
         if (message === undefined) break;
         if (!(message.length > 0)) throw new RangeError("a message has no length");
-        if (message.text !== undefined) texts.push(oneLine(message.text));
+        const { value } = message;
+        if (value !== undefined) this.#hasPart = value === "part";
+        if (typeof value === "object") values.push({ ...value, text: oneLine(value.text) });
         rest = rest.subarray(message.length);
       }
-      this.#pending = rest.length > PENDING_BYTES_MAX ? null : rest;
+      this.#pending = rest.length > this.#bytesMax ? null : rest;
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       this.#pending = null;
     }
-    return texts;
+    return values;
   }
 }
 
-function oneLine(text: string): string {
+export function oneLine(text: string): string {
   const flat = text.replace(/\s+/g, " ").trim();
   return flat.length > TEXT_MAX ? `${flat.slice(0, TEXT_MAX - 1)}…` : flat;
 }

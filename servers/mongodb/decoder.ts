@@ -1,9 +1,12 @@
 /** MongoDB's commands and replies. A transaction belongs to a session, not to a connection, so its commands name it. */
-import { at, type Document, dataOf, numberOf } from "./bson.ts";
+import type { Advice } from "../kit/advice.ts";
+import { HOUSEKEEPING } from "../kit/statement.ts";
+import { at, type Document, dataOf, document, documentsIn, numberOf } from "./bson.ts";
+import { mongodbStatement } from "./statement.ts";
 import { commandText, replyText } from "./text.ts";
-import { lengthOf, nameOf, parse } from "./wire.ts";
+import { FAIL_NEXT, isOk, lengthOf, message, nameOf, parse } from "./wire.ts";
 import { CONNECT } from "../postgres/decoder.ts";
-import type { Parser, Protocol } from "../kit/reader.ts";
+import type { Failure, Parser, Protocol, Request, Response } from "../kit/reader.ts";
 
 export type TransactionStep = { readonly id: string; readonly step: "starts" | "in" | "commits" | "aborts" };
 
@@ -14,25 +17,56 @@ export const UNACKNOWLEDGED = " (unacknowledged)";
 const OF_DRIVER = /^(?:hello|ismaster|saslStart|saslContinue|buildInfo|endSessions|ping)$/i;
 /** The reader's own limit must not cut off what follows the command. */
 const TEXT_MAX = 1_900;
+const ERRORS: { readonly [code: number]: Response["error"] } = { 112: "conflict", 11000: "duplicate" };
+const FAILURE: Failure = {
+  request: message(document({ [FAIL_NEXT]: 1 })),
+  isPrefix: true,
+  reply: (received) => received,
+};
+const ADVICE: Advice = {
+  anomalies: {
+    any: "put the check into the filter of the update, or update the checked document in the same transaction.",
+    duplicate: "add a unique index and handle its error 11000.",
+    revival: "update without upsert.",
+    lostUpdate: "change the document with one update ($inc, $push), or put the version that was read into its filter.",
+  },
+  conflict: "use withTransaction, which retries after a write conflict.",
+  upsert: "an upsert",
+};
 
 export function mongodb(): Protocol {
-  const waiting: string[] = [];
-  const request: Parser = (bytes) => {
+  const waiting: Document[] = [];
+  const request: Parser<Request> = (bytes) => {
     const length = lengthOf(bytes);
     if (length === undefined) return undefined;
     const { body, wantsReply } = parse(bytes.subarray(0, length));
-    if (wantsReply) waiting.push(nameOf(body));
-    if (OF_DRIVER.test(nameOf(body))) return wantsReply ? { length, text: CONNECT } : { length };
+    if (wantsReply) waiting.push(body);
+    if (OF_DRIVER.test(nameOf(body)))
+      return wantsReply ? { length, value: { text: CONNECT, statement: () => HOUSEKEEPING } } : { length };
     const text = commandText(body);
     const cut = text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX - 1)}…` : text;
-    return { length, text: cut + (wantsReply ? transactionText(body) : UNACKNOWLEDGED) };
+    const facts = {
+      statement: () => mongodbStatement(body),
+      isUnacknowledged: !wantsReply,
+      session: transactionOf(body),
+    };
+    return { length, value: { ...facts, text: cut + (wantsReply ? transactionText(body) : UNACKNOWLEDGED) } };
   };
-  const response: Parser = (bytes) => {
+  const response: Parser<Response> = (bytes) => {
     const length = lengthOf(bytes);
     if (length === undefined) return undefined;
-    return { length, text: replyText(waiting.shift() ?? "", parse(bytes.subarray(0, length)).body) };
+    const [command, { body }] = [waiting.shift() ?? document({}), parse(bytes.subarray(0, length))];
+    const name = nameOf(command);
+    const failed = isOk(body) ? documentsIn(body.get("writeErrors"))[0] : body;
+    const error = failed && (ERRORS[numberOf(failed.get("code"))] ?? "other");
+    // The server aborts a transaction at its first error.
+    const goesOn = error === undefined && name !== "commitTransaction" && name !== "abortTransaction";
+    return {
+      length,
+      value: { text: replyText(name, body), error, isInTransaction: command.has("autocommit") && goesOn },
+    };
   };
-  return { name: "mongodb", request, response };
+  return { name: "mongodb", request, response, failure: FAILURE, advice: ADVICE };
 }
 
 /** Undefined for the text of a request outside of a transaction. */
@@ -43,8 +77,12 @@ export function transactionStepOf(request: string): TransactionStep | undefined 
   return { id, step: request.startsWith("abortTransaction") ? "aborts" : (step as "starts" | "in") };
 }
 
+function transactionOf(command: Document): string | undefined {
+  if (!command.has("autocommit")) return undefined;
+  return `${dataOf(at(command, "lsid", "id")).toString("hex", 0, 3)}.${numberOf(command.get("txnNumber"))}`;
+}
+
 function transactionText(command: Document): string {
-  if (!command.has("autocommit")) return "";
-  const id = `${dataOf(at(command, "lsid", "id")).toString("hex", 0, 3)}.${numberOf(command.get("txnNumber"))}`;
-  return ` (${command.has("startTransaction") ? "starts" : "in"} transaction ${id})`;
+  const id = transactionOf(command);
+  return id === undefined ? "" : ` (${command.has("startTransaction") ? "starts" : "in"} transaction ${id})`;
 }

@@ -1,5 +1,6 @@
 /** The collections of a MongoDB server. A field that holds the ObjectId of a document counts as a foreign key. */
 import type { Collection, Row } from "../../checkers/states/state.ts";
+import type { CatalogEntry } from "../kit/statement.ts";
 import { type Document, decode, document, isRaw, type Raw, TYPE } from "./bson.ts";
 import { jsonOf } from "./json.ts";
 import { DUMP, message, RESTORE } from "./wire.ts";
@@ -64,6 +65,13 @@ export class MongodbStore implements Store<Collections> {
     // It also aborts the transactions that killed programs have left open.
     if (changes.length > 0 || !this.#context.hasOpenTransaction()) await this.#ask(document({ [RESTORE]: changes }));
     this.#last = wanted.contents;
+  }
+
+  async catalog(): Promise<readonly CatalogEntry[]> {
+    return [...this.#last.values()].map(({ dumped }) => [
+      (dumped.get("options") as Document).has("viewOn") ? "opaque" : "table",
+      dumped.get("name") as string,
+    ]);
   }
 
   #contentsOf(dumped: Document): Contents {

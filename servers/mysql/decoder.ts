@@ -1,17 +1,47 @@
 /** MySQL's protocol as SQL with its parameters filled in, and as "INSERT 1: {insertId: 2}". The greeting has no text. */
+import { SQL_ADVICE } from "../kit/advice.ts";
+import { EMPTY, HOUSEKEEPING, UNKNOWN } from "../kit/statement.ts";
 import { binaryValue, binaryValuesIn, hasBit, INTEGER_BYTES, Reply, type Result, TYPE, valuesIn } from "./reply.ts";
-import { CAPABILITY, COMMAND, Fields, LOGIN_HEAD_BYTES, loginIn, packetIn } from "./wire.ts";
+import { mysqlStatement } from "./statement.ts";
+import {
+  CAPABILITY,
+  COMMAND,
+  command,
+  errorPayload,
+  Fields,
+  framed,
+  LOGIN_HEAD_BYTES,
+  loginIn,
+  packetIn,
+  STATUS,
+} from "./wire.ts";
 import { CONNECT, PREPARE } from "../postgres/decoder.ts";
-import { type Parser, type Protocol, readable } from "../kit/reader.ts";
+import { type Failure, type Parser, type Protocol, type Request, type Response, readable } from "../kit/reader.ts";
 
 type Prepared = { readonly sql: string; readonly parameters: number; types: Buffer; readonly long: Set<number> };
 
 const ROWS_SHOWN = 20;
-const NAMES: { readonly [command: number]: string } = {
-  [COMMAND.ping]: "PING",
-  [COMMAND.prepare]: PREPARE,
-  [COMMAND.changeUser]: CONNECT,
-  [COMMAND.resetConnection]: "ROLLBACK (reset of the connection)",
+const COMMANDS: { readonly [command: number]: Request } = {
+  [COMMAND.ping]: { text: "PING", statement: () => HOUSEKEEPING },
+  // Whether it is sent depends on the driver's cache.
+  [COMMAND.prepare]: { text: PREPARE, statement: () => HOUSEKEEPING },
+  [COMMAND.changeUser]: { text: CONNECT, statement: () => HOUSEKEEPING },
+  [COMMAND.resetConnection]: {
+    text: "ROLLBACK (reset of the connection)",
+    statement: () => ({ ...EMPTY, role: "rollback" }),
+  },
+};
+const ERRORS: { readonly [code: number]: Response["error"] } = {
+  1020: "conflict",
+  1213: "conflict",
+  1062: "duplicate",
+};
+const ADVICE = { ...SQL_ADVICE, upsert: "ON DUPLICATE KEY UPDATE" };
+const FAILURE: Failure = {
+  // The transaction goes on.
+  request: framed([command(COMMAND.query, "DO 0")], 0),
+  reply: (received) =>
+    packetIn(received) && framed([errorPayload(1317, "70100", "Query execution was interrupted")], 1),
 };
 const PLACEHOLDER = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\?/gs;
 const DATES: readonly number[] = [TYPE.timestamp, TYPE.date, TYPE.datetime];
@@ -32,18 +62,12 @@ export function mysqlDatabaseIn(bytes: Buffer): string {
   }
 }
 
-/** Whether the bytes only prepare or close a statement, or end the session. That depends on a driver's caches. */
-export function isBookkeeping(bytes: Uint8Array): boolean {
-  const packet = packetIn(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
-  const kinds: readonly unknown[] = [COMMAND.prepare, COMMAND.close, COMMAND.quit];
-  return packet?.length === bytes.length && packet.sequence === 0 && kinds.includes(packet.payload[0]);
-}
-
 export function mysql(): Protocol {
   const statements = new Map<number, Prepared>();
   const awaited: { readonly kind: number; readonly sql: string; readonly reply: Reply }[] = [];
+  let escapes = true;
 
-  const onRequest = (payload: Buffer, sequence: number): string | undefined => {
+  const onRequest = (payload: Buffer, sequence: number): Request | undefined => {
     const isLogin = sequence > 0;
     if (isLogin && payload.length <= LOGIN_HEAD_BYTES) return undefined;
     const kind = isLogin ? COMMAND.changeUser : payload.readUInt8(0);
@@ -53,29 +77,45 @@ export function mysql(): Protocol {
     if (kind === COMMAND.quit || kind === COMMAND.close || kind === COMMAND.longData) return undefined;
     const sql = prepared === undefined ? payload.toString("utf8", 1) : bound(prepared, new Fields(payload, 10));
     awaited.push({ kind, sql, reply: new Reply(kind) });
-    if (kind === COMMAND.initDatabase) return `USE ${sql}`;
-    return kind === COMMAND.query || prepared !== undefined ? sql : (NAMES[kind] ?? `(command ${kind})`);
+    if (kind === COMMAND.query || prepared !== undefined)
+      return { text: sql, statement: () => mysqlStatement(prepared?.sql ?? sql, escapes) };
+    const text = kind === COMMAND.initDatabase ? `USE ${sql}` : `(command ${kind})`;
+    return COMMANDS[kind] ?? { text, statement: () => UNKNOWN };
   };
 
-  const onResponse = (payload: Buffer, sequence: number): string | undefined => {
+  const onResponse = (payload: Buffer, sequence: number): Response | undefined => {
     const isGreeting = sequence === 0 && awaited[0]?.kind === COMMAND.changeUser;
     if (isGreeting || !awaited[0]?.reply.add(payload)) return undefined;
     const { kind, sql, reply } = awaited.shift()!;
     const { prepared, error } = reply.results[0]!;
     if (prepared !== null) statements.set(prepared.id, { ...prepared, sql, types: Buffer.alloc(0), long: new Set() });
-    if (kind !== COMMAND.query && kind !== COMMAND.execute && error === null) return "ready";
+    const status = prepared === null ? reply.results.findLast((each) => each.status !== null)?.status : null;
+    const code = reply.results.at(-1)!.error?.code;
+    const failure = code === undefined ? undefined : (ERRORS[code] ?? "other");
+    if (typeof status === "number") escapes = (status & STATUS.noBackslashEscapes) === 0;
+    // An error has no status. Only a conflict ends the transaction.
+    const isOpen = typeof status === "number" ? (status & STATUS.inTransaction) !== 0 : undefined;
+    const facts = { isInTransaction: failure === "conflict" ? false : isOpen, error: failure };
+    if (kind !== COMMAND.query && kind !== COMMAND.execute && error === null) return { ...facts, text: "ready" };
     const verb = reply.results.length === 1 ? /^\s*(\w*)/.exec(sql)![1]!.toUpperCase() : "";
-    return reply.results.map((result) => resultText(result, verb, kind === COMMAND.execute)).join("; ");
+    return {
+      ...facts,
+      text: reply.results.map((result) => resultText(result, verb, kind === COMMAND.execute)).join("; "),
+    };
   };
-  return { name: "mysql", request: parserOf(onRequest), response: parserOf(onResponse) };
+  return {
+    name: "mysql",
+    request: parserOf(onRequest),
+    response: parserOf(onResponse),
+    failure: FAILURE,
+    advice: ADVICE,
+  };
 }
 
-function parserOf(read: (payload: Buffer, sequence: number) => string | undefined): Parser {
+function parserOf<T>(read: (payload: Buffer, sequence: number) => T | undefined): Parser<T> {
   return (bytes) => {
     const packet = packetIn(bytes);
-    if (packet === undefined) return undefined;
-    const text = read(packet.payload, packet.sequence);
-    return text === undefined ? { length: packet.length } : { length: packet.length, text };
+    return packet && { length: packet.length, value: read(packet.payload, packet.sequence) };
   };
 }
 

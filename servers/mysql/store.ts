@@ -1,7 +1,9 @@
 /** The tables in all databases of a MySQL server. */
 import type { Collection } from "../../checkers/states/state.ts";
+import type { CatalogEntry } from "../kit/statement.ts";
 import { NAMED_LOCKS, SYSTEM_DATABASES } from "./real/server.ts";
 import { type Result, valuesIn } from "./reply.ts";
+import { CATALOG_QUERIES } from "./statement.ts";
 import { identifier } from "./wire.ts";
 import type { ServerNode } from "../kind.ts";
 import { isBytes, loginRequest, queryRequest, resultsIn } from "./query.ts";
@@ -85,6 +87,10 @@ export class MysqlStore implements Store<Tables> {
       "COMMIT",
     ]);
     for (const { sql } of triggers) await this.#query([sql, SETTINGS]);
+  }
+
+  async catalog(): Promise<readonly CatalogEntry[]> {
+    return (await this.#query(CATALOG_QUERIES)).flatMap(textsOf);
   }
 
   async locks(): Promise<readonly string[]> {

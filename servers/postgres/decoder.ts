@@ -2,7 +2,11 @@
  * Postgres's protocol as SQL with its parameters filled in, and as "INSERT 0 1: {id: 2}". A request ends with Query or
  * Sync, and its response with ReadyForQuery.
  */
-import { type Parser, type Protocol, readable } from "../kit/reader.ts";
+import { SQL_ADVICE } from "../kit/advice.ts";
+import { type Failure, type Parser, type Protocol, type Request, type Response, readable } from "../kit/reader.ts";
+import { combined, EMPTY, HOUSEKEEPING, UNKNOWN } from "../kit/statement.ts";
+import { postgresStatement } from "./statement.ts";
+import { message } from "./wire.ts";
 
 /** The text of the startup, to which the server responds as to a query. */
 export const CONNECT = "(connect)";
@@ -12,6 +16,22 @@ export const PREPARE = "(prepare)";
 
 const NEGOTIATIONS = [80_877_103, 80_877_104];
 const ROWS_SHOWN = 20;
+const ERRORS: { readonly [code: string]: Response["error"] } = {
+  40001: "conflict",
+  "40P01": "conflict",
+  23505: "duplicate",
+};
+const TIMEOUT = ["SERROR", "VERROR", "C57014", "Mcanceling statement due to statement timeout", ""];
+const FAILURE: Failure = {
+  // A real error aborts the transaction on the server too.
+  request: message("Q", "SELECT 1/0"),
+  reply: (received) => {
+    const ready = received.subarray(-6);
+    return ready.toString("latin1", 0, 5) === "Z\0\0\0\x05"
+      ? Buffer.concat([message("E", ...TIMEOUT), ready])
+      : undefined;
+  },
+};
 
 export function isPostgres(bytes: Buffer): boolean {
   if (bytes.length < 8 || bytes.readUInt16BE(0) !== 0) return false;
@@ -22,61 +42,84 @@ export function postgres(): Protocol {
   let isNegotiating = false;
   let isStarted = false;
   const statements = new Map<string, string>();
-  let [sent, results, rows, columns]: [string[], string[], string[], string[]] = [[], [], [], []];
+  const sent: Request[] = [];
+  let [results, rows, columns]: [string[], string[], string[]] = [[], [], []];
+  let error: Response["error"];
+  let executes = false;
 
-  const request: Parser = (bytes) => {
+  const request: Parser<Request> = (bytes) => {
     if (!isStarted) {
       if (bytes.length < 8 || bytes.length < bytes.readInt32BE(0)) return undefined;
       isNegotiating = NEGOTIATIONS.includes(bytes.readInt32BE(4));
       isStarted = !isNegotiating;
-      return { length: bytes.readInt32BE(0), ...(isStarted ? { text: CONNECT } : {}) };
+      return {
+        length: bytes.readInt32BE(0),
+        value: isStarted ? { text: CONNECT, statement: () => HOUSEKEEPING } : undefined,
+      };
     }
-    return framed(bytes, (type, body) => {
-      if (type === "Q") return body.text();
+    return framed<Request>(bytes, (type, body) => {
+      if (type === "Q") {
+        const text = body.text();
+        return { text, statement: () => postgresStatement(text) };
+      }
       if (type === "P") statements.set(body.text(), body.text());
       if (type === "B") sent.push(bound(body, statements));
-      if (type !== "S") return undefined;
-      const text = sent.join("; ") || PREPARE;
-      sent = [];
-      return text;
+      executes ||= type === "E";
+      if (type !== "S") return "PBE".includes(type) ? "part" : undefined;
+      const all = sent.splice(0);
+      // Without a Bind, an Execute continues an earlier portal.
+      const other = executes ? UNKNOWN : EMPTY;
+      executes = false;
+      if (all.length === 0) return { text: PREPARE, statement: () => other };
+      const text = all.map((each) => each.text).join("; ") || PREPARE;
+      return { text, statement: () => combined(all.map(({ statement }) => statement())) };
     });
   };
 
-  const response: Parser = (bytes) => {
+  const response: Parser<Response> = (bytes) => {
     if (isNegotiating) {
       isNegotiating = false;
       return { length: 1 };
     }
-    return framed(bytes, (type, body) => {
+    return framed<Response>(bytes, (type, body) => {
       if (type === "T") columns = body.columns();
       if (type === "D" && rows.length <= ROWS_SHOWN) rows.push(rowText(body.row(readable), columns));
-      if (type === "E") results.push(errorText(body));
+      if (type === "E") {
+        const fields = errorFields(body);
+        results.push(`ERROR ${fields.get("C")}: ${fields.get("M")}`);
+        error = ERRORS[fields.get("C")!] ?? "other";
+      }
       if (type === "C") results.push(resultText(body.text(), rows.splice(0)));
       if (type !== "Z") return undefined;
-      const text = results.join("; ") || "ready";
-      [results, rows] = [[], []];
-      return text;
+      const value = {
+        text: results.join("; ") || "ready",
+        isInTransaction: bytes.toString("latin1", 5, 6) !== "I",
+        error,
+      };
+      [results, rows, error] = [[], [], undefined];
+      return value;
     });
   };
-  return { name: "postgres", request, response };
+  return { name: "postgres", request, response, failure: FAILURE, advice: SQL_ADVICE };
 }
 
-function framed(bytes: Buffer, read: (type: string, body: Fields) => string | undefined): ReturnType<Parser> {
+function framed<T>(bytes: Buffer, read: (type: string, body: Fields) => T | "part" | undefined): ReturnType<Parser<T>> {
   if (bytes.length < 5) return undefined;
   const length = 1 + bytes.readInt32BE(1);
   if (length > bytes.length) return undefined;
-  const text = read(bytes.toString("latin1", 0, 1), new Fields(bytes.subarray(5, length)));
-  return text === undefined ? { length } : { length, text };
+  return { length, value: read(bytes.toString("latin1", 0, 1), new Fields(bytes.subarray(5, length))) };
 }
 
-function bound(body: Fields, statements: ReadonlyMap<string, string>): string {
+function bound(body: Fields, statements: ReadonlyMap<string, string>): Request {
   const [, name] = [body.text(), body.text()];
   body.list(() => body.skipping(null, 2));
   const values = body.row(readable);
-  return (statements.get(name) ?? name).replace(/\$(\d+)/g, (placeholder, number: string) => {
+  const sql = statements.get(name);
+  const text = (sql ?? name).replace(/\$(\d+)/g, (placeholder, number: string) => {
     const value = values[Number(number) - 1];
     return value === undefined ? placeholder : value === null ? "NULL" : `'${value.replaceAll("'", "''")}'`;
   });
+  return { text, statement: () => (sql === undefined ? UNKNOWN : postgresStatement(sql)) };
 }
 
 function rowText(values: readonly (string | null)[], columns: readonly string[]): string {
@@ -89,10 +132,10 @@ function resultText(tag: string, rows: readonly string[]): string {
   return tag.startsWith("SELECT") ? shown : `${tag}: ${shown}`;
 }
 
-function errorText(body: Fields): string {
+function errorFields(body: Fields): Map<string, string> {
   const fields = new Map<string, string>();
   for (let field = body.text(); field !== ""; field = body.text()) fields.set(field[0]!, field.slice(1));
-  return `ERROR ${fields.get("C")}: ${fields.get("M")}`;
+  return fields;
 }
 
 /** Reads the fields of one message in order. Throws RangeError beyond its end. */

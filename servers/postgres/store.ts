@@ -1,5 +1,7 @@
 /** The tables of the programs' database, on any engine of Postgres. */
 import type { Collection } from "../../checkers/states/state.ts";
+import type { CatalogEntry } from "../kit/statement.ts";
+import { CATALOG_QUERY, ENGINE_CATALOG_QUERY } from "./statement.ts";
 import { encoded, message, PROTOCOL_3_0 } from "./wire.ts";
 import { Fields } from "./decoder.ts";
 import type { ServerNode } from "../kind.ts";
@@ -85,6 +87,11 @@ export class PostgresStore implements Store<Tables> {
       if (at < 0 || tries === 0) throw new StoreError(`The tables cannot be restored: ${answer}`);
       this.#order.push(...this.#order.splice(at, 1));
     }
+  }
+
+  async catalog(): Promise<readonly CatalogEntry[]> {
+    const [result] = await this.#query([this.#engine === "seedbed" ? ENGINE_CATALOG_QUERY : CATALOG_QUERY]);
+    return rowsIn(result!.bytes).rows;
   }
 
   async locks(): Promise<readonly string[]> {

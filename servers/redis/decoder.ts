@@ -1,11 +1,17 @@
 /** Describes the messages of Redis as "SET lock 1 PX 500" and "OK". */
-import { type Parser, type Protocol, readable } from "../kit/reader.ts";
+import type { Advice } from "../kit/advice.ts";
+import { type Parser, type Protocol, type Request, type Response, readable } from "../kit/reader.ts";
 import { type RespLeaves, type RespValue, respAt } from "./resp.ts";
+import { redisStatement } from "./statement.ts";
 
 /** Begins a message from the server that answers no command. */
 export const PUSHED = "(pushed)";
 
 const DEPTH_MAX = 32;
+const ADVICE: Advice = {
+  anomalies: { any: "change the key with one atomic command or a script, or under WATCH." },
+  isKeyValue: true,
+};
 
 const LEAVES: RespLeaves<string> = {
   line: (type, text) => {
@@ -20,18 +26,26 @@ export function isRedis(bytes: Buffer): boolean {
 }
 
 export function redis(): Protocol {
-  const request: Parser = (bytes) => {
+  /** The commands without a reply. */
+  const awaited: string[] = [];
+  const request: Parser<Request> = (bytes) => {
     const found = respAt(bytes, 0, LEAVES, DEPTH_MAX);
-    return found && { length: found.end, text: commandText([found.value].flat().map(textOf)) };
+    if (found === undefined) return undefined;
+    const words = [found.value].flat().map(textOf);
+    awaited.push(String(words[0]).toUpperCase());
+    return { length: found.end, value: { text: commandText(words), statement: () => redisStatement(words) } };
   };
-  const response: Parser = (bytes) => {
+  const response: Parser<Response> = (bytes) => {
     const found = respAt(bytes, 0, LEAVES, DEPTH_MAX);
     if (found === undefined) return undefined;
     const { value, end } = found;
     const isPushed = Array.isArray(value) && /^p?message$/.test(String(value[0]));
-    return { length: end, text: `${isPushed ? `${PUSHED} ` : ""}${textOf(value)}` };
+    if (isPushed) return { length: end, value: { text: `${PUSHED} ${textOf(value)}`, isPushed } };
+    const name = awaited.shift();
+    const isInTransaction = name === "MULTI" ? true : name === "EXEC" || name === "DISCARD" ? false : undefined;
+    return { length: end, value: { text: textOf(value), isInTransaction } };
   };
-  return { name: "redis", request, response };
+  return { name: "redis", request, response, advice: ADVICE };
 }
 
 function commandText([given = "", ...args]: readonly string[]): string {

@@ -11,8 +11,10 @@ import {
   type Select,
 } from "../../runtime/guests/sqlite/images.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
+import type { CatalogEntry } from "../kit/statement.ts";
 import { plainValue, quotedName } from "./query.ts";
 import { type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
+import { CATALOG_QUERY } from "./statement.ts";
 
 type Database = { readonly image: Image; readonly state: readonly Collection[] };
 type Databases = Snapshot & { readonly databases: ReadonlyMap<string, Database> };
@@ -57,6 +59,12 @@ export class SqliteStore implements Store<Databases> {
       }
     }
     return { databases: new Map(this.#latest), state: [...this.#latest.values()].flatMap(({ state }) => state) };
+  }
+
+  async catalog(): Promise<readonly CatalogEntry[]> {
+    return [...this.#latest].flatMap(([file, { image }]) =>
+      this.#reader!.read(file, image, (select) => select(CATALOG_QUERY).rows.map((row) => row.map(String))),
+    );
   }
 
   needsBoot(wanted: Databases, now: Databases): boolean {

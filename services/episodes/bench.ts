@@ -20,6 +20,7 @@ export type Execution = {
   readonly sent: readonly Sent[];
   readonly change: Change;
   readonly log: Tap["log"];
+  readonly undecoded: Tap["undecoded"];
   /** Why programs ended. */
   readonly crashes: readonly string[];
   /** The message that began a transaction which stays open. */
@@ -233,12 +234,12 @@ export class Bench {
     lab.tap.release();
     for (const each of sent) await lab.responseOf(each);
     await this.settle();
-    const log = lab.tap.end();
+    const [log, undecoded] = [lab.tap.end(), new Map(lab.tap.undecoded)];
     const leak = (await lab.untilClosed()) ? undefined : lab.tap.transactions.find((each) => log.includes(each));
     if (leak !== undefined) await lab.kill(lab.programs);
     if (!(await lab.untilUp())) this.reboot();
     const change = changeOf(stateOf(point.snapshots), stateOf(await lab.read()));
-    return { point, sent, change, log, crashes: lab.crashes.slice(crashed), leak };
+    return { point, sent, change, log, undecoded, crashes: lab.crashes.slice(crashed), leak };
   }
 
   async #begin(): Promise<Point> {

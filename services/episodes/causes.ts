@@ -1,70 +1,68 @@
 /** Names the cause of a race, and its usual remedy. */
 import type { Finding } from "../../run/episodes.ts";
+import { type Advice, type Anomaly, SQL_ADVICE } from "../../servers/kit/advice.ts";
 import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Execution, type Mismatch, messagesOf } from "./bench.ts";
 import { halfDoneCause } from "./episode.ts";
 import { counterpartOf, namesOf, nearestOf, placesOf } from "./evidence.ts";
+import { FILE_ADVICE } from "./file-store.ts";
+import { isFiles, isWriting, uses } from "./footprints.ts";
 import { CALL_REMEDY } from "./repeated-calls.ts";
+import type { Message } from "./tap.ts";
 
-export function anomalyOf(mismatch: Mismatch, route: string, isSelf: boolean): Pick<Finding, "cause" | "remedy"> {
+/** `isOneRefused`: both requests have succeeded, and each serial order refuses one. */
+type Circumstances = { readonly route: string; readonly isSelf: boolean; readonly isOneRefused: boolean };
+
+/** `name` is printed. `cause` depends on the rows alone, since repros and scenarios store it. */
+export function anomalyOf(
+  execution: Execution,
+  mismatch: Mismatch,
+  { route, isSelf, isOneRefused }: Circumstances,
+): Pick<Finding, "cause" | "remedy"> & { readonly name: string } {
   const { effect, difference } = nearestOf(mismatch);
   const { extra, missing } = difference;
   const places = placesOf(mismatch);
-  const isInRedis = extra.concat(missing).every(({ collection }) => / in Redis/.test(collection.name));
-  const isInFiles = places.startsWith("files in ");
+  const differing = [...extra, ...missing].map(({ collection }) => collection);
+  const messages = messagesOf(execution).filter((each) => differing.some((collection) => uses(each, collection)));
+  const { anomalies, isKeyValue } = differing.every(isFiles)
+    ? FILE_ADVICE
+    : adviceOf(messages.length > 0 ? messages : messagesOf(execution));
+  const as = (anomaly: Anomaly, cause: string): ReturnType<typeof anomalyOf> => {
+    const isStale = anomaly === "staleCheck" || anomaly === "staleTotal";
+    const name = isStale ? `a check of ${route} in ${places} that both requests passed` : cause;
+    return { cause, name, remedy: anomalies[anomaly] ?? anomalies.any };
+  };
   const inserted = extra.filter((each) => each.isAdded && counterpartOf(each, mismatch.found) === undefined);
   const call = inserted.find(({ collection }) => collection.isOutside)?.collection.name;
   if (call !== undefined && isSelf && !missing.some(({ collection }) => collection.name === call))
-    return { cause: `a second call of ${call}`, remedy: CALL_REMEDY };
+    return { ...as("duplicate", `a second call of ${call}`), remedy: CALL_REMEDY };
   const isDuplicate = inserted.some(({ collection }) =>
     effect.some((each) => each.isAdded && each.collection.name === collection.name),
   );
-  const isInDocuments = extra.concat(missing).every(({ collection }) => collection.key?.[0] === "_id");
-  const remedyOr = (ofRows: string, ofDocuments: string): string => {
-    if (isInRedis) return "change the key with one atomic command or a script, or under WATCH.";
-    return isInFiles
-      ? "let one request at a time read and write the file, with a queue or a mutex."
-      : isInDocuments
-        ? ofDocuments
-        : ofRows;
-  };
+  const isOfTotal = isOneRefused && messages.slice(0, messages.findIndex(isWriting)).some(isTotal);
   if (inserted.length > missing.filter(({ isAdded }) => isAdded).length && isDuplicate && isSelf)
-    return {
-      cause: `duplicate rows in ${namesOf(inserted)}`,
-      remedy: remedyOr(
-        "add a unique constraint and handle its violation, or lock the row that the check reads (FOR UPDATE).",
-        "add a unique index and handle its error 11000.",
-      ),
-    };
-  const isLost =
-    isInRedis || isInFiles
-      ? missing.some(({ isAdded }) => isAdded)
-      : missing.some((each) => each.isAdded && counterpartOf(each, effect) !== undefined);
+    return as(isOfTotal ? "staleTotal" : "duplicate", `duplicate rows in ${namesOf(inserted)}`);
+  const isLost = missing.some((each) => each.isAdded && (isKeyValue || counterpartOf(each, effect) !== undefined));
   if (inserted.length > 0 && !isLost)
-    return {
-      cause: `rows in ${places} that no serial order leaves`,
-      remedy: remedyOr(
-        "check and write in one transaction that locks the checked row (FOR UPDATE), or add a constraint.",
-        "put the check into the filter of the update, or update the checked document in the same transaction.",
-      ),
-    };
+    return as(isOfTotal ? "staleTotal" : "strayRows", `rows in ${places} that no serial order leaves`);
   const isDeleted = (each: (typeof missing)[number]): boolean =>
     !each.isAdded && counterpartOf(each, effect) === undefined;
   if (effect.some(isDeleted) && !missing.some(({ isAdded }) => isAdded) && extra.some(({ isAdded }) => isAdded))
-    return {
-      cause: `a deleted row that comes back in ${places}`,
-      remedy: remedyOr(
-        "write with an UPDATE, not an upsert such as save(), or read the row FOR UPDATE.",
-        "update without upsert.",
-      ),
-    };
-  return {
-    cause: `a lost update of ${route} in ${places}`,
-    remedy: remedyOr(
-      "compute the value in the UPDATE (n = n + 1), repeat the check in its WHERE, or read the row FOR UPDATE.",
-      "change the document with one update ($inc, $push), or put the version that was read into its filter.",
-    ),
-  };
+    return as("revival", `a deleted row that comes back in ${places}`);
+  // If nothing is missing, the requests have changed different rows: write skew.
+  const stale = isOfTotal || missing.length === 0 ? "staleTotal" : "staleCheck";
+  return as(isOneRefused ? stale : "lostUpdate", `a lost update of ${route} in ${places}`);
+}
+
+/** A count of zero checks that a row is absent, for which a unique constraint is the remedy. */
+function isTotal({ statement: { names = [] }, reply = "" }: Message): boolean {
+  return names.includes("sum") || (names.includes("count") && /: [1-9]\d*\}/.test(reply));
+}
+
+/** A database comes before its cache. */
+function adviceOf(messages: readonly Message[]): Advice {
+  const all = messages.flatMap(({ advice }) => advice ?? []);
+  return all.find(({ isKeyValue }) => !isKeyValue) ?? all[0] ?? SQL_ADVICE;
 }
 
 export function errorOf(
@@ -77,27 +75,20 @@ export function errorOf(
   const { status } = execution.sent[victim]!.response!;
   const what = execution.crashes.length > 0 ? "ends the program" : status === null ? "hangs" : `gets ${status}`;
   const title = `${route} ${what} when it overlaps ${route === rivalRoute ? "itself" : rivalRoute}`;
-  const errors = messagesOf(execution)
-    .map(({ reply }) => reply ?? "")
-    .filter((reply) => reply.startsWith("ERROR"))
-    .join();
-  if (/ERROR 112\b/.test(errors) && !/E11000/.test(errors))
-    return {
-      cause: `${route} is not retried after a conflict`,
-      title,
-      remedy: "use withTransaction, which retries after a write conflict.",
-    };
-  if (/deadlock|serialize/i.test(errors))
-    return {
-      cause: `${route} is not retried after a conflict`,
-      title,
-      remedy: "lock rows in one order, and retry the transaction after a deadlock or a serialization failure.",
-    };
-  if (/unique|duplicate/i.test(errors))
+  const messages = messagesOf(execution);
+  const withError =
+    messages.find(({ error }) => error === "duplicate") ?? messages.find(({ error }) => error === "conflict");
+  const advice = {
+    ...SQL_ADVICE,
+    ...(withError?.advice ?? (messages.length === 0 ? FILE_ADVICE : adviceOf(messages))),
+  };
+  if (withError?.error === "conflict")
+    return { cause: `${route} is not retried after a conflict`, title, remedy: advice.conflict };
+  if (withError !== undefined)
     return {
       cause: `${route} violates a unique constraint`,
       title,
-      remedy: `handle the violation as the check before it would, or use ${/E11000/.test(errors) ? "an upsert" : /ERROR 1062/.test(errors) ? "ON DUPLICATE KEY UPDATE" : "ON CONFLICT"}.`,
+      remedy: `handle the violation as the check before it would, or use ${advice.upsert}.`,
     };
   // The transaction that this needs is also the remedy for a crash there.
   if (methodOf(failed) === "GET" && victim === 1)
@@ -108,11 +99,5 @@ export function errorOf(
       title,
       remedy: "answer 404 or 409 when the row is gone, or lock it for the whole request.",
     };
-  return {
-    cause: `errors of ${route}`,
-    title,
-    remedy: messagesOf(execution).every(({ connection }) => connection === null)
-      ? "write a temporary file and rename it, one request at a time."
-      : "do the reads and writes that belong together in one transaction, with a row lock.",
-  };
+  return { cause: `errors of ${route}`, title, remedy: advice.error };
 }

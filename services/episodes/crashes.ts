@@ -9,6 +9,7 @@ import type { Session } from "../flows/session.ts";
 import { type Execution, hasSucceeded, isError, messagesOf } from "./bench.ts";
 import { type Context, holdsOf, withoutJobs } from "./episode.ts";
 import { evidenceOf, NOT_SENT, placesOf, responseText } from "./evidence.ts";
+import { isWriting } from "./footprints.ts";
 import { type Sent, stateOf } from "./lab.ts";
 import { isLoggedOut } from "./profile.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
@@ -26,11 +27,12 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
   const points = await crashPointsOf(context);
   if (isAlways && context.solo.change.changed.length > 0 && !points.some(({ isAcknowledged }) => isAcknowledged))
     points.push({ holdAt: null, isAcknowledged: true, isComplete: true });
-  if (points.length > KILLS_MAX)
+  const killsMax = context.isExhaustive ? points.length : KILLS_MAX;
+  if (points.length > killsMax)
     context.onGap(
       `${context.bench.route} has ${points.length} partial states, and was killed at the first ${KILLS_MAX}`,
     );
-  for (const point of points.slice(0, KILLS_MAX))
+  for (const point of points.slice(0, killsMax))
     if (!context.isDone()) await (point.isAcknowledged ? killAcknowledged : killMidway)(context, point);
 }
 
@@ -72,9 +74,16 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
       collection.isExpiring === true || isIgnored(collection, field);
     const whole = [stepped, solo].map(({ change }) => bench.effectOf(change, lasting));
     const known = new Set<string>();
-    return states.filter(({ after, point, isAcknowledged }) => {
+    return states.filter(({ after, point, holdAt, isAcknowledged }, i) => {
       context.onSchedule(isAcknowledged ? "acknowledged-survives" : "all-or-nothing");
-      if (after === null) return false;
+      if (context.isExhaustive) return true;
+      // An open transaction hides the data. It is that of the previous point, unless A has written outside of it.
+      if (after === null) {
+        const before = messagesOf(solo)[holdAt! - 1];
+        const hasWritten =
+          before !== undefined && (before.isInTransaction ? before.statement.role === "commit" : isWriting(before));
+        return hasWritten || (isAcknowledged && states[i - 1]?.isAcknowledged !== true);
+      }
       const effect = bench.effectOf(changeOf(stateOf(point.snapshots), stateOf(after)), lasting);
       const key = `${isAcknowledged} ${effect.map(keyOf)}`;
       if (known.has(key) || (effect.length === 0 && !isAcknowledged)) return false;
@@ -85,15 +94,19 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
 }
 
 /** A cannot be held at a synchronous statement. These are the first ones after each commit or other message. */
-function synchronousPointsOf({ solo }: Context): number[] {
+function synchronousPointsOf({ bench, solo, onGap, isExhaustive }: Context): number[] {
   const messages = messagesOf(solo);
-  const mayChange = ({ sqlite }: Message): boolean => sqlite === undefined || sqlite.commits === true;
+  const mayChange = ({ embedded }: Message): boolean => embedded === undefined || embedded.commits === true;
   const isPoint = (i: number): boolean =>
     i > 0 &&
-    messages[i]!.sqlite?.isSynchronous === true &&
+    messages[i]!.embedded?.isSynchronous === true &&
     mayChange(messages[i - 1]!) &&
     messages.slice(i).some(mayChange);
-  return [...messages.keys()].filter(isPoint).slice(0, KILLS_MAX + 1);
+  if (isExhaustive) return [...messages.keys()].filter((i) => messages[i]!.embedded?.isSynchronous);
+  const points = [...messages.keys()].filter(isPoint);
+  if (points.length > KILLS_MAX)
+    onGap(`${bench.route} commits more than ${KILLS_MAX} times, and was not killed after the later ones`);
+  return points.slice(0, KILLS_MAX);
 }
 
 /** Sends A, kills the program at the point, and lets it recover. False in `isUp` if it does not start again. */
@@ -210,7 +223,7 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
       title: `a kill in the middle of ${route}: ${consequence}`,
       remedy:
         remedy ??
-        (messagesOf(execution).some(({ connection, sqlite }) => connection === null && sqlite === undefined)
+        (messagesOf(execution).some(({ connection, embedded }) => connection === null && embedded === undefined)
           ? "write a temporary file, and rename it."
           : "put the writes into one transaction, or let a retry finish what it finds half done."),
       ...evidenceOf(execution, mismatch),

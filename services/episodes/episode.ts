@@ -13,11 +13,15 @@ export type Context = {
   readonly solo: Execution;
   /** The scenario's `ignore`, and logs, which differ with every order and repetition. */
   readonly isIgnored: Masks["isIgnored"];
+  /** No schedule is skipped, and none is beyond a limit. */
+  readonly isExhaustive: boolean;
   /** True once a confirmation has what it looks for. */
   readonly isDone: () => boolean;
   /** Counts one schedule for these checks. */
   readonly onSchedule: (...checks: readonly CheckName[]) => void;
-  readonly onFinding: (finding: Omit<Finding, "accept" | "operation"> & { readonly check: CheckName }) => void;
+  readonly onFinding: (
+    finding: Omit<Finding, "accept" | "operation"> & { readonly check: CheckName; readonly accept?: string },
+  ) => void;
   /** An anomaly that fails no check. It is printed as a warning. */
   readonly onNote: (note: string) => void;
   readonly onGap: (reason: string) => void;
@@ -46,8 +50,9 @@ export function halfDoneCause(route: string): string {
 }
 
 /** The numbers of the messages of A that can be held. */
-export function holdsOf({ bench, solo, onGap }: Context): number[] {
-  const holds = messagesOf(solo).flatMap(({ sqlite }, i) => (sqlite?.isSynchronous ? [] : [i]));
+export function holdsOf({ bench, solo, onGap, isExhaustive }: Context): number[] {
+  const holds = messagesOf(solo).flatMap(({ embedded }, i) => (embedded?.isSynchronous ? [] : [i]));
+  if (isExhaustive) return holds;
   const count = holds.length;
   if (count > HOLDS_MAX) onGap(`${bench.route} sends ${count} messages, and was held only at the first ${HOLDS_MAX}`);
   return holds.slice(0, HOLDS_MAX);

@@ -5,9 +5,10 @@ import { type Effect, type Entry, keyOf } from "../../checkers/states/effect.ts"
 import { isObject } from "../../checkers/states/noise.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import type { Finding, FindingStep } from "../../run/episodes.ts";
+import { endsTransaction } from "../../servers/kit/statement.ts";
 import { type Compared, type Execution, hasSucceeded, type Mismatch } from "./bench.ts";
+import { isWriting, uses } from "./footprints.ts";
 import type { Sent } from "./lab.ts";
-import { mayWrite, mentions } from "./messages.ts";
 import type { Message } from "./tap.ts";
 
 /** The reply to the message at which a program is killed. */
@@ -76,38 +77,36 @@ function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | unde
   const messages = log.filter((each) => typeof each !== "string");
   const isWrong = ({ reply }: Message): boolean => reply?.startsWith("ERROR") === true || reply === NOT_SENT;
   const { extra = [], missing = [] } = mismatch === undefined ? {} : nearestOf(mismatch).difference;
-  const written = messages
-    .filter((each) => mayWrite(each.text) || isWrong(each))
-    .map(({ text }) => text)
-    .join("\n");
+  const written = messages.filter((each) => isWriting(each) || isWrong(each));
   const differing = [...extra, ...missing].map(({ collection }) => collection);
-  const isAbout = (collections: readonly Collection[], { text }: Message): boolean =>
-    collections.some((each) => mentions(text, each));
+  const isAbout = (collections: readonly Collection[], message: Message): boolean =>
+    collections.some((each) => uses(message, each));
   // What expires, such as the count of a rate limiter, matters only if it differs.
   const subjects = [
     ...differing,
-    ...change.after.filter((each) => each.isExpiring !== true && mentions(written, each)),
+    ...change.after.filter((each) => each.isExpiring !== true && written.some((message) => uses(message, each))),
   ];
   const isRelevant = (message: Message, i: number): boolean => {
-    const { who, text } = message;
+    const { who, to, statement, advice } = message;
     if (isWrong(message)) return true;
-    if (/^(?:MULTI|EXEC)$/.test(text)) return differing.some(({ name }) => name.includes(" in Redis"));
+    if (advice?.isKeyValue && statement.role !== "data")
+      return messages.some((each) => each.to === to && isAbout(differing, each));
     if (!isAbout(change.after, message)) return true;
     const later = messages.slice(i).filter((each) => each.who === who);
     const hasFailed = !hasSucceeded(sent[who === "A" ? 0 : 1] ?? sent[0]!);
     if (hasFailed && later.length === 1) return true;
     return (
-      isAbout(subjects, message) && (hasFailed || later.some((each) => mayWrite(each.text) && isAbout(subjects, each)))
+      isAbout(subjects, message) && (hasFailed || later.some((each) => isWriting(each) && isAbout(subjects, each)))
     );
   };
   const kept = new Set(messages.filter(isRelevant));
   // An empty transaction is that of a background job.
   for (const [i, begin] of messages.entries()) {
     const next = messages.slice(i + 1).find((each) => each.connection === begin.connection && kept.has(each));
-    if (!/^(?:BEGIN|START)/i.test(begin.text) || !/^(?:COMMIT|ROLLBACK)/i.test(next?.text ?? "") || isWrong(next!))
+    if (begin.statement.role !== "begin" || next === undefined || !endsTransaction(next.statement) || isWrong(next))
       continue;
     kept.delete(begin);
-    kept.delete(next!);
+    kept.delete(next);
   }
   const count = messages.length - kept.size;
   if (kept.size === 0 || count === 0) return log;

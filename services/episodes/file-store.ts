@@ -3,11 +3,14 @@ import { crc32 } from "node:zlib";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import { isSqliteFile } from "../../runtime/guests/sqlite/images.ts";
+import type { Advice } from "../../servers/kit/advice.ts";
+import { ALL, EMPTY, type Statement } from "../../servers/kit/statement.ts";
 import { readCache } from "../../sim/disk/file-data.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { eachFile } from "../../sim/disk/names.ts";
 import { readable } from "../../servers/kit/reader.ts";
 import { type Snapshot, type Store, valueIn } from "../../servers/store.ts";
+import type { SystemCall } from "../../sim/disk/system-calls.ts";
 
 type Files = Snapshot & { readonly files: ReadonlyMap<string, Buffer> };
 
@@ -19,6 +22,23 @@ const TEXT_BYTES_MAX = 1 << 20;
 
 export function isDataFile(path: string): boolean {
   return !NO_DATA.test(path);
+}
+
+export const FILE_ADVICE: Advice = {
+  anomalies: { any: "let one request at a time read and write the file, with a queue or a mutex." },
+  isKeyValue: true,
+  error: "write a temporary file and rename it, one request at a time.",
+};
+
+/** An open may create or truncate its file. */
+export function fileMessage({ name, path }: SystemCall<unknown>): {
+  text: string;
+  statement: Statement;
+  advice: Advice;
+} {
+  const places = [ALL, path.slice(0, path.lastIndexOf("/") + 1).toLowerCase()];
+  const writes = ["read", "stat", "size", "close"].includes(name) ? [] : places;
+  return { text: `${name} ${path}`, statement: { ...EMPTY, reads: places, writes }, advice: FILE_ADVICE };
 }
 
 export class FileStore implements Store<Files> {

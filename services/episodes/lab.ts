@@ -1,5 +1,6 @@
 /** The application as episodes see it, from the client's host: requests, waiting, its data, and kills. */
 import type { State } from "../../checkers/states/state.ts";
+import { type CatalogEntry, resolverOf } from "../../servers/kit/statement.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { isServer } from "../definition.ts";
@@ -53,6 +54,7 @@ export class Lab {
   readonly crashes: string[] = [];
   readonly #parts: LabParts;
   #stores: readonly Store[] = [];
+  #catalog: readonly CatalogEntry[] = [];
   #last: { readonly snapshots: Snapshots; readonly activity: number } | null = null;
 
   constructor(parts: LabParts) {
@@ -198,6 +200,12 @@ export class Lab {
     }
     await this.kill(this.programs);
     return this.read();
+  }
+
+  /** Call it after `read`. What the catalogues have listed earlier stays in force. */
+  async readCatalogs(): Promise<void> {
+    for (const store of this.#stores) this.#catalog = this.#catalog.concat((await store.catalog?.()) ?? []);
+    this.tap.resolve = resolverOf(this.#catalog);
   }
 
   /** Call it after `read`. */

@@ -8,8 +8,6 @@ import type { TappedConnection } from "./tapped-connection.ts";
 
 /** More than the connections of any usual pool. */
 const REPEATS_MAX = 110;
-const BEGIN = /^(?:BEGIN|START)/i;
-const TAKING = /^(?:BEGIN|START TRANSACTION)|starts transaction|advisory|\bNX\b/i;
 
 export async function leak(context: Context): Promise<void> {
   const { bench, solo } = context;
@@ -30,13 +28,18 @@ export async function leak(context: Context): Promise<void> {
     return execution;
   };
   // BEGIN comes last: if another statement leaks too, the cause is in the route.
-  const rank = (holdAt: number): number => Number(BEGIN.test(messagesOf(solo)[holdAt]!.text));
+  const rank = (holdAt: number): number => Number(messagesOf(solo)[holdAt]!.statement.role === "begin");
   for (const holdAt of holds.toSorted((x, y) => rank(x) - rank(y))) {
     if (context.isDone()) return;
     if (!(await failAt(context, holdAt, check))) break;
   }
-  for (const [holdAt, { sqlite, text }] of messagesOf(solo).entries()) {
-    if (sqlite?.isInTransaction !== true || /^(?:COMMIT|END|ROLLBACK|RELEASE)\b/i.test(text) || context.isDone())
+  for (const [holdAt, { embedded, isInTransaction, statement }] of messagesOf(solo).entries()) {
+    if (
+      embedded === undefined ||
+      !isInTransaction ||
+      statement.reads.length + statement.writes.length === 0 ||
+      context.isDone()
+    )
       continue;
     await bench.execute(async (session) => {
       Object.assign(bench.lab.tap, { instead: "fail", holdAt });
@@ -44,7 +47,10 @@ export async function leak(context: Context): Promise<void> {
     });
     context.onSchedule("releases-resources");
   }
-  const first = messagesOf(solo).findIndex(({ text }) => TAKING.test(text));
+  const first = messagesOf(solo).findIndex(
+    ({ isInTransaction, statement }) =>
+      context.isExhaustive || isInTransaction || statement.locks || statement.isUnknown,
+  );
   for (const holdAt of first < 0 ? [] : holds.filter((each) => each >= first)) {
     if (context.isDone()) return;
     await check(() => bench.execute((session) => abortAt(context, session, holdAt)));
@@ -115,9 +121,10 @@ async function failAt(
       context.onFinding({
         check: "releases-resources",
         // All routes begin their transactions with the same code.
-        cause: BEGIN.test(messagesOf(solo)[holdAt]!.text)
-          ? "the pool after a failed BEGIN"
-          : `the pool of ${bench.route}`,
+        cause:
+          messagesOf(solo)[holdAt]!.statement.role === "begin"
+            ? "the pool after a failed BEGIN"
+            : `the pool of ${bench.route}`,
         title: `each failed statement of ${bench.route} keeps a connection, and after ${failed.size} the pool is empty`,
         remedy: "release the connection in a finally block that also covers BEGIN.",
         ...evidence,

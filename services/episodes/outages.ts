@@ -2,10 +2,14 @@
 import { type Execution, messagesOf } from "./bench.ts";
 import type { Context } from "./episode.ts";
 import { evidenceOf, placesOf, responseText } from "./evidence.ts";
+import { isTested } from "./plan.ts";
 
 const TRIES = 3;
 
-/** Unless `isAlways`, only for a request with work after its response, which a worker that has stopped would miss. */
+/**
+ * Each server is stopped for the first write that uses it, and for every request with work after its response, which
+ * a worker that has stopped would miss.
+ */
 export async function outage(context: Context, isAlways: boolean): Promise<void> {
   const { bench, solo, isIgnored } = context;
   const { lab, route } = bench;
@@ -13,9 +17,13 @@ export async function outage(context: Context, isAlways: boolean): Promise<void>
   const hasWorker =
     bench.profile.isLate ||
     messages.some(({ from, text }) => from !== messages[0]!.from || /\bbull(?:mq)?\}?:/.test(text));
-  if (!isAlways && !hasWorker) return;
+  const earlier = bench.profiles.filter(
+    (_, i) => i < bench.profiles.indexOf(bench.profile) && isTested(bench.flow.steps[i]!),
+  );
   for (const server of lab.servers.filter((name) => messages.some(({ to }) => to === name))) {
     if (context.isDone()) return;
+    const isFirst = !earlier.some((each) => each.messages.some(({ to }) => to === server));
+    if (!isAlways && !hasWorker && !isFirst) continue;
     const downUs = lab.recoveryUs;
     await lab.kill([server], () => lab.sleep(downUs));
     context.onSchedule("recovers");

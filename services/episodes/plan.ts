@@ -13,12 +13,18 @@ export type EpisodeValue = {
   readonly hasOtherAccount?: true;
   /** For a crash or an outage: it is tested even if the step has no work after its response. */
   readonly isAlways?: true;
+  /** Another step of the flow with the same route, which this run has tested. */
+  readonly like?: number;
+  /** How many more steps with this route no run tests. */
+  readonly omitted?: number;
 };
 
 /** Steps with the same route are tested separately if their bodies have other fields, up to this many. */
 const FORMS_MAX = 3;
+/** Of the other steps with that route in its flow, a run tests the last ones, which are nearest to any limit. */
+const REPEATS_MAX = 2;
 
-export function planEpisodes(flows: readonly Flow[]): PlannedOperation[][] {
+export function planEpisodes(flows: readonly Flow[], isExhaustive = false): PlannedOperation[][] {
   const forms = new Map<string, Set<string>>();
   const isNew = (step: Step): boolean => {
     const route = namesOf(step).join();
@@ -29,17 +35,36 @@ export function planEpisodes(flows: readonly Flow[]): PlannedOperation[][] {
     return true;
   };
   const [writes, others]: PlannedOperation[][][] = [[], []];
+  const planned = new Set<Step>();
+  const isLeft = (step: Step, route: unknown): boolean =>
+    !planned.has(step) && isTested(step) && routeOfStep(step) === route;
   // A longer flow has more partners for a race.
   for (const flow of flows.toSorted((x, y) => y.steps.length - x.steps.length)) {
-    const chosen = [...flow.steps.keys()].filter((index) => isNew(flow.steps[index]!));
-    for (const index of chosen.filter((each) => isTested(flow.steps[each]!)))
-      writes!.push(episodesOf(flow, index, writes!.length === 0));
+    const chosen = [...flow.steps.keys()].filter((index) => isExhaustive || isNew(flow.steps[index]!));
+    for (const index of chosen) planned.add(flow.steps[index]!);
+    for (const like of chosen.filter((each) => isTested(flow.steps[each]!))) {
+      const route = routeOfStep(flow.steps[like]!);
+      const repeats = [...flow.steps.keys()].filter((i) => isLeft(flow.steps[i]!, route)).slice(-REPEATS_MAX);
+      for (const index of repeats) planned.add(flow.steps[index]!);
+      writes!.push([
+        ...episodesOf(flow, like, isExhaustive || writes!.length === 0),
+        ...repeats.flatMap((index) => episodesOf(flow, index, false).map((each) => extended(each, { like }))),
+      ]);
+    }
     const rest = chosen
       .filter((each) => !isTested(flow.steps[each]!))
       .map((index) => operationOf("other", flow, index));
     if (rest.length > 0) others!.push(rest);
   }
+  for (const run of writes!) {
+    const omitted = flows.flatMap(({ steps }) => steps).filter((step) => isLeft(step, run[0]!.key)).length;
+    if (omitted > 0) run[0] = extended(run[0]!, { omitted });
+  }
   return [...writes!, ...others!];
+}
+
+function extended(operation: PlannedOperation, more: Partial<EpisodeValue>): PlannedOperation {
+  return { ...operation, value: { ...(operation.value as EpisodeValue), ...more } };
 }
 
 /** The steps that can be sent in place of this one: one for each request, the nearest first. */
@@ -49,7 +74,7 @@ export function partnersOf({ steps }: Flow, index: number): number[] {
   const forms = new Set([formOf(steps[index]!)]);
   return [...steps.keys()]
     .sort((x, y) => Math.abs(x - index) - Math.abs(y - index) || x - y)
-    .filter((i) => (steps[i]!.status ?? 200) < 400 && referencesOf(steps[i]!).every((name) => names.includes(name)))
+    .filter((i) => referencesOf(steps[i]!).every((name) => names.includes(name)))
     .filter((i) => !forms.has(formOf(steps[i]!)) && forms.add(formOf(steps[i]!)));
 }
 
@@ -79,7 +104,7 @@ export function asOtherAccount({ steps }: Flow, index: number): Step | undefined
     : undefined;
 }
 
-function isTested(step: Step): boolean {
+export function isTested(step: Step): boolean {
   return isWrite(methodOf(step)) && (step.status ?? 200) < 400;
 }
 

@@ -3,8 +3,8 @@ import { type Change, changeOf } from "../../checkers/states/change.ts";
 import { type Flow, isExpected, type Step } from "../flows/flow.ts";
 import type { HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
-import { mentions } from "./messages.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
+import type { Message } from "./tap.ts";
 
 /** The data and the session before a step. `boots` and `madeUs` determine whether that session is still valid. */
 export type Point = {
@@ -20,8 +20,7 @@ export type Profile = {
   /** It got the response that its step expects. */
   readonly works: boolean;
   readonly change: Change;
-  /** The texts of its messages. */
-  readonly text: string;
+  readonly messages: readonly Message[];
   /** Its work goes on after the programs have fallen silent. */
   readonly isLate: boolean;
   /** It ended a program, or left a transaction open. */
@@ -84,7 +83,7 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
     await lab.untilQuiet();
     const [early, activity] = [await lab.peek(), tap.activity];
     await lab.sleep(lab.settleUs);
-    const text = tap.messages.map((each) => each.text).join("\n");
+    const { messages } = tap;
     if (!(await lab.untilClosed())) await lab.kill(lab.programs);
     await lab.untilUp();
     snapshots = early !== null && tap.activity === activity && lab.boots === point.boots ? early : await lab.read();
@@ -95,19 +94,14 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
       status: response.status,
       works: isExpected(step, response),
       change,
-      text,
+      messages,
       isLate,
       isHarmful: lab.boots > point.boots,
     });
     session = session.after(step, response);
   }
+  // A step may have changed the schema.
+  await lab.readCatalogs();
+  for (const each of profiles.flatMap(({ messages }) => messages)) each.statement = tap.resolve(each.statement);
   return profiles;
-}
-
-/** Whether the one changes data that the other uses. */
-export function affects({ change }: Profile, other: Profile): boolean {
-  return change.changed.some(
-    ({ collection }) =>
-      mentions(other.text, collection) || other.change.changed.some((each) => each.collection.name === collection.name),
-  );
 }

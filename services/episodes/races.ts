@@ -1,13 +1,13 @@
 /** Holds A at each of its messages while B runs, and compares with the serial orders: `as-if-serial` and `no-new-errors`. */
 import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
-import type { Session } from "../flows/session.ts";
 import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./bench.ts";
 import { anomalyOf, errorOf } from "./causes.ts";
 import { type Context, holdsOf, withoutJobs } from "./episode.ts";
 import { evidenceOf } from "./evidence.ts";
-import type { Sent } from "./lab.ts";
-import { isPlainRead, mayWrite, mentions } from "./messages.ts";
-import { affects, NUMBER } from "./profile.ts";
+import { footprintOf, isWriting } from "./footprints.ts";
+import { NUMBER } from "./profile.ts";
+import { areIndependent, areTransparent, equalsPreviousHold, isAwaited, rivalsIn } from "./reduction.ts";
+import type { Held, Message } from "./tap.ts";
 
 /** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. `asOther` is A from another account. */
 export type Partner = { readonly index: number; readonly hasOtherValues: boolean; readonly asOther?: Step | undefined };
@@ -20,82 +20,89 @@ type Pair = {
   readonly alone: Reference;
 };
 
+/** The number of A's message. Without one, both requests are sent at once. */
+type Hold = { readonly at: number | null; readonly isOfReply?: true };
+/** `hasWaited`: B could not finish while A was held. */
+type Race = { readonly execution: Execution; readonly held: Held | null; readonly hasWaited: boolean };
+
 const NOTHING: Reference = { key: "", label: "neither", script: async () => [] };
-const SQLITE_REMEDY = "add a constraint, or check and write in one statement or in one transaction (BEGIN IMMEDIATE).";
 
 export async function race(context: Context, partner: Partner): Promise<void> {
-  const { bench, solo } = context;
-  if (!isWorthIt(context, partner)) return;
+  const { bench } = context;
   const { isLate, alwaysBoots } = bench;
-  bench.isLate ||= bench.profiles[partner.index]!.isLate;
+  const profile = bench.profiles[partner.index]!;
   const pair = pairOf(context, partner);
-  if (partner.asOther !== undefined && !hasSucceeded((await bench.reference(pair.alone)).sent[0]!)) {
-    bench.isLate = isLate;
-    return;
-  }
-  // Between two synchronous statements A may wait for something that is no message, such as a password hash.
-  const hasGaps = messagesOf(solo).length === 0 || messagesOf(solo).some(({ sqlite }) => sqlite?.isSynchronous);
-  const holds = [...distinctHolds(context, partner), ...(hasGaps ? [null] : [])];
-  const raceAll = async (counts: boolean): Promise<void> => {
-    for (const holdAt of holds) {
-      if (context.isDone()) return;
-      const execution = await bench.execute((session) => interleave(context, pair, session, holdAt));
-      if (counts) context.onSchedule("as-if-serial", "no-new-errors");
-      if (execution.sent.length === 2) await judge(context, pair, execution);
-    }
-  };
-  await raceAll(true);
+  if (profile !== bench.profile && (profile.status === null || profile.isHarmful))
+    return context.onGap(`races with ${routeOfStep(pair.other)}, which fails without any fault`);
+  for (const [host, why] of context.solo.undecoded)
+    if (why === "broken") context.onUntested(`its traffic with ${host} could not be decoded`);
+    else context.onGap(`the traffic with ${host} is not decoded, so no request was held there`);
+  bench.isLate ||= profile.isLate;
+  let { raced, unreached } = await raceAll(context, pair);
   // B may have changed what the programs keep in memory, such as a session.
-  if (
-    !alwaysBoots &&
-    !context.isDone() &&
-    methodOf(pair.other) !== "GET" &&
-    !bench.isAsUsual(await bench.execute(bench.once.script))
-  ) {
+  const mayBeSpoiled = unreached > 0 || methodOf(pair.other) !== "GET";
+  if (!alwaysBoots && !context.isDone() && mayBeSpoiled && !bench.isAsUsual(await bench.execute(bench.once.script))) {
     bench.alwaysBoots = true;
     bench.forgetReferences();
-    await raceAll(false);
+    ({ raced, unreached } = await raceAll(context, pair, true));
     bench.reboot();
   }
+  for (let i = 0; i < raced; i++) context.onSchedule("as-if-serial", "no-new-errors");
+  if (unreached > 0) context.onUntested("a hold was not reached: the request behaves differently when it is repeated");
   Object.assign(bench, { isLate, alwaysBoots });
 }
 
-function isWorthIt({ bench, solo }: Context, { index, hasOtherValues }: Partner): boolean {
-  const [own, other] = [bench.profile, bench.profiles[index]!];
-  if (own === other) return !hasOtherValues || mayMeetOtherValues(solo);
-  if (other.status === null || other.isHarmful) return false;
-  if (other.change.changed.length > 0) return affects(own, other) || affects(other, own);
-  // A read can only fail on a state between two writes.
-  return affects(own, other) && messagesOf(solo).filter(({ text }) => mayWrite(text)).length > 1;
-}
-
-/** A request with other values uses the same data if A changes rows, or reads a table that it adds to, as for a limit. */
-function mayMeetOtherValues(solo: Context["solo"]): boolean {
-  const reads = messagesOf(solo).filter(({ text }) => !mayWrite(text));
-  return solo.change.changed.some(
-    ({ collection, removed }) => removed.length > 0 || reads.some(({ text }) => mentions(text, collection)),
-  );
-}
-
-/**
- * Holding A before or after a message is the same if that is a query of tables which B does not change. A B that changes
- * nothing sees only A's writes.
- */
-function distinctHolds(context: Context, { index }: Partner): number[] {
-  const { change, text } = context.bench.profiles[index]!;
-  const messages = messagesOf(context.solo);
-  const written = text.split("\n").filter(mayWrite).join("\n");
-  const changed = change.after.filter(
-    (each) => mentions(written, each) || change.changed.some(({ collection }) => collection.name === each.name),
-  );
-  return holdsOf(context).filter((holdAt) => {
-    const before = messages[holdAt - 1]?.text;
-    if (change.changed.length === 0 && context.bench.profile !== context.bench.profiles[index])
-      return before !== undefined && !isPlainRead(before) && !/^(?:BEGIN|START)/i.test(before);
-    if (before === undefined || !isPlainRead(before) || messages[holdAt - 1]!.sqlite?.isSynchronous) return true;
-    // A query that names no table may use a view or a function.
-    return changed.some((each) => mentions(before, each)) || !change.after.some((each) => mentions(before, each));
-  });
+/** With `sharesMemory`, the requests are known to affect each other without any message. */
+async function raceAll(
+  context: Context,
+  pair: Pair,
+  sharesMemory = false,
+): Promise<{ raced: number; unreached: number }> {
+  const { bench, solo } = context;
+  const counts = { raced: 0, unreached: 0 };
+  const messages = messagesOf(solo);
+  const alone = await bench.reference(pair.alone);
+  const isReadOnly = !messagesOf(alone).some(isWriting);
+  // Requests of one route run the same code, and so share its variables.
+  const isRival = pair.other.request === bench.step.request && hasSucceeded(alone.sent[0]!);
+  const prunes = !context.isExhaustive && !sharesMemory && !isRival && areTransparent(solo, alone);
+  if (prunes && areIndependent(solo, alone)) return counts;
+  const check = async (hold: Hold): Promise<Race> => {
+    const outcome = await interleave(context, pair, hold);
+    if (outcome.execution.sent.length === 2) {
+      counts.raced++;
+      await judge(context, pair, outcome.execution);
+    }
+    // Otherwise A has done its work with fewer messages, or a timer had sent this one.
+    else if (!bench.isAsUsual(outcome.execution)) counts.unreached++;
+    return outcome;
+  };
+  /** What B has sent at the previous hold; null if that says nothing about the next. */
+  let rivals: readonly Message[] | null = null;
+  for (const at of holdsOf(context)) {
+    if (context.isDone()) return counts;
+    if (rivals !== null && equalsPreviousHold(messages, at, rivals)) continue;
+    // Before A's only pending message, a B that writes nothing runs as it does alone.
+    if (prunes && isReadOnly && at === 0 && isAwaited(messages, 0)) {
+      rivals = messagesOf(alone);
+      continue;
+    }
+    const { execution, held, hasWaited } = await check({ at });
+    const isAligned = held !== null && footprintOf(held.message) === footprintOf(messages[at]!);
+    rivals = prunes && isAligned && !hasWaited ? [...messagesOf(alone), ...rivalsIn(execution, solo)] : null;
+    // B cannot overtake A on a connection that they share. It can while A waits for a slow reply on another.
+    const before = messages[at - 1];
+    if (before === undefined || !(hasWaited || context.isExhaustive)) continue;
+    if (before.connection === null) {
+      if (held?.blocksB && !before.embedded?.isSynchronous)
+        context.onGap(`races of ${bench.route} on its shared connection to ${held.message.to}: test two replicas`);
+    } else if (before.connection !== messages[at]!.connection || context.isExhaustive)
+      await check({ at: at - 1, isOfReply: true });
+  }
+  // Between two synchronous statements A may wait for something that is no message, such as a password hash.
+  const hasGaps = messages.length === 0 || messages.some(({ embedded }) => embedded?.isSynchronous);
+  if (hasGaps && !context.isDone()) await check({ at: null });
+  return counts;
 }
 
 function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner): Pair {
@@ -122,26 +129,32 @@ function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner)
   return { other, bodyNumber, isSame, serial: isSame ? [first] : [first, second], alone };
 }
 
-/** Without `holdAt`, both are sent at once. Returns only A if that has no such message. */
+/** The execution has only A if that has no such message. */
 async function interleave(
   { bench, solo }: Context,
   { other, bodyNumber }: Pair,
-  session: Session,
-  holdAt: number | null,
-): Promise<Sent[]> {
+  { at, isOfReply }: Hold,
+): Promise<Race> {
   const { lab } = bench;
   const { tap } = lab;
-  const a = holdAt === null ? lab.send(bench.step, session) : await bench.sendHeld(session, holdAt);
-  if (holdAt !== null && tap.held === null) return [a];
-  tap.isAtOnce = holdAt === null;
-  // Statements at the same instant would count as those of one request.
-  if (tap.isAtOnce && messagesOf(solo).length > 0) await lab.sleep(10);
-  tap.running = ["B"];
-  const b = lab.send(other, session, { replica: 1, bodyNumber });
-  // If it falls silent without a response, it waits for a lock or a connection of A.
-  await lab.untilQuiet(() => b.response !== undefined);
-  tap.running = b.response === undefined ? ["A", "B"] : ["A"];
-  return [a, b];
+  let [held, hasWaited] = [null as Held | null, false];
+  const execution = await bench.execute(async (session) => {
+    if (isOfReply) tap.instead = "reply";
+    const a = at === null ? lab.send(bench.step, session) : await bench.sendHeld(session, at);
+    ({ held } = tap);
+    if (at !== null && held === null) return [a];
+    tap.isAtOnce = at === null;
+    // Statements at the same instant would count as those of one request.
+    if (tap.isAtOnce && messagesOf(solo).length > 0) await lab.sleep(10);
+    tap.running = ["B"];
+    const b = lab.send(other, session, { replica: 1, bodyNumber });
+    // If it falls silent without a response, it waits for a lock or a connection of A.
+    await lab.untilQuiet(() => b.response !== undefined);
+    hasWaited = b.response === undefined || held?.blocksB === true;
+    tap.running = b.response === undefined ? ["A", "B"] : ["A"];
+    return [a, b];
+  });
+  return { execution, held, hasWaited };
 }
 
 async function judge(context: Context, pair: Pair, execution: Execution): Promise<void> {
@@ -161,13 +174,15 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
   if (mismatch !== null) {
     // An earlier episode may have emptied the pool, for example. `race` then repeats them with a boot for each.
     if (!bench.alwaysBoots && !bench.isAsUsual(await bench.execute(bench.once.script))) return;
-    const { cause, remedy } = anomalyOf(mismatch, bench.route, isSelf);
-    const isOfSqlite = messagesOf(execution).some(({ sqlite }) => sqlite !== undefined);
+    let isOneRefused = hasA === true && hasB === true;
+    for (const each of pair.serial) isOneRefused &&= !(await bench.reference(each)).sent.every(hasSucceeded);
+    const { cause, name, remedy } = anomalyOf(execution, mismatch, { route: bench.route, isSelf, isOneRefused });
     context.onFinding({
       check: "as-if-serial",
       cause,
-      title: `${routes} at once: ${cause.replace(` of ${bench.route}`, "")}`,
-      remedy: isOfSqlite && remedy.includes("FOR UPDATE") ? SQLITE_REMEDY : remedy,
+      accept: `as-if-serial: ${name}`,
+      title: `${routes} at once: ${name.replace(` of ${bench.route}`, "")}`,
+      remedy,
       ...evidenceOf(execution, mismatch),
     });
     return;

@@ -15,7 +15,7 @@ export async function repeat(context: Context): Promise<void> {
   const reads = profiles.filter((_, i) => methodOf(flow.steps[i]!) === "GET");
   const ofReads = new Set(reads.flatMap(({ change }) => change.changed.map(({ collection }) => collection.name)));
   // Its relay publishes each of them.
-  const hasOutbox = /outbox/i.test(bench.profile.text);
+  const hasOutbox = bench.profile.messages.some(({ text }) => /outbox/i.test(text));
   const isIgnored: Masks["isIgnored"] = (collection, field) => {
     if (withoutJobs(context)(collection, field)) return true;
     if (field !== null) return VERSION.test(field);

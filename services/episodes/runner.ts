@@ -15,6 +15,7 @@ import { outage } from "./outages.ts";
 import { asOtherAccount, type EpisodeValue, partnersOf } from "./plan.ts";
 import { type Profile, profilesOf } from "./profile.ts";
 import { race } from "./races.ts";
+import { repeatsTestedStep } from "./reduction.ts";
 import { repeat } from "./repeats.ts";
 
 export type Rules = {
@@ -23,6 +24,7 @@ export type Rules = {
   readonly accept: readonly string[];
   /** The routes that are known not to work. */
   readonly skipped: readonly string[];
+  readonly isExhaustive?: boolean;
 };
 
 type Found = Map<string, Omit<Finding, "operation">>;
@@ -49,10 +51,9 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
   outage: (context, { isAlways }) => outage(context, isAlways === true),
   // A read that changes something, such as a cache, a counter or a session.
   other: async (context, { step }) => {
-    if (context.solo.change.changed.length === 0) return;
+    if (context.solo.change.changed.length === 0 && !context.isExhaustive) return;
     for (const index of [step, ...partnersOf(context.bench.flow, step)])
-      if (context.bench.profiles[index]!.change.changed.length > 0)
-        await race(context, { index, hasOtherValues: false });
+      await race(context, { index, hasOtherValues: false });
   },
 };
 
@@ -133,7 +134,12 @@ export class Runner {
     const { change, isHarmful, status, works } = (await this.#profilesOf(lab, flow))[value.step]!;
     if (f === "other")
       this.#record(flow.steps[value.step]!, works ? null : `it gets ${status ?? "no response"} without any fault`);
-    if (f === "other" && change.changed.length === 0 && !isHarmful) return;
+    if (f === "other" && change.changed.length === 0 && !isHarmful && !this.#rules.isExhaustive) return;
+    if (value.omitted !== undefined)
+      this.onGap(`${value.omitted} more of the steps with ${operation.key}: use --exhaustive`);
+    if (value.like !== undefined && !works)
+      return this.onGap(`a later step with ${operation.key}, which fails without any fault`);
+    if (repeatsTestedStep(value, this.#profiles.get(flow)!)) return;
     if (this.#station?.bench.step !== flow.steps[value.step])
       this.#station = await this.#open(lab, flow, value.step, false);
     const station = this.#station!;
@@ -154,13 +160,15 @@ export class Runner {
     for (const name of bench.noise.collections)
       this.#report.notes.add(`${name} is not compared: the number of its rows differs between equal executions`);
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
+    const accepted = [...found].flatMap(([key, { check, cause }]) =>
+      [key, `${check}: ${cause}`].some((each) => this.#rules.accept.includes(each)) ? [key] : [],
+    );
     found.clear();
     if (wanted.includes(`all-or-nothing: ${bench.route}`))
       this.#judged.add(`no-new-errors: ${halfDoneCause(bench.route)}`);
     for (const key of wanted) this.#judged.add(key);
-    for (const key of wanted.filter((each) => this.#rules.accept.includes(each)))
-      this.#report.notes.add(`accepted: ${key}`);
-    const open = wanted.filter((key) => !this.#rules.accept.includes(key));
+    for (const key of accepted) this.#report.notes.add(`accepted: ${key}`);
+    const open = wanted.filter((key) => !accepted.includes(key));
     if (open.length === 0) return;
     lab.tap.wantsSites = true;
     const fresh = await this.#open(lab, flow, value.step, true);
@@ -237,6 +245,7 @@ export class Runner {
         field === null
           ? isLog(collection) || ignore.includes(collection.name)
           : ATTEMPTS.test(field) || ignore.includes(`${collection.name}.${field}`),
+      isExhaustive: this.#rules.isExhaustive === true,
       isDone: () => wanted?.every((key) => found.has(key)) === true,
       onSchedule: (...checks) => {
         if (wanted !== null) return;
@@ -269,7 +278,7 @@ function gapsOf(reasons: ReadonlyMap<string, string>): RouteGap[] {
 /** Keeps the first finding of each cause. */
 function adding(found: Found): Context["onFinding"] {
   return (finding) => {
-    const accept = `${finding.check}: ${finding.cause}`;
+    const accept = finding.accept ?? `${finding.check}: ${finding.cause}`;
     if (!found.has(accept)) found.set(accept, { ...finding, accept });
   };
 }

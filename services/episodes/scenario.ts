@@ -31,8 +31,13 @@ const EVENTS_MAX = 20_000_000;
 const LATENCY_US = 200;
 
 export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
+  let exhaustive: EpisodeRuns | undefined;
+  return { ...runsOf(parts), exhaustive: () => (exhaustive ??= runsOf({ ...parts, isExhaustive: true })) };
+}
+
+function runsOf(parts: EpisodeParts): EpisodeRuns {
   const { random, layout, settleUs, timeoutUs } = parts;
-  const runs = planEpisodes(parts.flows);
+  const runs = planEpisodes(parts.flows, parts.isExhaustive);
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {
     if (!states.has(context))

@@ -3,14 +3,16 @@
  * knows which transactions are open.
  */
 import { eventHooks, guestCallSite } from "../../runtime/event-hooks.ts";
-import { sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
+import type { Advice } from "../../servers/kit/advice.ts";
+import type { Response } from "../../servers/kit/reader.ts";
+import { resolverOf, type Statement } from "../../servers/kit/statement.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { type SystemCalls, systemCallsOf, withSystemCalls } from "../../sim/disk/system-calls.ts";
 import type { Host, Net } from "../../sim/host.ts";
 import { hostWith } from "../simulated/connections.ts";
-import { isDataFile } from "./file-store.ts";
+import { fileMessage, isDataFile } from "./file-store.ts";
 import { TappedConnection } from "./tapped-connection.ts";
-import { TappedSqlite } from "./tapped-sqlite.ts";
+import { TappedEmbedded } from "./tapped-embedded.ts";
 
 export type Who = "A" | "B";
 
@@ -20,19 +22,31 @@ export type Message = {
   readonly tag?: Who | undefined;
   /** The program that sent it. */
   readonly from: string;
-  /** The host that it is for; the program's own for a file operation or for SQLite. */
+  /** The host that it is for; the program's own for a file operation or an embedded database. */
   readonly to: string;
   site: string | undefined;
-  /** Null for a file operation, and for SQLite. */
+  /** Null for a file operation, and for an embedded database. */
   readonly connection: TappedConnection | null;
+  /** For display only, as is `reply`. */
   text: string;
+  statement: Statement;
+  readonly advice?: Advice | undefined;
   reply?: string;
-  /** For a statement of SQLite. `commits`: data was changed and committed when it ended. */
-  sqlite?: { readonly isSynchronous?: true; readonly isInTransaction?: boolean; readonly commits?: boolean };
+  error?: Response["error"];
+  /** A transaction was open before or after it. */
+  isInTransaction?: boolean;
+  /** The tap's `activity` at those moments. */
+  readonly sentAt: number;
+  answeredAt?: number;
+  /** For a statement of an embedded database. `commits`: data was changed and committed when it ended. */
+  embedded?: { readonly isSynchronous?: true; readonly commits?: boolean };
 };
 
-/** What is held. `pass` lets it go on, in an event of its host. */
-export type Held = { readonly message: Message; pass: () => void; isReleased: boolean };
+export type Draft = Pick<Message, "text" | "statement" | "advice" | "embedded"> &
+  Partial<Pick<Message, "to" | "connection" | "site">> & { readonly who?: Who | undefined };
+
+/** What is held. `pass` lets it go on, in an event of its host. `blocksB`: a message of B is queued behind it. */
+export type Held = { readonly message: Message; pass: () => void; isReleased: boolean; blocksB?: true };
 
 const POLL_US = { min: 200, max: 20_000 };
 const MESSAGES_MAX = 10_000;
@@ -43,8 +57,15 @@ export class Tap {
   held: Held | null = null;
   /** The number of the message of A to hold, from 0. */
   holdAt: number | null = null;
-  /** What happens to that message instead: the program is killed before a synchronous one, or it fails in SQLite. */
-  instead: "kill" | "fail" | null = null;
+  /**
+   * What happens to that message instead: the program is killed before a synchronous one, an embedded database fails it,
+   * or it is sent and its reply is held.
+   */
+  instead: "kill" | "fail" | "reply" | null = null;
+  /** Completes a statement with the catalogues of the servers. */
+  resolve: (statement: Statement) => Statement = resolverOf([]);
+  /** The hosts with traffic since `begin` that is in no known protocol, or that has broken its decoder. */
+  undecoded: Map<string, "unknown" | "broken"> = new Map();
   killed: Message | null = null;
   failing: Message | null = null;
   /** A and B were sent at once, and neither is held. */
@@ -60,13 +81,13 @@ export class Tap {
   /** Between `begin` and `end`. */
   #isFollowing = false;
   readonly connections: Set<TappedConnection> = new Set();
-  /** The open transactions of MongoDB, which belong to no connection, each with its first message. */
+  /** The open transactions that belong to no connection, each with its first message. */
   readonly sessions: Map<string, Message> = new Map();
   /** The programs whose present boot listens on a port. */
   readonly listening: Set<string> = new Set();
   readonly files: Map<string, FileSystem> = new Map();
   readonly #sites: Map<string, string> = new Map();
-  readonly #sqlite: Map<string, TappedSqlite> = new Map();
+  readonly #embedded: Map<string, TappedEmbedded> = new Map();
   #count = 0;
   /** The requests that have had a reply and not sent since. The next message is most likely theirs. */
   #answered: Who[] = [];
@@ -76,14 +97,16 @@ export class Tap {
     this.release();
     this.#isFollowing = this.wantsSites;
     this.log = [];
+    this.undecoded = new Map();
     [this.holdAt, this.instead, this.killed, this.failing, this.isAtOnce] = [null, null, null, null, false];
     this.running = ["A"];
     this.#count = 0;
     this.#answered = [];
   }
 
-  /** Returns the log without what has no text, such as the goodbye of a connection. */
+  /** Returns the log without the requests that were never completed. */
   end(): Tap["log"] {
+    for (const each of this.messages) each.statement = this.resolve(each.statement);
     this.#isFollowing = false;
     // The first statement on a new connection has no stack of its caller, but the same statement elsewhere has.
     const shapeOf = ({ text }: Message): string => text.replace(/'(?:[^']|'')*'|\S*\d\S*/g, "");
@@ -93,7 +116,7 @@ export class Tap {
     for (const [i, each] of messages.entries()) {
       // The first statement on a new connection belongs to the request that goes on with it.
       const next = messages.slice(i + 1).find(({ connection }) => connection === each.connection);
-      each.who = each.tag ?? (/^(?:BEGIN|START)/i.test(each.text) ? next?.tag : undefined) ?? each.who;
+      each.who = each.tag ?? (each.statement.role === "begin" ? next?.tag : undefined) ?? each.who;
     }
     return this.log.filter((each) => typeof each === "string" || each.text !== "");
   }
@@ -108,10 +131,10 @@ export class Tap {
 
   /** The message that began each. */
   get transactions(): Message[] {
-    const ofSqlite = [...this.#sqlite.values()].flatMap(({ transactions }) => transactions);
+    const embedded = [...this.#embedded.values()].flatMap(({ transactions }) => transactions);
     return [
       ...[...this.connections].flatMap(({ transaction }) => transaction ?? []),
-      ...ofSqlite,
+      ...embedded,
       ...this.sessions.values(),
     ];
   }
@@ -125,7 +148,8 @@ export class Tap {
   release(): void {
     if (this.held === null) return;
     this.held.isReleased = true;
-    this.log.push(this.held.message);
+    if (this.log.includes(this.held.message)) this.log.push("the reply reaches A");
+    else this.log.push(this.held.message);
     this.held = null;
     this.#answered = [];
   }
@@ -134,7 +158,8 @@ export class Tap {
   forget(name: string): void {
     this.#isFollowing = false;
     this.listening.delete(name);
-    if (this.#sqlite.delete(name)) sqliteOn(this.files.get(name)!).databases = null;
+    this.#embedded.get(name)?.close();
+    this.#embedded.delete(name);
     if (this.held?.message.from === name) this.held = null;
     for (const each of this.connections) if (each.from === name) this.connections.delete(each);
     for (const [id, { from }] of this.sessions) if (from === name) this.sessions.delete(id);
@@ -144,8 +169,7 @@ export class Tap {
   watched(host: Host, port: number | null): Host {
     const calls = systemCallsOf(host.disk);
     this.files.set(host.name, calls.fileSystem);
-    this.#sqlite.set(host.name, new TappedSqlite(this, host));
-    sqliteOn(calls.fileSystem).watcher = this.#sqlite.get(host.name)!;
+    this.#embedded.set(host.name, new TappedEmbedded(this, host));
     let arrival: { readonly who: Who; readonly atUs: number } | undefined;
     if (this.wantsSites) {
       eventHooks().followsCallSites = () => this.#isFollowing;
@@ -172,7 +196,7 @@ export class Tap {
     const submit: SystemCalls["submit"] = (call) => {
       if (!isDataFile(call.path)) return calls.submit(call);
       return new Promise((resolve, reject) => {
-        const message = this.send(host, host.name, null, `${call.name} ${call.path}`, () => pass());
+        const message = this.send(host, fileMessage(call), () => pass());
         const pass = (): void =>
           void calls
             .submit(call)
@@ -186,21 +210,16 @@ export class Tap {
   }
 
   /** Records a message. If that is `held` afterwards, `pass` is called at its release. Without `pass` it cannot be held. */
-  send(
-    host: Host,
-    to: string,
-    connection: TappedConnection | null,
-    text: string,
-    pass: (() => void) | null,
-    known: Pick<Message, "sqlite"> & { readonly site?: string | undefined; readonly who?: Who | undefined } = {},
-  ): Message {
-    const who = known.who ?? (this.running.length === 1 ? this.running[0]! : (this.#answered.shift() ?? "B"));
-    const site = known.site ?? (this.#isFollowing ? guestCallSite()?.() : undefined);
-    const tag = this.#isFollowing && known.sqlite === undefined ? (eventHooks().tag?.() as Who | undefined) : undefined;
-    const message = { ...known, who, tag, from: host.name, to, site, connection, text };
-    this.activity++;
+  send(host: Host, draft: Draft, pass: (() => void) | null): Message {
+    const { to = host.name, connection = null } = draft;
+    const who = draft.who ?? (this.running.length === 1 ? this.running[0]! : (this.#answered.shift() ?? "B"));
+    const site = draft.site ?? (this.#isFollowing ? guestCallSite()?.() : undefined);
+    const tag =
+      this.#isFollowing && draft.embedded === undefined ? (eventHooks().tag?.() as Who | undefined) : undefined;
+    const message = { ...draft, who, tag, from: host.name, to, site, connection, sentAt: this.activity++ };
     if (who !== "A" || this.#count++ !== this.holdAt || this.held !== null) {
       if (connection?.isHeld !== true) this.list(message);
+      else if (who === "B" && this.held !== null) this.held.blocksB = true;
       return message;
     }
     if (pass === null && this.instead === "kill") {
@@ -226,8 +245,9 @@ export class Tap {
     if (this.log.length < MESSAGES_MAX) this.log.push(message);
   }
 
-  answer({ who }: Message): void {
-    this.activity++;
+  answer(message: Message): void {
+    const { who } = message;
+    message.answeredAt = this.activity++;
     if (!this.#answered.includes(who)) this.#answered.push(who);
   }
 }

@@ -1,54 +1,16 @@
 /** One outgoing connection of a program under the tap: cuts its bytes into messages, and matches their replies. */
-import { message as postgresMessage } from "../../servers/postgres/wire.ts";
-import { document } from "../../servers/mongodb/bson.ts";
-import { FAIL_NEXT, message as mongodbMessage } from "../../servers/mongodb/wire.ts";
-import { COMMAND, command, errorPayload, framed, packetIn } from "../../servers/mysql/wire.ts";
-import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
-import { transactionStepOf, UNACKNOWLEDGED } from "../../servers/mongodb/decoder.ts";
-import { isBookkeeping } from "../../servers/mysql/decoder.ts";
-import { PUSHED } from "../../servers/redis/decoder.ts";
+import { type Failure, type Protocol, Reader, type Request, type Response } from "../../servers/kit/reader.ts";
+import { endsTransaction, type Statement, UNKNOWN } from "../../servers/kit/statement.ts";
 import { isHandshake } from "../../servers/kit/tls.ts";
-import { trafficDecoder } from "../../servers/traffic.ts";
+import { protocolOf } from "../../servers/traffic.ts";
+import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import type { Message, Tap } from "./tap.ts";
 
-/** What drivers send on a new connection or to keep it alive. It touches no data. */
-const HOUSEKEEPING =
-  /^(?:\(connect\)|SET (?:SESSION )?(?:client_|time ?zone|names|search_path|standard_|application_name|statement_timeout)|SHOW |SELECT (?:version\(\)|\d+);?$|(?:AUTH|HELLO|CLIENT|INFO|PING|QUIT)\b|(?:BZPOPMIN|BRPOPLPUSH|BLMOVE) \S*bull)/i;
-const BOUNDARY = /(?:^|;)\s*(?:(BEGIN|START TRANSACTION|MULTI)|COMMIT|END|ROLLBACK(?! TO)|ABORT|EXEC|DISCARD)\b/gi;
+type Decoder = Protocol & { readonly requests: Reader<Request>; readonly responses: Reader<Response> };
+/** `message` is null for housekeeping. */
+type Pending = { readonly message: Message | null; readonly session: string | undefined };
 
-/** How to make a statement fail as its timeout would: `request` replaces it, and `reply` what the server answers. */
-type Failure = {
-  readonly request: Buffer;
-  /** The statement itself follows `request`. */
-  readonly isPrefix?: true;
-  readonly reply: (received: Buffer) => Buffer | undefined;
-};
-
-const FAILURES: { readonly [protocol: string]: Failure } = {
-  mongodb: { request: mongodbMessage(document({ [FAIL_NEXT]: 1 })), isPrefix: true, reply: (received) => received },
-  mysql: {
-    // The transaction goes on.
-    request: framed([command(COMMAND.query, "DO 0")], 0),
-    reply: (received) =>
-      packetIn(received) && framed([errorPayload(1317, "70100", "Query execution was interrupted")], 1),
-  },
-  postgres: {
-    // A real error aborts the transaction on the server too.
-    request: postgresMessage("Q", "SELECT 1/0"),
-    reply: (received) => {
-      const ready = received.subarray(-6);
-      const error = postgresMessage(
-        "E",
-        "SERROR",
-        "VERROR",
-        "C57014",
-        "Mcanceling statement due to statement timeout",
-        "",
-      );
-      return ready.toString("latin1", 0, 5) === "Z\0\0\0\x05" ? Buffer.concat([error, ready]) : undefined;
-    },
-  },
-};
+const MESSAGE_BYTES_MAX = 64 << 20;
 
 export class TappedConnection {
   readonly from: string;
@@ -57,14 +19,15 @@ export class TappedConnection {
   readonly #tap: Tap;
   readonly #host: Host;
   readonly #connection: Connection;
-  readonly #decode: ReturnType<typeof trafficDecoder> = trafficDecoder();
-  #protocol: string | undefined;
-  /** The requests without a reply; null for housekeeping. */
-  readonly #waiting: (Message | null)[] = [];
+  #decoder: Decoder | null = null;
+  /** The requests without a reply. */
+  readonly #waiting: Pending[] = [];
   /** The message whose last bytes are still to come. */
   #partial: Message | null = null;
   /** What the program has done on the connection since its message was held. */
   #queue: (() => void)[] | null = null;
+  /** What has arrived since a reply was held. */
+  #arrivals: (() => unknown)[] | null = null;
   #failing: { readonly failure: Failure; received: Buffer } | null = null;
 
   constructor(tap: Tap, host: Host, connection: Connection) {
@@ -94,31 +57,33 @@ export class TappedConnection {
     };
     const { end, close, reset } = connection;
     const handlers = make({ ...connection, write, end: gone(end), close: gone(close), reset: gone(reset) });
+    const arrive = <T>(act: () => T): T | undefined =>
+      this.#arrivals === null ? act() : void this.#arrivals.push(act);
     return {
       ...handlers,
-      onData: (bytes) => {
-        const given = this.#onRead(bytes);
-        return given && handlers.onData(given);
-      },
+      onData: (bytes) =>
+        arrive(() => {
+          const given = this.#onRead(bytes);
+          return given && handlers.onData(given);
+        }),
       onEnd: () => {
         this.#tap.connections.delete(this);
-        return handlers.onEnd?.();
+        return arrive(() => handlers.onEnd?.());
       },
       onClose: (error) => {
         this.#tap.connections.delete(this);
-        return handlers.onClose?.(error);
+        return arrive(() => handlers.onClose?.(error));
       },
     };
   }
 
   /** Makes the held message fail at its release. False if it is not one whole statement, alone on the connection. */
   failHeld(): boolean {
-    const failure = FAILURES[this.#protocol ?? ""];
+    const failure = this.#decoder?.failure;
     const [first, ...others] = this.#waiting;
-    if (failure === undefined || this.#partial !== null || others.length > 0 || !first) return false;
+    if (failure === undefined || this.#partial !== null || others.length > 0 || !first?.message) return false;
     // A COMMIT that fails would have ended its transaction.
-    if ([...first.text.matchAll(BOUNDARY)].some(([, begins]) => begins === undefined)) return false;
-    if (/^(?:commit|abort)Transaction/.test(first.text)) return false;
+    if (endsTransaction(first.message.statement)) return false;
     this.#failing = { failure, received: Buffer.alloc(0) };
     this.#queue = [() => this.#connection.write(failure.request), ...(failure.isPrefix ? this.#queue! : [])];
     return true;
@@ -131,32 +96,44 @@ export class TappedConnection {
 
   #onWrite(bytes: Uint8Array): void {
     if (isHandshake(bytes)) return;
-    const found = this.#decode("", this.#connection.local, bytes);
-    const texts = (found?.["requests"] ?? []) as readonly string[];
-    this.#protocol ??= found?.["protocol"] as string | undefined;
-    // Before the first whole request, the protocol is unknown or being negotiated.
-    if (this.#protocol === undefined) return;
-    if (this.#protocol === "mysql" && this.#partial === null && isBookkeeping(bytes)) {
-      this.#waiting.push(...texts.map(() => null));
-      return;
+    const protocol = this.#decoder === null ? protocolOf(Buffer.from(bytes)) : null;
+    if (protocol !== null) {
+      const requests = new Reader(protocol.request, MESSAGE_BYTES_MAX);
+      this.#decoder = { ...protocol, requests, responses: new Reader(protocol.response, MESSAGE_BYTES_MAX) };
     }
-    if (texts.length === 0) this.#partial ??= this.#send("");
-    for (const text of texts) {
-      const message = this.#partial ?? (HOUSEKEEPING.test(text) ? null : this.#send(text));
-      if (message !== null) message.text = text;
+    for (const { text, session, isUnacknowledged, ...request } of this.#decoder?.requests.read(bytes) ?? []) {
+      const statement = request.statement();
+      const message = this.#partial ?? (statement.role === "housekeeping" ? null : this.#send(text, statement));
+      if (message !== null) Object.assign(message, { text, statement });
       this.#partial = null;
-      if (!text.endsWith(UNACKNOWLEDGED)) this.#waiting.push(message);
+      if (isUnacknowledged !== true) this.#waiting.push({ message, session });
     }
+    if (this.#decoder?.requests.isMidway) this.#partial ??= this.#send("", UNKNOWN);
+    const { host } = this.#connection.remote;
+    if (this.#decoder === null) this.#tap.undecoded.set(host, "unknown");
+    else if (this.#decoder.requests.isBroken) this.#tap.undecoded.set(host, "broken");
   }
 
-  #send(text: string): Message {
-    const message = this.#tap.send(this.#host, this.#connection.remote.host, this, text, () => {
-      const queue = this.#queue ?? [];
-      this.#queue = null;
+  #send(text: string, statement: Statement): Message {
+    const tap = this.#tap;
+    const draft = {
+      to: this.#connection.remote.host,
+      connection: this,
+      text,
+      statement,
+      advice: this.#decoder!.advice,
+    };
+    const message = tap.send(this.#host, draft, () => {
+      const queue = this.#queue ?? this.#arrivals ?? [];
+      [this.#queue, this.#arrivals] = [null, null];
       for (const act of queue) act();
     });
-    if (this.#tap.held?.message === message) this.#queue = [];
-    else this.#queue?.push(() => this.#tap.list(message));
+    if (tap.held?.message !== message) this.#queue?.push(() => tap.list(message));
+    else if (tap.instead !== "reply") this.#queue = [];
+    else {
+      this.#arrivals = [];
+      tap.log.push(message, "the reply is delayed");
+    }
     return message;
   }
 
@@ -169,25 +146,26 @@ export class TappedConnection {
       if (bytes === undefined) return undefined;
       this.#failing = null;
     }
-    const replies = (this.#decode("", this.#connection.remote, bytes)?.["responses"] ?? []) as readonly string[];
-    for (const reply of replies.filter((each) => !each.startsWith(PUSHED))) {
-      const message = this.#waiting.shift();
-      if (!message) continue;
-      message.reply = reply;
-      this.#tap.answer(message);
-      if (this.#protocol === "mongodb") this.#followSession(message, reply);
-      else
-        for (const [, begins] of message.text.matchAll(BOUNDARY))
-          this.transaction = begins === undefined || reply.startsWith("ERROR") ? null : message;
+    if (this.#decoder === null || isHandshake(bytes)) return bytes;
+    for (const response of this.#decoder.responses.read(bytes)) {
+      const request = response.isPushed ? undefined : this.#waiting.shift();
+      if (request !== undefined) this.#onResponse(request, response);
     }
+    // The state of transactions is lost with the replies.
+    if (this.#decoder.responses.isBroken && this.#decoder.failure !== undefined)
+      this.#tap.undecoded.set(this.#connection.remote.host, "broken");
     return bytes;
   }
 
-  /** MongoDB aborts a transaction at its first error. */
-  #followSession(message: Message, reply: string): void {
-    const { id, step } = transactionStepOf(message.text) ?? {};
-    if (id === undefined) return;
-    if (reply.startsWith("ERROR") || step === "commits" || step === "aborts") this.#tap.sessions.delete(id);
-    else if (step === "starts") this.#tap.sessions.set(id, message);
+  #onResponse({ message, session }: Pending, { text, error, isInTransaction }: Response): void {
+    const { sessions } = this.#tap;
+    const before = session === undefined ? this.transaction : (sessions.get(session) ?? null);
+    const after = (isInTransaction ?? before !== null) ? (before ?? message) : null;
+    if (session === undefined) this.transaction = after;
+    else if (after === null) sessions.delete(session);
+    else sessions.set(session, after);
+    if (message === null) return;
+    Object.assign(message, { reply: text, error, isInTransaction: (before ?? after) !== null });
+    this.#tap.answer(message);
   }
 }

@@ -1,8 +1,10 @@
 /** The decoded requests of a trace, each with its response. */
+import { mayWrite, type Statement } from "../../../servers/kit/statement.ts";
 import { transactionStepOf, UNACKNOWLEDGED } from "../../../servers/mongodb/decoder.ts";
 import { CONNECT } from "../../../servers/postgres/decoder.ts";
 import { PUSHED } from "../../../servers/redis/decoder.ts";
 import { SQLITE } from "../../../runtime/undecided.ts";
+import { shownStatement } from "../../../servers/shown.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { cut } from "./words.ts";
 
@@ -12,6 +14,7 @@ export type Exchange = {
   readonly at: number;
   readonly protocol: string;
   readonly request: string;
+  readonly statement: Statement;
   /** Null if the server never sent one. */
   response: string | null;
   /** Infinite if the server never responded. */
@@ -22,9 +25,6 @@ export type Exchange = {
   isUncommitted: boolean;
 };
 
-/** What only sets up a connection or a transaction. */
-const CEREMONY =
-  /^(?:BEGIN|START TRANSACTION|COMMIT|abortTransaction|INFO|CLIENT|HELLO|AUTH|PING|QUIT|SELECT \d+$|PRAGMA |\(prepare\))/i;
 const VALUES: { readonly [protocol: string]: RegExp } = {
   postgres: /'(?:[^']|'')*'?/g,
   mysql: /'(?:[^']|'')*'?/g,
@@ -33,18 +33,13 @@ const VALUES: { readonly [protocol: string]: RegExp } = {
 };
 /** "ok" answers what creates a collection or an index. */
 const MONGODB_IDLE = /^(?:deleted 0|matched \d+, modified 0|no documents|ok)$/;
-const MONGODB_READ = /^(?:find|aggregate|count|distinct|getMore|killCursors|list[A-Z]\w+)\b/;
-const READ = /^(?:GET|HEAD|SELECT|SHOW|MGET|EXISTS|TTL|PTTL|[HZX]?(?:GET|RANGE|LEN|SCORE)\w*|LRANGE|LLEN|SMEMBERS)\b/i;
 
 /** Without those that only set up a connection or a transaction. */
 export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
-  return allExchangesOf(trace).filter(({ request, response }) => {
+  return allExchangesOf(trace).filter(({ request, response, statement: { role, reads, writes } }) => {
+    const isCeremony = role !== "data" && role !== "rollback" && reads.length + writes.length === 0;
     const isFailed = /^ERROR|^ROLLBACK/.test(response ?? "");
-    return (
-      request !== CONNECT &&
-      response !== "101" &&
-      (isFailed || !CEREMONY.test(request) || /^BEGIN.*;\s*\S/.test(request))
-    );
+    return request !== CONNECT && response !== "101" && (isFailed || !isCeremony);
   });
 }
 
@@ -58,21 +53,22 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
     const queue = waiting.get(connection) ?? [];
     waiting.set(connection, queue);
     for (const request of (requests ?? []) as string[]) {
+      const statement = shownStatement(protocol, request);
       const own = protocol === "mongodb" ? transactionStepOf(request) : undefined;
       const key = own?.id ?? connection;
       const open = transactions.get(key);
-      const isBegin = own?.step === "starts" || /^(?:BEGIN|START TRANSACTION)/i.test(request);
+      const isBegin = own?.step === "starts" || statement.role === "begin";
       const transaction = isBegin ? [] : open;
       const exchange = {
-        ...{ record, at, protocol, request, response: null, respondedUs: Number.POSITIVE_INFINITY },
+        ...{ record, at, protocol, request, statement, response: null, respondedUs: Number.POSITIVE_INFINITY },
         ...{ transaction: transaction ?? [], isUncommitted: open !== undefined || own !== undefined },
       };
       for (const list of [exchanges, transaction]) list?.push(exchange);
       if (request.endsWith(UNACKNOWLEDGED)) Object.assign(exchange, { response: "sent", respondedUs: record.timeUs });
       else queue.push(exchange);
-      const isCommit = own?.step === "commits" || /(?:^|; *)(?:COMMIT|END)\b/i.test(request);
+      const isCommit = statement.role === "commit";
       if (isCommit) for (const each of transaction ?? []) each.isUncommitted = false;
-      if (isCommit || /^ROLLBACK(?! TO)/i.test(request)) transactions.delete(key);
+      if (isCommit || statement.role === "rollback") transactions.delete(key);
       else if (isBegin) transactions.set(key, exchange.transaction);
     }
     for (const response of (responses ?? []) as string[])
@@ -87,8 +83,8 @@ function isTraffic({ action, data }: TraceRecord): boolean {
   return action === "net.write" || (action === "host.log" && data!["protocol"] === SQLITE);
 }
 
-export function isWrite({ protocol, request }: Exchange): boolean {
-  return !(protocol === "mongodb" ? MONGODB_READ : READ).test(request);
+export function isWrite({ statement }: Exchange): boolean {
+  return mayWrite(statement);
 }
 
 /** Whether it changed data, or may have. */

@@ -109,7 +109,7 @@ export class Databases implements Owner {
     if (text === undefined) return null;
     const gated = this.#gated;
     this.#gated = undefined;
-    const report = watcher?.onStatement(connection, text, site, gated);
+    const report = watcher?.onStatement(connection, textOf(), site, gated);
     return (whole) => {
       const outcome = oneLine(whole);
       host.log("SQLite", () => ({ protocol: SQLITE, connection: id, to, responses: [outcome] }));
@@ -155,7 +155,7 @@ export class Databases implements Owner {
       soon(advance, this.#threadFreeUs - nowUs);
     };
     if (text === null || this.#disk.watcher === null) start();
-    else gated = this.#disk.watcher.gate(oneLine(text), site, caller, start);
+    else gated = this.#disk.watcher.gate(text, site, caller, start);
   }
 
   #siteNow(): string | undefined {

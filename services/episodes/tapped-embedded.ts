@@ -1,19 +1,25 @@
 /**
- * The SQLite statements of one boot under the tap. One that waits for a thread can be held like any message. A
+ * The statements of one boot to its embedded database. One that waits for a thread can be held like any message. A
  * synchronous one cannot, since nothing else runs meanwhile, but the program can be killed before it.
  */
 import { GuestExit } from "../../runtime/guests/errors.ts";
-import type { Connection } from "../../runtime/guests/sqlite/connection.ts";
-import type { Watcher } from "../../runtime/guests/sqlite/databases.ts";
-import { RESULT_CODES, SqliteFailure } from "../../runtime/guests/sqlite/failure.ts";
+import {
+  type Connection,
+  EMBEDDED_ADVICE,
+  embeddedStatement,
+  errorIn,
+  lockedError,
+  type Watcher,
+  watchEmbedded,
+} from "../../servers/embedded.ts";
+import { oneLine } from "../../servers/kit/reader.ts";
 import type { Host } from "../../sim/host.ts";
 import { EPISODE_KILL } from "../../run/untested.ts";
-import type { Message, Tap, Who } from "./tap.ts";
+import type { Draft, Message, Tap, Who } from "./tap.ts";
 
-/** What drivers and pools send on their own. */
-const HOUSEKEEPING = /^(?:PRAGMA\b|SELECT (?:\d+|sqlite_version\(\));?$)/i;
-
-export class TappedSqlite implements Watcher<Message, Who | undefined> {
+export class TappedEmbedded implements Watcher<Message, Who | undefined> {
+  /** Call it when the boot has ended. */
+  readonly close: () => void;
   readonly #tap: Tap;
   readonly #host: Host;
   /** The message that began each open transaction. */
@@ -26,6 +32,7 @@ export class TappedSqlite implements Watcher<Message, Who | undefined> {
   constructor(tap: Tap, host: Host) {
     this.#tap = tap;
     this.#host = host;
+    this.close = watchEmbedded(tap.files.get(host.name)!, this);
   }
 
   get transactions(): Message[] {
@@ -49,9 +56,8 @@ export class TappedSqlite implements Watcher<Message, Who | undefined> {
 
   gate(text: string, site: string | undefined, who: Who | undefined, pass: () => void): Message | undefined {
     const [tap, host] = [this.#tap, this.#host];
-    const message = HOUSEKEEPING.test(text)
-      ? undefined
-      : tap.send(host, host.name, null, text, pass, { site, who, sqlite: {} });
+    const draft = draftOf(text);
+    const message = draft && tap.send(host, { ...draft, site, who, embedded: {} }, pass);
     if (message === undefined || tap.held?.message !== message) pass();
     return message;
   }
@@ -62,41 +68,49 @@ export class TappedSqlite implements Watcher<Message, Who | undefined> {
     site: string | undefined,
     gated?: Message,
   ): (outcome: string) => void {
-    if (HOUSEKEEPING.test(text)) return () => {};
+    const draft = draftOf(text);
+    if (draft === undefined) return () => {};
     const tap = this.#tap;
-    const message = gated ?? this.#sendAtOnce(text, site);
+    const message = gated ?? this.#sendAtOnce({ ...draft, site });
     const wasOpen = connection.isInTransaction;
-    Object.assign(message, { text, sqlite: { ...message.sqlite, isInTransaction: wasOpen } });
+    Object.assign(message, draft, { isInTransaction: wasOpen });
     if (tap.failing === message) {
       tap.log.splice(tap.log.indexOf(message), 0, "the next statement fails, as if another connection had the lock");
-      const failure = new SqliteFailure(RESULT_CODES["BUSY"]!, "database is locked");
-      message.reply = failure.outcome;
+      const failure = lockedError();
+      [message.reply, message.error] = [failure.outcome, "other"];
       throw failure;
     }
     if (!this.#changes.has(connection)) this.#changes.set(connection, connection.totalChanges);
     return (outcome) => {
-      message.reply = outcome;
+      [message.reply, message.error] = [outcome, errorIn(outcome)];
+      message.isInTransaction ||= connection.isInTransaction;
       tap.answer(message);
       if (connection.isInTransaction && !wasOpen) this.#begun.set(connection, message);
       if (connection.isInTransaction || !connection.isOpen) return;
       this.#begun.delete(connection);
-      const commits = this.#changes.get(connection) !== connection.totalChanges && !/^(?:ERROR|ROLLBACK)/.test(outcome);
-      message.sqlite = { ...message.sqlite, commits };
+      const commits = this.#changes.get(connection) !== connection.totalChanges && draft.statement.role !== "rollback";
+      message.embedded = { ...message.embedded, commits };
       this.#changes.set(connection, connection.totalChanges);
     };
   }
 
-  #sendAtOnce(text: string, site: string | undefined): Message {
+  #sendAtOnce(draft: Draft): Message {
     const [tap, host] = [this.#tap, this.#host];
     const atUs = tap.eventUs();
     const earlier = this.#last !== null && tap.log.includes(this.#last.message) ? this.#last : null;
     // The statements of one event belong to one request. Two requests that were sent at once take turns.
     const inTurn: Who = earlier?.message.who === "A" ? "B" : "A";
     const who = earlier?.atUs === atUs ? earlier.message.who : tap.isAtOnce ? inTurn : undefined;
-    const message = tap.send(host, host.name, null, text, null, { site, sqlite: { isSynchronous: true }, who });
+    const message = tap.send(host, { ...draft, embedded: { isSynchronous: true }, who }, null);
     this.#last = { atUs, message };
     if (tap.killed !== message) return message;
     host.exit(EPISODE_KILL);
     throw new GuestExit(0);
   }
+}
+
+/** Undefined for housekeeping. */
+function draftOf(sql: string): Draft | undefined {
+  const statement = embeddedStatement(sql);
+  return statement.role === "housekeeping" ? undefined : { text: oneLine(sql), statement, advice: EMBEDDED_ADVICE };
 }

@@ -1,0 +1,32 @@
+/** The usual remedies for a race, in the terms of one kind of server. */
+
+/** `staleCheck`: both requests passed a check of one row. `staleTotal`: the same for a count or a sum. */
+export type Anomaly = "duplicate" | "staleCheck" | "staleTotal" | "strayRows" | "revival" | "lostUpdate";
+
+export type Advice = {
+  readonly anomalies: { readonly any: string } & { readonly [anomaly in Anomaly]?: string };
+  /** A write replaces the whole value of a key, so that a new key can be a lost update too. */
+  readonly isKeyValue?: true;
+  /** For a transaction that the server has aborted because of another one. */
+  readonly conflict?: string;
+  /** What inserts a row unless it exists. */
+  readonly upsert?: string;
+  /** For any other error. */
+  readonly error?: string;
+};
+
+export const SQL_ADVICE: Required<Omit<Advice, "isKeyValue">> = {
+  anomalies: {
+    any: "check and write in one transaction that locks the checked row (FOR UPDATE), or add a constraint.",
+    duplicate: "add a unique constraint and handle its violation, or lock the row that the check reads (FOR UPDATE).",
+    staleCheck: "repeat the check in the WHERE of the UPDATE, read the row FOR UPDATE, or add a CHECK constraint.",
+    staleTotal:
+      "the check reads many rows: first lock a parent row (FOR UPDATE) or take an advisory lock, or use SERIALIZABLE with retries.",
+    revival: "write with an UPDATE, not an upsert such as save(), or read the row FOR UPDATE.",
+    lostUpdate:
+      "compute the value in the UPDATE (n = n + 1), repeat the check in its WHERE, or read the row FOR UPDATE.",
+  },
+  conflict: "lock rows in one order, and retry the transaction after a deadlock or a serialization failure.",
+  upsert: "ON CONFLICT",
+  error: "do the reads and writes that belong together in one transaction, with a row lock.",
+};

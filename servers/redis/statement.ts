@@ -1,0 +1,32 @@
+/** What a command of Redis uses. A command that is not listed here, such as a script, is unknown. */
+import { ALL, EMPTY, HOUSEKEEPING, type Statement, UNKNOWN, wordsOf } from "../kit/statement.ts";
+
+const OF_DRIVER = wordsOf("AUTH HELLO CLIENT INFO PING QUIT SELECT");
+const BLOCKING = wordsOf("BZPOPMIN BRPOPLPUSH BLMOVE");
+const READS =
+  wordsOf(`GET MGET GETRANGE STRLEN EXISTS TYPE TTL PTTL WATCH HGET HMGET HGETALL HEXISTS HKEYS HVALS HLEN LRANGE
+  LLEN LINDEX SMEMBERS SISMEMBER SCARD ZRANGE ZREVRANGE ZRANGEBYSCORE ZRANGEBYLEX ZSCORE ZRANK ZCARD ZCOUNT XRANGE XLEN`);
+const WRITES =
+  wordsOf(`SET SETNX SETEX PSETEX GETSET GETDEL GETEX DEL UNLINK INCR INCRBY DECR DECRBY EXPIRE PEXPIRE HSET HSETNX
+  HMSET HDEL HINCRBY LPUSH RPUSH LPOP RPOP LREM LTRIM SADD SREM SPOP ZADD ZREM ZINCRBY XADD`);
+const APPENDS = wordsOf("LPUSH RPUSH XADD");
+/** Each of their arguments is a key. Of the others only the first is. */
+const OF_MANY = wordsOf("MGET EXISTS WATCH DEL UNLINK");
+const ROLES: { readonly [name: string]: Statement["role"] } = { MULTI: "begin", EXEC: "commit", DISCARD: "rollback" };
+
+export function redisStatement([given = "", ...args]: readonly string[]): Statement {
+  const name = given.toUpperCase();
+  // An idle worker of Bull or BullMQ polls its queue, whatever the requests do.
+  if (OF_DRIVER.has(name) || (BLOCKING.has(name) && args[0]?.includes("bull"))) return HOUSEKEEPING;
+  if (Object.hasOwn(ROLES, name)) return { ...EMPTY, role: ROLES[name]! };
+  const keys = name.startsWith("EVAL")
+    ? args.slice(2, 2 + Number(args[1]))
+    : OF_MANY.has(name)
+      ? args
+      : args.slice(0, 1);
+  const places = [ALL, ...new Set(keys.map((key) => key.split(/[:\d]/, 1)[0]!.toLowerCase()))];
+  if (READS.has(name)) return { ...EMPTY, reads: places };
+  if (!WRITES.has(name)) return { ...UNKNOWN, writes: places };
+  const locks = [name, ...args.slice(2)].some((word) => /^(?:H?SET)?NX$/i.test(word));
+  return { ...EMPTY, reads: APPENDS.has(name) ? [] : places, writes: places, locks };
+}
