@@ -15,9 +15,9 @@ import { isUneditedRecording, stamped } from "../../services/importers/stamp.ts"
 import { counted } from "../report/style.ts";
 import { makeTerminal } from "../terminal.ts";
 import { manifestOf, packageOf } from "../../services/project/manifest.ts";
-import { Placeholders } from "../../services/project/placeholders.ts";
+import { Environment } from "../../services/project/environment.ts";
 import { wordsOf } from "../../services/project/project.ts";
-import { withoutSecrets } from "../../services/project/secrets.ts";
+import { commandWithoutSecrets } from "../../services/project/secrets.ts";
 
 export type RecordArguments = {
   readonly command: readonly string[];
@@ -45,15 +45,19 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   // A malformed file must not waste a run of the tests.
   flowsIn(file);
   outsideCallsIn(outsideFileOf(file));
+  // A key that the tests take from .env gets the placeholder that `try` gives the program.
+  const environment = new Environment(root, {});
+  environment.of({ folder: root, envFiles: [], variables: {} });
+  const { placeholders } = environment;
 
   const { end, isInterrupted, logs, isCut } = await recordCommandLine(words, root);
   if (isInterrupted || end === "SIGINT") {
     say(["", "interrupted: nothing was written"]);
     return EXIT.interrupted;
   }
-  const command = withoutSecrets("", words.map(shellWord).join(" "), new Placeholders());
+  const command = commandWithoutSecrets(words.map(shellWord).join(" "), placeholders.fork());
   const sequences = logs.map((lines) => lines.filter(({ kind }) => kind === "incoming").map(exchangeOf));
-  const { flows, notices, duplicates } = recordedFlows(sequences, command);
+  const { flows, notices, duplicates } = recordedFlows(sequences, command, placeholders);
   const all = sequences.flat();
   const refused = all.filter(({ status }) => status >= 400).length;
   say(["", all.length === 0 ? NOTHING_RECORDED : `recorded ${counted(all.length, "request")}`]);
@@ -69,7 +73,7 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   if (isWritten) say(write(file, others, flows));
   else if (earlier.length > 0) say([`${file} is unchanged`]);
   const calls = logs.flat().filter(({ kind }) => kind === "outgoing");
-  say(writeOutside(outsideFileOf(file), calls.map(exchangeOf)));
+  say(writeOutside(outsideFileOf(file), calls.map(exchangeOf), placeholders));
   if (end !== 0) {
     const how = typeof end === "number" ? `failed with exit code ${end}` : `was ended by ${end}`;
     say([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);

@@ -86,7 +86,9 @@ export function prepare(
   const flowsFile = new FlowsFile(stem);
   // The writes of a flow would pass for lost ones in the check of --durable.
   const usesFlows = given === null && !args.durable;
-  const imported = usesFlows ? findFlows(project.root, args.flows) : { flows: [], notices: [] };
+  const imported = usesFlows
+    ? findFlows(project.root, args.flows, environment.placeholders)
+    : { flows: [], notices: [] };
   if (!isRepeated) say(imported.notices);
   const known = {
     ...(usesFlows ? { flows: flowsFile.own, drafts: flowsFile.newAmong(imported.flows) } : {}),

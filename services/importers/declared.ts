@@ -2,7 +2,7 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import { STEPS_MAX } from "../flows/file.ts";
 import { methodOf, referencesOf, type Step } from "../flows/flow.ts";
-import { UUID } from "../project/placeholders.ts";
+import { type Placeholders, UUID } from "../project/placeholders.ts";
 import { barePathOf, isLogin, isSignUp, isWrite, JWT, mapFields, resourceOf } from "./fields.ts";
 import { hasForeignToken } from "./links.ts";
 import { mainOrigin, splitUrl } from "./origins.ts";
@@ -35,6 +35,8 @@ export type Declared = {
   /** The scripts that run before and after it. */
   readonly before: string;
   readonly after: string;
+  /** The header or parameter that holds an API key. */
+  readonly credential?: string | undefined;
   /** Why it cannot be used, if its reader knows. */
   readonly obstacle?: string | undefined;
 };
@@ -42,8 +44,14 @@ export type Declared = {
 const LOGOUT = /(?:log|sign)-?_?out/i;
 
 /** Throws UsageError. */
-export function declaredFlows(requests: readonly Declared[], name: string, source: string): Sourced {
-  const [secrets, omissions] = [new Secrets(), new Omissions()];
+export function declaredFlows(
+  requests: readonly Declared[],
+  name: string,
+  source: string,
+  placeholders?: Placeholders,
+): Sourced {
+  const [secrets, omissions] = [new Secrets(placeholders), new Omissions()];
+  for (const { credential } of requests) if (credential !== undefined) secrets.declare(credential);
   const all = expandedSteps(requests, new Variables(secrets), omissions);
   const origin = mainOrigin(all.map(({ origin, step }) => ({ origin, isWrite: isWrite(step) })));
   const own = all.filter((each) => each.origin === origin || each.origin === "");

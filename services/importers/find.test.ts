@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { flowsText, parseFlows } from "../flows/file.ts";
 import { UsageError } from "../../runtime/errors.ts";
+import { Environment } from "../project/environment.ts";
 import { folderWith } from "../project/project.fixture.ts";
 import { declaredFlows } from "./declared.ts";
 import { commandToRecord, findFlows } from "./find.ts";
@@ -24,7 +25,12 @@ function project(files) {
 
 const stepsIn = (files) => findFlows(project(files)).flows.flatMap(({ steps }) => steps);
 const script = (listen, text) => [{ listen, script: { exec: text.split("\n") } }];
-const post = (url, raw, more = {}) => ({ method: "POST", url, body: { mode: "raw", raw }, ...more });
+const post = (url, raw, more = {}) => ({
+  method: "POST",
+  url,
+  body: { mode: "raw", raw, options: { raw: { language: "json" } } },
+  ...more,
+});
 const pairs = (object) => Object.entries(object).map(([name, value]) => ({ name, value }));
 const entry = (
   method,
@@ -119,7 +125,7 @@ test.each([
       name: "orders",
       request: "POST /api/orders?coupon=none",
       headers,
-      body: { buyer: "{{login.body.user.id}}", note: "see http://example.com" },
+      body: { buyer: "{{login.body.user.id}}", note: expect.stringMatching(/^\w{3} \w{4}:\/\/\w{7}\.\w{3}$/) },
     },
     { request: "DELETE /api/orders/{{orders.body.orders.0.id}}", headers },
   ]);
@@ -223,6 +229,55 @@ test("a HAR file may have parsed values in a body", () => {
   const postData = { mimeType: "application/json", params: [{ name: "count", value: 2 }, { name: "empty" }] };
   const entries = [{ request: { method: "POST", url: "http://localhost/a", postData }, response: { status: 200 } }];
   expect(stepsIn({ "a.har": { log: { entries } } })[0].body).toEqual({ count: "2", empty: "" });
+});
+
+test.each([
+  ["a%2Fb", "a/b"],
+  ["1%", "1%"],
+  ["a+b", "a+b"],
+])("the form value %s in a HAR file is %s", (value, text) => {
+  const postData = { mimeType: "application/x-www-form-urlencoded", params: [{ name: "text", value }] };
+  const entries = [{ request: { method: "POST", url: "http://localhost/a", postData }, response: { status: 200 } }];
+  expect(stepsIn({ "a.har": { log: { entries } } })[0].body).toEqual({ text });
+});
+
+test.each([
+  [undefined, "text/plain"],
+  ["html", "text/html"],
+])("a raw body in the language %s is %s", (language, type) => {
+  const request = post("/a", "", { body: { mode: "raw", raw: "{}", options: { raw: { language } } } });
+  expect(stepsIn({ "a.postman_collection.json": { item: [{ request }] } })[0].headers).toEqual({
+    "content-type": type,
+  });
+});
+
+test("requests lose their unknown values, and still match the code and the variables", () => {
+  const query = 'mutation A($id: ID!, $password: String!) { a(id: $id, password: $password, b: "hunter4") { id } }';
+  const body = {
+    plan: "premium",
+    password: "hunter2",
+    list: [{ value: "hunter3" }],
+    text: "{{$timestamp}} hunter5",
+    query,
+  };
+  const root = project({
+    ".env": "PARTNER=hunter1\nADMIN_PASSWORD=hunter2",
+    "a.js": '"premium"',
+    "a.postman_collection.json": {
+      auth: { type: "apikey", apikey: { key: "X-Mode", value: "{{partner}}" } },
+      variable: [{ key: "partner", value: "hunter1" }],
+      item: [{ request: post("/a/Hunter-66?key=hunter7", JSON.stringify(body)) }],
+    },
+  });
+  const environment = new Environment(root, {});
+  const env = environment.of({ folder: root, envFiles: [], variables: {} });
+  const [step] = findFlows(root, [], environment.placeholders).flows[0].steps;
+  expect(JSON.stringify([env, step])).not.toMatch(/hunter/i);
+  expect(step).toMatchObject({
+    headers: { "x-mode": env.PARTNER },
+    body: { plan: "premium", password: env.ADMIN_PASSWORD },
+  });
+  expect(step.body.query.replace(/".*"/, '"hunter4"')).toBe(query);
 });
 
 test("a HAR file that was exported without credentials gets the token of its login", () => {

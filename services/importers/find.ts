@@ -7,6 +7,7 @@ import { shownPath, UsageError } from "../../runtime/errors.ts";
 import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";
 import { counted } from "../../cli/report/style.ts";
 import { manifestOf, scriptsOf } from "../project/manifest.ts";
+import type { Placeholders } from "../project/placeholders.ts";
 import { declaredFlows } from "./declared.ts";
 import { harFlows } from "./har.ts";
 import { httpEnvironment, httpRequests, includeFrom } from "./http-file.ts";
@@ -29,7 +30,7 @@ const REQUEST_IN_TEST = /supertest|chai-http|\.inject\(|\bapp\.request\(|\btestC
  * The flows of the `named` files, or else of the HAR files, Postman collections and .http files below `root`. A named file
  * that is malformed or has no usable request throws UsageError. A file that was only found gets a notice instead.
  */
-export function findFlows(root: string, named: readonly string[] = []): Sourced {
+export function findFlows(root: string, named: readonly string[] = [], placeholders?: Placeholders): Sourced {
   const notices: string[] = [];
   const attempt = <T>(read: () => T): T[] => {
     try {
@@ -58,12 +59,14 @@ export function findFlows(root: string, named: readonly string[] = []): Sourced 
     void results.push(...attempt(() => ({ ...read(path.basename(source).split(".")[0] || "requests"), source })));
   for (const file of ofKind("flows"))
     add(shown(file), () => ({ flows: parseFlows(textIn(file), shown(file)), notices: [] }));
-  for (const file of ofKind("har")) add(shown(file), (name) => harFlows(jsonIn(file), name, shown(file)));
+  for (const file of ofKind("har")) add(shown(file), (name) => harFlows(jsonIn(file), name, shown(file), placeholders));
   const candidates =
     ofKind("collection").length === 0 ? [] : ofKind("environment", ofKind("environment").length > 0 ? files : found);
   const environments = candidates.flatMap((file) => attempt(() => postmanEnvironment(jsonIn(file), shown(file))));
   for (const file of ofKind("collection"))
-    add(shown(file), (name) => postmanFlows(jsonIn(file), name, shown(file), variablesFor(textIn(file), environments)));
+    add(shown(file), (name) =>
+      postmanFlows(jsonIn(file), name, shown(file), variablesFor(textIn(file), environments), placeholders),
+    );
   // The files of one folder share their variables, so that one of them can log in for all.
   for (const folder of new Set(ofKind("http").map((file) => path.dirname(file)))) {
     const own = ofKind("http").filter((file) => path.dirname(file) === folder);
@@ -76,7 +79,7 @@ export function findFlows(root: string, named: readonly string[] = []): Sourced 
       .flat()
       .map((each, i) => (i > 0 ? each : { ...each, variables: [...environment, ...each.variables] }));
     if (read.length > 0)
-      add(source, (name) => declaredFlows(requests, name === "*" ? path.basename(folder) : name, source));
+      add(source, (name) => declaredFlows(requests, name === "*" ? path.basename(folder) : name, source, placeholders));
   }
 
   for (const { flows, notices: own, source } of results) {

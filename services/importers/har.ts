@@ -1,14 +1,15 @@
 /** Reads a HAR file, as browsers and proxies export it, into one flow. */
 import { z } from "zod";
 import { demandDocument } from "../../runtime/json-document.ts";
-import { referencesOf, type Step } from "../flows/flow.ts";
+import { decoded, referencesOf, type Step } from "../flows/flow.ts";
+import type { Placeholders } from "../project/placeholders.ts";
 import { isLogin, isSignUp } from "./fields.ts";
 import { type Exchange, linked } from "./links.ts";
 import { mainOrigin, splitUrl } from "./origins.ts";
 import { accountNotices, type Sourced, withoutRepeats } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { repeatable, signUpAmong } from "./repeatable.ts";
-import { Omissions } from "./requests.ts";
+import { FORM, Omissions } from "./requests.ts";
 import { Secrets } from "./secrets.ts";
 
 const text = z.string().nullish();
@@ -39,7 +40,7 @@ const STATIC_TYPE = /^(?:image|font|audio|video)\/|css|javascript|event-stream/i
 const TRANSPORT_PATH = /^\/(?:socket\.io|sockjs-node)\//;
 
 /** `source` begins every message. Throws UsageError. */
-export function harFlows(value: unknown, name: string, source: string): Sourced {
+export function harFlows(value: unknown, name: string, source: string, placeholders?: Placeholders): Sourced {
   demandDocument(document, value, source, "Export the HAR file again.");
   const timeOf = ({ startedDateTime }: z.infer<typeof entry>): number => Date.parse(startedDateTime ?? "") || 0;
   const entries = document.parse(value).log.entries.filter(({ request }) => /^https?:/i.test(request.url));
@@ -60,7 +61,9 @@ export function harFlows(value: unknown, name: string, source: string): Sourced 
   const hasCredentials = own.some(({ headers }) => headers.some(([key]) => /^(?:authorization|cookie)$/.test(key)));
   const complete = hasCredentials ? steps : withTokens(steps, own);
   const flows =
-    steps.length === 0 ? [] : [{ name, source, steps: repeatable(complete, signUpAmong(steps), new Secrets()) }];
+    steps.length === 0
+      ? []
+      : [{ name, source, steps: repeatable(complete, signUpAmong(steps), new Secrets(placeholders)) }];
   const dropped = all.length - own.length;
   const notice = `left out ${dropped} of ${all.length} requests: static files, preflights and other origins than ${origin}`;
   return {
@@ -78,9 +81,14 @@ function exchangeOf({ request, response }: z.infer<typeof entry>): Exchange & { 
       (value ?? "").split("\n").map((line) => [name.toLowerCase(), line] as const),
     );
   const fields = postData?.params ?? [];
+  // Chrome exports the fields of a form as they were sent, and Firefox decodes them.
+  const all = fields.map(({ name, value }) => name + (value ?? "")).join("");
+  const isEncoded =
+    postData?.mimeType?.startsWith(FORM) && all.includes("%") && !/[^\w.~*!'()+%-]|%(?![\da-f]{2})/i.test(all);
+  const plain = (text: string): string => (isEncoded ? decoded(text.replaceAll("+", " ")) : text);
   const form = fields.some(({ fileName }) => fileName)
     ? null
-    : fields.map(({ name, value }) => [name, value ?? ""] as const);
+    : fields.map(({ name, value }) => [plain(name), plain(value ?? "")] as const);
   return {
     ...splitUrl(request.url),
     method: request.method.toUpperCase(),

@@ -1,7 +1,7 @@
 /** Turns recorded exchanges into steps. A value that an earlier response gave becomes a reference to that response. */
 import type { PlainJson } from "../../checkers/history.ts";
 import { decoded, referencesOf, type Step } from "../flows/flow.ts";
-import { looksRandom } from "../project/secrets.ts";
+import { looksRandom } from "../project/placeholders.ts";
 import { type Field, fieldsOf, isWrite, JWT, mapFields, resourceOf } from "./fields.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { FOREIGN_TOKEN, jsonOf, type Omissions, type RawRequest, stepOf } from "./requests.ts";

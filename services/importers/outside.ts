@@ -6,7 +6,8 @@ import { bodyOf, callRoute, fieldsOf, isId, membersOf } from "../outside/call.ts
 import { RECORDED_MAX, type RecordedCall, readRecorded, recordedText } from "../outside/recorded.ts";
 import { readable } from "../../servers/kit/reader.ts";
 import { counted } from "../../cli/report/style.ts";
-import { looksRandom } from "../project/secrets.ts";
+import { isPlainSegment } from "../project/harmless.ts";
+import type { Placeholders } from "../project/placeholders.ts";
 import type { Exchange } from "./links.ts";
 import { Secrets } from "./secrets.ts";
 
@@ -25,10 +26,10 @@ export function outsideCallsIn(file: string): readonly RecordedCall[] {
 }
 
 /** Adds the routes and statuses that the file lacks, so edits stay. Each `target` begins with its host. Returns the lines to print. */
-export function writeOutside(file: string, exchanges: readonly Exchange[]): string[] {
+export function writeOutside(file: string, exchanges: readonly Exchange[], placeholders?: Placeholders): string[] {
   if (exchanges.length === 0) return [];
   const earlier = outsideCallsIn(file);
-  const secrets = new Secrets();
+  const secrets = new Secrets(placeholders);
   const usable = exchanges.flatMap((each) => entryOf(each, secrets) ?? []);
   const counts = new Map(earlier.map((each) => [kindOf(each), VARIANTS_MAX]));
   const seen = new Set<string>();
@@ -73,7 +74,9 @@ function entryOf({ method, target, headers, body, status, response }: Exchange, 
       return Object.fromEntries(
         Object.entries(value).map(([key, item]) => [key, masked(item, key.replace(/^.*\[|\]$/g, ""))]),
       );
-    if (typeof value === "number") return secrets.of(name, String(value)) === String(value) ? value : 1;
+    if (typeof value === "number") return secrets.ofNumber(name, value);
+    // Replays give each object a new id, which they find by the recorded one.
+    if (name === "id" && typeof value === "string" && /^[\w-]+$/.test(value)) return secrets.kept(value);
     return typeof value === "string" ? secrets.of(name, value) : value;
   };
   const sent = masked(
@@ -84,7 +87,7 @@ function entryOf({ method, target, headers, body, status, response }: Exchange, 
   const content = masked(isJson ? bodyOf(response.text, type) : response.text, "");
   // The path of a web hook is its password. An id that the response repeats is none.
   const id = String(membersOf(content)["id"]);
-  const segments = path!.split("/").map((each) => (each !== id && (isId(each) || looksRandom(each)) ? "*" : each));
+  const segments = path!.split("/").map((each) => (each !== id && (isId(each) || !isPlainSegment(each)) ? "*" : each));
   const fields = new URLSearchParams(masked(fieldsOf(query), "") as { [name: string]: string }).toString();
   const own = {
     ...(type === undefined || (isJson && typeof content !== "string") ? {} : { "content-type": type }),

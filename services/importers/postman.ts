@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { demandDocument } from "../../runtime/json-document.ts";
 import { UsageError } from "../../runtime/errors.ts";
+import type { Placeholders } from "../project/placeholders.ts";
 import { type Declared, declaredFlows } from "./declared.ts";
 import type { Sourced } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
@@ -66,10 +67,18 @@ const environment = z.object({ name: text, values: z.array(pair) });
 type Request = z.infer<typeof request>;
 export type PostmanEnvironment = { readonly name: string; readonly variables: HeaderList };
 
+/** By the language of a raw body. */
+const RAW_TYPES = ["application/json", "application/xml", "application/javascript", "text/html"];
 const EXPORT = "Export it again from Postman, as Collection v2.1.";
 
 /** `source` begins every message. Throws UsageError. */
-export function postmanFlows(value: unknown, name: string, source: string, variables: HeaderList): Sourced {
+export function postmanFlows(
+  value: unknown,
+  name: string,
+  source: string,
+  variables: HeaderList,
+  placeholders?: Placeholders,
+): Sourced {
   const given: unknown = Object(value).collection ?? value; // Postman's API wraps it
   if (Array.isArray(Object(given).requests)) throw new UsageError(`${source} is a collection of format 1. ${EXPORT}`);
   demandDocument(collection, given, source, EXPORT);
@@ -85,7 +94,12 @@ export function postmanFlows(value: unknown, name: string, source: string, varia
     ...variables.filter(([, each]) => each !== ""),
     ...(first?.variables ?? []),
   ];
-  return declaredFlows(first === undefined ? [] : [{ ...first, variables: defined }, ...others], name, source);
+  return declaredFlows(
+    first === undefined ? [] : [{ ...first, variables: defined }, ...others],
+    name,
+    source,
+    placeholders,
+  );
 }
 
 /** Throws UsageError. */
@@ -105,7 +119,7 @@ function declaredOf(request: Request, levels: readonly Item[], place: string): D
       .flatMap(({ listen, disabled, script }) => (listen === kind && disabled !== true ? (script?.exec ?? []) : []))
       .join("\n");
   const inherited = [...levels, request].findLast(({ auth }) => auth?.type && auth.type !== "inherit")?.auth;
-  const { headers, query, obstacle } = credentialsOf(inherited);
+  const { headers, query, obstacle, credential } = credentialsOf(inherited);
   const { type, body } = bodyOf(request);
   const own = listOf(request.header);
   // The boundary of a form is chosen later, so its type must be the usual one.
@@ -122,6 +136,7 @@ function declaredOf(request: Request, levels: readonly Item[], place: string): D
     before: scriptOf("prerequest"),
     after: scriptOf("test"),
     obstacle,
+    credential,
   };
 }
 
@@ -149,10 +164,18 @@ function bodyOf({ body }: Request): { type: string; body: Declared["body"] } {
         operationName: graphql?.operationName ?? "",
       },
     };
-  return { type: options?.raw?.language === "xml" ? "application/xml" : "application/json", body: raw ?? "" };
+  return {
+    type: RAW_TYPES.find((type) => type.endsWith(`/${options?.raw?.language}`)) ?? "text/plain",
+    body: raw ?? "",
+  };
 }
 
-function credentialsOf(given: z.infer<typeof auth>): { headers: HeaderList; query?: string; obstacle?: string } {
+function credentialsOf(given: z.infer<typeof auth>): {
+  headers: HeaderList;
+  query?: string;
+  obstacle?: string;
+  credential?: string;
+} {
   const type = given?.type ?? "noauth";
   // Format 2.1 has a list of pairs where 2.0 has an object.
   const settings: unknown = given?.[type];
@@ -167,9 +190,9 @@ function credentialsOf(given: z.infer<typeof auth>): { headers: HeaderList; quer
     return header(`${of("headerPrefix").trim() || "Bearer"} ${of("accessToken") || "{{accessToken}}"}`);
   if (type === "basic") return header(`Basic ${of("username")}:${of("password")}`);
   if (type !== "apikey") return { headers: [], obstacle: `with authentication of the type ${type}` };
-  // The user has said that it is a secret, whatever its name.
-  const value = of("value").includes("{{") ? of("value") : "placeholder";
-  return of("in") === "query" ? { headers: [], query: `${of("key")}=${value}` } : { headers: [[of("key"), value]] };
+  const [credential, value] = [of("key"), of("value") || "placeholder"];
+  if (of("in") !== "query") return { credential, headers: [[credential, value]] };
+  return { credential, headers: [], query: `${credential}=${value.replace(/[&#]/g, encodeURIComponent)}` };
 }
 
 function listOf(list: z.infer<typeof pairs>): HeaderList {

@@ -2,6 +2,7 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import { STEPS_MAX } from "../flows/file.ts";
 import { type Flow, namesOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import type { Placeholders } from "../project/placeholders.ts";
 import { barePathOf, fieldsOf, isLogin, isSignUp, isWrite } from "./fields.ts";
 import { type Exchange, type Linked, linked } from "./links.ts";
 import { accountsOf, repeatable, signUpAmong, strangeLogins } from "./repeatable.ts";
@@ -19,13 +20,16 @@ const REPEATS_MAX = 2;
 export function recordedFlows(
   sequences: readonly (readonly Exchange[])[],
   source: string,
+  placeholders?: Placeholders,
 ): Sourced & { duplicates: number } {
   const omissions = new Omissions();
   const all = sequences.map((exchanges) => linked(exchanges, omissions));
   const groups = all.flatMap(groupsOf).map(withoutRepeats);
   const signUp = signUpAmong(byShapes(groups).flatMap(({ steps }) => steps));
   const kept: Shaped[] = [];
-  for (const each of byShapes(groups.map((steps) => withNamedJars(repeatable(steps, signUp, new Secrets())))))
+  for (const each of byShapes(
+    groups.map((steps) => withNamedJars(repeatable(steps, signUp, new Secrets(placeholders)))),
+  ))
     if (!kept.some(({ shapes }) => isSubsequence(each.shapes, shapes))) kept.push(each);
   const isLoneRead = (steps: readonly Step[]): boolean => steps.length === 1 && !isWrite(steps[0]!);
   const lists = kept.map(({ steps }) => steps);

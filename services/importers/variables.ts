@@ -1,5 +1,6 @@
 /** The `{{variables}}` of Postman collections and .http files, with values for those that the user would fill in. */
 import { UsageError } from "../../runtime/errors.ts";
+import { isSecretName } from "../project/harmless.ts";
 import { JWT, PASSWORD_NAME } from "./fields.ts";
 import type { Secrets } from "./secrets.ts";
 
@@ -72,7 +73,7 @@ export class Variables {
 
   #valueOf(word: string, isOrigin: boolean, isShadowed: boolean): string {
     const name = word.replace(/^\$(?:dotenv|processEnv|shared)\s+%?|^\$env\./, "");
-    if (name.startsWith("$")) return this.#dynamic(name.split(/[\s(]/)[0]!);
+    if (name.startsWith("$")) return this.#secrets.kept(this.#dynamic(name.split(/[\s(]/)[0]!));
     const [, request = "", part, path = ""] = /^([^.]+)\.response\.(body|headers)(.*)$/.exec(name) ?? [];
     if (part !== undefined) {
       const keys = path.replace(/^\.(?:\$|\*)/, "").replace(/\[['"]?([^\]'"]*)['"]?\]/g, ".$1");
@@ -82,9 +83,12 @@ export class Variables {
     const value = isShadowed ? "" : (this.#values.get(name) ?? "");
     const scheme = /^(?:Bearer|Token|JWT) /i.exec(value)?.[0] ?? "";
     const isStale = TO_FILL_IN.test(value.slice(scheme.length)) || JWT.test(value);
-    if (isStale) return scheme + invented(JWT.test(value) && !TOKEN_NAME.test(name) ? "token" : name, isOrigin);
+    if (isStale)
+      return (
+        scheme + this.#secrets.kept(invented(JWT.test(value) && !TOKEN_NAME.test(name) ? "token" : name, isOrigin))
+      );
     // A secret must not escape through a field with a harmless name.
-    return isOrigin || /ids?$/i.test(name) || value.includes("{{")
+    return isOrigin || !(isSecretName(name) || PASSWORD_NAME.test(name)) || value.includes("{{")
       ? value
       : scheme + this.#secrets.of(name, value.slice(scheme.length));
   }

@@ -7,7 +7,7 @@ import { expand } from "dotenv-expand";
 import { parse } from "yaml";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import { isFile, textOf } from "./manifest.ts";
-import { looksRandom } from "./secrets.ts";
+import { looksRandom } from "./placeholders.ts";
 
 export type Variables = { readonly [name: string]: string };
 

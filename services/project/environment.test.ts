@@ -28,7 +28,10 @@ test.each([
 
 test("comments, stray lines and the body of an unquoted key become no names", () => {
   const key = "KEY=-----BEGIN PRIVATE KEY-----\nMIIEhunter\nhunterAB==\n-----END PRIVATE KEY-----";
-  const { env, notices } = read({ ".env": `  # was hunter\nA=1\nhunter\nAPI_TOKEN: hunter\n${key}\nB=$5 $x` });
+  const { env, notices } = read({
+    ".env": `  # was hunter\nA=1\nhunter\nAPI_TOKEN: hunter\n${key}\nB=$5 $x`,
+    "a.js": "$5 $x",
+  });
   expect(env).toEqual({ A: "1", API_TOKEN: "placeholder", KEY: "placeholder", B: "$5 $x" });
   expect(notices).not.toContain("hunter");
 });
@@ -103,7 +106,7 @@ test("the file for development replaces .env if there is no example", () => {
 test("a value that an example only describes is filled in", () => {
   const example = "DB=postgres://<user>:<password>@<host>:<port>/<db>\nPORT=your_port\nJWT_EXPIRES_IN=time\nB=port";
   const env = { DB: "postgres://app@localhost/app", PORT: "3000", JWT_EXPIRES_IN: "1h", B: "port" };
-  expect(read({ ".env.example": example }).env).toEqual(env);
+  expect(read({ ".env.example": example, "a.js": "port" }).env).toEqual(env);
 });
 
 test("without any such file, the variables of Docker Compose count, without their secrets", () => {
@@ -112,4 +115,10 @@ test("without any such file, the variables of Docker Compose count, without thei
   const files = { "docker-compose.yml": `${services}      - DB=postgres://app:hunter@db/app?a=b\n      - HOME\n` };
   expect(read(files).env).toEqual({ DB: "postgres://app:placeholder@db/app?a=b" });
   expect(read({ "compose.yaml": "services: [" }).env).toEqual({});
+});
+
+test("a value stays if the code has it, but not if only a generated file does", () => {
+  const files = { "a.js": 'plan === "premium"', "a.scenario.mjs": '"hunter"', "dist/a.js": '"hunter"' };
+  const { env } = read({ ...files, ".env": "PLAN=premium\nA=hunter\nPASSWORD=premium" });
+  expect(env).toEqual({ PLAN: "premium", A: "placeh", PASSWORD: "placeholder" });
 });

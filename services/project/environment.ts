@@ -5,6 +5,7 @@ import { SERVERS } from "../../servers/kinds.ts";
 import { composeVariablesIn, exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
 import { isFile, textOf } from "./manifest.ts";
 import { Placeholders } from "./placeholders.ts";
+import { codeSearchOf } from "./project-files.ts";
 import type { Context } from "./scripts.ts";
 import { withoutPasswords, withoutSecrets } from "./secrets.ts";
 
@@ -21,7 +22,7 @@ const STAGED = ["knexfile", "config/config", "config/database"].flatMap((stem) =
 export class Environment {
   readonly #root: string;
   readonly #given: Variables;
-  readonly #placeholders: Placeholders = new Placeholders();
+  readonly placeholders: Placeholders;
   readonly #notices: Set<string> = new Set();
   readonly #replaced: Set<string> = new Set();
 
@@ -29,12 +30,21 @@ export class Environment {
   constructor(root: string, given: Variables) {
     this.#root = root;
     this.#given = given;
+    this.placeholders = new Placeholders(codeSearchOf(root));
   }
 
   /** What `of` has read and changed so far. */
   get notices(): readonly string[] {
     const names = [...this.#replaced].join(", ");
-    return [...this.#notices, ...(names === "" ? [] : [`replaced the secrets in ${names} by placeholders`])];
+    return [
+      ...this.#notices,
+      ...(names === ""
+        ? []
+        : [
+            `replaced the secrets in ${names} by placeholders`,
+            "  Any unknown value counts as a secret. --env NAME=VALUE keeps one.",
+          ]),
+    ];
   }
 
   /** `--env` overrides the script, which overrides the files that it names, which override `.env`. */
@@ -46,13 +56,14 @@ export class Environment {
     };
     const all: Variables = { ...this.#stageOf(folder), ...this.#read(folder, envFiles), ...variables };
     const given = Object.entries(this.#given);
-    for (const [name, value] of given) set(name, value, withoutPasswords(value, this.#placeholders));
+    for (const [name, value] of given) set(name, value, withoutPasswords(value, this.placeholders));
+    for (const value of env.values()) this.placeholders.keep(value);
     // A reference yields the placeholder, so a secret cannot reach a variable with a harmless name.
     for (const name of new Set([...Object.keys(variables), ...Object.keys(all)])) {
       if (env.has(name)) continue;
       const value = expanded(all[name]!, Object.fromEntries(env));
       if (name === "TZ") this.#notices.add("left out TZ: simulated hosts use UTC");
-      else set(name, value, withoutSecrets(name, value, this.#placeholders));
+      else set(name, value, withoutSecrets(name, value, this.placeholders));
     }
     const names = Object.keys({ ...all, ...this.#given }).filter((name) => env.has(name));
     return Object.fromEntries(names.map((name) => [name, env.get(name)!]));
@@ -65,8 +76,8 @@ export class Environment {
       const flag = own ?? (word.startsWith("-") ? undefined : /^--([\w-]+)$/.exec(words[i - 1] ?? "")?.[1]);
       const value = expanded(rest, env);
       // A variable's value has no secret left, or was typed with --env.
-      if (flag === undefined || value !== rest) return start + withoutPasswords(value, this.#placeholders);
-      const masked = withoutSecrets(flag, value, this.#placeholders);
+      if (flag === undefined || value !== rest) return start + withoutPasswords(value, this.placeholders);
+      const masked = withoutSecrets(flag, value, this.placeholders);
       if (masked !== value) this.#replaced.add(`--${flag}`);
       return start + masked;
     });

@@ -16,14 +16,48 @@ export class Placeholders {
   /** By the original public key, so that the two halves of a pair still match. */
   readonly #keys: Map<string, KeyObject> = new Map();
 
-  of(secret: string): string {
+  /** Whether the project's code contains a text. */
+  readonly isPublic: (text: string) => boolean;
+
+  constructor(isPublic: (text: string) => boolean = () => false) {
+    this.isPublic = isPublic;
+  }
+
+  /** A copy, which gives the secrets so far the same placeholders. */
+  fork(): Placeholders {
+    const copy = new Placeholders(this.isPublic);
+    for (const [secret, text] of this.#bySecret) copy.#bySecret.set(secret, text);
+    for (const text of this.#issued) copy.keep(text);
+    return copy;
+  }
+
+  /** Declares a value that was made for the test. It is never replaced. */
+  keep(value: string): void {
+    this.#issued.add(value);
+  }
+
+  isIssued(value: string): boolean {
+    return this.#issued.has(value);
+  }
+
+  /** Undefined unless the secret has been replaced. */
+  find(secret: string): string | undefined {
+    return this.#bySecret.get(secret);
+  }
+
+  /** For a value that may as well be a title or a code, whose length and pattern a program checks. */
+  ofText(text: string): string {
+    return this.of(text, PREFIX.test(text) ? shaped : patterned);
+  }
+
+  of(secret: string, shape: typeof shaped = shaped): string {
     if (this.#issued.has(secret)) return secret;
     if (!this.#bySecret.has(secret)) {
       let serial = 0;
       const isTaken = (text: string): boolean => this.#issued.has(text) || (/^\d+$/.test(text) && text === secret);
-      while (serial <= this.#issued.size && isTaken(shaped(secret, serial))) serial++;
-      this.#bySecret.set(secret, shaped(secret, serial));
-      this.#issued.add(shaped(secret, serial));
+      while (serial <= this.#issued.size && isTaken(shape(secret, serial))) serial++;
+      this.#bySecret.set(secret, shape(secret, serial));
+      this.#issued.add(shape(secret, serial));
     }
     return this.#bySecret.get(secret)!;
   }
@@ -52,6 +86,29 @@ export class Placeholders {
       return null;
     }
   }
+}
+
+/** Words and numbers change between digits, capitals and small letters far less often than keys do. */
+export function looksRandom(text: string): boolean {
+  if (UUID.test(text) || /^eyJ.*\./.test(text)) return true;
+  return (
+    text.split(/[_-]/).some((part) => {
+      const pieces = part.match(/\d+|[A-Z]?[a-z]+|[A-Z]+(?![a-z])/g) ?? [];
+      return part.length >= 12 && pieces.length >= 4 && part.length / pieces.length < 3.6;
+    }) || /^(?:[sr]k[_-](?:live|test|proj|ant)|whsec_|gh[pousr]_|github_pat_|xox[a-z]-|AKIA|[\da-f]{32,}$)/.test(text)
+  );
+}
+
+/** Letters and digits replace those of the text, so that its length, its cases and its separators stay. */
+function patterned(text: string, serial: number): string {
+  let rest = serial;
+  return text.replace(/[^\s_.,:/@+-]/gu, (char, at: number) => {
+    if (!/[\p{L}\d]/u.test(char)) return "!";
+    const [base, start, offset] = /\d/.test(char) ? [9, at, 1] : [26, WORD.charCodeAt(at % WORD.length) - 97, 10];
+    const other = (offset + ((start + rest) % base)).toString(36);
+    rest = Math.floor(rest / base);
+    return /\p{Lu}/u.test(char) ? other.toUpperCase() : other;
+  });
 }
 
 function shaped(secret: string, serial: number): string {

@@ -1,8 +1,11 @@
-/** The files of a project that describe its requests: OpenAPI documents, and seeds. */
+/** The files of a project that describe its requests: OpenAPI documents, seeds, and code. */
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { documentsIn } from "../openapi-file.ts";
+import { UsageError } from "../../runtime/errors.ts";
 import { MIB } from "../../runtime/text-file.ts";
+import { textOf } from "./manifest.ts";
 
 /** Holds the OpenAPI documents of other services, which say nothing about the routes of this one. */
 export const OUTSIDE_FOLDER = "outside";
@@ -11,6 +14,10 @@ const DEPTH_MAX = 6;
 const FILES_MAX = 20_000;
 const SEED_BYTES_MAX = MIB;
 const SEEDS_MAX = 40;
+const CODE_BYTES_MAX = 16 * MIB;
+const CODE = /\.(?:[cm]?[jt]sx?|sql|prisma|graphql|gql)$|(?:^|[\\/])package\.json$|seed.*\.json$/i;
+/** These may hold copies of the variables. */
+const GENERATED = /\.(?:scenario|flows|outside|postman_\w+)\.\w+$|(?:^|[\\/])(?:dist|build|out)[\\/]/;
 const SKIPPED = /^(?:\..*|node_modules|coverage|vendor|fixtures|__\w+__)$/;
 const DOCUMENT =
   /(?:^|[._-])(?:openapi|swagger|oas)(?:[._-][\w.-]*)?\.(?:json|ya?ml)$|^(?:api|spec|api-?docs?|api-spec)\.(?:json|ya?ml)$/i;
@@ -28,6 +35,38 @@ export function projectFilesOf(root: string): ProjectFiles {
     documents: files.filter((file) => DOCUMENT.test(path.basename(file))).flatMap(documentsIn),
     seeds: files.filter(isSeed).slice(0, SEEDS_MAX),
   };
+}
+
+/** Returns a test of whether the code that the project commits contains a text, as whole words. */
+export function codeSearchOf(root: string): (text: string) => boolean {
+  let code: string | undefined;
+  const known = new Map<string, boolean>();
+  const contains = (text: string): boolean => {
+    code ??= codeOf(root);
+    for (let at = code.indexOf(text); at >= 0 && text !== ""; at = code.indexOf(text, at + 1))
+      if (!/\w/.test(code.charAt(at - 1) + code.charAt(at + text.length))) return true;
+    return false;
+  };
+  return (text) => known.get(text) ?? known.set(text, contains(text)).get(text)!;
+}
+
+function codeOf(root: string): string {
+  const names = filesIn(root)
+    .map((file) => path.relative(root, file))
+    .filter((name) => (CODE.test(name) || DOCUMENT.test(path.basename(name))) && !GENERATED.test(name));
+  const { stdout } = spawnSync("git", ["check-ignore", "-z", "--stdin"], { cwd: root, input: names.join("\0") });
+  const ignored = new Set(String(stdout).split("\0"));
+  let code = "";
+  // A project may lie in an ignored folder of another repository.
+  for (const name of ignored.has("package.json") ? names : names.filter((each) => !ignored.has(each)))
+    try {
+      const text = code.length < CODE_BYTES_MAX ? textOf(path.join(root, name)) : "";
+      // A collection may have the name of an OpenAPI document.
+      if (!/"_postman_|schema\.(?:get)?postman\.com/.test(text)) code += `${text}\0`;
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error; // a huge or unreadable file vouches for nothing
+    }
+  return code;
 }
 
 /** Those nearest to the root first. Links are not followed. */

@@ -4,7 +4,8 @@ import { expect, test } from "vitest";
 import { Placeholders } from "./placeholders.ts";
 import { withoutSecrets } from "./secrets.ts";
 
-const masked = (name, value) => withoutSecrets(name, value, new Placeholders());
+const masked = (name, value) =>
+  withoutSecrets(name, value, new Placeholders((text) => ["createdAt", "master"].includes(text)));
 const RANDOM = "q7ZxK2mP9vL4tR8wB3nY";
 
 test.each([
@@ -27,12 +28,13 @@ test.each([
   ["HEADERS", "Authorization=Bearer abc", "Authorization=Bearer placeholder"],
   ["DB_CONFIG", '{"password":"abc","port":5432}', '{"password":"placeholder","port":5432}'],
   ["DB_CONFIG", "{password: 'abc', port: 5432}", "{password: 'placeholder', port: 5432}"],
-  ["GH_PAT", "abc", "placeholder"],
+  ["GH_PAT", "abcd", "plac"],
   ["STRIPE_SK", "sk_live_abc", "sk_live_placeholder"],
+  ["ADMIN_USER", "me:hunter", "me:placeholder"],
   ["JWT", "abc", "placeholder"],
   ["ANYTHING", RANDOM, "Placeholder0xxxxxxxx"],
   ["PGPASSWORD", "9999", "1234"],
-  ["DB_PASSWORD_PROD", "abc", "placeholder"],
+  ["DB_PASSWORD_PROD", "abc", "pla"],
   ["SIGNING_KEY", "ffffffffffffffffff", "0123456789abcdef01"],
   ["API_KEY", "9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d", "00000000-0000-4000-8000-000000000000"],
 ])("%s=%s becomes %s", (name, value, expected) => {
@@ -47,6 +49,7 @@ test.each(
   PASSWORD_RESET_URL=https://shop.example/reset WEBHOOK_URL=http://localhost:4000/hook DB=postgres://app@db:5432/a
   CACHE=redis://session:6379/1 FROM=me@example.com DB_NAME=database_development_2024 MODEL=gpt-4o-mini-2024-07-18
   LINK_ALPHABET=abcdefABCDEF23456789 DB_HOST=db.c9a1c2q32x3z.example TENANT_ID=9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d
+  START=2030-01-01T00:00:00.000Z DATABASE_URL=data/app.sqlite REDIS=cache:6379 DB_HOST_DEV=postgres DEBUG=app:*
   UPLOADS=/var/lib/application/uploads/images`.split(/\s+/),
 )("the setting %s is kept", (setting) => {
   const [name, value] = setting.split("=");
@@ -62,6 +65,26 @@ test("no password survives in a URL, in JSON or in a variable named like a secre
   };
   const [schemes, users] = [fc.constantFrom("postgres", "rediss", "https"), fc.constantFrom("", "me", "me@a.example")];
   fc.assert(fc.property(password, schemes, users, holds), { seed: 1, numRuns: 500 });
+});
+
+test("an unknown value survives under no name, and in no structure", () => {
+  const secret = fc.stringMatching(/^[\w!*^.-]{0,12}$/).map((rest) => `Winter${rest}-47`);
+  const name = fc.constantFrom(..."A HMAC SECRET_HEADER SESSION_ID PRIMARY_KEY DB_NAME MODE HOST FILE PORT".split(" "));
+  const place = fc.constantFrom(
+    ...`§|admin:§|a,§|two words §|/a/§|https://a.example/§?b=§#§|nats://§@a|https://§:@a|host=a other=§|--a §|{"a":["§"]}
+      |<a b="§">§<!-- § --><![CDATA[§]]></a>|§ <a@b.example>|redis://a, §`.split(/\s*\|/),
+  );
+  const holds = (key, text, template) =>
+    void expect(masked(key, template.replaceAll("§", text))).not.toContain("Winter");
+  fc.assert(fc.property(name, secret, place, holds), { seed: 1, numRuns: 1_000 });
+});
+
+test("unknown text keeps its pattern", () => {
+  expect(["apple river stone", "AB-9071", "4821"].map((text) => masked("A", text))).toEqual([
+    "place older laceh",
+    "PL-4567",
+    "1234",
+  ]);
 });
 
 test("keys keep their decoded length, and stay equal or different", () => {

@@ -1,37 +1,24 @@
 /**
- * Finds the secrets in environment variables, before a program or a file can get them. A secret shows in the name of its
- * variable, in its place (a URL, a header, JSON) or in looking random. A plain word under a harmless name stays.
+ * Replaces everything in a value that is not known to be harmless, before a program or a file can get it. URLs, JSON,
+ * XML, lists and connection strings keep their structure, and each of their parts is decided by itself.
  */
-import { PEM_KEY, type Placeholders, UUID } from "./placeholders.ts";
+import { isHarmless, isKnownName, isPlainSegment, isSecretName } from "./harmless.ts";
+import { looksRandom, PEM_KEY, type Placeholders } from "./placeholders.ts";
 
-/** These match one word of a name. */
-const SECRET_WORD =
-  /(?:PASSWORD|PASSWD|PASSPHRASE|(?<!BY|COM)PASS|PWD|SECRET|TOKEN|KEY)S?$|^(?:PW|PIN|PAT|SK|SIG|SIGNATURE|SALT|PEPPER|CRED(?:ENTIAL)?S?|PRIVATE|DSN|WEBHOOK)$/;
-/** SESSION is a secret, SESSION_STORE is none. */
-const LAST_SECRET_WORD = /^(?:AUTH|AUTHORIZATION|JWT|COOKIE|SESSION|SIGN|BEARER)$/;
-const LAST_SETTING_WORD =
-  /^(?:PREFIX|SUFFIX|HEADER|HOST|HOSTNAME|DOMAIN|FILE|PATH|DIR|ROUTE|ALG|ALGO|ALGORITHM|NAME|MODE|TYPE|STORE|STRATEGY|PROVIDER|DRIVER|ISSUER|AUDIENCE|SCOPES?|ENCODING|FORMAT|REGION|POLICY|REGEX|PATTERN|SUBJECT|TEMPLATE|FIELD|ENABLED|EXPIRY|EXPIRATION|IN|TTL)$/;
-const KEY_OF_DATA =
-  /^(?:(?!.*(?:SECRET|TOKEN|PASS)).*_)?(?:SORT|PARTITION|PRIMARY|FOREIGN|CACHE|ROUTING|SHARD|RANGE)_KEYS?$/;
-const QUANTITY_WORD = /^(?:MAX|MIN|LIMIT|PER|TTL|EXPIR\w+|TIMEOUT|LIFETIME|TOKENS|KEYS)$/;
-/** Names of things that look random and are public. */
-const LAST_PUBLIC_WORD = /^(?:ID|HOST|HOSTNAME|DOMAIN|ALPHABET|CHARSET|BUCKET|NAME|VERSION|SHA|PATH|DIR|FILE)$/;
-
-const SWITCH = /^(?:|true|false|yes|no|on|off|null|none|undefined|enabled|disabled|\d{1,3})$/i;
-const QUANTITY =
-  /^-?\d[\d_]*(?:\.\d+)? ?(?:ms|[smhdwy]|(?:sec(?:ond)?|min(?:ute)?|hour|hr|day|week|month|year)s?|[kmg]i?b|%)?$/i;
 const URL_START = /^(?:jdbc:)?[a-z][a-z\d+.-]*:\/\//i;
 /** Users and passwords may hold "@", and passwords "/", so the user information ends at the last "@" before a host. */
 const USER_INFORMATION = /([a-z][a-z\d+.-]{0,30}:\/\/)([^\s:/]*)(?::((?:(?![,;]\w+:\/\/).)*))?@(?=[^\s@])/gi;
 /** What follows the colon in http://localhost:3000/users/@me. */
 const PORT_AND_PATH = /^\d{1,5}(?:\/(?:.*[/=])?|\/?\?.*=[^=]*|\/.*\?.*=[^=]*)$/;
 const PARAMETER = /(?<![\w-])([\w-]+)(["']?\s*(?:=|:(?!\/\/))\s*)('[^']*'|"[^"]*"|[^\s&;,}]+)/g;
-const FLAG = /(?<!\S)--([\w-]+) +((?!-)\S+)/g;
 /** What dotenv leaves of a URL whose unquoted password has a "#". */
 const CUT_URL = /^([a-z][a-z\d+.-]*:\/\/[^\s:/@[]*:)(?!\d*(?:[/?,;]|$))([^\s@]+)$/i;
-const CREDENTIALS = /\b(Bearer|Basic|Token|Bot) +([\w.~+/=-]+)(?=$|["',;])/gi;
-/** A whole URL up to its path, which is kept, or a run of the characters of keys. */
-const RUN = /\w:\/\/[^/\s]*|eyJ[\w-]+\.[\w-]+\.[\w-]*|[\w+-]{16,}={0,2}/g;
+const LOCATION =
+  /^((?:jdbc:)?[a-z][a-z\d+.-]*:\/\/(?:\S*@)?[\w.,:[\]%*-]*(?:$|(?=[/?#; ]))|(?:file|sqlite):|(?=\.{0,2}\/))([^?#;]*)(.*)$/is;
+/** A name with its value, or any other word. */
+const PAIR = /(?:([\w.-]+)(=|: +|(?<=--[\w-]+) +(?!-)))?('[^']*'|"[^"]*"|(?:Bearer |Basic )?[^\s&;,{}?#]+)/g;
+const XML_VALUE =
+  /(?<=([\w:-]+)\s*=\s*)(?:"[^"]*"|'[^']*')|(?<=<!\[CDATA\[|<!--)[\s\S]*?(?=\]\]>|-->)|(?<=<([\w:/-]+)[^<>]*>\s*)[^<\s][^<]*/g;
 
 /** The value without passwords in URLs and connection strings. */
 export function withoutPasswords(value: string, placeholders: Placeholders): string {
@@ -40,71 +27,95 @@ export function withoutPasswords(value: string, placeholders: Placeholders): str
   );
 }
 
-/** The value of a variable without any secret. Numbers, switches and durations stay, unless they are the password. */
+/** The value of the variable, flag or field with this name, without any secret. */
 export function withoutSecrets(name: string, value: string, placeholders: Placeholders): string {
-  const words = wordsOfName(name);
-  const last = words.at(-1) ?? "";
-  const endsInSecret = SECRET_WORD.test(last) || LAST_SECRET_WORD.test(last);
-  const hasSecretWord = endsInSecret || words.some((word) => SECRET_WORD.test(word));
-  const isSecret = hasSecretWord && !LAST_SETTING_WORD.test(last) && !KEY_OF_DATA.test(words.join("_"));
-  if (SWITCH.test(value)) return value;
-  if (QUANTITY.test(value)) {
-    const isPassword = words.some((word) => /PASS|SECRET/.test(word)) && /^(?:PROD|DEV|TEST|ADMIN|ROOT|DB)/.test(last);
-    const isCode = (SECRET_WORD.test(last) || isPassword) && !words.some((word) => QUANTITY_WORD.test(word));
-    return isCode || (hasSecretWord && value.length >= 16) ? placeholders.of(value) : value;
-  }
+  const inner = (key: string, text: string): string => withoutSecrets(key, text, placeholders);
+  const isSecret = isSecretName(name);
+  if (placeholders.isIssued(value)) return value;
   const decoded = value.startsWith("LS0tLS1CRUdJTi") ? Buffer.from(value, "base64").toString() : "";
-  if (decoded.search(PEM_KEY) >= 0) return Buffer.from(placeholders.withNewKeys(decoded)).toString("base64");
+  if (decoded !== "") return Buffer.from(inner(name, decoded)).toString("base64");
   const json = withoutJsonSecrets(name, value, placeholders);
   if (json !== null) return json;
   if (value.search(PEM_KEY) >= 0) return placeholders.withNewKeys(value);
-  if (/^-----BEGIN CERTIFICATE-----/.test(value)) return value;
-  const isFile = /^\.{0,2}\/[\w./-]+\.(?:pem|key|json|p8|p12|crt)$/.test(value);
-  if (isSecret && !URL_START.test(value) && !isFile && value.search(CREDENTIALS) !== 0)
-    return last.endsWith("S") && last !== "PASS"
-      ? value.replace(/[^,]+/g, (item) => placeholders.of(item))
-      : placeholders.of(value);
-
-  const masked = withoutUserSecrets(value, placeholders)
-    .replace(CREDENTIALS, (_, scheme: string, secret: string) => `${scheme} ${placeholders.of(secret)}`)
-    .replace(FLAG, (_, flag: string, text: string) => `--${flag} ${withoutSecrets(flag, text, placeholders)}`)
-    .replace(PARAMETER, (all, key: string, sign: string, text: string, at: number, whole: string) => {
-      // The user or host of a URL is no parameter.
-      if (sign === ":" && /:\/\/[^/\s]*$/.test(whole.slice(0, at))) return all;
-      if (/^(?:Bearer|Basic|Token|Bot)$/i.test(text)) return all;
-      return withParameter(all, text, (inner) => withoutSecrets(key, inner, placeholders));
-    });
-  if (!hasSecretWord && LAST_PUBLIC_WORD.test(last) && !URL_START.test(value)) return masked;
-  if (/^[\w+/]{24,}={0,2}$/.test(masked) && looksRandom(masked.replaceAll("/", ""))) return placeholders.of(masked);
-  const isHook =
-    /^https?:/i.test(value) && (endsInSecret || words.includes("WEBHOOK") || /^\w+:\/\/hooks\./.test(value));
-  const isLocal = /^\w+:\/\/(?:localhost|127\.0\.0\.1|[\w-]+)(?::\d+)?\//.test(value);
-  // The path of a web hook is its password. That of Sentry is a number, which its client checks.
-  if (isHook && !isLocal)
-    return masked.replace(/^(\w+:\/\/[^/]+\/)(.+)/s, (_, start: string, rest: string) => start + placeholders.of(rest));
-  return masked.replace(RUN, (run) => (!run.includes("://") && looksRandom(run) ? placeholders.of(run) : run));
+  if (URL_START.test(value))
+    return value
+      .split(/([,; ]+)(?=\w+:\/\/)/)
+      .map((url, i) => (i % 2 === 1 ? url : inLocation(name, url, placeholders)))
+      .join("");
+  if (isHarmless(name, value, placeholders.isPublic)) return value;
+  const [, scheme, credentials] = /^((?:Bearer|Basic|Token|Bot|JWT|Api-?Key) +)(\S*)$/i.exec(value) ?? [];
+  if (scheme !== undefined) return scheme + (credentials && placeholders.of(credentials));
+  if (isSecret)
+    return /(?<!s)s$/i.test(name) ? value.replace(/[^,:]+/g, (item) => placeholders.of(item)) : placeholders.of(value);
+  if (looksRandom(value.replaceAll("/", "")) && /^[\w+/-]+={0,2}$|^eyJ/.test(value) && !/^\/[a-z]+\//.test(value))
+    return placeholders.of(value);
+  if (LOCATION.test(value)) return inLocation(name, value, placeholders);
+  if (/^[\w.-]+:\S+@[\w.-]+:\d+(?:\/\w*)?$/.test(value)) return withoutUserSecrets(value, placeholders);
+  if (/^\s*<[\w?!].*(?:<\/[\w:-]+|\/)>\s*$/s.test(value))
+    return value.replace(XML_VALUE, (text, attribute, tag) =>
+      withParameter(text, text, (each) => inner(attribute ?? tag ?? "", each)),
+    );
+  if (value.startsWith("--") || [...value.matchAll(PAIR)].some(([, key]) => key !== undefined && isKnownName(key)))
+    return inPairs(value, placeholders);
+  const items = value.split(/, ?/);
+  if (items.length > 1 && items.every((item) => inner(name, item) === item)) return value;
+  // A list of accounts has the same placeholders as the requests that use them.
+  if (/^[\w.@-]+:[^\s:,]+(?:,[\w.@-]+:[^\s:,]+)*$/.test(value))
+    return value.replace(/([^,:]+):([^,]+)/g, (_, user, secret) => `${inner("", user)}:${placeholders.of(secret)}`);
+  return placeholders.ofText(value);
 }
 
-/** Words and numbers change between digits, capitals and small letters far less often than keys do. */
-export function looksRandom(text: string): boolean {
-  if (UUID.test(text) || /^eyJ.*\./.test(text)) return true;
-  return (
-    text.split(/[_-]/).some((part) => {
-      const pieces = part.match(/\d+|[A-Z]?[a-z]+|[A-Z]+(?![a-z])/g) ?? [];
-      return part.length >= 12 && pieces.length >= 4 && part.length / pieces.length < 3.6;
-    }) || /^(?:[sr]k[_-](?:live|test|proj|ant)|whsec_|gh[pousr]_|github_pat_|xox[a-z]-|AKIA|[\da-f]{32,}$)/.test(text)
+/** A command line keeps its plain words, by which `record` recognizes its earlier flows. */
+export function commandWithoutSecrets(command: string, placeholders: Placeholders): string {
+  return withoutPasswords(command, placeholders).replace(
+    PAIR,
+    (all, key: string | undefined, sign: string, text: string) => {
+      const isArgument = key === undefined || (!isSecretName(key) && (sign !== "=" || key.startsWith("-")));
+      return withParameter(all, text, (each) =>
+        isArgument && each.split(/[/ :._-]/).every(isPlainSegment)
+          ? each
+          : withoutSecrets(key ?? "", each, placeholders),
+      );
+    },
   );
+}
+
+/** A URL or a path. Its host stays, and so does the name of a database. */
+function inLocation(name: string, location: string, placeholders: Placeholders): string {
+  const [, origin, path = "", rest = ""] = LOCATION.exec(withoutUserSecrets(location, placeholders)) ?? [];
+  if (origin === undefined) return placeholders.of(location);
+  const isRemote = /^(?:http|ws)s?:\/\/(?!127\.).*\./i.test(origin);
+  // The path of a web hook is its password. That of Sentry is a number, which its client checks.
+  const isHook = isRemote && (isSecretName(name) || /webhook/i.test(name) || origin.includes("//hooks."));
+  const key = /^(?!http|ws)./i.test(origin) ? "database" : "";
+  const masked = path.replace(/[^/]+/g, (segment) => {
+    const isKept = isPlainSegment(segment) || isHarmless(key, segment, placeholders.isPublic);
+    return isKept && !isHook ? segment : placeholders.of(segment);
+  });
+  return origin + masked + inPairs(rest, placeholders);
+}
+
+function inPairs(text: string, placeholders: Placeholders): string {
+  return text.replace(PAIR, (all, key: string | undefined, _, value: string) => {
+    if (key === undefined && /^(?:--[a-z-]+|[a-z_]+=)$/.test(value)) return all;
+    if (key !== undefined && !isPlainSegment(key)) return placeholders.ofText(all);
+    // The options of a Postgres URL, such as -c search_path=app.
+    if (key === "options" && /^-[c-][\w%+-]+(?:=|%3D)/i.test(value)) return all;
+    return withParameter(all, value, (each) => withoutSecrets(key ?? "", each, placeholders));
+  });
 }
 
 function withoutUserSecrets(value: string, placeholders: Placeholders): string {
   return value
     .replace(CUT_URL, (_, start: string, password: string) => start + placeholders.of(password))
     .replace(USER_INFORMATION, (all, scheme: string, user: string, password?: string) => {
-      if (password === "" || PORT_AND_PATH.test(password ?? "")) return all;
-      const isWeb = /^(?:http|redis)/i.test(scheme);
-      // Without a password, the user of a web address is a token, and that of Redis is the password.
-      const name = isWeb && (password === undefined || looksRandom(user)) ? placeholders.of(user) : user;
-      return `${scheme}${name}${password === undefined ? "" : `:${placeholders.of(password)}`}@`;
+      if (PORT_AND_PATH.test(password ?? "")) return all;
+      // Without a password, the user of anything but a database is a token.
+      const isName =
+        /^(?:postgres|mysql|maria|mongo)/i.test(scheme) ||
+        (password && isHarmless("user", user.replace("%40", "@"), placeholders.isPublic));
+      const name = isName || user === "" ? user : placeholders.of(user);
+      return `${scheme}${name}${password === undefined ? "" : `:${password && placeholders.of(password)}`}@`;
     })
     .replace(
       /^([\w.-]+:)(?!\/\/)(\S+)(?=@[\w.(-]+[:/]\S*$)/,
@@ -126,8 +137,12 @@ function withoutJsonSecrets(name: string, value: string, placeholders: Placehold
     if (typeof each === "number") return Number(withoutSecrets(key, String(each), placeholders));
     if (Array.isArray(each)) return each.map((item) => visit(key, item));
     if (typeof each !== "object" || each === null) return each;
-    const outer = /^(?:SECRET|TOKEN|KEY|PASSWORD)S?$/.test(wordsOfName(key).at(-1) ?? "") ? `${key}_` : "";
-    return Object.fromEntries(Object.entries(each).map(([inner, item]) => [inner, visit(outer + inner, item)]));
+    return Object.fromEntries(
+      Object.entries(each).map(([inner, item]) => [
+        looksRandom(inner) ? placeholders.of(inner) : inner,
+        visit(isSecretName(key) ? `${key}_${inner}` : inner, item),
+      ]),
+    );
   };
   try {
     const parsed: unknown = /^\s*[[{]/.test(value) ? JSON.parse(value) : null;
@@ -136,13 +151,4 @@ function withoutJsonSecrets(name: string, value: string, placeholders: Placehold
   } catch {
     return null;
   }
-}
-
-function wordsOfName(name: string): string[] {
-  return (
-    name
-      .replace(/([a-z])([A-Z])/g, "$1_$2")
-      .toUpperCase()
-      .match(/[A-Z]+/g) ?? []
-  );
 }
