@@ -12,6 +12,7 @@ import { BUGS as membership } from "./membership/bugs/index.ts";
 import { BUGS as mysql } from "./mysql/bugs/index.ts";
 import { BUGS as ranges } from "./ranges/bugs/index.ts";
 import { BUGS as sql } from "./sql/bugs/index.ts";
+import { BUGS as stack } from "./stack/bugs/index.ts";
 import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
 import { BUGS as txn } from "./txn/bugs/index.ts";
 import { BUGS as organizer } from "./organizer/bugs/index.ts";
@@ -23,6 +24,7 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   crdt,
   membership,
   balancer,
+  stack,
   lsm,
   blink,
   ranges,

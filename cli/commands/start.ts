@@ -13,11 +13,14 @@ export async function startCommand(given: CampaignArguments): Promise<number> {
   if (given.lastFailed) return campaignCommand(given);
   const isCore = given.scenarios.length === 0 && !given.all && given.grep === undefined;
   const hasSeeds = given.seed.length > 0 || (given.seeds ?? given.until) !== undefined;
-  const isExact = given.seed.length > 0 || given.seeds?.includes("..") === true;
+  // Exact seeds leave out the corpus, so that a clone and an installed package make the same runs.
+  const usual = given.base === undefined ? `1..${SEEDS}` : SEEDS;
+  const seeds = isCore && !hasSeeds ? usual : given.seeds;
+  const isExact = given.seed.length > 0 || seeds?.includes("..") === true;
   const args: CampaignArguments = {
     ...given,
     scenarios: isCore ? CORE_SYSTEMS.flatMap(({ scenarios }) => scenarios) : given.scenarios,
-    seeds: isCore && !hasSeeds ? SEEDS : given.seeds,
+    seeds,
     base: given.base ?? (isExact || given.resume !== undefined ? undefined : BASE),
   };
   // These flags change the output, or make runs that a seed alone does not repeat.

@@ -1,4 +1,5 @@
 /** The settings of a composition: those of each part, and for each common one the values that all parts allow. */
+import { showValue, suggestion } from "../../nemesis/issue.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../settings.ts";
 import type { Part } from "./part.ts";
 
@@ -17,7 +18,11 @@ export function composeSettings(
       refuse(`the parts allow no common value of ${name}. Declare it in the composition's settings.`);
     spec[name] = name === "clients" ? multiplied(shared, parts.length) : shared;
   }
-  return Object.assign(spec, ...parts.map((part) => part.settingsSpec()), overrides);
+  Object.assign(spec, ...parts.map((part) => part.settingsSpec()));
+  const stray = Object.keys(overrides).find((name) => name.includes(".") && !Object.hasOwn(spec, name));
+  if (stray !== undefined)
+    refuse(`no part has the setting ${showValue(stray)}. ${suggestion(stray, Object.keys(spec), "Settings")}`);
+  return { ...spec, ...overrides };
 }
 
 function intersect(a: Setting, b: Setting): Setting | null {

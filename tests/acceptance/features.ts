@@ -63,6 +63,7 @@ main();
 
 export type FeatureName =
   | "campaign"
+  | "start"
   | "coverage"
   | "entries"
   | "library"
@@ -102,6 +103,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(
       await project.expect("npx --no-install seedbed campaign kv --seeds 5 --base acceptance --workers 1"),
     ).toMatch(/held/);
+  },
+  start: async (project) => {
+    const output = await project.expect("seedbed start --seed 1 --workers 1");
+    expect(output).toMatch(/^stack +1 .* linearizable, crdt-converged$/m);
+    expect(output).toContain("npx seedbed replay stack --seed 1");
   },
   crashCheck: async (project) => {
     const own = project.at("crashes");

@@ -111,6 +111,8 @@ test("a user's file gets one copy of the bundled tool, whose stack traces name t
 
 test("a built-in scenario holds", () => FEATURES.campaign(project));
 
+test("start summarizes the core systems", () => FEATURES.start(project));
+
 test("lesson finds, shrinks and explains a failure, and writes its page", async () => {
   await project.expect("seedbed lesson");
   expect(project.read(".seedbed/lesson/report.html")).toContain("<script");

@@ -1,0 +1,34 @@
+import { Chalk } from "chalk";
+import { expect, test } from "vitest";
+import { coreReporter } from "./core-summary.ts";
+import { line, reportOf } from "./report.fixture.ts";
+
+function printed(lines, verdict: string): string {
+  let text = "";
+  const terminal = {
+    out: (more: string) => {
+      text += more;
+    },
+    style: new Chalk({ level: 0 }),
+    isQuiet: true,
+    command: (words: string) => `seedbed ${words}`,
+    replayCommand: (_repro, scenario: string, seed: string) => `seedbed replay ${scenario} --seed ${seed}`,
+  };
+  const reporter = coreReporter(terminal, undefined);
+  for (const each of lines) reporter.onEvent({ type: "run", line: each, properties: [{ name: "linearizable" }] });
+  reporter.onEnd({ ...reportOf(lines), verdict });
+  return text;
+}
+
+test("a system's row adds up its scenarios, and names only what was checked", () => {
+  const work = { operations: { ok: 10, fail: 1, info: 1 }, faults: { kill: { injected: 3, effective: 2 } } };
+  const lines = ["crdt-sets", "crdt-counters", "stack"].map((name) => ({ ...line(name, "7", "held"), ...work }));
+  const text = printed(lines, "held");
+  expect(text).toMatch(/^CRDTs +2 +20 +4 +1$/m);
+  expect(text).toMatch(/^stack +1 +10 +2 +1 +linearizable$/m);
+  expect(text).toContain("seedbed replay stack --seed 7\n");
+});
+
+test("a failure gets the summary by scenario", () => {
+  expect(printed([line("kv", "3", "failed")], "failed")).toContain("next: seedbed replay kv --seed 3");
+});
