@@ -5,6 +5,7 @@ import { type DataDirectory, openDirectory } from "./directory.ts";
 import { freeBytesOf, realDisk } from "./disk.ts";
 import { keyedNet } from "./keyed/net.ts";
 import { type Ending, Life } from "./life.ts";
+import { keyWarnings } from "./keyed/keys.ts";
 import type { LogLevel } from "./log.ts";
 import { LOOPBACK, Names, type Peer } from "./names.ts";
 import { RealNet } from "./net.ts";
@@ -63,6 +64,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   let finish: (ending: Ending) => void;
   const life = new Life((ending) => finish(ending));
   const warn = (message: string): void => log("warn", message);
+  for (const warning of keyWarnings(keys ?? [])) warn(warning);
   const net = new RealNet({ life, name, own, names, warn, hasKey: keys !== null });
   let directory: DataDirectory | null = null;
   // A library's calls must settle, so there each change of the disk fails with EIO instead.

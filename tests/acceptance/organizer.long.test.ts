@@ -101,7 +101,8 @@ test("an uncaught error restores the terminal before it is printed", { timeout: 
 });
 
 test("a copied directory and a new one edit offline, connect and converge", { timeout: TIMEOUT_MS }, async () => {
-  project.write({ "plan.md": "- buy milk today\n- x\n- y\n- old\n", key: "k".repeat(40), other: "o".repeat(40) });
+  const [key, other] = ["9f3c71e0b58a2d46c1f7083be69d5a24", "4b8e02d7a61f93c5e7204a9d1c86f35b"];
+  project.write({ "plan.md": "- buy milk today\n- x\n- y\n- old\n", key, other });
   await organize("import plan.md -d desk");
   await project.expect("cp -r desk lap");
   const port = await lastingPort();

@@ -5,6 +5,8 @@ import { StartError } from "../errors.ts";
 const CHARACTERS_MIN = 32;
 /** A receiver tries each key on a packet from a stranger. */
 const KEYS_MAX = 8;
+/** Of 32 random hexadecimal digits, 26 are unpredictable on average. */
+const UNPREDICTABLE_MIN = 14;
 const REMEDY = "Create a key with: (umask 077; openssl rand -base64 32 > cluster.key)";
 
 /** One key for each line but blank ones and comments. Throws StartError, which names `source` and quotes no key. */
@@ -23,4 +25,26 @@ export function keysOf(text: unknown, source: string): readonly string[] {
   }
   if (keys.length === 0 || keys.length > KEYS_MAX) throw refusal(`has ${keys.length} keys, and needs 1 to ${KEYS_MAX}`);
   return keys;
+}
+
+/** One for each key that does not look random. Such keys still work, because running clusters use them. */
+export function keyWarnings(keys: readonly string[]): string[] {
+  return keys.flatMap((key, i) => {
+    const weakness = weaknessOf(key.replace(/=+$/, ""));
+    const which = keys.length === 1 ? "The cluster key" : `Cluster key ${i + 1}`;
+    return weakness === null
+      ? []
+      : `${which} looks weak: ${weakness}. Anyone who records the traffic can try to guess it offline. ${REMEDY}`;
+  });
+}
+
+function weaknessOf(key: string): string | null {
+  if (key.length < CHARACTERS_MIN) return `it has fewer than ${CHARACTERS_MIN} characters without its padding`;
+  const isPredictable = (at: number): boolean =>
+    Math.abs(key.charCodeAt(at) - key.charCodeAt(at - 1)) <= 1 || key.indexOf(key.slice(at, at + 3)) < at;
+  if ([...key].filter((_, at) => !isPredictable(at)).length < UNPREDICTABLE_MIN) return "it repeats or counts";
+  if (/^[\da-f-]+$/i.test(key)) return null;
+  // Random base64 has about as many capital as small letters, and words do not.
+  const cases = [/[A-Z]/g, /[a-z]/g].map((letters) => key.match(letters)?.length ?? 0);
+  return 5 * Math.min(...cases) < Math.max(...cases) ? "it is not random base64 or hexadecimal" : null;
 }

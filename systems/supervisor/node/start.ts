@@ -5,6 +5,8 @@ import { bounded, integerOf, readValue } from "../../../runtime/command/values.t
 import { parseDuration } from "../../../runtime/duration.ts";
 import { UsageError } from "../../../runtime/errors.ts";
 import { requirePackages } from "../../../runtime/packages.ts";
+import { keyWarnings } from "../../../runtime/real/keyed/keys.ts";
+import { logLine } from "../../../runtime/real/log.ts";
 import { ownProgram } from "../../../runtime/spawn.ts";
 import { addressOf } from "../../kit/node/addresses.ts";
 import { readClusterKey } from "../../kit/node/cluster-key.ts";
@@ -57,8 +59,11 @@ export async function start(args: SupervisorArguments): Promise<number> {
 function keyFlagsOf({ clusterKeyFile, etcd }: SupervisorArguments): string[] {
   if (clusterKeyFile === undefined) return [];
   if (etcd !== undefined) throw new UsageError("etcd itself has no cluster key, so omit --etcd or --cluster-key-file.");
-  readClusterKey({ clusterKeyFile });
+  const keys = readClusterKey({ clusterKeyFile })!.split("\n");
   if (!statSync(clusterKeyFile).isFile())
     throw new UsageError("--cluster-key-file: each new member reads the key, so it must be in a regular file.");
+  // The members' own warnings go to their log files.
+  for (const message of keyWarnings(keys))
+    process.stderr.write(logLine({ time: new Date().toISOString(), level: "warn", host: "supervisor", message }));
   return [`--cluster-key-file=${resolve(clusterKeyFile)}`];
 }
