@@ -87,9 +87,7 @@ export class Mvcc {
     if (revision <= this.#compacted) throw new EtcdError("compacted");
     if (revision > this.#revision) throw new EtcdError("future-revision");
     const removed = yield* this.#compactIndex(revision);
-    const mark = new ByteWriter();
-    mark.int(revision);
-    yield* ask("write", [...removed, { key: COMPACTED, value: mark.finish() }]);
+    yield* ask("write", [...removed, compactionMark(revision)]);
     this.#compacted = revision;
   }
 
@@ -263,4 +261,11 @@ function* recordOf(key: Bytes, state: KeyState): Work<KeyValue> {
   if (kv === null)
     throw new Error(`The index has revision ${state.main} of ${JSON.stringify(key)}, the engine has not.`);
   return kv;
+}
+
+/** A store that is restored after this write is at `revision` or later. Older events stay until the next compaction. */
+export function compactionMark(revision: number): EngineWrite {
+  const mark = new ByteWriter();
+  mark.int(revision);
+  return { key: COMPACTED, value: mark.finish() };
 }

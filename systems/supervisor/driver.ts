@@ -74,3 +74,11 @@ export type Driver = {
 export function nameOf({ number }: Pick<Task, "number">): string {
   return `member-${number}`;
 }
+
+/** More than a reseed can lose: a week of 1,500 writes a second, as in etcd's guide to disaster recovery. */
+const REVISIONS_PER_GENERATION = 1_000_000_000;
+
+/** What a seed adds to the revision of its source. Clients may also have seen the lost clusters between the two. */
+export function revisionBumpOf(seed: Task, source: Task): number {
+  return REVISIONS_PER_GENERATION * (seed.generation - source.generation);
+}

@@ -6,7 +6,7 @@ import { backUpMember, readLogPosition } from "../etcd/open/offline-backup.ts";
 import type { EtcdServerSettings } from "../etcd/server.ts";
 import { makeFolders, removeTree } from "../kit/folders.ts";
 import { type NestedHost, nestHost } from "../kit/nested-host.ts";
-import { nameOf, type Remains, type Start, type Task } from "./driver.ts";
+import { nameOf, type Remains, revisionBumpOf, type Start, type Task } from "./driver.ts";
 import { clientAddressOf, peerPortOf, peerUrlOf } from "./protocol.ts";
 
 function folderOf(task: Task): string {
@@ -116,6 +116,7 @@ export class MemberTask {
       token: `generation-${task.generation}`,
       settings,
       ...(source === undefined ? {} : { backup: source.backup }),
+      ...(start.kind === "reseed" ? { bumpRevision: revisionBumpOf(task, start.from) } : {}),
     });
     if (this.hasEnded) return;
     const clients = member.server.portOf(member.gateway);

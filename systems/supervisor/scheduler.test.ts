@@ -1,11 +1,15 @@
 import { expect, test } from "vitest";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
+import { EtcdClient } from "../etcd/client.ts";
+import { follow } from "../etcd/client-tasks.ts";
 import { sealChecksum } from "../kit/checksum.ts";
 import { makeFolder, replaceFile } from "../kit/files.ts";
 import { agentDriver, etcdAgent, resourceManager, startScheduler } from "./index.ts";
+import { clientAddressOf } from "./protocol.ts";
 
 const SECOND = 1_000_000;
+const TIMING = { attemptTimeoutUs: SECOND / 2, requestTimeoutUs: 4 * SECOND, backoffUsMax: SECOND / 10 };
 
 /** A scheduler, whose `scheduler` or `error` is that of its latest boot, and three agents. */
 function withWorld(use, { options = {}, state = null } = {}) {
@@ -29,6 +33,7 @@ function withWorld(use, { options = {}, state = null } = {}) {
     control.addHost({ name: "scheduler", program });
     control.addHost({ name: "manager", program: resourceManager() });
     for (const name of ["a", "b", "c"]) control.addHost({ name, program: etcdAgent({ manager: "manager" }) });
+    control.addHost({ name: "client", program: (host) => world.task?.(host) });
     for (const { name } of control.hosts) control.boot(name, true);
     await world.run(0.1);
     await use(world);
@@ -75,6 +80,47 @@ test("reseeds from a stopped member, and waits once all data is lost", () =>
     await run(15);
     expect(scheduler.view()).toMatchObject({ phase: "fencing", generation: 2, waitsFor: "a survivor with data" });
   }));
+
+test("a watcher that saw a write which a reseed loses must read again, at a higher revision", () =>
+  withWorld(
+    async (world) => {
+      const { control, run, scheduler } = world;
+      const asClient = async (members, task) => {
+        const servers = members.map((member, i) => ({ id: i + 1, address: clientAddressOf(member) }));
+        const results = [];
+        world.task = async (host) =>
+          void results.push(await task(new EtcdClient(host, { servers, settings: TIMING }), host));
+        control.restart("client");
+        await run(4);
+        return results[0];
+      };
+      const put = (value) => async (client) =>
+        (await client.call("kv/put", { key: "k", value })).response.header.revision;
+      await run(8);
+      const [first, second, survivor] = scheduler.view().members;
+      await asClient([first, second], put("kept"));
+      control.kill(survivor.agent);
+      const seen = await asClient([first, second], put("lost"));
+      for (const { agent } of [first, second]) control.wipe(agent);
+      for (const { agent } of [first, second, survivor]) control.boot(agent);
+      await run(12);
+      expect(scheduler.view()).toMatchObject({ phase: "complete", generation: 2 });
+
+      const create = { key: "k", start_revision: seen + 1 };
+      const watcher = async (client, host) => ({
+        end: await follow(host, client, { create, onEvents: () => {}, lookEveryUs: SECOND, isWanted: () => true }),
+        read: (await client.call("kv/range", { key: "k" })).response,
+      });
+      const revision = 1_000_000_000 + seen - 1;
+      for (const member of scheduler.view().members)
+        expect(await asClient([member], watcher)).toMatchObject({
+          end: { canceled: true, compact_revision: revision },
+          read: { header: { revision }, kvs: [{ value: "kept", mod_revision: seen - 1 }] },
+        });
+      expect(await asClient(scheduler.view().members, put("next"))).toBe(revision + 1);
+    },
+    { options: { size: 3 } },
+  ));
 
 test("a scheduler that was stopped does nothing more", () =>
   withWorld(async ({ run, scheduler }) => {

@@ -41,3 +41,29 @@ test("`backup` saves a killed member for --restore-from, and refuses what it can
   expect(read.kvs).toMatchObject([{ value: "kept", mod_revision: 2 }]);
   expect(read.header!.cluster_id).not.toBe(header!.cluster_id);
 });
+
+test("a restore with --bump-revision begins compacted at a higher revision", async () => {
+  const servers = serversOf();
+  const old = (await servers.found(1))[0]!;
+  for (const value of ["old", "kept"]) await clientOf(old.url).call("kv/put", { key: "k", value });
+  await old.kill();
+  const run = (...words: string[]) => seedbed(words, { cwd: servers.folder });
+  await run("backup", "n1", "--out", "saved");
+  for (const [words, text] of [
+    ["--restore-from=saved --bump-revision=5", "need each other"],
+    ["--restore-from=saved --mark-compacted", "need each other"],
+    ["--bump-revision=5 --mark-compacted", "it needs --restore-from"],
+  ])
+    expect(await run("serve", "etcd", ...words.split(" "))).toMatchObject({
+      code: 64,
+      stderr: expect.stringContaining(text),
+    });
+
+  const bump = { "bump-revision": "5000000000", "mark-compacted": "true" };
+  const [seed] = await servers.found(1, { "restore-from": path.join(servers.folder, "saved"), ...bump });
+  const client = clientOf(seed!.url);
+  await expect(client.call("kv/range", { key: "k", revision: 3 })).rejects.toThrow("compacted");
+  expect((await client.call("kv/put", { key: "other" })).header!.revision).toBe(5_000_000_004);
+  await client.call("kv/compaction", { revision: 5_000_000_004 });
+  expect((await client.call("kv/range", { key: "k" })).kvs).toMatchObject([{ value: "kept", mod_revision: 3 }]);
+});

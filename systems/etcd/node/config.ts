@@ -4,7 +4,7 @@ import { quoted } from "../../../runtime/errors.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
 import type { LogLevel } from "../../../runtime/real/log.ts";
 import { allowedHostsOf, type HostNames } from "../../kit/node/web-pages.ts";
-import type { NamedPeer } from "../open/founding.ts";
+import { BUMP_MAX, type NamedPeer } from "../open/founding.ts";
 import type { MemberOptions } from "../open/member.ts";
 import { DISK_TUNING, productionSettings } from "../open/settings.ts";
 import { type MemberUrl, parseUrl, URLS_MAX } from "../open/urls.ts";
@@ -53,6 +53,8 @@ export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdCo
     refuse("initial-cluster-state", `expected new or existing, found ${quoted(state)}.`);
   if (state === "existing" && backupFile !== null)
     refuse("restore-from", "it starts a new cluster, not an existing one.");
+  const bumpRevision = integerOf("--bump-revision", flags["bump-revision"], 1, BUMP_MAX);
+  if (bumpRevision !== undefined && backupFile === null) refuse("bump-revision", "it needs --restore-from.");
   const listened = urlsOf(flags, "listen-client-urls") ?? [`http${tls === null ? "" : "s"}://localhost:2379`];
   const clientURLs = urlsOf(flags, "advertise-client-urls") ?? listened;
   requireReachable("advertise-client-urls", clientURLs);
@@ -75,7 +77,7 @@ export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdCo
   };
   return {
     directory: flags["data-dir"] ?? `${name}.etcd`,
-    member: { ...own, initialCluster, isJoining: state === "existing", token },
+    member: { ...own, initialCluster, isJoining: state === "existing", token, ...(bumpRevision && { bumpRevision }) },
     peerAddress: listen.host,
     clientUrls,
     metricsUrls,

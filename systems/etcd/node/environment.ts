@@ -14,6 +14,7 @@ const SUPPORTED = [
   "trusted-ca-file",
   "client-cert-auth",
   "cluster-key-file",
+  "mark-compacted",
 ];
 
 /** The flags of etcd 3.4 and later that this server may lack. A final * stands for any rest. */
@@ -65,7 +66,7 @@ export function readEnvironment<Given extends Arguments>(
       continue;
     }
     const name = argumentName(flag);
-    const value = flag === "client-cert-auth" ? booleanOf(variable, text) : text;
+    const value = ["client-cert-auth", "mark-compacted"].includes(flag) ? booleanOf(variable, text) : text;
     if (given[name] !== undefined && given[name] !== false && given[name] !== value)
       throw new UsageError(`${variable} and --${flag} have different values. Unset the variable, or omit the flag.`);
     values[name] = value;

@@ -13,6 +13,7 @@ export const ETCD_FLAGS = {
   "initial-cluster-state": "new (default), or existing to join after `etcdctl member add`",
   "initial-cluster-token": "tells apart clusters that start with the same members",
   "restore-from": "start a new cluster with the keys of this file, from `etcdctl snapshot save` or `seedbed backup`",
+  "bump-revision": "with --restore-from and --mark-compacted: add this to the revision, such as 1000000000",
   "listen-metrics-urls": "further URLs that serve only /health, /metrics and the other pages",
   "host-whitelist": "further names by which HTTP clients call those pages, with commas, or * for any",
   "log-level": "debug, info (default), warn, error, panic or fatal",

@@ -1,6 +1,7 @@
 /** Checks the flags of `seedbed serve etcd`, and starts the server. */
 import type * as Grpc from "@grpc/grpc-js";
 import { textValues } from "../../../runtime/command/flags.ts";
+import { UsageError } from "../../../runtime/errors.ts";
 import { importPackage, requirePackages } from "../../../runtime/packages.ts";
 import { type DataLossArguments, requireData } from "../../kit/node/arguments.ts";
 import { type ClusterKeyArguments, readClusterKey, warnIfExposed } from "../../kit/node/cluster-key.ts";
@@ -15,7 +16,10 @@ export async function start(
 ): Promise<number> {
   const config = configOf(textValues(ETCD_FLAGS, args), readTls(args));
   const clusterKey = readClusterKey(args);
-  const { initialCluster, isJoining } = config.member;
+  const { initialCluster, isJoining, bumpRevision } = config.member;
+  // As in etcdutl. With a bump alone, a watcher would resume and never learn of the writes that were lost.
+  if ((bumpRevision !== undefined) !== (args["markCompacted"] === true))
+    throw new UsageError("--bump-revision and --mark-compacted need each other. Give both, or neither.");
   // Among other members, an empty disk is refused by the cluster.
   if (initialCluster.length === 1 && isJoining !== true && config.backupFile === null)
     requireData(config.directory, args);
@@ -24,6 +28,11 @@ export async function start(
   limitHeapGrowth();
   const running = await serveEtcd(grpc, config, { hasUpkeep: true, clusterKey });
   warnIfExposed(running, config.peerAddress, clusterKey);
+  if (config.backupFile !== null && bumpRevision === undefined)
+    running.log(
+      "warn",
+      "Revisions continue from the backup's, so clients that have seen later ones keep stale caches. Restart those clients, or restore with --bump-revision 1000000000 --mark-compacted.",
+    );
   // The end of the boot exits the process.
   await running.ended;
   return 0;

@@ -8,10 +8,11 @@ import { imageOf, restoreImage, takeImage } from "../backup.ts";
 import { arrayOfBytes, bytesOfText, compareBytes } from "../bytes.ts";
 import { chunksOf, entriesOf } from "../checkpoint.ts";
 import { ask, runNow, type Work } from "../engine.ts";
-import { EVENTS, isEventKey } from "../event-keys.ts";
+import { EVENTS, isEventKey, revisionOf } from "../event-keys.ts";
 import { MEMBERS, writeMember } from "../members.ts";
 import { MemoryEngine } from "../memory-engine.ts";
 import { make } from "../messages.ts";
+import { compactionMark } from "../mvcc.ts";
 import { Store } from "../store.ts";
 
 export type NamedPeer = { readonly name: string; readonly peerURLs: readonly string[] };
@@ -24,12 +25,23 @@ export type Founding = {
   readonly firstImage?: AsyncIterable<Uint8Array>;
 };
 
+/** Revisions must stay below 2^53. */
+export const BUMP_MAX = 100_000_000_000_000;
+
+/** Adds `by` to the revision of an image. `newest` is the last revision among the events that the image omits. */
+type Bump = { readonly by: number; readonly newest?: number };
+
 /** Founders that differ in any argument, apart from the order of the list, get different cluster ids. */
-export function foundingOf(peers: readonly NamedPeer[], token: string, image: readonly Uint8Array[] = []): Founding {
+export function foundingOf(
+  peers: readonly NamedPeer[],
+  token: string,
+  image: readonly Uint8Array[] = [],
+  bump: Bump = { by: 0 },
+): Founding {
   const founders = peers
     .toSorted((a, b) => compareBytes(a.name, b.name))
     .map(({ name, peerURLs }, place) => ({ id: place + 1, name, peerURLs: peerURLs.toSorted(compareBytes) }));
-  const firstState = runNow(new MemoryEngine(), firstStateOf(founders, image));
+  const firstState = runNow(new MemoryEngine(), firstStateOf(founders, image, bump));
   return { cluster: clusterOf(token, new Chunks(firstState).checksum()), founders, firstState };
 }
 
@@ -38,11 +50,16 @@ export async function foundingOfLarge(
   peers: readonly NamedPeer[],
   token: string,
   readImage: () => AsyncIterable<Uint8Array>,
+  { by }: Bump = { by: 0 },
 ): Promise<Founding> {
   const others: EngineEntry[] = [];
+  let newest = 0;
   for await (const page of pagesOf(readImage()))
-    for (const entry of page) if (!isEventKey(entry.key)) others.push(entry);
-  const small = foundingOf(peers, token, chunksOf(others, 0).map(streamFrame));
+    for (const entry of page) {
+      if (isEventKey(entry.key)) newest = Math.max(newest, revisionOf(entry.key).main);
+      else others.push(entry);
+    }
+  const small = foundingOf(peers, token, chunksOf(others, 0).map(streamFrame), { by, newest });
   const changed: EngineEntry[] = [];
   for await (const page of pagesOf(small.firstState)) changed.push(...page);
   async function* pages(): AsyncGenerator<readonly EngineEntry[]> {
@@ -65,9 +82,14 @@ function clusterOf(token: string, stateChecksum: number): number {
 }
 
 /** The image of a backup holds the members and alarms of another cluster. */
-function* firstStateOf(founders: Founding["founders"], image: readonly Uint8Array[]): Work<readonly Uint8Array[]> {
+function* firstStateOf(
+  founders: Founding["founders"],
+  image: readonly Uint8Array[],
+  { by, newest = 0 }: Bump,
+): Work<readonly Uint8Array[]> {
   const store = new Store({ ttlMin: 1, nowUs: () => 0 });
   yield* restoreImage(store, image);
+  if (by > 0) yield* ask("write", [compactionMark(Math.max(store.mvcc.revision, newest) + by)]);
   for (const alarm of store.alarms.raised) yield* store.alarms.apply({ ...alarm, action: "DEACTIVATE" });
   const former = yield* ask("range", { from: `${MEMBERS}0`, to: `${MEMBERS}:`, limit: Number.MAX_SAFE_INTEGER });
   for (const { key } of former) yield* ask("write", [{ key, value: null }]);

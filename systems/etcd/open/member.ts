@@ -17,7 +17,7 @@ import { make } from "../messages.ts";
 import { EtcdServer, type EtcdServerSettings } from "../server.ts";
 import { instantQueue } from "../work-queue.ts";
 import { claimMember } from "./admission.ts";
-import { type Founding, foundingOf, foundingOfLarge, type NamedPeer } from "./founding.ts";
+import { BUMP_MAX, type Founding, foundingOf, foundingOfLarge, type NamedPeer } from "./founding.ts";
 import { gatewayOf } from "./gateway.ts";
 import { damaged, type Identity, MemberError, RAFT_DIRECTORY, readIdentity, writeIdentity } from "./identity.ts";
 import { PatientReplica } from "./patient-replica.ts";
@@ -39,6 +39,11 @@ export type MemberOptions = {
   readonly token?: string;
   /** What the Snapshot stream of another cluster has sent: the founders begin with its keys and leases. */
   readonly backup?: readonly Uint8Array[];
+  /**
+   * With `backup`: adds this to its revision and marks the result as compacted, so that watchers of the former cluster
+   * must read again. All founders need the same value. Default: 0.
+   */
+  readonly bumpRevision?: number;
   /**
    * Default: `productionSettings()`. The id of the cluster replaces `raft.cluster`. With `disk`, a store in memory moves to
    * the disk; it stays there, with or without that setting.
@@ -163,8 +168,21 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
 /** Who this disk is, and what it begins with if it has no log yet and founds the cluster. */
 async function identify(
   host: Host,
-  { name, initialCluster, isJoining = false, token = "", backup, readImage, settings }: StartOptions,
+  {
+    name,
+    initialCluster,
+    isJoining = false,
+    token = "",
+    backup,
+    readImage,
+    bumpRevision: by = 0,
+    settings,
+  }: StartOptions,
 ): Promise<{ identity: Identity; founding: Founding | null }> {
+  if (!Number.isInteger(by) || by < 0 || by > BUMP_MAX)
+    throw new MemberError(`bumpRevision must be an integer from 0 to ${BUMP_MAX}, not ${by}.`);
+  if (by > 0 && (isJoining || (backup ?? readImage) === undefined))
+    throw new MemberError("bumpRevision applies only to a founder with a backup.");
   const known = await readIdentity(host);
   const isOnDisk = settings?.disk !== undefined || known?.isOnDisk === true;
   if (known?.hasLog === true) {
@@ -188,8 +206,8 @@ async function identify(
   }
   const founding =
     readImage === undefined
-      ? foundingOf(initialCluster, token, backup === undefined ? [] : imageOfBackup(backup))
-      : await foundingOfLarge(initialCluster, token, readImage);
+      ? foundingOf(initialCluster, token, backup === undefined ? [] : imageOfBackup(backup), { by })
+      : await foundingOfLarge(initialCluster, token, readImage, { by });
   const { id } = founding.founders.find((founder) => founder.name === name)!; // it is in the list
   const identity = { ...fresh, cluster: founding.cluster, id };
   await prepare(host, identity);

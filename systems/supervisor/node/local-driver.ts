@@ -12,6 +12,7 @@ import {
   type Member,
   type MemberStatus,
   nameOf,
+  revisionBumpOf,
   type Remains,
   type Start,
   type Task,
@@ -87,7 +88,10 @@ export class LocalDriver implements Driver {
       const peers = start.kind === "join" ? start.peers : [];
       const { flags, indexMin } =
         start.kind === "reseed"
-          ? await this.#program.reseed(this.directoryOf(start.from), directory, urlOf(peer))
+          ? await this.#program.reseed(this.directoryOf(start.from), directory, {
+              peerUrl: urlOf(peer),
+              bump: revisionBumpOf(task, start.from),
+            })
           : { flags: [], indexMin: Math.max(0, ...peers.map((each) => this.#begun(each)?.indexMin ?? 0)) };
       const command = [
         ...this.#program.command,

@@ -19,14 +19,18 @@ export type MemberProgram = {
   /** Null if there is no log. Rejects if it is damaged or cannot be read. */
   positionOf(directory: string): Promise<LogPosition | null>;
   /** Prepares a member at `target` that founds a cluster. A log that ends before `indexMin` lacks some of its data. */
-  reseed(source: string, target: string, peerUrl: string): Promise<{ flags: readonly string[]; indexMin: number }>;
+  reseed(
+    source: string,
+    target: string,
+    seed: { readonly peerUrl: string; readonly bump: number },
+  ): Promise<{ flags: readonly string[]; indexMin: number }>;
   /** What a running member knows without a quorum. */
   accountOf(url: string): Promise<Account>;
 };
 
 /** The supervisor sets these, or could not work with them. */
 const RESERVED =
-  /^(name|data-dir|wal-dir|config-file|restore-from|force-new-cluster|proxy|(listen|advertise|initial-(advertise|cluster)|discovery|peer)(-.*)?)$/;
+  /^(name|data-dir|wal-dir|config-file|restore-from|bump-revision|force-new-cluster|proxy|(listen|advertise|initial-(advertise|cluster)|discovery|peer)(-.*)?)$/;
 const CHECK_MS_MAX = 30_000;
 
 function refuse(problem: string): never {
@@ -59,11 +63,11 @@ export function seedbedProgram(serve: readonly string[], flags: readonly string[
         if (codeOf(error) === "empty") return null;
         throw error;
       }),
-    reseed: async (source, target) => {
+    reseed: async (source, target, { bump }) => {
       const saved = await saveStoppedMember(source, `${target}.backup`);
       if (saved === null) throw new Error(`${source} holds no log.`);
       // Members get the first state in one snapshot.
-      return { flags: [`--restore-from=${target}.backup`], indexMin: 0 };
+      return { flags: [`--restore-from=${target}.backup`, `--bump-revision=${bump}`, "--mark-compacted"], indexMin: 0 };
     },
     accountOf: (url) =>
       fetch(`${url}/voters`, { signal: AbortSignal.timeout(CALL_MS_MAX) })
@@ -94,7 +98,8 @@ export async function etcdProgram(binary: string, flags: readonly string[]): Pro
     kind: "etcd",
     command: [binary, "--logger=zap", "--log-level=warn", ...words],
     positionOf: async (directory) => etcdPosition(directory),
-    reseed: async (source, target, peerUrl) => ({ flags: [], indexMin: reseedEtcd(source, target, peerUrl) }),
+    // Its revision is in the bbolt file, which is only copied, so there is no bump.
+    reseed: async (source, target, { peerUrl }) => ({ flags: [], indexMin: reseedEtcd(source, target, peerUrl) }),
     accountOf: async (url) => {
       const { members } = (await call(url, "cluster/member/list")) ?? {};
       return { voters: members?.flatMap(({ ID, isLearner }) => (isLearner ? [] : ID)) ?? null };
