@@ -88,3 +88,11 @@ export class Framer {
     return end > bytes.length ? null : bytes.subarray(0, end);
   }
 }
+
+/** The complete messages at the start of `bytes`. Throws RangeError for an invalid length. */
+export function messagesIn(bytes: Buffer): Buffer[] {
+  const [framer, messages]: [Framer, Buffer[]] = [new Framer(), []];
+  framer.add(bytes);
+  for (let next = framer.next(); next !== null; next = framer.next()) messages.push(next);
+  return messages;
+}

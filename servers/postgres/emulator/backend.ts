@@ -1,9 +1,9 @@
 /** PGlite's one backend: exclusive access to it, and the queries that the server runs for its own bookkeeping. */
 import type { PGlite } from "@electric-sql/pglite";
-import { errorOf, frame, framesOf, typeOf } from "./protocol.ts";
+import { encoded, message, messagesIn, SYNC, typeOf } from "../wire.ts";
+import { errorOf } from "./protocol.ts";
 
-const SYNC = frame("S", "");
-const ROLLBACK = frame("Q", "ROLLBACK\0");
+const ROLLBACK = message("Q", "ROLLBACK");
 
 export class Backend {
   /** Who prepared each statement that the backend may have. Null: it has to be prepared again. */
@@ -28,12 +28,12 @@ export class Backend {
     if (typeOf(message) === "Q") this.statementOwners.delete("");
     const parts: Buffer[] = [];
     await this.#database.execProtocolRawStream(message, { onRawData: (bytes) => parts.push(Buffer.from(bytes)) });
-    return framesOf(Buffer.concat(parts));
+    return messagesIn(Buffer.concat(parts));
   }
 
   /** Only outside of a client's transaction. Returns the first column of each row; throws PostgresError. */
   async query(sql: string): Promise<string[]> {
-    const frames = await this.execute(frame("Q", `${sql}\0`));
+    const frames = await this.execute(message("Q", encoded(sql)));
     const error = errorOf(frames);
     if (error !== null) throw error;
     const rows = frames.filter((each) => typeOf(each) === "D");

@@ -1,6 +1,7 @@
 /** LISTEN for each connection. The backend listens on the channels of all of them, and notifications are routed. */
 import type { Backend } from "./backend.ts";
-import { isIdle, stringsOf, typeOf } from "./protocol.ts";
+import { isIdle, stringsOf } from "./protocol.ts";
+import { typeOf } from "../wire.ts";
 import { statementPattern } from "./sql-text.ts";
 
 const COMMAND = statementPattern(/(?:un)?listen\b\s*(?:"((?:[^"]|"")+)"|(\*|[\w$\u0080-\uffff]+))/);

@@ -5,7 +5,8 @@
 import { type AdvisoryLocks, LOCK_IS_HELD } from "./advisory-locks.ts";
 import type { Backend } from "./backend.ts";
 import { type Channels, Subscriptions } from "./notifications.ts";
-import { errorOf, isIdle, PostgresError, tagsOf, typeOf } from "./protocol.ts";
+import { errorOf, isIdle, PostgresError, tagsOf } from "./protocol.ts";
+import { typeOf } from "../wire.ts";
 import { Settings, type SettingValues } from "./settings.ts";
 import { Statements } from "./statements.ts";
 

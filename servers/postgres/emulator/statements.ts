@@ -3,7 +3,8 @@
  * statement was replaced by that of another connection prepares it again when it next uses it.
  */
 import type { Backend } from "./backend.ts";
-import { errorOf, frame, stringsOf, tagsOf, typeOf } from "./protocol.ts";
+import { errorOf, stringsOf, tagsOf } from "./protocol.ts";
+import { encoded, message as frame, typeOf } from "../wire.ts";
 
 export class Statements {
   readonly #backend: Backend;
@@ -74,7 +75,8 @@ export class Statements {
 
   async #close(name: string): Promise<void> {
     // After an error the backend skips messages up to the next Sync.
-    if (hasType(await this.#backend.execute(frame("C", `S${name}\0`)), "3")) this.#backend.statementOwners.delete(name);
+    if (hasType(await this.#backend.execute(frame("C", encoded(`S${name}`))), "3"))
+      this.#backend.statementOwners.delete(name);
   }
 }
 
