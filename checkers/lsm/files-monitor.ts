@@ -1,5 +1,4 @@
 /** Compares the disk with what the database reports: no file is leaked, the levels are in shape, a checkpoint is durable. */
-import { compareKeys } from "../../systems/lsm/bytes.ts";
 import { MANIFEST } from "../../systems/lsm/files.ts";
 import { decodeManifest, type Manifest } from "../../systems/lsm/manifest.ts";
 import type { Tuning } from "../../systems/lsm/options.ts";
@@ -115,4 +114,10 @@ function manifestRules({ levels, rangeDeletes }: Manifest, tuning: Tuning): Rule
     ["overlapping tables below level 0", overlapping.length, 0, 0],
     ["range deletes in its manifest", rangeDeletes.length, 0, tuning.rangeDeletes],
   ];
+}
+
+/** Not the engine's comparison, whose bugs this monitor must see. */
+function compareKeys(a: Uint8Array, b: Uint8Array): number {
+  const at = a.findIndex((byte, i) => byte !== b[i]);
+  return at < 0 ? a.length - b.length : a[at]! - (b[at] ?? -1);
 }

@@ -1,7 +1,14 @@
 /** The disk operations of the LSM tree, as steps of tla/specs/lsm/LsmDurability.tla. */
-import type { PlainValue } from "../../tla/index.ts";
 
-export type Step = { readonly event: string; readonly args?: readonly PlainValue[] };
+type Argument =
+  | number
+  | boolean
+  | string
+  | readonly Argument[]
+  | ReadonlySet<Argument>
+  | { readonly [field: string]: Argument };
+
+export type Step = { readonly event: string; readonly args?: readonly Argument[] };
 
 /** `started` is an operation that a crash may leave done. `ended` follows it, with the step that did occur. */
 export type StepRecord =

@@ -1,5 +1,4 @@
 /** What a service's commands did to its rows, as scenarios/ranges/applied.ts reports it. */
-import type { Bytes } from "../../systems/kit/byte-string.ts";
 import type { Monitor } from "../monitor.ts";
 import { AppliedCommands } from "./applied-commands.ts";
 
@@ -10,7 +9,7 @@ export type Applied<Row, Response, Command> = {
   readonly timestamp: number;
   readonly command: Command;
   readonly response: Response;
-  readonly changes: readonly (readonly [Bytes, Row | null])[];
+  readonly changes: readonly (readonly [string, Row | null])[];
 };
 
 export type AppliedRecords<Record> = { readonly "ranges.applied": Record };

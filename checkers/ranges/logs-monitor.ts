@@ -1,5 +1,4 @@
 /** An entry of a log stays in its tail or in its archive until a client has trimmed it. */
-import type { Bytes } from "../../systems/kit/byte-string.ts";
 import { ordinalOf, ROW_OVERHEAD_BYTES } from "../../systems/ranges/collections/data.ts";
 import {
   ARCHIVE,
@@ -20,8 +19,8 @@ type Record = Applied<LogRow, LogResponse, LogCommand>;
 export class LogsMonitor extends Findings implements Monitor<AppliedRecords<Record>> {
   readonly name = "logs-entries";
   readonly listens: Monitor<AppliedRecords<Record>>["listens"] = onceApplied((record: Record) => this.#apply(record));
-  readonly #logs: Map<Bytes, { first: number; readonly values: Bytes[] }> = new Map();
-  readonly #stored: Set<Bytes> = new Set();
+  readonly #logs: Map<string, { first: number; readonly values: string[] }> = new Map();
+  readonly #stored: Set<string> = new Set();
 
   #apply({ command: { key, change }, changes }: Record): void {
     const stem = stemOf(key);
@@ -46,7 +45,7 @@ export class LogsMonitor extends Findings implements Monitor<AppliedRecords<Reco
 }
 
 /** Returns what is wrong with the rows of logs whose background work should be over, or null. */
-export function untidy(rows: ReadonlyMap<Bytes, LogRow>, tailBytes: number): string | null {
+export function untidy(rows: ReadonlyMap<string, LogRow>, tailBytes: number): string | null {
   for (const [key, row] of rows) {
     const stem = stemOf(key);
     const { first, recent, next, swept, bytes } = tailOf(rows.get(stem + TAIL));

@@ -1,5 +1,4 @@
 /** Only complete objects become visible, and only the chunks of a replaced or expired version are collected. */
-import type { Bytes } from "../../systems/kit/byte-string.ts";
 import {
   chunkKey,
   type ObjectCommand,
@@ -15,16 +14,16 @@ import { Findings } from "./records.ts";
 type Record = Applied<ObjectRow, ObjectResponse, ObjectCommand>;
 type Life = { state: "open" | "visible" | "released"; due: number };
 
-const idOf = (chunk: Bytes): Bytes => chunk.slice(1, -6);
+const idOf = (chunk: string): string => chunk.slice(1, -6);
 
 export class ObjectsMonitor extends Findings implements Monitor<AppliedRecords<Record>> {
   readonly name = "objects-chunks";
   readonly listens: Monitor<AppliedRecords<Record>>["listens"] = onceApplied((record: Record) => this.#apply(record));
   readonly #options: Required<ObjectServiceOptions>;
-  readonly #lives: Map<Bytes, Life> = new Map();
+  readonly #lives: Map<string, Life> = new Map();
   /** The visible version of each object, by the key of its head. */
-  readonly #visible: Map<Bytes, Version> = new Map();
-  readonly #chunks: Set<Bytes> = new Set();
+  readonly #visible: Map<string, Version> = new Map();
+  readonly #chunks: Set<string> = new Set();
 
   constructor(options: Required<ObjectServiceOptions>) {
     super();
@@ -57,7 +56,7 @@ export class ObjectsMonitor extends Findings implements Monitor<AppliedRecords<R
     }
   }
 
-  #commit(head: Bytes, version: Version | null, isDone: boolean, timestamp: number): void {
+  #commit(head: string, version: Version | null, isDone: boolean, timestamp: number): void {
     const life = version === null ? undefined : this.#lives.get(version.id);
     const isAllowed = version === null || life?.state === "open";
     this.require(
@@ -76,8 +75,8 @@ export class ObjectsMonitor extends Findings implements Monitor<AppliedRecords<R
 }
 
 /** Returns what is wrong with the rows of a store that should have collected everything, or null. */
-export function uncollected(rows: ReadonlyMap<Bytes, ObjectRow>): string | null {
-  const needed = new Set<Bytes>();
+export function uncollected(rows: ReadonlyMap<string, ObjectRow>): string | null {
+  const needed = new Set<string>();
   for (const [key, row] of rows) {
     if (row.kind !== "head") continue;
     if (row.visible === null || row.hidden.length > 0) return `the object ${key.slice(1)} has leftovers in its head`;

@@ -64,7 +64,7 @@ test.each([
   ["sim", "../runtime/errors.ts", "sim/ imports no other layer"],
   ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts, checkers/*/record.ts"],
   ["checkers/kv", "../../systems/kv/store.ts", "checkers/ imports no other layer"],
-  ["checkers/lsm", "../../sim/host.ts", "checkers/lsm/ imports only checkers, systems"],
+  ["checkers/lsm", "../../systems/lsm/bytes.ts", "checkers/lsm/ imports only checkers, systems"],
   ["systems/sql/node", "../../../runtime/engine.ts", "systems/sql/node/ imports only"],
   ["cli", "../systems/sql/node/start.ts", "cli/ imports only"],
   ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
