@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { z } from "zod";
 import type { ScenarioRef } from "./catalog.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import { isRealServer, REVISION } from "../runtime/undecided.ts";
+import { REVISION } from "../runtime/undecided.ts";
 import { readTextFile } from "./document.ts";
 import { demandDocument, parseJson } from "../runtime/json-document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "./formats.ts";
@@ -217,7 +217,8 @@ export function editedParts(repro: Repro): string[] {
 /** Guests and servers that are not as they were, as sentences. They are known when the run has booted them. */
 export function changedPrograms({ programs = {} }: Repro, now: RunResult["programs"] = {}): string[] {
   const all = Object.keys(now).filter((name) => programs[name] !== undefined && programs[name] !== now[name]);
-  const hasVersion = (name: string): boolean => isRealServer(name) || name.startsWith(REVISION);
+  // A real server records its version in place of a hash.
+  const hasVersion = (name: string): boolean => /\d\.\d/.test(now[name]!) || name.startsWith(REVISION);
   const changed = all.filter((name) => !hasVersion(name));
   const lines = all
     .filter(hasVersion)

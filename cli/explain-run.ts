@@ -8,7 +8,7 @@ import type { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/phases.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { counted } from "./report/numbers.ts";
+import { counted } from "../runtime/numbers.ts";
 import { type Contrast, storyOf } from "./report/story/story.ts";
 
 /** A run with its trace, and how others are run like it. */

@@ -62,9 +62,8 @@ export const LAYERS: readonly Layer[] = [
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
   { name: "tla", path: "tla", imports: [], ...CONTENT },
   { name: "runtime", path: "runtime", imports: ["sim", "systems/declarations.ts", "nemesis/issue.ts"], ...DRIVER },
-  // Guest programs that emulate a server.
+  // It and "pglite" are guest programs that emulate a server.
   { name: "emulators", path: "servers/redis/emulator", imports: [], ...SHIPPED },
-  { name: "pglite", path: "servers/postgres/emulator", imports: [], ...SHIPPED },
   // The production host. Guests run it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts"], ...SHIPPED },
   ...NODE_LAYERS,
@@ -76,6 +75,7 @@ export const LAYERS: readonly Layer[] = [
   },
   { name: "guests", path: "runtime/guests", imports: ["sim", "systems/declarations.ts", "runtime"], ...DRIVER },
   { name: "servers", path: "servers", imports: ["sim", "checkers", "runtime", "runtime/guests"], ...DRIVER },
+  { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
   { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
   { name: "services", path: "services", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },
   // They read a user's project and its requests for `try` and `record`.
@@ -83,7 +83,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "importers",
     path: "services/importers",
-    imports: ["checkers", "runtime", "services", "services/project"],
+    imports: ["checkers", "runtime", "servers", "services", "services/project"],
     ...TOOL,
   },
   {

@@ -27,19 +27,6 @@ export const OUTSIDE = "outside";
 /** The property of a run that the installed Postgres could not serve. */
 export const POSTGRES = "postgres";
 
-/**
- * The real servers. A key is the property of a run that the server could not serve. Its value is the name under which
- * results record the server's version, among their programs.
- */
-export const REAL_SERVERS = { postgres: "Postgres", mongodb: "MongoDB", mysql: "MySQL" } as const;
-
-export type RealKind = keyof typeof REAL_SERVERS;
-
-/** Whether one of a result's programs is a real server. */
-export function isRealServer(program: string): boolean {
-  return Object.values<string>(REAL_SERVERS).includes(program);
-}
-
 /** With a git revision: the name under which results record its commit, among their programs. */
 export const REVISION = "revision ";
 

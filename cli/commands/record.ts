@@ -73,7 +73,7 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   if (isWritten) say(write(file, others, flows));
   else if (earlier.length > 0) say([`${file} is unchanged`]);
   const calls = logs.flat().filter(({ kind }) => kind === "outgoing");
-  say(writeOutside(outsideFileOf(file), calls.map(exchangeOf), placeholders));
+  say(writeOutside(outsideFileOf(file), calls.map(exchangeOf), save, placeholders));
   if (end !== 0) {
     const how = typeof end === "number" ? `failed with exit code ${end}` : `was ended by ${end}`;
     say([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);
@@ -115,8 +115,12 @@ function write(file: string, others: readonly Flow[], flows: readonly Flow[]): s
     ...others,
     ...flows.filter(({ steps }) => !known.has(JSON.stringify(steps))).map(stamped),
   ]);
-  written(file, () => writeWhole(file, flowsText(all.slice(0, FLOWS_MAX), "seedbed record")));
+  save(file, flowsText(all.slice(0, FLOWS_MAX), "seedbed record"));
   const kept = others.length === 0 ? "" : `, and kept its ${counted(others.length, "other flow")}`;
   const beyond = all.length > FLOWS_MAX ? [`left out ${all.length - FLOWS_MAX} flows: a file holds ${FLOWS_MAX}`] : [];
   return [...beyond, `wrote ${file}${kept}`];
+}
+
+function save(file: string, text: string): void {
+  written(file, () => writeWhole(file, text));
 }

@@ -8,7 +8,7 @@ import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { runPage } from "../report/html/run-data.ts";
 import { formatPage } from "../report/html/write-page.ts";
-import { counted } from "../report/numbers.ts";
+import { counted } from "../../runtime/numbers.ts";
 import { makeTerminal } from "../terminal.ts";
 import { writeOut } from "../write-out.ts";
 import { LiveFolder } from "./folder.ts";

@@ -7,7 +7,7 @@ import { toolVersion } from "../../runtime/version.ts";
 import { clientsOf } from "../report/client-names.ts";
 import { formatFailure } from "../report/failure.ts";
 import { detailsOf } from "../report/html/faults-data.ts";
-import { counted } from "../report/numbers.ts";
+import { counted } from "../../runtime/numbers.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { warningsOf } from "../report/run.ts";
 

@@ -3,9 +3,9 @@
  * is a terminal.
  */
 import { Chalk, type ChalkInstance } from "chalk";
-import { grouped } from "./numbers.ts";
+import { grouped } from "../../runtime/numbers.ts";
 
-export { counted, grouped } from "./numbers.ts";
+export { counted, grouped } from "../../runtime/numbers.ts";
 
 export type ColorWish = boolean | undefined;
 

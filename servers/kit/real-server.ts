@@ -4,14 +4,7 @@ import type { Host, Program } from "../../sim/host.ts";
 import { eventHooks } from "../../runtime/event-hooks.ts";
 import { current, runAs } from "../../runtime/guards/kit.ts";
 import type { Installed } from "../../runtime/installed.ts";
-import {
-  REAL_SERVERS,
-  type RealKind,
-  REPLY_OF,
-  UNDECIDED,
-  type Undecided,
-  WITHOUT_DISK,
-} from "../../runtime/undecided.ts";
+import { REPLY_OF, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/undecided.ts";
 import { ServerError } from "./channel.ts";
 
 /** One kind of real server. */
@@ -87,18 +80,18 @@ export class LockStep {
   readonly installed: Installed;
   readonly afterRun: (() => void)[] = eventHooks().afterRun;
   readonly #host: Host;
-  readonly #kind: RealKind;
+  readonly #title: string;
   readonly #note: (word: number) => void = current()!.note!;
   #isBroken = false;
 
-  /** Call it when the host boots. */
-  constructor(host: Host, kind: RealKind, installed: Installed) {
+  /** Call it when the host boots. `title` is its kind's; in lower case it is the property of a run that it cannot serve. */
+  constructor(host: Host, title: string, installed: Installed) {
     this.hostName = host.name;
     this.installed = installed;
     this.#host = host;
-    this.#kind = kind;
-    host.identify(REAL_SERVERS[kind], installed.version);
-    host.observe(WITHOUT_DISK, () => kind);
+    this.#title = title;
+    host.identify(title, installed.version);
+    host.observe(WITHOUT_DISK, () => title.toLowerCase());
   }
 
   /** Does something with the real server. If that cannot serve the run, the run stops and is unknown. */
@@ -111,7 +104,7 @@ export class LockStep {
       const remedy =
         error instanceof ServerError ? error.remedy : "This is a bug in Seedbed, or the machine has failed.";
       const cause = (error as Error).message;
-      this.#host.observe(UNDECIDED, (): Undecided => ({ property: this.#kind, cause, remedy }));
+      this.#host.observe(UNDECIDED, (): Undecided => ({ property: this.#title.toLowerCase(), cause, remedy }));
     }
   }
 
@@ -120,6 +113,6 @@ export class LockStep {
     const checksum = crc32(bytes);
     this.#note(checksum);
     // Where two executions differ, this is the first record that does.
-    this.#host.log(REPLY_OF + REAL_SERVERS[this.#kind], () => ({ checksum, statement: statement() }));
+    this.#host.log(REPLY_OF + this.#title, () => ({ checksum, statement: statement() }));
   }
 }

@@ -5,7 +5,7 @@ import { parseJson } from "../../runtime/json-document.ts";
 import { parseFlows } from "../flows/file.ts";
 import { shownPath, UsageError } from "../../runtime/errors.ts";
 import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";
-import { counted } from "../../cli/report/style.ts";
+import { counted } from "../../runtime/numbers.ts";
 import { manifestOf, scriptsOf } from "../project/manifest.ts";
 import type { Placeholders } from "../project/placeholders.ts";
 import { declaredFlows } from "./declared.ts";

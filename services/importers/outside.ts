@@ -1,11 +1,10 @@
 /** Turns the outside calls of a recording into entries of `<name>.outside.json`, without secrets. */
 import * as fs from "node:fs";
-import { writeWhole, written } from "../../campaign/store.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import { bodyOf, callRoute, fieldsOf, isId, membersOf } from "../outside/call.ts";
 import { RECORDED_MAX, type RecordedCall, readRecorded, recordedText } from "../outside/recorded.ts";
 import { readable } from "../../servers/kit/reader.ts";
-import { counted } from "../../cli/report/style.ts";
+import { counted } from "../../runtime/numbers.ts";
 import { isPlainSegment } from "../project/harmless.ts";
 import type { Placeholders } from "../project/placeholders.ts";
 import type { Exchange } from "./links.ts";
@@ -26,7 +25,12 @@ export function outsideCallsIn(file: string): readonly RecordedCall[] {
 }
 
 /** Adds the routes and statuses that the file lacks, so edits stay. Each `target` begins with its host. Returns the lines to print. */
-export function writeOutside(file: string, exchanges: readonly Exchange[], placeholders?: Placeholders): string[] {
+export function writeOutside(
+  file: string,
+  exchanges: readonly Exchange[],
+  write: (file: string, text: string) => void,
+  placeholders?: Placeholders,
+): string[] {
   if (exchanges.length === 0) return [];
   const earlier = outsideCallsIn(file);
   const secrets = new Secrets(placeholders);
@@ -40,8 +44,7 @@ export function writeOutside(file: string, exchanges: readonly Exchange[], place
     return seen.add(request);
   });
   const all = [...earlier, ...added];
-  if (added.length > 0)
-    written(file, () => writeWhole(file, recordedText(all.slice(0, RECORDED_MAX), "seedbed record")));
+  if (added.length > 0) write(file, recordedText(all.slice(0, RECORDED_MAX), "seedbed record"));
   const routes = [...new Set(usable.map(routeOf))].sort();
   const unusable = exchanges.length - usable.length;
   return [

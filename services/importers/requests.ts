@@ -2,7 +2,7 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import { routeOfStep, type Step } from "../flows/flow.ts";
 import { findJsonProblem } from "../../runtime/json-syntax.ts";
-import { counted } from "../../cli/report/style.ts";
+import { counted } from "../../runtime/numbers.ts";
 import type { HeaderList } from "./recorder/log.ts";
 
 export type RawRequest = {

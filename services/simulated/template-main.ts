@@ -8,7 +8,8 @@ import { withNodeEngine } from "../../runtime/engine.ts";
 import { runAs } from "../../runtime/guards.ts";
 import { ancestorsOf, isInPackages } from "../../runtime/guests/project/project.ts";
 import { touchedPaths } from "../../runtime/guests/project/touched.ts";
-import { isRealServer, UNDECIDED } from "../../runtime/undecided.ts";
+import { UNDECIDED } from "../../runtime/undecided.ts";
+import { SERVERS } from "../../servers/kinds.ts";
 import { Control, EPOCH_US } from "../../sim/control.ts";
 import type { Net, Program } from "../../sim/host.ts";
 import { hostWith } from "./connections.ts";
@@ -62,7 +63,8 @@ function runSteps(count: number): Promise<Pick<Manifest, "steps" | "programs"> |
     if (steps === count)
       for (const { name, definition } of layout.nodes)
         runAs(null, () => realServerOf(definition)?.saveImage(name, path.join(folder, name)));
-    const programs = [...control.world.programs].filter(([name]) => !isRealServer(name));
+    const titles = Object.values(SERVERS).map(({ title }) => title);
+    const programs = [...control.world.programs].filter(([name]) => !titles.includes(name));
     const scripts = setup
       .slice(0, count)
       .map(fileOf)

@@ -6,7 +6,7 @@ import type { RunOutcome } from "../../../run/result.ts";
 import { violationUs } from "../../../run/violation-time.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { describeFates } from "../fates.ts";
-import { counted } from "../numbers.ts";
+import { counted } from "../../../runtime/numbers.ts";
 import { type ChainLine, inWords } from "../trace/chain.ts";
 import { deedOf, type Near, shownAt } from "../trace/deeds.ts";
 import { groupedBy } from "./habits.ts";

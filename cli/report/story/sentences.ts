@@ -3,7 +3,7 @@ import type { StoryLine } from "../../../campaign/explain/explain.ts";
 import type { Recording, Report } from "../../../campaign/explain/recording.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { counted, grouped } from "../numbers.ts";
+import { counted, grouped } from "../../../runtime/numbers.ts";
 import { type ChainLine, inWords } from "../trace/chain.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { notice } from "./facts.ts";

@@ -1,6 +1,6 @@
 /** A run that fails because something never happens: its last change of state, and what each host does from then on. */
 import type { RunOutcome } from "../../../run/result.ts";
-import { grouped } from "../numbers.ts";
+import { grouped } from "../../../runtime/numbers.ts";
 import { type Detail, detailText } from "./facts.ts";
 import { groupedBy } from "./habits.ts";
 import type { Step } from "./steps.ts";

@@ -1,7 +1,7 @@
 /** A run as steps: all that one host did in one event, with what made it act, what it reported and what it sent. */
 import type { Recording } from "../../../campaign/explain/recording.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { counted } from "../numbers.ts";
+import { counted } from "../../../runtime/numbers.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { unsyncedAt } from "../trace/unsynced.ts";
 import { type Fact, FactReader, notice } from "./facts.ts";

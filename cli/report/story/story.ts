@@ -11,7 +11,7 @@ import { chaosEndUs, contextOf } from "../../../run/resolve.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import type { Scenario } from "../../../run/scenario.ts";
 import type { Settings } from "../../../run/settings.ts";
-import { counted } from "../numbers.ts";
+import { counted } from "../../../runtime/numbers.ts";
 import { causalTrace } from "../trace/chain.ts";
 import { allSteps } from "./all-steps.ts";
 import { Ranking } from "./choose.ts";

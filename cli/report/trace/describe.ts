@@ -2,7 +2,7 @@
 import { show } from "../../../checkers/history.ts";
 import { SQLITE } from "../../../runtime/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { counted } from "../numbers.ts";
+import { counted } from "../../../runtime/numbers.ts";
 
 type Data = { readonly [key: string]: unknown };
 

@@ -66,7 +66,7 @@ function mongodb(argv: readonly string[], image?: string): Program {
       load(mongod, [...decode(fs.readFileSync(path.join(image, IMAGE_FILE))).values()] as Document[]);
   };
   return (host) => {
-    const lockStep = new LockStep(host, "mongodb", installed);
+    const lockStep = new LockStep(host, "MongoDB", installed);
     const boot = (mongod: Mongod): Server => new Server(withTls(host, "any"), lockStep, mongod);
     lockStep.act(() => servers.boot(lockStep, { create: () => new Mongod(installed), start, boot }).listen(flags));
   };
