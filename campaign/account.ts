@@ -35,10 +35,11 @@ export function accountOf({ mustCover, all }: KnownRoutes, work: Work): Account 
   const { gaps = [], leftOut = [], notes = [] } = work.episodes ?? {};
   // Once flows reach behind a handler, their routes take its place.
   const handlers = all.filter((each) => each.hidesRoutes && coverageOf(each, work).status === "tested");
+  const partial = handlers.filter(({ route }) => !route.includes(" mutation "));
   return {
     mustCover,
     routes: all.filter((each) => !handlers.includes(each)).map((each) => coverageOf(each, work)),
-    gaps: [...gaps, ...handlers.map(({ route }) => `${route} may have more routes than the flows send`)],
+    gaps: [...gaps, ...partial.map(({ route }) => `${route} may have more routes than the flows send`)],
     leftOut,
     warnings: notes,
   };
@@ -67,8 +68,8 @@ function coverageOf(known: KnownRoute, { episodes, plansAllEpisodes, hasRandomRu
   });
   if (gap !== null) return untested(gap);
   if (inEpisodes.length === 0) {
-    if (isWrite) return untested("no episode sends it, so its effect is not compared");
-    return hasRandomRuns ? tested : untested("only runs with random faults send it");
+    if (isWrite) return untested("only random runs send it, and they do not compare its effect");
+    return hasRandomRuns ? tested : untested("only random runs send it");
   }
   const isOwn = (each: { readonly route: string }): boolean => inEpisodes.includes(each.route);
   const incomplete = episodes?.untested?.find(isOwn);

@@ -98,3 +98,11 @@ test("exit codes: an error of the tool, an interruption and another digest stand
   expect(ended(failed, { aggregate }).exitCode).toBe(EXIT.nondeterminism);
   expect(ended([]).exitCode).toBe(EXIT.unknown);
 });
+
+test("a campaign whose executions differed is unknown", () => {
+  const aggregate = new Aggregate(["a", "b"]);
+  for (const each of [ofCorpus, ...all]) aggregate.add(each);
+  aggregate.determinism.differed++;
+  const { report, exitCode } = ended([ofCorpus, ...all], { aggregate });
+  expect([report.verdict, exitCode]).toEqual(["unknown", EXIT.nondeterminism]);
+});

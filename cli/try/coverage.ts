@@ -65,13 +65,15 @@ export function coverageOf(looked: Probed, usesFlows: boolean): Coverage {
   const gaps = new Map([...refused, ...hidden, ...failed].filter(([route]) => !reached.has(route)));
   // A route that only a supplied flow lists closes the gap of the handler that hides it. A guess does not.
   const sent = supplied.flatMap(({ flow }) => flow.steps.flatMap(namesOf));
-  const listed = requestsOf(looked).filter(({ route, isUndeclared }) => !isUndeclared || !sent.includes(route));
+  const listed = requestsOf(looked).filter(
+    ({ route, isUndeclared, isAccepted }) => !isUndeclared || (isAccepted && !sent.includes(route)),
+  );
   const routes = Object.fromEntries([
     ...listed.map((known) => [
       known.route,
       known.isAccepted || sent.includes(known.route) ? {} : { gap: responseOf(known) },
     ]),
-    ...hidden.map(([route]) => [route, {}]),
+    ...hidden.filter(([route]) => reached.has(route)).map(([route]) => [route, {}]),
     ...[...gaps].map(([route, gap]) => [route, { gap }]),
   ]);
   return { reached, gaps, routes };

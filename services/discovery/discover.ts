@@ -12,7 +12,7 @@ import { Explorer } from "./explorer.ts";
 import { type Gaps, graphqlEndpoints, hiddenHandlers, isAsNowhere, NOWHERE, post } from "./hidden.ts";
 import { documentIn, keyHeadersOf, operationsOf, placesOf } from "./openapi.ts";
 import { roleOf } from "./order.ts";
-import { isWildcard, nameOf, type Route, routesOf, stemOf } from "./routes.ts";
+import { isBehind, isWildcard, nameOf, patternOf, type Route, routesOf, stemOf } from "./routes.ts";
 import { type Attempt, isAccepted, isDenied } from "./search.ts";
 import type { Sources } from "./sources.ts";
 import { Tour } from "./tour.ts";
@@ -83,7 +83,9 @@ export async function discover(
   for (const route of all.slice(0, -ROUTES_MAX)) gaps[nameOf(route)] = `discovery tries only ${ROUTES_MAX} routes`;
   const posts = routes.filter(({ method }) => method === "POST").map(({ path }) => path);
   const stems = declared.filter(isWildcard).map((each) => encodeURI(stemOf(each)));
-  const endpoints = await graphqlEndpoints(call, hasGraphql ? ["/graphql", ...stems, ...posts].filter(Boolean) : []);
+  const endpoints = hasGraphql
+    ? await graphqlEndpoints(call, ["/graphql", ...stems, ...posts].filter(Boolean))
+    : new Map<string, Gaps>();
   for (const [path, mutations] of endpoints) {
     delete gaps[`ALL ${path}/*`];
     Object.assign(gaps, mutations);
@@ -96,6 +98,12 @@ export async function discover(
       return [];
     return [{ ...knownOf(route, attempt, sources), isAlone: standsAlone(route, attempt), ...traits.get(route) }];
   });
+  const isHidden = ({ isUndeclared, isAccepted, method, route }: Known): boolean =>
+    isUndeclared === true && isAccepted && method !== "GET" && !Object.keys(gaps).some((each) => isBehind(each, route));
+  const stray = requests
+    .filter(isHidden)
+    .find(({ route }) => !declared.some(({ path }) => route === `POST ${patternOf(path)}`));
+  if (stray !== undefined) gaps["ALL /*"] = `middleware serves ${stray.route}, and may hide more routes`;
   const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt, sources));
   const isHttp = nowhere.GET.response.status !== null || requests.some(({ status }) => status !== null);
   const steps = tour.steps.filter((step) => requests.some(({ route }) => route === step.route));

@@ -52,23 +52,26 @@ export async function hiddenHandlers(call: Call, declared: readonly DeclaredRout
 /** The paths that speak GraphQL, each with its mutations. Without introspection, the endpoint itself is the gap. */
 export async function graphqlEndpoints(call: Call, paths: readonly string[]): Promise<Map<string, Gaps>> {
   const endpoints = new Map<string, Gaps>();
-  for (const path of new Set(paths)) {
+  for (const path of new Set([NOWHERE, ...paths])) {
     const ask = async (body: string): Promise<Foreign> =>
       Object(jsonOrText(textOf((await post(call, path, body)).response))).data;
     if (typeof (await ask('{"query":"{ __typename }"}'))?.__typename !== "string") continue;
     const type = (await ask(INTROSPECTION))?.__schema?.mutationType;
     const fields: Foreign[] | undefined = type === null ? [] : type?.fields;
+    const name = `POST ${path === NOWHERE ? "/*" : path}`;
     const gaps = Array.isArray(fields)
-      ? fields.map((each) => [`POST ${path} mutation ${each?.name}`, "no flow sends it"])
-      : [[`POST ${path}`, "a GraphQL endpoint without introspection hides its mutations"]];
+      ? fields.map((each) => [`${name} mutation ${each?.name}`, "no flow sends it"])
+      : [[name, "a GraphQL endpoint without introspection hides its mutations"]];
+    // A server may speak it at every path.
+    if (path === NOWHERE) return new Map(["", ...paths].map((each) => [each, Object.fromEntries(gaps)]));
     endpoints.set(path, Object.fromEntries(gaps));
   }
   return endpoints;
 }
 
-/** It mentions a 404, and has no branch or lookup by which it could do anything else. */
+/** It sends a 404 or a file, and has no branch or lookup by which it could do anything else. */
 function onlyRefuses(handler: unknown): boolean {
   const source = String(handler);
   const code = source.replace(/(["'`])(?:\\.|(?!\1)[^\\])*\1/g, "");
-  return /\b404\b|not.?found/i.test(source) && !/\b(?:if|switch|await|then|catch)\b|[?[]|&&|\|\|/.test(code);
+  return /\b404\b|not.?found|sendFile/i.test(source) && !/\b(?:if|switch|await|then|catch)\b|[?[]|&&|\|\|/.test(code);
 }

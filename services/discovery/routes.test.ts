@@ -105,3 +105,12 @@ test("seeds give accounts, administrators first, and the keys of rows", () => {
   expect(hashed.seeded()).toEqual([{ email: "cy@example.com", password: "Secret1$" }]);
   expect([sources.idsOf("account"), sources.idsOf("tag")]).toEqual([["cash", "bank"], []]);
 });
+
+test("the nearest server gives the prefix of an operation, with the defaults of its variables", () => {
+  const servers = [{ url: "https://{host}/{version}", variables: { version: { default: "v1" } } }];
+  const paths = {
+    "/a": { get: {} },
+    "/b": { servers: [{ url: "/v2" }], get: {}, put: { servers: [{ url: "/v3/" }] } },
+  };
+  expect(operationsOf({ servers, paths }).map(({ prefix }) => prefix)).toEqual(["/v1", "/v2", "/v3"]);
+});

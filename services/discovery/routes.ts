@@ -106,15 +106,17 @@ export function stemOf({ path }: DeclaredRoute): string {
 
 /** Whether a route belongs to a handler such as "ALL /api/*", or is an operation of a GraphQL endpoint. */
 export function isBehind(handler: string, route: string): boolean {
-  if (!handler.endsWith("/*")) return route.startsWith(`${handler} `);
+  const [wanted, stem = "", ...operation] = handler.split(" ");
+  if (!stem.endsWith("/*")) return route.startsWith(`${handler} `);
+  if (operation.length > 0) return route.endsWith(` ${operation.join(" ")}`);
   const [method, path = ""] = route.split(" ");
-  const pattern = handler.slice(0, -2).replace(/^ALL/, method!);
+  const pattern = `${wanted === "ALL" ? method : wanted} ${stem.slice(0, -2)}`;
   return matches(pattern, `${method} ${path.split("/").slice(0, pattern.split("/").length).join("/")}`);
 }
 
 /** Guesses at the writes that handlers dispatch by themselves, next to those of a framework. */
 function compared(known: readonly Route[], declared: readonly DeclaredRoute[], sources: Sources): Route[] {
-  const mounts = declared.filter(({ isMounted, takesNext }) => isMounted && !takesNext).map(stemOf);
+  const mounts = declared.filter(({ isMounted }) => isMounted).map(stemOf);
   const paths = [...sources.text.matchAll(COMPARED)].map(({ groups }) => patternOf(groups!["path"]!));
   return [...new Set(["", ...mounts].flatMap((mount) => paths.map((path) => mount + path)))]
     .filter(

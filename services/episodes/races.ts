@@ -203,5 +203,7 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
       ...evidenceOf(execution),
     });
   else if (!pair.isSame || swapped !== statusesOf(serial[0]!))
-    context.onNote(`${routes} at once get ${statusesOf(execution)}, which no serial order gives; the data is right`);
+    context.onNote(
+      `${routes} at once get ${statusesOf(execution)}, which no serial order gives; the compared data does not differ`,
+    );
 }

@@ -81,7 +81,7 @@ test("files are data too, and findings can be accepted", async () => {
   ]);
   const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
   edit(folder, "notes.scenario.mjs", "episodes: true,", `episodes: true, accept: ${JSON.stringify(found)},`);
-  expect(await folder.expect(campaign)).toContain("note: accepted: all-or-nothing: POST /notes");
+  expect(await folder.expect(campaign)).toContain("warning: accepted: all-or-nothing: POST /notes");
   edit(folder, "notes.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
   expect(await folder.expect(campaign)).not.toContain("accepted");
 }, 600_000);

@@ -3,9 +3,15 @@ import { expect } from "vitest";
 import type { Project } from "./project.ts";
 
 const SERVER = `import { createServer } from "node:http";
+import { appendFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
 export const server = createServer(async (request, response) => {
   const isRight = request.method === "POST" && request.url === "/vouchers" && (await text(request)) === "summer".repeat(2);
+  try {
+    if (isRight && !process.env.VITEST) appendFileSync("vouchers.txt", "x");
+  } catch {
+    return response.writeHead(503).end();
+  }
   response.writeHead(isRight ? 201 : 404).end("{}");
 });
 if (!process.env.VITEST) server.listen(3000);

@@ -83,7 +83,8 @@ test("the migrations and seeds of knex run in a campaign, although no request re
   const cwd = projectWith({ ...KNEX, "server.js": server });
   const { stdout, code } = await seedbed(["try", "--seeds", "1", "--base", "a", "--workers", "1"], { cwd });
   expect(stdout).toMatch(/has migrations: running knex migrate:latest, knex seed:run first.*1 run: none failed/s);
-  expect(code).toBe(EXIT.held);
+  // No framework lists its routes.
+  expect(code).toBe(EXIT.unknown);
 });
 
 test("a program that migrates at its start is not migrated before", () => {

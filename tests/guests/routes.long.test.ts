@@ -18,6 +18,7 @@ test.each([
     trouble: null,
     spoken: {
       api: {
+        gaps: expect.toSatisfy((gaps) => Object.keys(gaps).length === 0),
         requests: [
           { route: "POST /api/notes", body: { title: "title$id" }, status: 201 },
           { route: "DELETE /api/notes/:id", path: "/api/notes/1", status: 404 },
@@ -26,3 +27,23 @@ test.each([
     },
   });
 });
+
+test.each(["express", "express4"])(
+  "handlers that hide their routes are gaps, and middleware is not: %s",
+  async (name) => {
+    const entry = fileURLToPath(new URL("./programs/routes/hidden.cjs", import.meta.url));
+    const { spoken } = await look({
+      programs: { api: { entry, argv: [name] } },
+      setup: [],
+      client: null,
+      engine: "seedbed",
+    });
+    expect(Object.keys(spoken.api.gaps)).toEqual([
+      "ALL /auth/*",
+      "PUT /files/*",
+      "ALL /rpc/*",
+      "ALL /wrapped/*",
+      "ALL /late/*",
+    ]);
+  },
+);

@@ -47,12 +47,15 @@ test("a program that does not start is an error that shows what it printed and w
   expect([idle.code, idle.stderr]).toEqual([EXIT.usage, expect.stringContaining("so there is nothing to test.")]);
 }, 600_000);
 
+/** No framework lists its routes, so the verdict is at best unknown. */
 const PLAIN = `require("http").createServer((_, response) => response.end()).listen(80)`;
 
 test("the name of the file need not be that of a variable", async () => {
   const cwd = temporaryFolder();
   fs.writeFileSync(path.join(cwd, "2fa.js"), PLAIN);
-  expect((await seedbed(["try", "2fa.js", "--seeds", "1", "--base", "a"], { cwd })).code).toBe(EXIT.held);
+  expect((await seedbed(["try", "2fa.js", "--seeds", "1", "--base", "a"], { cwd })).stdout).toContain(
+    "1 run: none failed\n",
+  );
 });
 
 test("the scenario and the client of an earlier version are used as they are", async () => {
@@ -105,7 +108,7 @@ test("try starts the programs of package.json with the Redis of .env, and keeps 
   expect(scenario).toContain('timeouts: ["20s"],');
   expect(stdout).toContain("2 runs: none failed\ncart: restarts after a program exited or crashed: ");
   expect(scenario + stdout + stderr).not.toContain("hunter");
-  expect(code).toBe(EXIT.held);
+  expect(code).toBe(EXIT.unknown);
 }, 600_000);
 
 test("a password in a URL is not printed", async () => {
@@ -136,7 +139,7 @@ test("a GET that keeps memory is named; caches, expiries and logs do not count",
     "memory: not measured for GET /append: it failed, wrote files or was slow",
     "memory: not measured for GET /limited: it failed, wrote files or was slow",
   ]);
-  expect(code).toBe(EXIT.held);
+  expect(code).toBe(EXIT.unknown);
 }, 600_000);
 
 test("a crash that only the many requests of the measurement reach is named", async () => {
@@ -165,16 +168,25 @@ test("an .sql file needs a program that connects to Postgres", async () => {
   expect([stderr, code]).toEqual([expect.stringContaining("no program connected to Postgres"), EXIT.usage]);
 });
 
-test("the verdict is unknown if every write is rejected, and lists the responses", async () => {
+test("the verdict is unknown if every write is rejected, until the user accepts the gaps", async () => {
   const cwd = folderWith(`require("http").createServer(({ method, url }, response) => {
     if (url !== "/notes") response.writeHead(404).end();
     else if (method === "POST") response.writeHead(401).end("Log in");
     else response.end();
   }).listen(80)`);
   const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
-  expect(stdout).toContain("write routes: 0 of 1 tested; not tested:\n  POST /notes  401 Log in\n");
-  expect(stdout).toMatch(/^unknown: .* no write succeeded \(skipped POST \/notes: 401 Log in\)/m);
-  expect(stdout).toContain("next: correct the skipped requests in server.scenario.mjs");
-  expect(fs.readFileSync(path.join(cwd, "server.scenario.mjs"), "utf8")).toContain("longOutages: true");
+  expect(stdout).toContain("write routes: 0 of 2 tested, 2 untested\n  untested  POST /notes  401 Log in\n");
+  expect(stdout).toContain("next: to reach the untested routes, ");
   expect(code).toBe(EXIT.unknown);
+  const read = (file: string): string => fs.readFileSync(path.join(cwd, file), "utf8");
+  expect(JSON.parse(read(".seedbed/runs/latest/report.json")).verdict).toBe("unknown");
+  expect(read(".seedbed/runs/latest/junit.xml")).toContain('<skipped message="untested: 401 Log in"/>');
+  const [accept] = /accept: .*/.exec(stdout)!;
+  expect(accept).toBe('accept: ["untested: POST /notes", "untested: ALL /*"]');
+  fs.writeFileSync(
+    path.join(cwd, "server.scenario.mjs"),
+    read("server.scenario.mjs").replace("longOutages: true", `$&, ${accept}`),
+  );
+  const accepted = await seedbed(["campaign", "server.scenario.mjs", "--seeds", "1", "--base", "a"], { cwd });
+  expect([accepted.code, accepted.stdout]).toEqual([EXIT.held, expect.stringContaining("0 of 2 tested, 2 skipped")]);
 });

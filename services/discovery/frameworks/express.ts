@@ -17,20 +17,24 @@ export function watchExpress(): Framework {
     const paths = typeof all[0] === "function" ? [""] : pathsIn(args[0]);
     for (const child of all) if (typeof child?.handle === "function") mounts.push({ parent, paths, child });
   };
-  // An application passes each function on to its router, and wraps another application in `mounted_app`.
+  // An application passes each function on to its router.
   const onRouterUse = (parent: Foreign, args: Foreign[]): void => {
     onUse(parent, args);
     const all = args.flat(Number.POSITIVE_INFINITY);
     const paths = typeof all[0] === "function" ? [""] : pathsIn(args[0]);
     for (const child of all.filter((each) => typeof each === "function" && each.length < ERROR_PARAMETERS))
-      if (typeof child.route !== "function" && child.name !== "mounted_app") handlers.push({ parent, paths, child });
+      if (!isRouter(child)) handlers.push({ parent, paths, child });
   };
   const mounted = ({ parent, paths, child }: Mount): DeclaredRoute[] => {
     // What is mounted together with static files, such as Swagger UI, serves pages.
     const isStatic = handlers.some(
       (each) => each.parent === parent && each.child.name === "serveStatic" && `${each.paths}` === `${paths}`,
     );
-    const traits = { method: "ALL", handlers: [child], isMounted: true, takesNext: takesNext(child, 3) };
+    // With no route after it, a function that looks at the path is no middleware.
+    const later: Foreign[] = parent.stack.slice(parent.stack.findIndex(({ handle }: Foreign) => handle === child));
+    const isLast = !later.some(({ route, handle }) => route !== undefined || isRouter(handle));
+    const dispatches = isLast && child.name !== "serveStatic" && /\.(?:path|url|originalUrl)\b/.test(String(child));
+    const traits = { method: "ALL", handlers: [child], isMounted: true, takesNext: takesNext(child, 3) && !dispatches };
     return prefixesOf(parent, [])
       .flatMap((prefix) => paths.map((path) => prefix + path.replace(/\/$/, "")))
       .flatMap((path) => (isStatic && path !== "" ? [] : [{ ...traits, path: `${path}/*` }]));
@@ -60,6 +64,11 @@ export function watchExpress(): Framework {
       ...handlers.flatMap(mounted),
     ],
   };
+}
+
+/** Express wraps a mounted application in `mounted_app`. */
+function isRouter(handler: Foreign): boolean {
+  return typeof handler.route === "function" || handler.name === "mounted_app";
 }
 
 /** An application has a router; in Express 4, reading `router` throws. */
