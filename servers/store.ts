@@ -34,6 +34,8 @@ export type StoreContext = {
   readonly hasOpenTransaction: () => boolean;
   /** Reports data that episodes do not cover. */
   readonly onGap: (reason: string) => void;
+  /** Reports data that is not compared, as "place (reason)". */
+  readonly onLeftOut: (what: string) => void;
 };
 
 /** A JSON object or list in a text is compared by its parts, since some of them may be noise. */

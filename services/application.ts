@@ -141,9 +141,9 @@ export function application(definition: Application): Scenario {
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },
   });
   if (whole.episodes !== true) return random;
-  const { ignore = [], accept = [] } = whole;
+  const { ignore = [], compare = [], accept = [] } = whole;
   const episodes = episodeRuns({
-    ...{ random, layout, ignore, accept, settleUs, timeoutUs: Math.max(EPISODE_TIMEOUT_US, ...timeoutsUs) },
+    ...{ random, layout, ignore, compare, accept, settleUs, timeoutUs: Math.max(EPISODE_TIMEOUT_US, ...timeoutsUs) },
     skipped: [
       ...Object.keys(whole.skipped ?? {}),
       ...routes.all.flatMap(({ isAccepted, inEpisodes }) => (isAccepted || routes.mustCover ? inEpisodes : [])),

@@ -123,6 +123,7 @@ const application = z.strictObject({
   flows: text.optional(),
   episodes: z.boolean().optional(),
   ignore: texts.optional(),
+  compare: texts.optional(),
   accept: texts.optional(),
   client: text.optional(),
   operations: z.int().min(1).max(10_000).optional(),
@@ -254,11 +255,11 @@ function requireRequests(
 }
 
 function requireEpisodes(
-  { hosts, flows, episodes, ignore, accept, requests = {}, client }: Application,
+  { hosts, flows, episodes, ignore, compare, accept, requests = {}, client }: Application,
   complain: Complain,
 ): void {
   const finding = accept?.find((entry) => !entry.startsWith(UNTESTED));
-  for (const [field, given] of Object.entries({ ignore, accept: finding }))
+  for (const [field, given] of Object.entries({ ignore, compare, accept: finding }))
     if (given !== undefined && episodes !== true) complain(field, "has no effect without episodes: true.");
   for (const [i, entry] of (accept ?? []).entries())
     if (!entry.startsWith(UNTESTED) && !CHECKS.some((check) => entry.startsWith(`${check}: `)))

@@ -134,6 +134,8 @@ export type Application = {
   readonly episodes?: boolean;
   /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
   readonly ignore?: readonly string[];
+  /** With `episodes`: the data in which a difference fails a check even if it would only be a warning. */
+  readonly compare?: readonly string[];
   /** With `episodes`: the findings that do not fail a run, as their reports name them. Also routes that may stay untested. */
   readonly accept?: readonly string[];
   /** A file that exports `invoke(operation)`. Default: an HTTP client. */

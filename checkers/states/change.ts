@@ -1,5 +1,6 @@
 /** The rows that differ between two states. A row that was updated is both removed and added. */
 import type { Collection, Row, State } from "./state.ts";
+import type { Span } from "./times.ts";
 
 export type Changed = {
   readonly collection: Collection;
@@ -7,11 +8,16 @@ export type Changed = {
   readonly removed: readonly Row[];
 };
 
-export type Change = { readonly before: State; readonly after: State; readonly changed: readonly Changed[] };
+export type Change = {
+  readonly before: State;
+  readonly after: State;
+  readonly changed: readonly Changed[];
+  readonly span?: Span | undefined;
+};
 
 const texts = new WeakMap<Row, string>();
 
-export function changeOf(before: State, after: State): Change {
+export function changeOf(before: State, after: State, span?: Span): Change {
   const [old, now] = [byName(before), byName(after)];
   const changed = [...new Set([...old.keys(), ...now.keys()])].flatMap((name): Changed[] => {
     const [was, is] = [old.get(name), now.get(name)];
@@ -19,11 +25,18 @@ export function changeOf(before: State, after: State): Change {
     const [added, removed] = unmatched(is?.rows ?? [], was?.rows ?? [], textOf);
     return added.length + removed.length === 0 ? [] : [{ collection: (is ?? was)!, added, removed }];
   });
-  return { before, after, changed };
+  return { before, after, changed, span };
 }
 
 export function byName(state: State): ReadonlyMap<string, Collection> {
   return new Map(state.map((collection) => [collection.name, collection]));
+}
+
+/** Each row that was updated, before and after. */
+export function updatesOf({ collection: { key = [] }, added, removed }: Changed): [was: Row, is: Row][] {
+  const keyOf = (row: Row): string => JSON.stringify(key.map((field) => row[field]));
+  const old = new Map(removed.map((row) => [keyOf(row), row]));
+  return added.flatMap((row): [Row, Row][] => (old.has(keyOf(row)) ? [[old.get(keyOf(row))!, row]] : []));
 }
 
 /** What each list has that the other lacks, counting repetitions. */

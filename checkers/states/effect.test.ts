@@ -5,14 +5,18 @@ import { differenceOf, effectOf } from "./effect.ts";
 import { Noise } from "./noise.ts";
 
 const NOW_MS = 1_700_000_000_000;
+const clockOf = (run) => NOW_MS + 7_000 * (run + 1);
 const users = (...rows) => ({ name: "users", rows });
 const orders = (...rows) => ({ name: "orders", rows, references: { userId: ["users", "id"] } });
 
 /** Learns from the two references, and compares `found` with the first. */
 function difference(before, [one, other], found, isIgnored = () => false) {
   const noise = new Noise();
-  noise.learn(changeOf(before, one), changeOf(before, other));
-  const [x, y] = [found, one].map((after) => effectOf(changeOf(before, after), { noise, nowMs: NOW_MS, isIgnored }));
+  const changes = [one, other, found].map((after, run) =>
+    changeOf(before, after, { sinceMs: NOW_MS, startMs: clockOf(run), endMs: clockOf(run) + 100 }),
+  );
+  noise.learn(changes[0], changes[1]);
+  const [x, y] = [changes[2], changes[0]].map((change) => effectOf(change, { noise, isIgnored }));
   const result = differenceOf(x, y);
   return result && { extra: result.extra.map(({ row }) => row), missing: result.missing.map(({ row }) => row) };
 }
@@ -57,11 +61,40 @@ test("a generated value that was overwritten by its old one is a difference", ()
   expect(difference(state("h0", "old"), references, state("h0", "new"))).not.toBeNull();
 });
 
-test("a time counts only as null or not, without being learned", () => {
-  const state = (seenAt, expires) => [users({ id: 1, seenAt, expires })];
-  const same = state("2023-11-14 22:13:20+00", NOW_MS + 5);
-  expect(difference([], [same, same], state("2023-11-14 22:14:07+00", NOW_MS + 9))).toBeNull();
-  expect(difference([], [same, same], state(null, NOW_MS + 9))).not.toBeNull();
+const TIME_FORMS = fc.constantFrom(
+  (ms) => ms,
+  (ms) => String(Math.floor(ms / 1000)),
+  (ms) => new Date(ms).toISOString(),
+  (ms) => `${new Date(ms).toISOString().slice(0, 19).replace("T", " ")}+00`,
+  (ms) => ({ note: `valid until ${new Date(ms).toISOString()}` }),
+);
+
+test("a time may differ as far as the clock does, and not at all if it does not follow the clock", () => {
+  const offset = fc.integer({ min: 100_000, max: 1e10 });
+  const property = fc.property(TIME_FORMS, offset, fc.boolean(), (form, offsetMs, follows) => {
+    const state = (run, lostMs = 0) => [users({ id: 1, until: form(clockOf(follows ? run : 0) + offsetMs - lostMs) })];
+    expect(difference([], [state(0), state(1)], state(2))).toBeNull();
+    expect(difference([], [state(0), state(1)], state(2, follows ? 70_000 : -14_000))).not.toBeNull();
+  });
+  fc.assert(property, { seed: 3 });
+});
+
+test("a refreshed time alone is no difference, and one that a stale write has undone is", () => {
+  const state = (seenAt, bio) => [users({ id: 1, seenAt, bio })];
+  const [old, references] = [state(NOW_MS, "a"), (bio) => [0, 1].map((run) => state(clockOf(run), bio))];
+  expect(difference(old, references("a"), old)).toBeNull();
+  expect(difference(old, references("b"), state(NOW_MS, "b"))).not.toBeNull();
+});
+
+test.each([
+  ["another row of its column", (token, n) => users({ key: "token", value: token }, { key: "count", value: n })],
+  ["the rest of its text", (token, n) => users({ value: `${token};${n}` })],
+  ["the length of a list in a text", (token, n) => users({ value: Array(n).fill(token).join() })],
+  ["the rows that do not vary in number", (token, n) => users(...[...token].map(() => ({ n: "tick" })), { n })],
+])("noise does not hide %s", (_, of) => {
+  const references = [[of("a", 2)], [of("bb", 2)]];
+  expect(difference([], references, [of("ccc", 2)])).toBeNull();
+  expect(difference([], references, [of("ccc", 1)])).not.toBeNull();
 });
 
 test("an object may have generated keys", () => {
@@ -77,6 +110,8 @@ test("a row that expires may be absent, but not wrong", () => {
   const right = cache({ key: "k", value: 2 });
   expect(difference([], [right, right], cache())).toBeNull();
   expect(difference([], [right, right], cache({ key: "k", value: 1 }))?.extra).toEqual([{ key: "k", value: 1 }]);
+  const lasting = [{ ...right[0], lasting: new WeakSet(right[0].rows) }];
+  expect(difference([], [lasting, lasting], cache())).not.toBeNull();
 });
 
 test("an ignored column hides nothing else", () => {
@@ -94,7 +129,7 @@ test("the noise of a row that is only referred to is learned from replays", () =
   };
   const noise = new Noise();
   noise.learn(changeIn(1, "tea"), changeIn(2, "tea"));
-  const effectIn = (n, item) => effectOf(changeIn(n, item), { noise, nowMs: NOW_MS, isIgnored: () => false });
+  const effectIn = (n, item) => effectOf(changeIn(n, item), { noise, isIgnored: () => false });
   expect(differenceOf(effectIn(3, "tea"), effectIn(1, "tea"))).toBeNull();
   expect(differenceOf(effectIn(3, "jam"), effectIn(1, "tea"))).not.toBeNull();
 });

@@ -1,11 +1,12 @@
 /**
- * The effect of requests: their change without noise, so that two executions can be compared. A time keeps only that
- * it is not null, a generated value whether it is new, and a generated foreign key the row that it names.
+ * The effect of requests: their change without noise, so that two executions can be compared. A time keeps its
+ * offset from the clock, a generated value whether it is new, and a generated foreign key the row that it names.
  */
 import type { PlainJson } from "../history.ts";
 import { byName, type Change, unmatched } from "./change.ts";
-import { isObject, type Noise } from "./noise.ts";
+import { isObject, type Noise, wordsOf } from "./noise.ts";
 import type { Collection, Row } from "./state.ts";
+import { agree, isRefreshed, type Span, timeOf } from "./times.ts";
 
 export type Entry = {
   readonly collection: Collection;
@@ -13,68 +14,106 @@ export type Entry = {
   readonly row: Row;
   /** Equal for rows that differ only in noise. */
   readonly text: string;
+  /** The values that follow the clock, which `text` lacks. */
+  readonly timesMs: readonly number[];
+  readonly span: Span | undefined;
 };
 
 export type Effect = readonly Entry[];
 
 export type Masks = {
   readonly noise: Noise;
-  /** Numbers near this are times, in seconds or milliseconds. */
-  readonly nowMs: number;
   /** `field` is null for the whole collection. */
   readonly isIgnored: (collection: Collection, field: string | null) => boolean;
 };
 
 export type Difference = { readonly extra: Effect; readonly missing: Effect };
 
-const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
-const NEAR_MS = 400 * 86_400_000;
 const LINKS_MAX = 2;
 
-export function effectOf({ before, after, changed }: Change, { noise, nowMs, isIgnored }: Masks): Effect {
+export function effectOf({ before, after, changed, span }: Change, { noise, isIgnored }: Masks): Effect {
   const [old, now] = [byName(before), byName(after)];
   const oldValues = new Map<string, Set<string>>();
   const wasThere = ({ name }: Collection, place: string, value: PlainJson): boolean => {
     if (!oldValues.has(name)) {
       const found = new Set<string>();
       for (const row of old.get(name)?.rows ?? [])
-        mapped(row, name, noise, (each, at) => found.add(`${at} ${JSON.stringify(each)}`).size);
+        mapped(
+          row,
+          name,
+          noise,
+          (at) => noise.values.has(at),
+          (each, at) => found.add(`${at} ${JSON.stringify(each)}`).size,
+        );
       oldValues.set(name, found);
     }
     return oldValues.get(name)!.has(`${place} ${JSON.stringify(value)}`);
   };
-  const normalized = (collection: Collection, row: Row, links: number): PlainJson =>
-    Object.entries(row).flatMap(([field, value]): PlainJson[] => {
+  const normalized = (collection: Collection, row: Row, links: number, times: [string, number][] = []): PlainJson => {
+    const isGenerated = noise.generatedIn(collection.name, row);
+    return Object.entries(row).flatMap(([field, value]): PlainJson[] => {
       if (isIgnored(collection, field)) return [];
       const place = `${collection.name}.${field}`;
       const [name, key] = collection.references?.[field] ?? [];
       const target = name === undefined ? undefined : now.get(name);
-      if (target !== undefined && value !== null && links > 0 && noise.values.has(place)) {
+      if (target !== undefined && value !== null && links > 0 && isGenerated(place)) {
         // An old row is named by what it was, so that its update does not change those that refer to it.
         const named = [...(old.get(target.name)?.rows ?? []), ...target.rows].find((each) => each[key!] === value);
         return [[field, named === undefined ? "<no row>" : normalized(target, named, links - 1)]];
       }
-      const masked = mapped(value, place, noise, (each, at) => {
-        if (isTime(each, nowMs)) return "<time>";
-        if (each === null || !noise.values.has(at)) return each;
-        return wasThere(collection, at, each) ? "<old>" : "<new>";
+      const masked = mapped(value, place, noise, isGenerated, (each, at) => {
+        if (each !== null && isGenerated(at)) return wasThere(collection, at, each) ? "<old>" : "<new>";
+        const ms = noise.clocks.has(at) ? timeOf(each, span) : undefined;
+        if (ms === undefined) return each;
+        times.push([at, ms]);
+        return "<time>";
       });
       return [[field, masked]];
     });
-  return changed.flatMap(({ collection, added, removed }) => {
-    if (noise.collections.has(collection.name) || isIgnored(collection, null)) return [];
+  };
+  return changed.flatMap(({ collection: whole, added, removed }) => {
     const entriesOf = (rows: readonly Row[], isAdded: boolean): Entry[] =>
-      rows.map((row) => ({ collection, isAdded, row, text: JSON.stringify(normalized(collection, row, LINKS_MAX)) }));
-    return unmatched(entriesOf(removed, false), entriesOf(added, true), ({ text }) => text).flat();
+      rows.flatMap((row) => {
+        const collection = whole.lasting?.has(row) ? { ...whole, isExpiring: false } : whole;
+        if (isIgnored(collection, null) || noise.isUneven(collection.name, row)) return [];
+        const times: [string, number][] = [];
+        const text = JSON.stringify(normalized(collection, row, LINKS_MAX, times));
+        const timesMs = times.sort(([x, xMs], [y, yMs]) => (x === y ? xMs - yMs : x < y ? -1 : 1)).map(([, ms]) => ms);
+        return { collection, isAdded, row, text, timesMs, span };
+      });
+    return unmatched(entriesOf(removed, false), entriesOf(added, true), ({ text, timesMs }) => text + timesMs).flat();
   });
 }
 
-/** Null if `found` is as `expected`. Rows that expire may be absent from it. */
+/** Null if `found` is as `expected`. Rows that expire may be absent from it, and either may have refreshed a row's times. */
 export function differenceOf(found: Effect, expected: Effect): Difference | null {
-  const [extra, missing] = unmatched(found, expected, keyOf);
+  const isSame = (x: Entry, y: Entry): boolean =>
+    x.isAdded === y.isAdded && x.timesMs.every((ms, i) => agree([ms, x.span!], [y.timesMs[i]!, y.span!]));
+  const [extra, missing] = unpaired(found, expected, isSame).map((rest) =>
+    unpaired(
+      rest.filter(({ isAdded }) => !isAdded),
+      rest.filter(({ isAdded }) => isAdded),
+      (old, now) => old.timesMs.every((was, i) => isRefreshed({ was, is: now.timesMs[i]! }, now.span!)),
+    ).flat(),
+  ) as [Entry[], Entry[]];
   const counts = ({ collection }: Entry): boolean => collection.isExpiring !== true;
   const difference = { extra: extra.filter((each) => counts(each) || each.isAdded), missing: missing.filter(counts) };
   return difference.extra.length + difference.missing.length === 0 ? null : difference;
+}
+
+/** What remains of each list when entries with the same text are paired, the earliest times first. */
+function unpaired(left: Effect, right: Effect, isPair: (x: Entry, y: Entry) => boolean): [Entry[], Entry[]] {
+  const textOf = ({ collection, text }: Entry): string => `${collection.name} ${text}`;
+  const inOrder = (all: Effect): Effect => all.toSorted((x, y) => (x.timesMs[0] ?? 0) - (y.timesMs[0] ?? 0));
+  const free = new Map(right.map((each) => [textOf(each), [] as Entry[]]));
+  for (const each of inOrder(right)) free.get(textOf(each))!.push(each);
+  const taken = new Set<Entry>();
+  for (const each of inOrder(left)) {
+    const others = free.get(textOf(each)) ?? [];
+    const at = others.findIndex((other) => isPair(each, other));
+    if (at >= 0) taken.add(each).add(others.splice(at, 1)[0]!);
+  }
+  return [left.filter((each) => !taken.has(each)), right.filter((each) => !taken.has(each))];
 }
 
 export function keyOf({ collection, isAdded, text }: Entry): string {
@@ -86,21 +125,18 @@ function mapped(
   value: PlainJson,
   place: string,
   noise: Noise,
+  isGenerated: (place: string) => boolean,
   replace: (value: PlainJson, place: string) => PlainJson,
 ): PlainJson {
-  if (noise.values.has(place)) return replace(value, place);
-  if (Array.isArray(value)) return value.map((each) => mapped(each, `${place}[]`, noise, replace));
+  const inner = (each: PlainJson, step: string): PlainJson => mapped(each, place + step, noise, isGenerated, replace);
+  if (isGenerated(place)) return replace(value, place);
+  if (Array.isArray(value)) return value.map((each) => inner(each, "[]"));
+  if (noise.texts.has(place) && wordsOf(value).length > 1) return wordsOf(value).map((word, i) => inner(word, `#${i}`));
   if (!isObject(value)) return replace(value, place);
   const hasNoisyKeys = noise.keys.has(place);
   return Object.entries(value)
     .map(([key, each]) => (hasNoisyKeys ? (["*", each] as const) : ([key, each] as const)))
-    .map(([key, each]) => JSON.stringify([key, mapped(each, `${place}.${key}`, noise, replace)]))
+    .map(([key, each]) => JSON.stringify([key, inner(each, `.${key}`)]))
     .sort((x, y) => (x < y ? -1 : 1))
     .join();
-}
-
-function isTime(value: PlainJson, nowMs: number): boolean {
-  if (typeof value === "string" && TIME.test(value)) return true;
-  const number = typeof value === "string" || typeof value === "number" ? Number(value) : Number.NaN;
-  return Math.abs(number - nowMs) < NEAR_MS || Math.abs(number * 1000 - nowMs) < NEAR_MS;
 }

@@ -3,8 +3,14 @@
  * the same requests. A place is a collection and a path in its rows: "users.settings.devices[].id".
  */
 import type { PlainJson } from "../history.ts";
-import { type Change, changeOf } from "./change.ts";
+import { type Change, changeOf, updatesOf } from "./change.ts";
 import type { Row } from "./state.ts";
+import { agree, isDuring, type Span, timeOf } from "./times.ts";
+
+/** A row of one execution, and the places where the other differs. Null if the other has no such row. */
+type Sample = { readonly row: Row; readonly places: ReadonlySet<string> | null };
+/** What the samples say about the rows that are equal in all fields without noise. */
+type Kind = { readonly places: Set<string>; isUneven: boolean };
 
 /** Pairing more rows by likeness would take too long, so they are paired in order. */
 const PAIRED_MAX = 200;
@@ -15,20 +21,77 @@ export class Noise {
   readonly keys: Set<string> = new Set();
   /** The collections in which equal requests change different numbers of rows. */
   readonly collections: Set<string> = new Set();
+  /** The places of times that follow the clock. */
+  readonly clocks: Set<string> = new Set();
+  /** The places of texts in which only some words differ. Each word has the place "…#0", "…#1" and so on. */
+  readonly texts: Set<string> = new Set();
+  /** The columns that have any such place. */
+  readonly columns: Map<string, "generated" | "clock"> = new Map();
+  readonly #counted: Set<string> = new Set();
+  readonly #samples: Map<string, Sample[]> = new Map();
+  readonly #kinds: Map<string, Map<string, Kind>> = new Map();
 
   learn(one: Change, other: Change): void {
+    this.#kinds.clear();
     this.#learnCounters(one);
+    const spans = [one.span, other.span] as const;
     // If the earlier requests were replayed in between, the rows that a foreign key names have noise of their own.
     for (const { collection, added, removed } of changeOf(one.before, other.before).changed)
-      for (const [x, y] of paired(removed, added)) this.#compare(x, y, collection.name);
+      for (const pair of paired(removed, added)) this.#sample(collection.name, pair, spans);
     for (const name of new Set([...one.changed, ...other.changed].map(({ collection }) => collection.name))) {
       const [left, right] = [one, other].map(({ changed }) => changed.find((each) => each.collection.name === name));
       const growthOf = (each: typeof left): number => (each?.added.length ?? 0) - (each?.removed.length ?? 0);
       if (growthOf(left) !== growthOf(right) && (left ?? right)!.collection.isExpiring !== true)
         this.collections.add(name);
-      for (const side of ["added", "removed"] as const)
-        for (const [x, y] of paired(left?.[side] ?? [], right?.[side] ?? [])) this.#compare(x, y, name);
+      const pairs = (["added", "removed"] as const).flatMap((side) => paired(left?.[side] ?? [], right?.[side] ?? []));
+      for (const pair of pairs) this.#sample(name, pair, spans);
+      const matched = new Set(pairs.flat());
+      for (const [i, each] of [left, right].entries()) {
+        if (each === undefined) continue;
+        for (const row of [...each.added, ...each.removed])
+          if (!matched.has(row)) this.#add(name, { row, places: null });
+        // The other execution has left these rows as they were.
+        for (const update of updatesOf(each))
+          if (!update.some((row) => matched.has(row))) this.#sample(name, update, [undefined, spans[i]]);
+      }
     }
+  }
+
+  /** A value that is the time of its own execution differs in every other one, which saves executing that. */
+  observe({ changed, span }: Change): void {
+    for (const { collection, added } of changed)
+      for (const [field, value] of added.flatMap((row) => Object.entries(row))) {
+        const [place, ms] = [`${collection.name}.${field}`, timeOf(value, span)];
+        if (ms !== undefined && !this.clocks.has(place) && isDuring(ms, span!)) this.#addClock(place, place);
+      }
+  }
+
+  /** The generated places of a row. A token in one row of a column does not hide a count in another. */
+  generatedIn(name: string, row: Row): (place: string) => boolean {
+    const kind = this.#kindOf(name, row);
+    return (place) =>
+      this.#counted.has(place) || (kind === undefined || kind.isUneven ? this.values : kind.places).has(place);
+  }
+
+  /** In `collections`, only those rows count that equal executions were seen to have equally often. */
+  isUneven(name: string, row: Row): boolean {
+    return this.collections.has(name) && this.#kindOf(name, row)?.isUneven !== false;
+  }
+
+  #kindOf(name: string, row: Row): Kind | undefined {
+    const textOf = (each: Row): string =>
+      JSON.stringify(Object.entries(each).filter(([field]) => !this.columns.has(`${name}.${field}`)));
+    if (!this.#kinds.has(name)) {
+      const kinds = new Map<string, Kind>();
+      for (const { row: each, places } of this.#samples.get(name) ?? []) {
+        const kind = kinds.get(textOf(each)) ?? { places: new Set(), isUneven: false };
+        for (const place of places ?? []) kind.places.add(place);
+        kind.isUneven ||= places === null;
+        kinds.set(textOf(each), kind);
+      }
+      this.#kinds.set(name, kinds);
+    }
+    return this.#kinds.get(name)!.get(textOf(row));
   }
 
   /** The new values of counters are generated, also where a reference, or a field named like one, holds them. */
@@ -38,28 +101,64 @@ export class Noise {
       if (counter === undefined) continue;
       const fresh = new Set(added.map((row) => String(row[counter])));
       for (const row of removed) fresh.delete(String(row[counter]));
-      if (fresh.size > 0) this.values.add(`${name}.${counter}`);
+      if (fresh.size > 0) this.#counted.add(`${name}.${counter}`);
       for (const other of changed)
         for (const [field, value] of other.added.flatMap((row) => Object.entries(row))) {
           const target = other.collection.references?.[field]?.[0];
           const refers = target === undefined ? /(?:_id|Id)\]?$/.test(field) : target === name;
-          if (refers && fresh.has(String(value))) this.values.add(`${other.collection.name}.${field}`);
+          if (refers && fresh.has(String(value))) this.#counted.add(`${other.collection.name}.${field}`);
         }
     }
+    for (const column of this.#counted) this.columns.set(column, "generated");
   }
 
-  #compare(x: PlainJson | undefined, y: PlainJson | undefined, place: string): void {
-    if (x === y) return;
-    if (Array.isArray(x) && Array.isArray(y) && x.length === y.length) {
-      for (const [i, each] of x.entries()) this.#compare(each, y[i], `${place}[]`);
-    } else if (isObject(x) && isObject(y) && Object.keys(x).length === Object.keys(y).length) {
-      const [own, others] = [Object.keys(x), Object.keys(y)];
-      if (own.some((key) => !Object.hasOwn(y, key))) this.keys.add(place);
-      for (const [i, key] of own.entries())
-        if (this.keys.has(place)) this.#compare(x[key], y[others[i]!], `${place}.*`);
-        else this.#compare(x[key], y[key], `${place}.${key}`);
-    } else this.values.add(place);
+  #sample(name: string, [row, twin]: readonly [Row, Row], [one, other]: readonly (Span | undefined)[]): void {
+    const places = new Set<string>();
+    const followsClock = (x: number | undefined, y: number | undefined): boolean =>
+      x !== undefined &&
+      y !== undefined &&
+      (one === undefined || agree([x, one], [y, other!]) || agree([y, other!], [x, one]));
+    const compare = (x: PlainJson | undefined, y: PlainJson | undefined, place: string, column: string): void => {
+      if (x === y) return;
+      if (followsClock(timeOf(x, other), timeOf(y, other))) this.#addClock(place, column);
+      else if (Array.isArray(x) && Array.isArray(y) && x.length === y.length) {
+        for (const [i, each] of x.entries()) compare(each, y[i], `${place}[]`, column);
+      } else if (isObject(x) && isObject(y) && Object.keys(x).length === Object.keys(y).length) {
+        const [own, others] = [Object.keys(x), Object.keys(y)];
+        if (own.some((key) => !Object.hasOwn(y, key))) this.keys.add(place);
+        if (this.keys.has(place)) this.columns.set(column, "generated");
+        for (const [i, key] of own.entries())
+          if (this.keys.has(place)) compare(x[key], y[others[i]!], `${place}.*`, column);
+          else compare(x[key], y[key], `${place}.${key}`, column);
+      } else if (wordsOf(x).length > 1 && wordsOf(x).length === wordsOf(y).length) {
+        this.texts.add(place);
+        const others = wordsOf(y);
+        for (const [i, word] of wordsOf(x).entries()) compare(word, others[i], `${place}#${i}`, column);
+      } else {
+        for (const set of [this.values, places]) set.add(place);
+        this.columns.set(column, "generated");
+      }
+    };
+    for (const field of Object.keys({ ...row, ...twin }))
+      compare(row[field], twin[field], `${name}.${field}`, `${name}.${field}`);
+    this.#add(name, { row, places });
   }
+
+  #add(name: string, sample: Sample): void {
+    if (!this.#samples.has(name)) this.#samples.set(name, []);
+    this.#samples.get(name)!.push(sample);
+  }
+
+  #addClock(place: string, column: string): void {
+    this.clocks.add(place);
+    if (!this.columns.has(column)) this.columns.set(column, "clock");
+    this.#kinds.clear();
+  }
+}
+
+/** Hexadecimal and Base64 have none of these separators. Binary data is one word, and so is a date with its time. */
+export function wordsOf(value: PlainJson | undefined): string[] {
+  return typeof value !== "string" ? [] : value.includes("\uFFFD") ? [value] : value.split(/[\s,;|]+(?!\d\d:\d\d)/);
 }
 
 export function isObject(value: PlainJson | undefined): value is Row {
@@ -68,8 +167,9 @@ export function isObject(value: PlainJson | undefined): value is Row {
 
 /** Each row with the one that has the most fields in common with it. */
 function paired(left: readonly Row[], right: readonly Row[]): [Row, Row][] {
+  if (left.length > right.length) return paired(right, left).map(([x, y]) => [y, x]);
   const rest = [...right];
-  return left.slice(0, right.length).map((row) => {
+  return left.map((row) => {
     const likeness = (other: Row): number =>
       Object.keys(row).filter((field) => JSON.stringify(row[field]) === JSON.stringify(other[field])).length;
     const scores = right.length > PAIRED_MAX ? [0] : rest.map(likeness);

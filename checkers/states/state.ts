@@ -15,12 +15,27 @@ export type Collection = {
   readonly references?: { readonly [field: string]: readonly [collection: string, field: string] };
   /** Its rows have a time to live, so any of them may rightly be absent. */
   readonly isExpiring?: boolean;
+  /** With `isExpiring`: the rows that have none, in any state. */
+  readonly lasting?: WeakSet<Row>;
   /** The field that counts up from the rows that there are, so that equal executions give it equal values. */
   readonly counter?: string;
   /** Its rows are calls that an outside service has carried out. */
   readonly isOutside?: boolean;
+  /** Its rows count the unfinished jobs of queues. */
+  readonly isJobs?: boolean;
   /** A word that a message contains if it uses the collection. Default: its name. */
   readonly word?: string;
 };
 
 export type State = readonly Collection[];
+
+/** Adds "in `owner`" to the names that another database or server has used first. `owners` remembers those. */
+export function uniquelyNamed(state: State, owner: string, owners: Map<string, string>): State {
+  for (const { name } of state) if (!owners.has(name)) owners.set(name, owner);
+  if (state.every(({ name }) => owners.get(name) === owner)) return state;
+  const nameOf = (name: string): string => (owners.get(name) === owner ? name : `${name} in ${owner}`);
+  return state.map(({ name, word = name, references = {}, ...rest }) => {
+    const targets = Object.entries(references).map(([field, [target, key]]) => [field, [nameOf(target), key]]);
+    return { ...rest, name: nameOf(name), word, references: Object.fromEntries(targets) };
+  });
+}

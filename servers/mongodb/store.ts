@@ -1,7 +1,7 @@
 /** The collections of a MongoDB server. A field that holds the ObjectId of a document counts as a foreign key. */
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import type { CatalogEntry } from "../kit/statement.ts";
-import { type Document, decode, document, isRaw, type Raw, TYPE } from "./bson.ts";
+import { type Document, decode, document, isRaw, type Raw, TYPE, type Value } from "./bson.ts";
 import { jsonOf } from "./json.ts";
 import { DUMP, message, RESTORE } from "./wire.ts";
 import type { ServerNode } from "../kind.ts";
@@ -25,6 +25,7 @@ export class MongodbStore implements Store<Collections> {
   readonly #context: StoreContext;
   /** All states share the references of a collection, so that an id is compared in one way whenever it was read. */
   readonly #known: Map<string, { readonly name: string; readonly references: References }> = new Map();
+  readonly #lasting: WeakSet<Row> = new WeakSet();
   #tooLarge: string[] | null = null;
   #last: Collections["contents"] = new Map();
 
@@ -82,10 +83,17 @@ export class MongodbStore implements Store<Collections> {
     const isTaken = [...this.#known.values()].some(({ name }) => name === word);
     if (!this.#known.has(path)) this.#known.set(path, { name: isTaken ? path : word, references: Object.create(null) });
     const rows = documents.map((each, i) => (i < same ? last!.collection.rows[i]! : (jsonOf(each) as Row)));
-    const isExpiring = (jsonOf(dumped.get("indexes")!) as Row[]).some(
-      (index) => "expireAfterSeconds" in index && !("partialFilterExpression" in index),
-    );
-    return { dumped, documents, collection: { ...this.#known.get(path)!, word, key: ["_id"], rows, isExpiring } };
+    const expiring = (jsonOf(dumped.get("indexes")!) as Row[])
+      .filter((index) => "expireAfterSeconds" in index && !("partialFilterExpression" in index))
+      .map((index) => Object.keys(index["key"] as Row)[0]!.split("."));
+    const [isExpiring, lasting] = [expiring.length > 0, this.#lasting];
+    for (const [i, { bytes }] of isExpiring ? documents.entries() : [])
+      if (!expiring.some((field) => hasDate(decode(bytes), field))) lasting.add(rows[i]!);
+    return {
+      dumped,
+      documents,
+      collection: { ...this.#known.get(path)!, word, key: ["_id"], rows, isExpiring, lasting },
+    };
   }
 
   #findReferences(path: string, { documents }: Contents, all: Collections["contents"]): void {
@@ -103,6 +111,12 @@ export class MongodbStore implements Store<Collections> {
   #ask(command: Document): Promise<Document> {
     return this.#line.ask(message(command), (received) => replyIn(received, LEVELS));
   }
+}
+
+function hasDate(value: Value | undefined, path: readonly string[]): boolean {
+  if (Array.isArray(value)) return value.some((each) => hasDate(each, path));
+  if (path.length > 0) return value instanceof Map && hasDate(value.get(path[0]!), path.slice(1));
+  return isRaw(value) && value.type === TYPE.date;
 }
 
 function pathOf(dumped: Document): string {

@@ -20,18 +20,29 @@ type Table = {
   readonly fields: readonly Field[];
   readonly triggers: readonly Trigger[];
 };
-type Contents = { readonly bytes: Buffer; readonly result: Result; readonly collection: Collection };
-type Tables = Snapshot & { readonly contents: readonly Contents[] };
+type Contents = {
+  readonly table: Table;
+  readonly bytes: Buffer;
+  readonly result: Result;
+  readonly collection: Collection;
+};
+/** `objects` has the statement that drops each table and database. `contents` is by path. */
+type Tables = Snapshot & { readonly objects: readonly string[]; readonly contents: ReadonlyMap<string, Contents> };
 
 const LOCK_TIMEOUT = 1205;
 /** Without foreign keys, and with times in UTC. A table that a program has locked is not waited for long. */
 const SETTINGS = `SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', foreign_key_checks = 0,
   lock_wait_timeout = 1, wait_timeout = 31536000; SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED`;
 const OWN = `NOT IN (${SYSTEM_DATABASES.map(literal)})`;
+/** The catalogue is read again when these change. */
+const NAMES = [
+  `SELECT schema_name FROM information_schema.schemata WHERE schema_name ${OWN} ORDER BY 1`,
+  `SELECT table_schema, table_name, count(*) FROM information_schema.columns WHERE table_schema ${OWN} GROUP BY 1, 2 ORDER BY 1, 2`,
+];
 const CATALOG = [
   "SELECT database()",
-  `SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema ${OWN}
-    ORDER BY 1, 2`,
+  `SELECT table_schema, table_name, table_type FROM information_schema.tables
+    WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') AND table_schema ${OWN} ORDER BY 1, 2`,
   `SELECT table_schema, table_name, column_name, data_type, extra FROM information_schema.columns WHERE table_schema ${OWN}
     ORDER BY 1, 2, ordinal_position`,
   `SELECT table_schema, table_name, column_name, constraint_name, referenced_table_schema, referenced_table_name,
@@ -43,8 +54,11 @@ const CATALOG = [
 export class MysqlStore implements Store<Tables> {
   readonly #line: Line;
   readonly #context: StoreContext;
-  #tables: Table[] | null = null;
-  #last: readonly Contents[] = [];
+  /** Whether each table was too large, or absent at the start, when it was first seen. */
+  readonly #seen: Map<string, { readonly isLarge: boolean; readonly isLate: boolean }> = new Map();
+  #schema: { readonly names: string; readonly tables: Table[] } | null = null;
+  #main: string | undefined;
+  #last: Tables["contents"] = new Map();
 
   constructor(context: StoreContext, { address }: ServerNode) {
     const login = Buffer.concat([loginRequest(), queryRequest(SETTINGS)]);
@@ -53,37 +67,54 @@ export class MysqlStore implements Store<Tables> {
   }
 
   async read(): Promise<Tables | null> {
-    this.#tables ??= await this.#findTables();
-    const tables = this.#tables;
+    const listed = (await this.#query(NAMES)).map(textsOf);
+    const names = JSON.stringify(listed);
+    if (this.#schema?.names !== names) this.#schema = { names, tables: await this.#findTables() };
+    const { tables } = this.#schema;
+    const objects = [
+      ...tables.map(({ path }) => `DROP TABLE ${path}`),
+      ...listed[0]!.map(([name]) => `DROP DATABASE ${identifier(name!)}`),
+    ];
     // A FLOAT is shown with fewer digits than it has.
     const shown = ({ name, isFloat }: Field): string => `${identifier(name)}${isFloat ? " + 0e0" : ""}`;
     const results = await this.#ask(tables.map(({ path, fields }) => `SELECT ${fields.map(shown)} FROM ${path}`));
     if (results.at(-1)?.error?.code === LOCK_TIMEOUT) return null;
-    this.#last = this.#checked(results).map((result, i) => {
+    const all = this.#checked(results).map((result, i): Contents => {
       const bytes = Buffer.concat(result.rows);
-      if (this.#last[i]?.bytes.equals(bytes)) return this.#last[i];
-      const { about, fields } = tables[i]!;
+      const { about, fields, path } = tables[i]!;
+      if (this.#last.get(path)?.bytes.equals(bytes)) return this.#last.get(path)!;
       const textOf = (value: Buffer | null, j: number): string | null =>
         value?.toString(isBytes(result.columns[j]!) ? "hex" : "utf8") ?? null;
       const rows = result.rows.map((row) =>
         Object.fromEntries(valuesIn(row).map((value, j) => [fields[j]!.name, valueIn(textOf(value, j))])),
       );
-      return { bytes, result, collection: { ...about, rows } };
+      return { table: tables[i]!, bytes, result, collection: { ...about, rows } };
     });
-    return { contents: this.#last, state: this.#last.map(({ collection }) => collection) };
+    this.#last = new Map(all.map((each) => [each.table.path, each]));
+    return { objects, contents: this.#last, state: all.map(({ collection }) => collection) };
+  }
+
+  /** A program may remember that it has created a table. */
+  needsBoot(wanted: Tables, now: Tables): boolean {
+    return wanted.objects.join() !== now.objects.join();
   }
 
   async restore(wanted: Tables, now: Tables): Promise<void> {
-    const tables = this.#tables!; // they were read
-    const stale = [...tables.keys()].filter((i) => !wanted.contents[i]!.bytes.equals(now.contents[i]!.bytes));
+    const stale = [...wanted.contents.values()].filter(
+      ({ table, bytes }) => !now.contents.get(table.path)?.bytes.equals(bytes),
+    );
+    const lost = stale.find(({ table }) => !now.contents.has(table.path));
+    if (lost !== undefined)
+      throw new StoreError(`The table ${lost.collection.name} was dropped, and cannot be restored.`);
+    await this.#query(now.objects.filter((each) => !wanted.objects.includes(each)));
     if (stale.length === 0) return;
     // MySQL cannot turn triggers off.
-    const triggers = stale.flatMap((i) => tables[i]!.triggers);
+    const triggers = stale.flatMap(({ table }) => table.triggers);
     this.#last = wanted.contents;
     await this.#query([
       ...triggers.map(({ path }) => `DROP TRIGGER ${path}`),
       "BEGIN",
-      ...stale.flatMap((i) => [`DELETE FROM ${tables[i]!.path}`, ...insertOf(tables[i]!, wanted.contents[i]!.result)]),
+      ...stale.flatMap(({ table, result }) => [`DELETE FROM ${table.path}`, ...insertOf(table, result)]),
       "COMMIT",
     ]);
     for (const { sql } of triggers) await this.#query([sql, SETTINGS]);
@@ -100,12 +131,16 @@ export class MysqlStore implements Store<Tables> {
 
   async #findTables(): Promise<Table[]> {
     const [main, listed, columns, keys, triggers] = (await this.#query(CATALOG)).map(textsOf);
-    const nameOf = (schema: string, word: string): string => (schema === main![0]![0] ? word : `${schema}.${word}`);
-    const tables = listed!.map(([schema = "", word = ""]): Table => {
+    this.#main ??= main![0]![0];
+    const nameOf = (schema: string, word: string): string => (schema === this.#main ? word : `${schema}.${word}`);
+    const isLate = this.#schema !== null;
+    const tables = listed!.map(([schema = "", word = "", type]): Table => {
+      if (type !== "BASE TABLE") this.#context.onLeftOut(`the history of ${nameOf(schema, word)} (system versioning)`);
       const own = (rows: string[][] = []): string[][] =>
         rows.filter((row) => row[0] === schema && row[1] === word).map((row) => row.slice(2));
       const path = `${identifier(schema)}.${identifier(word)}`;
       const key = own(keys).flatMap(([field, constraint]) => (constraint === "PRIMARY" ? [field!] : []));
+      const counter = own(columns).find(([, , extra]) => extra!.includes("auto_increment"))?.[0];
       const references = own(keys).flatMap(([field, , to, table, target]) =>
         table ? [[field, [nameOf(to!, table), target]]] : [],
       );
@@ -115,6 +150,8 @@ export class MysqlStore implements Store<Tables> {
           word,
           key: key.length > 0 ? key : ["id"],
           references: Object.fromEntries(references),
+          // It is dropped, so its counter starts again.
+          ...(counter && (this.#seen.get(path)?.isLate ?? isLate) ? { counter } : {}),
         },
         path,
         fields: own(columns).map(([name, type, extra]) => ({
@@ -130,13 +167,15 @@ export class MysqlStore implements Store<Tables> {
       };
     });
     const counts = await this.#query(tables.map(({ path }) => `SELECT count(*) FROM ${path}`));
-    return tables.filter(({ about }, i) => {
-      const isSmall = Number(textsOf(counts[i]!)[0]![0]) <= ROWS_MAX;
-      if (!isSmall)
+    return tables.filter(({ about, path }, i) => {
+      if (!this.#seen.has(path))
+        this.#seen.set(path, { isLarge: Number(textsOf(counts[i]!)[0]![0]) > ROWS_MAX, isLate });
+      const { isLarge } = this.#seen.get(path)!;
+      if (isLarge)
         this.#context.onGap(
           `the table ${about.name} has more than ${ROWS_MAX} rows, and is neither compared nor restored`,
         );
-      return isSmall;
+      return !isLarge;
     });
   }
 

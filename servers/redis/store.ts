@@ -27,16 +27,19 @@ const TYPES: { readonly [type: string]: readonly [read: readonly string[], write
   stream: [["XRANGE", "-", "+"], "XADD"],
 };
 /** Of Bull and BullMQ only the unfinished jobs count. The rest is their own bookkeeping. */
-const QUEUE = /^\{?bull(?:mq)?\}?:/;
+const QUEUE = /^\{?bull(?:mq)?\}?:[^:]+:/;
+const OF_EACH_QUEUE = ["id", "meta", "stalled-check"];
 const UNFINISHED = /:(?:wait|paused|active|prioritized)$/;
-export const JOBS = "unfinished jobs";
+const JOBS = "unfinished jobs";
 
 export class RedisStore implements Store<Keys> {
   readonly #line: Line;
+  readonly #onLeftOut: StoreContext["onLeftOut"];
   #last: Keys["keys"] = new Map();
 
-  constructor({ host }: StoreContext, { address }: ServerNode) {
+  constructor({ host, onLeftOut }: StoreContext, { address }: ServerNode) {
     this.#line = new Line(host, address);
+    this.#onLeftOut = onLeftOut;
   }
 
   async read(): Promise<Keys> {
@@ -60,7 +63,7 @@ export class RedisStore implements Store<Keys> {
       }
     }
     this.#last = keys;
-    return { keys, state: collectionsOf([...keys.values()]) };
+    return { keys, state: collectionsOf(keys, this.#onLeftOut) };
   }
 
   async restore(wanted: Keys, now: Keys): Promise<void> {
@@ -118,19 +121,24 @@ function restoring(was: Key | undefined, is: Key | undefined): string[][] {
   return [["DEL", name], [TYPES[type]![1], name, ...ordered], ...expiry];
 }
 
-function collectionsOf(keys: readonly Key[]): Collection[] {
+function collectionsOf(keys: Keys["keys"], onLeftOut: StoreContext["onLeftOut"]): Collection[] {
   const collections = new Map<string, Collection & { readonly rows: Row[] }>();
-  for (const key of keys) {
-    const isJobs = QUEUE.test(key.name);
+  for (const key of keys.values()) {
+    const queue = QUEUE.exec(key.name)?.[0];
+    const isJobs = queue !== undefined && OF_EACH_QUEUE.some((each) => keys.has(`${key.db} ${queue}${each}`));
+    if (isJobs) onLeftOut(`${decoded(queue)}* in Redis (of a Bull queue, only the number of unfinished jobs counts)`);
     if (isJobs && !UNFINISHED.test(key.name)) continue;
     const [, word = "", rest] = /^([^:\d]*)(.*)/s.exec(decoded(key.name))!;
     const isExpiring = key.ttlMs >= 0;
     const name = isJobs
       ? JOBS
       : `${word}${rest === "" ? "" : rest!.startsWith(":") ? ":*" : "*"} in Redis${isExpiring ? " (expiring)" : ""}`;
-    if (!collections.has(name)) collections.set(name, { name, word, isExpiring, key: ["key"], rows: [] });
+    if (!collections.has(name)) collections.set(name, { name, word, isExpiring, isJobs, key: ["key"], rows: [] });
     const value = contentOf(key);
-    collections.get(name)!.rows.push({ key: decoded(key.name), value: isJobs ? (value as PlainJson[]).length : value });
+    collections.get(name)!.rows.push({
+      key: `${decoded(key.name)}${key.db === "0" ? "" : ` in database ${key.db}`}`,
+      value: isJobs ? (value as PlainJson[]).length : value,
+    });
   }
   return [...collections.values()];
 }

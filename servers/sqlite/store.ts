@@ -13,16 +13,15 @@ import {
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import type { CatalogEntry } from "../kit/statement.ts";
 import { plainValue, quotedName } from "./query.ts";
-import { type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
+import { ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
 import { CATALOG_QUERY } from "./statement.ts";
 
 type Database = { readonly image: Image; readonly state: readonly Collection[] };
 type Databases = Snapshot & { readonly databases: ReadonlyMap<string, Database> };
 
-const ROWS_MAX = 5_000;
 const NO_IMAGE: Image = new Map();
 /** Without the tables in which a full-text index keeps its own data. */
-const TABLES = `SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table'
+const TABLES = `SELECT name, type FROM pragma_table_list WHERE schema = 'main' AND type IN ('table', 'virtual')
   AND name NOT LIKE 'sqlite!_%' ESCAPE '!' ORDER BY name`;
 
 export class SqliteStore implements Store<Databases> {
@@ -78,8 +77,12 @@ export class SqliteStore implements Store<Databases> {
   }
 
   #collectionsOf(select: Select, suffix: string): Collection[] {
-    return select(TABLES).rows.flatMap(([table]): Collection[] => {
+    return select(TABLES).rows.flatMap(([table, kind]): Collection[] => {
       const [word, name, quoted] = [String(table), `${table}${suffix}`, quotedName(String(table))];
+      if (kind === "virtual" && !isReadable(select, quoted)) {
+        this.#context.onGap(`the virtual table ${name} cannot be read, and is not compared`);
+        return [];
+      }
       if (!this.#isLarge.has(name))
         this.#isLarge.set(name, Number(select(`SELECT count(*) FROM ${quoted}`).rows[0]![0]) > ROWS_MAX);
       if (this.#isLarge.get(name)) {
@@ -114,6 +117,17 @@ export class SqliteStore implements Store<Databases> {
         },
       ];
     });
+  }
+}
+
+/** Its module or tokenizer may exist only in the program. */
+function isReadable(select: Select, quoted: string): boolean {
+  try {
+    select(`SELECT * FROM ${quoted}`, 1);
+    return true;
+  } catch (error) {
+    if (error instanceof SqliteFailure) return false;
+    throw error;
   }
 }
 

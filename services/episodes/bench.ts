@@ -8,6 +8,7 @@ import { Noise } from "../../checkers/states/noise.ts";
 import { isSuccess } from "../default-client/http-request.ts";
 import { type Flow, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
+import type { Comparison } from "./comparison.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
 import { isLoggedOut, type Point, type Profile, replayed, TOO_MANY_REQUESTS } from "./profile.ts";
 import type { Message, Tap } from "./tap.ts";
@@ -72,6 +73,8 @@ export class Bench {
   isLate: boolean;
   readonly #parts: BenchParts;
   readonly #references: Map<string, Execution> = new Map();
+  /** The references whose noise was learned. */
+  readonly #learned: Set<string> = new Set();
   #point: Point | null;
   #mustBoot: boolean;
   #pointUsMax = POINT_US_MAX;
@@ -154,28 +157,34 @@ export class Bench {
   }
 
   effectOf(change: Change, isIgnored: Masks["isIgnored"]): Effect {
-    return effectOf(change, { noise: this.noise, nowMs: this.lab.nowMs, isIgnored });
+    return effectOf(change, { noise: this.noise, isIgnored });
   }
 
   /** Null if the execution has the effect of one of the references. Before it says otherwise, it learns their noise. */
   async mismatchOf(
     execution: Execution,
     references: readonly Reference[],
-    isIgnored: Masks["isIgnored"],
+    { isIgnored, isMinor, onMinor }: Comparison,
   ): Promise<Mismatch | null> {
-    const compare = async (): Promise<Mismatch | null> => {
-      const found = this.effectOf(execution.change, isIgnored);
+    const isExcused: typeof isMinor = (collection, field) => isIgnored(collection, field) || isMinor(collection, field);
+    const compare = async (isLeftOut: typeof isMinor): Promise<Mismatch | null> => {
       const compared: Compared[] = [];
+      let found: Effect = [];
       for (const each of references) {
-        const effect = this.effectOf((await this.reference(each)).change, isIgnored);
+        const effect = this.effectOf((await this.reference(each)).change, isLeftOut);
+        found = this.effectOf(execution.change, isLeftOut);
         const difference = differenceOf(found, effect);
         if (difference === null) return null;
         compared.push({ label: each.label, effect, difference });
       }
       return { found, references: compared };
     };
-    if ((await compare()) === null) return null;
-    for (const each of references) {
+    // Which of such rows count is known only for references that were executed twice.
+    const isUneven = execution.change.changed.some(({ collection }) => this.noise.collections.has(collection.name));
+    if ((await compare(isIgnored)) === null && !isUneven) return null;
+    const isSerious = (await compare(isExcused)) !== null;
+    for (const each of references.filter(({ key }) => isSerious || !this.#learned.has(key))) {
+      this.#learned.add(each.key);
       const first = await this.reference(each);
       // Each replay of the flow generates other keys.
       if (first.point === this.#point && first.point !== execution.point) this.#point = null;
@@ -184,7 +193,9 @@ export class Bench {
       if (statusesOf(first) === statusesOf(second)) this.noise.learn(first.change, second.change);
       this.#references.set(each.key, second);
     }
-    return compare();
+    const [whole, serious] = [await compare(isIgnored), await compare(isExcused)];
+    if (whole !== null && serious === null) onMinor(whole);
+    return whole && serious;
   }
 
   /** Sends each step when the work of the one before is done. */
@@ -227,7 +238,7 @@ export class Bench {
   async #executeOnce(script: Script): Promise<Execution> {
     const { lab } = this;
     const point = await this.#begin();
-    const crashed = lab.crashes.length;
+    const [crashed, startMs] = [lab.crashes.length, lab.nowMs];
     lab.tap.begin();
     const sent = await script(point.session);
     lab.tap.holdAt = null;
@@ -238,7 +249,8 @@ export class Bench {
     const leak = (await lab.untilClosed()) ? undefined : lab.tap.transactions.find((each) => log.includes(each));
     if (leak !== undefined) await lab.kill(lab.programs);
     if (!(await lab.untilUp())) this.reboot();
-    const change = changeOf(stateOf(point.snapshots), stateOf(await lab.read()));
+    const change = changeOf(stateOf(point.snapshots), stateOf(await lab.read()), lab.spanOf(point, startMs));
+    this.noise.observe(change);
     return { point, sent, change, log, undecoded, crashes: lab.crashes.slice(crashed), leak };
   }
 

@@ -3,13 +3,15 @@
  * `acknowledged-survives` after it. The committed state at each message shows where a real kill is worth its time.
  */
 import { changeOf } from "../../checkers/states/change.ts";
-import { differenceOf, keyOf, type Masks } from "../../checkers/states/effect.ts";
+import { differenceOf, type Effect } from "../../checkers/states/effect.ts";
 import { methodOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
 import { type Execution, hasSucceeded, isError, messagesOf } from "./bench.ts";
-import { type Context, holdsOf, withoutJobs } from "./episode.ts";
+import { comparisonAfter } from "./comparison.ts";
+import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf, NOT_SENT, placesOf, responseText } from "./evidence.ts";
 import { isWriting } from "./footprints.ts";
+import { isFinishedLater } from "./finishing.ts";
 import { type Sent, stateOf } from "./lab.ts";
 import { isLoggedOut } from "./profile.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
@@ -19,8 +21,6 @@ import type { Message } from "./tap.ts";
 type CrashPoint = { readonly holdAt: number | null; readonly isAcknowledged: boolean; readonly isComplete?: true };
 
 const KILLS_MAX = 8;
-/** The user gets these again by logging in. */
-const CREDENTIALS = /session|token/i;
 
 /** With `isAlways` it also kills after A is complete, which shows a program that loses its data when it starts. */
 export async function crash(context: Context, isAlways: boolean): Promise<void> {
@@ -38,7 +38,7 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
 
 /** One for each state that is neither the one before A nor the one after it, and for lost work after the response. */
 async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
-  const { bench, solo, isIgnored } = context;
+  const { bench, solo } = context;
   const { lab } = bench;
   const { tap } = lab;
   const holds = holdsOf(context);
@@ -52,16 +52,16 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
     }
     return [sent];
   });
-  const states = seen.map((each) => ({ ...each, point: stepped.point }));
+  const states = seen.map((each) => ({ ...each, change: stepped.change }));
   for (const holdAt of synchronousPointsOf(context)) {
     let after: (typeof states)[number]["after"] = null;
-    const { sent, point } = await bench.execute(async (session) => {
+    const { sent, change } = await bench.execute(async (session) => {
       tap.instead = "kill";
       const killed = await bench.sendHeld(session, holdAt);
       after = await lab.peek();
       return [killed];
     });
-    states.push({ holdAt, isAcknowledged: hasSucceeded(sent[0]!), after, point });
+    states.push({ holdAt, isAcknowledged: hasSucceeded(sent[0]!), after, change });
   }
   // A timer may write a file without any message that could be held.
   if (bench.profile.isLate && !seen.some(({ isAcknowledged }) => isAcknowledged))
@@ -70,11 +70,10 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
   return distinct();
 
   function distinct(): CrashPoint[] {
-    const lasting: Masks["isIgnored"] = (collection, field) =>
-      collection.isExpiring === true || isIgnored(collection, field);
+    const lasting = comparisonAfter("a fault", context).isIgnored;
     const whole = [stepped, solo].map(({ change }) => bench.effectOf(change, lasting));
-    const known = new Set<string>();
-    return states.filter(({ after, point, holdAt, isAcknowledged }, i) => {
+    const [midway, acknowledged]: [Effect[], Effect[]] = [[[], ...whole], whole];
+    return states.filter(({ after, change, holdAt, isAcknowledged }, i) => {
       context.onSchedule(isAcknowledged ? "acknowledged-survives" : "all-or-nothing");
       if (context.isExhaustive) return true;
       // An open transaction hides the data. It is that of the previous point, unless A has written outside of it.
@@ -84,11 +83,11 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
           before !== undefined && (before.isInTransaction ? before.statement.role === "commit" : isWriting(before));
         return hasWritten || (isAcknowledged && states[i - 1]?.isAcknowledged !== true);
       }
-      const effect = bench.effectOf(changeOf(stateOf(point.snapshots), stateOf(after)), lasting);
-      const key = `${isAcknowledged} ${effect.map(keyOf)}`;
-      if (known.has(key) || (effect.length === 0 && !isAcknowledged)) return false;
-      known.add(key);
-      return whole.every((each) => differenceOf(effect, each) !== null);
+      const effect = bench.effectOf(changeOf(change.before, stateOf(after), change.span), lasting);
+      const known = isAcknowledged ? acknowledged : midway;
+      if (known.some((each) => differenceOf(effect, each) === null)) return false;
+      known.push(effect);
+      return true;
     });
   }
 }
@@ -136,16 +135,11 @@ async function sendAndKill(
   return { sent, isUp };
 }
 
-export function lastingOf(context: Context): Masks["isIgnored"] {
-  const isIgnored = withoutJobs(context);
-  return (collection, field) => collection.isExpiring === true || isIgnored(collection, field);
-}
-
 async function killAcknowledged(context: Context, point: CrashPoint): Promise<void> {
   const { bench } = context;
   const execution = await bench.execute(async (session) => [(await sendAndKill(context, session, point)).sent]);
   if (!hasSucceeded(execution.sent[0]!)) return;
-  const mismatch = await bench.mismatchOf(execution, [await undisturbed(context)], lastingOf(context));
+  const mismatch = await bench.mismatchOf(execution, [await undisturbed(context)], comparisonAfter("a fault", context));
   if (mismatch === null) return;
   if (point.isComplete === true) {
     if (mismatch.references[0]!.difference.missing.length === 0) return;
@@ -175,8 +169,11 @@ async function isOfRestart(context: Context, execution: Execution, when: "before
     return sent ?? bench.once.script(session);
   };
   return (
-    (await bench.mismatchOf(execution, [{ key: `a restart ${when} A`, label: "", script }], lastingOf(context))) ===
-    null
+    (await bench.mismatchOf(
+      execution,
+      [{ key: `a restart ${when} A`, label: "", script }],
+      comparisonAfter("a fault", context),
+    )) === null
   );
 }
 
@@ -232,7 +229,7 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   const mismatch = await bench.mismatchOf(
     execution,
     [{ ...bench.once, label: "without the kill" }, bench.twice],
-    lastingOf(context),
+    comparisonAfter("a fault", context),
   );
   if (broken.length > 0 && !(await failsAnyway(context, broken[0]![0])))
     return report(`${routeOfStep(broken[0]![0])} then fails`, mismatch ?? undefined);
@@ -240,13 +237,13 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   const call = repeatedCallIn(mismatch, bench.step);
   if (call !== undefined) return report(`a retry makes ${call} twice`, mismatch, CALL_REMEDY);
   const retry = execution.sent[1]!;
-  const lacks = mismatch.references.every(({ difference }) =>
-    difference.missing.some(({ collection }) => !CREDENTIALS.test(collection.name)),
-  );
+  const lacks = mismatch.references.every(({ difference }) => difference.missing.length > 0);
   // A session in memory is lost with the program, and a token may have expired meanwhile.
   const hasCredentials =
     retry.request?.headers["cookie"] !== undefined || referencesOf({ ...bench.step, request: "" }).length > 0;
-  if (lacks && !(hasCredentials && isLoggedOut(bench.step, retry.response)))
+  const isWrong = lacks && !(hasCredentials && isLoggedOut(bench.step, retry.response));
+  if (isWrong && (await isFinishedLater(context, mismatch, (session) => sendAndKill(context, session, point)))) return;
+  if (isWrong)
     report(
       `a retry ${hasSucceeded(retry) ? "leaves wrong data" : `gets ${retry.response!.status ?? "no response"}, and cannot finish the work`}`,
       mismatch,

@@ -1,8 +1,5 @@
-/** What all kinds of episodes share: their context, and the data that a check leaves out. */
-import type { Masks } from "../../checkers/states/effect.ts";
-import type { Collection } from "../../checkers/states/state.ts";
+/** What all kinds of episodes share. */
 import type { CHECKS, Finding } from "../../run/episodes.ts";
-import { JOBS } from "../../servers/redis/store.ts";
 import { type Bench, type Execution, messagesOf } from "./bench.ts";
 
 export type CheckName = (typeof CHECKS)[number];
@@ -11,10 +8,11 @@ export type Context = {
   readonly bench: Bench;
   /** A alone. */
   readonly solo: Execution;
-  /** The scenario's `ignore`, and logs, which differ with every order and repetition. */
-  readonly isIgnored: Masks["isIgnored"];
   /** No schedule is skipped, and none is beyond a limit. */
   readonly isExhaustive: boolean;
+  /** As in the scenario. */
+  readonly ignore: readonly string[];
+  readonly compare: readonly string[];
   /** True once a confirmation has what it looks for. */
   readonly isDone: () => boolean;
   /** Counts one schedule for these checks. */
@@ -32,17 +30,6 @@ export type Context = {
 };
 
 const HOLDS_MAX = 60;
-const LOG = /(?:^|[_.\s]|(?<=[a-z])(?=[A-Z]))(?:[Aa]udits?|[Ll]ogs?)(?:$|[_.\s:]|(?=[A-Z]))/;
-const JOB_TABLE = /^(?:pgboss|graphile_worker)\./;
-
-export function isLog({ name }: Collection): boolean {
-  return LOG.test(name) || JOB_TABLE.test(name);
-}
-
-/** `isIgnored`, and the number of jobs that a worker has yet to finish. */
-export function withoutJobs({ isIgnored }: Context): Masks["isIgnored"] {
-  return (collection, field) => collection.name === JOBS || isIgnored(collection, field);
-}
 
 /** Of reads that fail on what a route has half done. */
 export function halfDoneCause(route: string): string {

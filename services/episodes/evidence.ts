@@ -162,7 +162,7 @@ function linesOf(effect: Effect): string[] {
     if (!isAdded) return [];
     const changes = changesOf(other.row, row, "");
     const key = collection.key!.map((field) => `${field}=${shown(row[field])}`).join(" ");
-    return [cut(`${collection.name} ${key}: ${changes.join(", ")}`, 2 * TEXT_MAX)];
+    return [cut(`${collection.name} ${key}: ${changes.join(", ") || "only its times"}`, 2 * TEXT_MAX)];
   });
   if (lines.length > ROWS_MAX) lines.splice(ROWS_MAX, lines.length, `and ${lines.length - ROWS_MAX} more`);
   return lines.length === 0 ? ["no change"] : lines;

@@ -1,4 +1,4 @@
-/** The files that a program has written, as one collection for each directory. Logs and temporary files are no data. */
+/** The files that a program has written, as one collection for each directory. Logs and temporary files count once it reads them. */
 import { crc32 } from "node:zlib";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
@@ -9,19 +9,23 @@ import { readCache } from "../../sim/disk/file-data.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { eachFile } from "../../sim/disk/names.ts";
 import { readable } from "../../servers/kit/reader.ts";
-import { type Snapshot, type Store, valueIn } from "../../servers/store.ts";
+import { type Snapshot, type Store, type StoreContext, valueIn } from "../../servers/store.ts";
 import type { SystemCall } from "../../sim/disk/system-calls.ts";
 
 type Files = Snapshot & { readonly files: ReadonlyMap<string, Buffer> };
 
-const NO_DATA = /\.log\b|\/logs?\/|^\/(?:dev|proc)\/|\/node_modules\//i;
+export type FileContext = Pick<StoreContext, "onLeftOut"> & { readonly compare: readonly string[] };
+
+const NO_DATA = /^\/(?:dev|proc)\/|\/node_modules\//;
+const LOG = /\.log\b|\/logs?\//i;
 const TEMPORARY = /^\/tmp\/|\.(?:tmp|pid)\b/i;
 /** Programs keep no copy of these in memory. */
 const UPLOADED = /\/(?:uploads?|files|images|media|storage)\//;
+const UNREAD_BYTES_MAX = 1 << 16;
 const TEXT_BYTES_MAX = 1 << 20;
 
-export function isDataFile(path: string): boolean {
-  return !NO_DATA.test(path);
+export function isDataFile({ readPaths }: FileSystem, path: string): boolean {
+  return !NO_DATA.test(path) && (!LOG.test(path) || readPaths?.has(path) === true);
 }
 
 export const FILE_ADVICE: Advice = {
@@ -42,37 +46,60 @@ export function fileMessage({ name, path }: SystemCall<unknown>): {
 }
 
 export class FileStore implements Store<Files> {
+  readonly #context: FileContext;
   readonly #system: FileSystem;
   readonly #suffix: string;
 
   /** `suffix` ends the names of its collections. */
-  constructor(system: FileSystem, suffix: string) {
+  constructor(context: FileContext, system: FileSystem, suffix: string) {
+    this.#context = context;
     this.#system = system;
     this.#suffix = suffix;
   }
 
   async read(): Promise<Files> {
     const files = new Map<string, Buffer>();
-    const collections = new Map<string, Collection & { readonly rows: Row[] }>();
     eachFile(this.#system.names.root, "entries", (path, { data }) => {
-      if (!isDataFile(path) || TEMPORARY.test(path) || isSqliteFile(this.#system, path)) return;
-      const bytes = Buffer.from(readCache(data, 0, data.size));
-      files.set(path, bytes);
-      const word = path.slice(0, path.lastIndexOf("/") + 1);
-      if (!collections.has(word))
-        collections.set(word, { name: `files in ${word}${this.#suffix}`, word, key: ["file"], rows: [] });
-      collections.get(word)!.rows.push({ file: path.slice(word.length), content: contentOf(bytes) });
+      if (NO_DATA.test(path) || isSqliteFile(this.#system, path)) return;
+      // An unread log is not restored, so it grows with every episode.
+      if (this.#counts(path) || data.size <= UNREAD_BYTES_MAX)
+        files.set(path, Buffer.from(readCache(data, 0, data.size)));
     });
-    return { files, state: [...collections.values()] };
+    const rows = new Map<string, Row>();
+    const stateOf = (): Collection[] => {
+      const collections = new Map<string, Collection & { readonly rows: Row[] }>();
+      for (const [path, bytes] of files) {
+        if (!this.#counts(path)) continue;
+        const word = folderOf(path);
+        if (!collections.has(word)) collections.set(word, { name: this.#nameOf(path), word, key: ["file"], rows: [] });
+        if (!rows.has(path)) rows.set(path, { file: path.slice(word.length), content: contentOf(bytes) });
+        collections.get(word)!.rows.push(rows.get(path)!);
+      }
+      return [...collections.values()];
+    };
+    // A file that is read later also counts in this snapshot.
+    return {
+      files,
+      get state() {
+        return stateOf();
+      },
+    };
   }
 
   needsBoot(wanted: Files, now: Files): boolean {
-    return stalePaths(wanted, now).some((path) => !UPLOADED.test(path));
+    return stalePaths(wanted, now).some((path) => this.#counts(path) && !UPLOADED.test(path));
   }
 
   async restore(wanted: Files, now: Files): Promise<void> {
     const system = this.#system;
     for (const path of stalePaths(wanted, now)) {
+      if (!this.#counts(path)) {
+        const entry = JSON.stringify(this.#nameOf(path));
+        this.#context.onLeftOut(
+          `logs and temporary ${this.#nameOf(path)} (until the program reads them; to check them anyway, add compare: [${entry}])`,
+        );
+        continue;
+      }
       if (now.files.has(path)) system.unlink(path);
       const bytes = wanted.files.get(path);
       if (bytes === undefined) continue;
@@ -80,6 +107,19 @@ export class FileStore implements Store<Files> {
       system.installFile(path, bytes);
     }
   }
+
+  #counts(path: string): boolean {
+    if (!LOG.test(path) && !TEMPORARY.test(path)) return true;
+    return this.#system.readPaths?.has(path) === true || this.#context.compare.includes(this.#nameOf(path));
+  }
+
+  #nameOf(path: string): string {
+    return `files in ${folderOf(path)}${this.#suffix}`;
+  }
+}
+
+function folderOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/") + 1);
 }
 
 function stalePaths({ files: wanted }: Files, { files: now }: Files): string[] {

@@ -1,5 +1,6 @@
 /** The application as episodes see it, from the client's host: requests, waiting, its data, and kills. */
 import type { State } from "../../checkers/states/state.ts";
+import type { Span } from "../../checkers/states/times.ts";
 import { type CatalogEntry, resolverOf } from "../../servers/kit/statement.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -35,6 +36,9 @@ export type LabParts = {
   /** The longest of its timeouts. */
   readonly timeoutUs: number;
   readonly onGap: (reason: string) => void;
+  readonly onLeftOut: (what: string) => void;
+  /** The scenario's `compare`. */
+  readonly compare: readonly string[];
 };
 
 /** The programs are done when they have sent nothing for this long. */
@@ -83,6 +87,11 @@ export class Lab {
     return this.#parts.host.clock.wallUs() / 1000;
   }
 
+  /** Of an execution that ends now. `madeUs` is an earlier `nowUs`. */
+  spanOf({ madeUs }: { readonly madeUs: number }, startMs: number): Span {
+    return { sinceMs: (this.#parts.host.clock.wallUs() - this.nowUs + madeUs) / 1000, startMs, endMs: this.nowMs };
+  }
+
   get programs(): string[] {
     return this.#parts.layout.programs.map(({ name }) => name);
   }
@@ -97,9 +106,9 @@ export class Lab {
 
   /** Waits for the first start. Throws StoreError if there is none. */
   async open(): Promise<void> {
-    const { host, layout, supervisor, tap, onGap } = this.#parts;
+    const { host, layout, supervisor, tap, onGap, onLeftOut, compare } = this.#parts;
     if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? supervisor.pending);
-    const context = { host, onGap, hasOpenTransaction: () => tap.transactions.length > 0 };
+    const context = { host, onGap, onLeftOut, compare, hasOpenTransaction: () => tap.transactions.length > 0 };
     this.#stores = storesOf(context, layout, this.outside, (name) => tap.files.get(name)!);
     await this.sleep(this.settleUs);
   }

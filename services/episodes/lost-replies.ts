@@ -3,7 +3,8 @@ import type { Effect } from "../../checkers/states/effect.ts";
 import { callRoute } from "../outside/call.ts";
 import type { Done } from "../outside/service.ts";
 import { hasSucceeded, type Mismatch } from "./bench.ts";
-import { lastingOf, undisturbed } from "./crashes.ts";
+import { comparisonAfter } from "./comparison.ts";
+import { undisturbed } from "./crashes.ts";
 import type { Context } from "./episode.ts";
 import { counterpartOf, evidenceOf, placesOf } from "./evidence.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
@@ -58,7 +59,7 @@ async function lose(context: Context, number: number, loss: "reset" | 500): Prom
   if (seen[number] === undefined) return false;
   const once = { ...(await undisturbed(context)), label: "without the loss" };
   const references = [once, ...(execution.sent.length === 2 ? [bench.twice] : [])];
-  const mismatch = await bench.mismatchOf(execution, references, lastingOf(context));
+  const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a fault", context));
   if (mismatch === null) return true;
   const call = callRoute(seen[number].call);
   const [repeated, absent] = [repeatedCallIn(mismatch, bench.step), absentRowsIn(mismatch)];

@@ -1,5 +1,6 @@
 /** `recovers`: after a server has been down for longer than every timeout, A has its usual effect again. */
 import { type Execution, messagesOf } from "./bench.ts";
+import { comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
 import { evidenceOf, placesOf, responseText } from "./evidence.ts";
 import { isTested } from "./plan.ts";
@@ -11,7 +12,7 @@ const TRIES = 3;
  * a worker that has stopped would miss.
  */
 export async function outage(context: Context, isAlways: boolean): Promise<void> {
-  const { bench, solo, isIgnored } = context;
+  const { bench, solo } = context;
   const { lab, route } = bench;
   const messages = messagesOf(solo);
   const hasWorker =
@@ -44,7 +45,7 @@ export async function outage(context: Context, isAlways: boolean): Promise<void>
     const mismatch = await bench.mismatchOf(
       execution!,
       [{ ...bench.once, label: "without the outage" }],
-      (collection, field) => collection.isExpiring === true || isIgnored(collection, field),
+      comparisonAfter("an outage", context),
     );
     if (hasStatus && mismatch === null) continue;
     const what = hasStatus

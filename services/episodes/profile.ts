@@ -21,6 +21,8 @@ export type Profile = {
   readonly works: boolean;
   readonly change: Change;
   readonly messages: readonly Message[];
+  /** The messages of the request itself, without those of workers and timers. */
+  readonly requested: readonly Message[];
   /** Its work goes on after the programs have fallen silent. */
   readonly isLate: boolean;
   /** It ended a program, or left a transaction open. */
@@ -80,10 +82,15 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
       tap.begin();
       response = await lab.responseOf(lab.send(step, session));
     }
+    const answered = tap.messages;
     await lab.untilQuiet();
     const [early, activity] = [await lab.peek(), tap.activity];
     await lab.sleep(lab.settleUs);
     const { messages } = tap;
+    // In a program that never rests, what follows the response may be the work of a timer.
+    const requested = (tap.activity === activity ? tap.messages : answered).filter(({ from }) =>
+      tap.listening.has(from),
+    );
     if (!(await lab.untilClosed())) await lab.kill(lab.programs);
     await lab.untilUp();
     snapshots = early !== null && tap.activity === activity && lab.boots === point.boots ? early : await lab.read();
@@ -95,6 +102,7 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
       works: isExpected(step, response),
       change,
       messages,
+      requested,
       isLate,
       isHarmful: lab.boots > point.boots,
     });

@@ -2,7 +2,8 @@
 import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./bench.ts";
 import { anomalyOf, errorOf } from "./causes.ts";
-import { type Context, holdsOf, withoutJobs } from "./episode.ts";
+import { comparisonAfter } from "./comparison.ts";
+import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf } from "./evidence.ts";
 import { footprintOf, isWriting } from "./footprints.ts";
 import { NUMBER } from "./profile.ts";
@@ -167,7 +168,7 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     ...(hasB ? [] : [bench.once]),
     ...(hasA || hasB ? [] : [NOTHING]),
   ];
-  const mismatch = await bench.mismatchOf(execution, references, withoutJobs(context));
+  const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a race", context));
   const isSelf = pair.other.request === bench.step.request;
   const again = pair.other.as === bench.step.as ? "twice" : "from two accounts";
   const routes = isSelf ? `${bench.route} ${again}` : `${bench.route} and ${routeOfStep(pair.other)}`;

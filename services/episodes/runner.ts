@@ -5,8 +5,9 @@ import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { type Flow, isExpected, isWriteStep, namesOf, type Step } from "../flows/flow.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Bench, type Execution } from "./bench.ts";
+import { leftOutBy } from "./comparison.ts";
 import { crash } from "./crashes.ts";
-import { type CheckName, type Context, halfDoneCause, isLog } from "./episode.ts";
+import { type CheckName, type Context, halfDoneCause } from "./episode.ts";
 import { evidenceOf, responseText } from "./evidence.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
@@ -21,6 +22,7 @@ import { repeat } from "./repeats.ts";
 export type Rules = {
   readonly flows: readonly Flow[];
   readonly ignore: readonly string[];
+  readonly compare: readonly string[];
   readonly accept: readonly string[];
   /** The routes that are known not to work. */
   readonly skipped: readonly string[];
@@ -31,9 +33,6 @@ type Found = Map<string, Omit<Finding, "operation">>;
 
 /** A bench, and where its findings go. */
 type Station = { readonly bench: Bench; readonly solo: Execution; readonly found: Found };
-
-/** These count repetitions and retries by design. */
-const ATTEMPTS = /^(?:attempts?|tries|retries|(?:attempt|retry)_?count)$/i;
 
 const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) => Promise<void> } = {
   race: (context, value) =>
@@ -109,6 +108,10 @@ export class Runner {
     this.#report.gaps.add(reason);
   }
 
+  onLeftOut(what: string): void {
+    this.#report.leftOut.add(what);
+  }
+
   async perform(lab: Lab, operation: PlannedOperation): Promise<Outcome> {
     const { f, value } = operation;
     if (this.trouble !== null) return { type: "fail", error: "an earlier episode could not be tested" };
@@ -157,8 +160,7 @@ export class Runner {
       this.#record(bench.step, whyIneffective(station, this.#rules));
     }
     if (isTestable) await EPISODES[f]!(this.#contextOf(station, null), value);
-    for (const name of bench.noise.collections)
-      this.#report.notes.add(`${name} is not compared: the number of its rows differs between equal executions`);
+    for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.onLeftOut(what);
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
     const accepted = [...found].flatMap(([key, { check, cause }]) =>
       [key, `${check}: ${cause}`].some((each) => this.#rules.accept.includes(each)) ? [key] : [],
@@ -195,10 +197,14 @@ export class Runner {
   async #profilesOf(lab: Lab, flow: Flow): Promise<readonly Profile[]> {
     if (this.#start === null) {
       await lab.open();
+      const startMs = lab.nowMs;
       const early = await lab.read();
       await lab.sleep(lab.settleUs);
       const initial = await lab.read();
-      this.#start = { initial, idle: changeOf(stateOf(early), stateOf(initial)) };
+      this.#start = {
+        initial,
+        idle: changeOf(stateOf(early), stateOf(initial), { sinceMs: startMs, startMs, endMs: lab.nowMs }),
+      };
     }
     if (!this.#profiles.has(flow)) {
       if (this.#profiles.size > 0) await lab.restore(this.#start.initial, true);
@@ -237,15 +243,13 @@ export class Runner {
 
   /** `wanted`: for a confirmation, the findings that it looks for. Its schedules are not counted again. */
   #contextOf({ bench, solo, found }: Station, wanted: readonly string[] | null): Context {
-    const { ignore } = this.#rules;
+    const { ignore, compare } = this.#rules;
     return {
       bench,
       solo,
-      isIgnored: (collection, field) =>
-        field === null
-          ? isLog(collection) || ignore.includes(collection.name)
-          : ATTEMPTS.test(field) || ignore.includes(`${collection.name}.${field}`),
       isExhaustive: this.#rules.isExhaustive === true,
+      ignore,
+      compare,
       isDone: () => wanted?.every((key) => found.has(key)) === true,
       onSchedule: (...checks) => {
         if (wanted !== null) return;
@@ -256,7 +260,7 @@ export class Runner {
       onNote: (note) => void this.#report.notes.add(note),
       onGap: (reason) => this.onGap(reason),
       onUntested: (reason) => this.#onUntested(bench.step, reason),
-      onLeftOut: (what) => void this.#report.leftOut.add(what),
+      onLeftOut: (what) => this.onLeftOut(what),
     };
   }
 }

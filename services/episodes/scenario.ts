@@ -36,7 +36,7 @@ export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
 }
 
 function runsOf(parts: EpisodeParts): EpisodeRuns {
-  const { random, layout, settleUs, timeoutUs } = parts;
+  const { random, layout, settleUs, timeoutUs, compare } = parts;
   const runs = planEpisodes(parts.flows, parts.isExhaustive);
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {
@@ -65,7 +65,19 @@ function runsOf(parts: EpisodeParts): EpisodeRuns {
       const { supervisor, tap, runner, control } = stateOf(context);
       identifyFlows(host, parts.flows);
       const onGap = (reason: string): void => runner.onGap(reason);
-      const lab = new Lab({ host, control: control!, layout, supervisor, tap, settleUs, timeoutUs, onGap });
+      const onLeftOut = (what: string): void => runner.onLeftOut(what);
+      const lab = new Lab({
+        host,
+        control: control!,
+        layout,
+        supervisor,
+        tap,
+        settleUs,
+        timeoutUs,
+        compare,
+        onLeftOut,
+        onGap,
+      });
       return { invoke: (operation) => runner.perform(lab, operation) };
     },
     faults: { kinds: [] },

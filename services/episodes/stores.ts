@@ -1,29 +1,44 @@
 /** The stores of an application: one for each server, and two for each program: its files and its SQLite. */
+import { uniquelyNamed } from "../../checkers/states/state.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { isServer } from "../definition.ts";
 import type { Layout } from "../layout.ts";
-import { FileStore } from "./file-store.ts";
+import { type FileContext, FileStore } from "./file-store.ts";
 import type { OutsideService } from "../outside/service.ts";
 import { OutsideStore } from "../outside/store.ts";
 import { SqliteStore } from "../../servers/sqlite/store.ts";
 import type { Store, StoreContext } from "../../servers/store.ts";
 
 export function storesOf(
-  context: StoreContext,
+  context: StoreContext & FileContext,
   layout: Layout,
   outside: OutsideService | null,
   filesOf: (host: string) => FileSystem,
 ): Store[] {
+  const owners = new Map<string, string>();
   return layout.nodes.flatMap((node): Store[] => {
     const { name, definition } = node;
     const suffix = node === layout.front ? "" : ` on ${name}`;
     if (!isServer(definition))
-      return [new FileStore(filesOf(name), suffix), new SqliteStore(context, filesOf(name), suffix)];
+      return [
+        new FileStore(context, filesOf(name), suffix),
+        withUniqueNames(new SqliteStore(context, filesOf(name), suffix), name, owners),
+      ];
     if (node === layout.outside) return [new OutsideStore(outside!)];
     const { store } = SERVERS[definition.server];
-    if (store !== undefined) return [store(context, layout.server(name))];
+    if (store !== undefined) return [withUniqueNames(store(context, layout.server(name)), name, owners)];
     context.onGap(`the data in ${name} (${definition.server}) is neither compared nor restored`);
     return [];
   });
+}
+
+/** Two servers may have a table of the same name. */
+function withUniqueNames(store: Store, host: string, owners: Map<string, string>): Store {
+  const read = store.read.bind(store);
+  store.read = async () => {
+    const snapshot = await read();
+    return snapshot && { ...snapshot, state: uniquelyNamed(snapshot.state, host, owners) };
+  };
+  return store;
 }

@@ -168,6 +168,7 @@ export class Tap {
   /** Call it at the boot of a program with this port. */
   watched(host: Host, port: number | null): Host {
     const calls = systemCallsOf(host.disk);
+    calls.fileSystem.readPaths ??= new Set();
     this.files.set(host.name, calls.fileSystem);
     this.#embedded.set(host.name, new TappedEmbedded(this, host));
     let arrival: { readonly who: Who; readonly atUs: number } | undefined;
@@ -194,7 +195,7 @@ export class Tap {
       return host.net.listen(wanted, tagging, options);
     };
     const submit: SystemCalls["submit"] = (call) => {
-      if (!isDataFile(call.path)) return calls.submit(call);
+      if (!isDataFile(calls.fileSystem, call.path)) return calls.submit(call);
       return new Promise((resolve, reject) => {
         const message = this.send(host, fileMessage(call), () => pass());
         const pass = (): void =>

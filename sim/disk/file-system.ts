@@ -43,6 +43,8 @@ export class FileSystem {
   readonly space: Space;
   /** Set only by the crash checker. */
   recorder: ChangeRecorder | null = null;
+  /** The paths that have been read. Set only by episodes. */
+  readPaths: Set<string> | null = null;
   readonly #handles: Set<OpenFile> = new Set();
   /** How many pages may be in use now; faults lower it. */
   readonly #pagesMax: () => number;
@@ -119,6 +121,7 @@ export class FileSystem {
   read(file: OpenFile, offset: number, length: number): Uint8Array {
     this.require(file, "read");
     requireRange("read", file.path, offset, length);
+    this.readPaths?.add(file.path);
     return readCache(file.node.data, offset, length);
   }
 

@@ -8,6 +8,10 @@ export const TURN_FILE = "seedbed.turn";
 export const WAKE_FILE = "seedbed.wake";
 /** Seedbed's own connection uses it, so that programs may rename, copy or drop any other. */
 export const OWN_DATABASE = "seedbed_own";
+/** The `application_name` with which episodes read and restore the data. */
+export const STORE_CLIENT = "seedbed-store";
+/** The comment on a database that no program has created. */
+export const CREATED_AT_LOGIN = "created by Seedbed at a login";
 
 /** What a backend knows of the simulation while it runs. Times are in microseconds since 1970. */
 export type Turn = {

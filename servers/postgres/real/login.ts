@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Backend } from "./backend.ts";
+import { CREATED_AT_LOGIN, STORE_CLIENT } from "./catalog.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Roles, SETUP_CLIENT } from "./roles.ts";
 import { storedName } from "./settings.ts";
@@ -57,7 +58,7 @@ export class Logins {
       const greeting = backend.untilReady();
       const refusal = greeting.find((each) => typeOf(each) === "E");
       if (refusal === undefined) {
-        if (given["database"] && !this.#named.includes(database)) {
+        if (given["database"] && given["application_name"] !== STORE_CLIENT && !this.#named.includes(database)) {
           this.#named.push(database);
           fs.writeFileSync(this.#file, JSON.stringify(this.#named));
         }
@@ -80,6 +81,8 @@ export class Logins {
     if (this.#named.length === 0) endSessions();
     const verb = this.#named.length === 0 ? "ALTER DATABASE postgres RENAME TO" : "CREATE DATABASE";
     this.#cluster.query(`${verb} ${identifier(database)}`);
+    if (this.#named.length > 0)
+      this.#cluster.query(`COMMENT ON DATABASE ${identifier(database)} IS '${CREATED_AT_LOGIN}'`);
   }
 }
 

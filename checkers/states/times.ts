@@ -1,0 +1,40 @@
+/** Values that follow the clock. They may differ by the time between two executions, and by no more. */
+import type { PlainJson } from "../history.ts";
+
+/** When an execution ran, by the wall clock. `sinceMs` is the start of the requests that prepared its state. */
+export type Span = { readonly sinceMs: number; readonly startMs: number; readonly endMs: number };
+
+const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(?:Z|([+-]\d\d):?(\d\d)?)?$/;
+const NEAR_MS = 20 * 365 * 86_400_000;
+const [SECOND_MS, MINUTE_MS] = [1_000, 60_000];
+
+/** What the value is in milliseconds, if it can be a time: ISO 8601, or seconds or milliseconds since 1970. */
+export function timeOf(value: PlainJson | undefined, span: Span | undefined): number | undefined {
+  if (span === undefined || (typeof value !== "string" && typeof value !== "number")) return undefined;
+  const [, day, time, hours = "+00", minutes = "00"] = TIME.exec(String(value)) ?? [];
+  // biome-ignore lint/style/noRestrictedGlobals: parsing a time with its zone reads neither the clock nor the locale.
+  if (day !== undefined) return Date.parse(`${day}T${time}${hours}:${minutes}`) || undefined;
+  return [Number(value), Number(value) * SECOND_MS].find((ms) => Math.abs(ms - span.endMs) < NEAR_MS);
+}
+
+/** Whether the clock showed that time during the execution. */
+export function isDuring(ms: number, { startMs, endMs }: Span): boolean {
+  return ms > startMs - roundingOf(ms) && ms < endMs + SECOND_MS;
+}
+
+/** Whether both can be the same offset from the clock, or the first is the present in place of a past time. */
+export function agree([found, own]: readonly [number, Span], [expected, other]: readonly [number, Span]): boolean {
+  if (found === expected || (isDuring(found, own) && expected < other.endMs)) return true;
+  const from = own.sinceMs === other.sinceMs ? "startMs" : "sinceMs";
+  const [shiftMs, slackMs] = [found - expected, Math.min(roundingOf(found), roundingOf(expected))];
+  return shiftMs > own[from] - other.endMs - slackMs && shiftMs < own.endMs - other[from] + slackMs;
+}
+
+/** Whether an update has only brought a time, or a deadline, up to date. */
+export function isRefreshed({ was, is }: { readonly was: number; readonly is: number }, span: Span): boolean {
+  return is >= was && (isDuring(is, span) || is - was < span.endMs - span.sinceMs + roundingOf(is));
+}
+
+function roundingOf(ms: number): number {
+  return ms % MINUTE_MS === 0 ? MINUTE_MS : SECOND_MS;
+}

@@ -1,0 +1,111 @@
+/**
+ * Which differences fail a check. A name never leaves data out. It lowers a difference to a warning, and only if no
+ * request reads that data.
+ */
+import { type Changed, updatesOf } from "../../checkers/states/change.ts";
+import type { Masks } from "../../checkers/states/effect.ts";
+import type { Noise } from "../../checkers/states/noise.ts";
+import type { Collection } from "../../checkers/states/state.ts";
+import { isKeyed, methodOf } from "../flows/flow.ts";
+import type { Mismatch } from "./bench.ts";
+import type { Context } from "./episode.ts";
+import { nearestOf } from "./evidence.ts";
+import { isAmong, mayRead, uses } from "./footprints.ts";
+import type { Profile } from "./profile.ts";
+
+export type Comparison = Pick<Masks, "isIgnored"> & {
+  /** A mismatch in such data alone goes to `onMinor`, and fails nothing. */
+  readonly isMinor: Masks["isIgnored"];
+  readonly onMinor: (mismatch: Mismatch) => void;
+};
+
+type Event = "a race" | "a repeated request" | "a fault" | "an outage";
+
+const LOG =
+  /(?:^|[_.\s]|(?<=[a-z])(?=[A-Z]))(?:[Aa]udits?|[Ll]ogs?)(?:$|[_.\s:]|(?=[A-Z]))|^(?:pgboss|graphile_worker)\./;
+const ATTEMPTS = /^(?:attempts?|tries|retries|(?:attempt|retry)_?count)$/i;
+/** HTTP lets a server count and record each repetition. */
+const VERSION = /^(?:_*v|_?rev|(?:\w+_)?(?:version|revision)|\w+(?:Version|Revision)|etag)$/;
+const RECORDS = /histor|revision|version|event|activit|outbox|notification/i;
+
+export function comparisonAfter(event: Event, context: Context): Comparison {
+  const { ignore, compare, onLeftOut, onNote } = context;
+  const isStrict: Masks["isIgnored"] = ({ name }, field) =>
+    compare.includes(name) || compare.includes(placeOf(name, field));
+  const excuse = (collection: Collection, field: string | null): string | null =>
+    isStrict(collection, field) ? null : excuseOf(event, context, collection, field);
+  return {
+    isIgnored: (collection, field) => {
+      const place = placeOf(collection.name, field);
+      if (ignore.includes(place)) return true;
+      if (field !== null || collection.isExpiring !== true) return false;
+      onLeftOut(
+        `${place} (has a time to live: may be absent${isStrict(collection, null) ? "" : ", and is not compared after a fault"})`,
+      );
+      return (event === "a fault" || event === "an outage") && !isStrict(collection, null);
+    },
+    isMinor: (collection, field) => excuse(collection, field) !== null,
+    onMinor: (mismatch) => {
+      const { extra, missing } = nearestOf(mismatch).difference;
+      for (const { collection, row } of [...extra, ...missing])
+        for (const field of excuse(collection, null) === null ? Object.keys(row) : [null]) {
+          const [place, reason] = [placeOf(collection.name, field), excuse(collection, field)];
+          if (reason !== null) onNote(`${place} differs after ${event}, but ${reason}. ${choiceFor([place])}`);
+        }
+    },
+  };
+}
+
+export function choiceFor(places: readonly string[]): string {
+  return `To fail on it, add compare: ${JSON.stringify(places)}; to accept it, ignore: ${JSON.stringify(places)}`;
+}
+
+/** What was compared only in part, each as "place (reason)". */
+export function leftOutBy({ columns, collections }: Noise, ignore: readonly string[]): string[] {
+  const reasons = {
+    generated: "the parts that differ between serial executions",
+    clock: "as far as the clock differs",
+  };
+  return [
+    ...ignore.map((place) => `${place} (in the scenario's ignore)`),
+    ...[...collections].map((name) => `${name} (the rows whose number differs between serial executions)`),
+    ...[...columns].map(([column, kind]) => `${column} (${reasons[kind]})`),
+  ];
+}
+
+/** Why a difference there is only a warning. */
+function excuseOf(event: Event, { bench }: Context, collection: Collection, field: string | null): string | null {
+  const { profiles, flow, step, profile } = bench;
+  const isRepeat = event === "a repeated request";
+  if (collection.isJobs === true) return event === "an outage" ? null : "their number depends on the workers' timing";
+  // A write with a trigger is unknown. That the trigger may read the audit trail which it fills matters only in a race.
+  const counts = ({ statement: { reads, writes } }: Profile["requested"][number]): boolean =>
+    event === "a race" || writes.length === 0 || isAmong(reads, collection);
+  const isReadBy = ({ requested }: Profile): boolean => mayRead(requested.filter(counts), collection);
+  const isNamed =
+    field === null
+      ? LOG.test(collection.name) || (isRepeat && !isKeyed(step) && RECORDS.test(collection.name))
+      : ATTEMPTS.test(field) || (isRepeat && VERSION.test(field));
+  if (isNamed && !profiles.some(isReadBy)) return "no request of the flow reads it";
+  if (!isRepeat) return null;
+  const gets = profiles.filter((_, i) => methodOf(flow.steps[i]!) === "GET");
+  const changeIn = ({ change }: Profile): Changed | undefined =>
+    change.changed.find((each) => each.collection.name === collection.name);
+  const isAlike = (ofGet: Changed): boolean =>
+    field === null
+      ? ofGet.added.length > ofGet.removed.length && changeIn(profile)?.removed.length === 0
+      : updatesOf(ofGet).some(([was, is]) => JSON.stringify(was[field]) !== JSON.stringify(is[field]));
+  if (gets.flatMap((each) => changeIn(each) ?? []).some(isAlike)) return "a GET changes it too";
+  if (field !== null || gets.some(isReadBy)) return null;
+  if (collection.isExpiring === true) return "it expires, and no GET of the flow reads it";
+  const isRelayed =
+    !isKeyed(step) &&
+    collection.isOutside !== true &&
+    profile.requested.some(({ text }) => /outbox/i.test(text)) &&
+    !profiles.some(({ requested }) => requested.some((each) => uses(each, collection)));
+  return isRelayed ? "only the relay of an outbox uses it" : null;
+}
+
+function placeOf(name: string, field: string | null): string {
+  return field === null ? name : `${name}.${field}`;
+}

@@ -1,0 +1,42 @@
+/** Work that a kill leaves undone and another request finishes, as a login creates the session that a sign-up lacks. */
+import { routeOfStep } from "../flows/flow.ts";
+import type { Session } from "../flows/session.ts";
+import { hasSucceeded, type Mismatch } from "./bench.ts";
+import { choiceFor, comparisonAfter } from "./comparison.ts";
+import type { Context } from "./episode.ts";
+import { partnersOf } from "./plan.ts";
+
+const CANDIDATES_MAX = 3;
+
+/** True, with a warning, if a step that fails without A adds exactly the missing rows after the kill. */
+export async function isFinishedLater(
+  context: Context,
+  { references }: Mismatch,
+  sendAndKill: (session: Session) => Promise<unknown>,
+): Promise<boolean> {
+  const { bench, compare } = context;
+  const { flow, profiles, route } = bench;
+  const names = [...new Set(references[0]!.difference.missing.map(({ collection }) => collection.name))];
+  if (names.some((name) => compare.includes(name))) return false;
+  const candidates = partnersOf(flow, flow.steps.indexOf(bench.step))
+    .filter((i) =>
+      names.every((name) => profiles[i]!.change.changed.some(({ collection }) => collection.name === name)),
+    )
+    .map((i) => flow.steps[i]!)
+    .filter((step) => routeOfStep(step) !== route);
+  const usual = comparisonAfter("a fault", context);
+  const isIgnored: typeof usual.isIgnored = (each, field) => !names.includes(each.name) || usual.isIgnored(each, field);
+  for (const step of candidates.slice(0, CANDIDATES_MAX)) {
+    if (hasSucceeded((await bench.execute((session) => bench.inTurn(session, [step]))).sent[0]!)) continue;
+    const execution = await bench.execute(async (session) => {
+      await sendAndKill(session);
+      return bench.inTurn(session, [step]);
+    });
+    if ((await bench.mismatchOf(execution, [bench.once], { ...usual, isIgnored })) !== null) continue;
+    context.onNote(
+      `a kill in the middle of ${route} loses rows of ${names.join(", ")}, but ${routeOfStep(step)} adds them. ${choiceFor(names)}`,
+    );
+    return true;
+  }
+  return false;
+}
