@@ -1,13 +1,8 @@
 /** Decodes what programs write to their connections, for the trace. The client's first bytes tell the protocol. */
-import { isMongodb } from "./mongodb/wire.ts";
 import type { Address } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
-import { http, isHttp } from "./http/decoder.ts";
-import { isMysql, mysql } from "./mysql/decoder.ts";
-import { mongodb } from "./mongodb/decoder.ts";
-import { isPostgres, postgres } from "./postgres/decoder.ts";
+import { DECODERS } from "./decoders.ts";
 import { type Protocol, Reader, type Request, type Response } from "./kit/reader.ts";
-import { isRedis, redis } from "./redis/decoder.ts";
 import { isHandshake } from "./kit/tls.ts";
 
 type Decoding = {
@@ -49,9 +44,5 @@ export function trafficDecoder(): DescribeWrite {
 
 /** From the first bytes of a client. */
 export function protocolOf(bytes: Buffer): Protocol | null {
-  if (isMongodb(bytes)) return mongodb();
-  if (isHttp(bytes)) return http();
-  if (isMysql(bytes)) return mysql();
-  if (isRedis(bytes)) return redis();
-  return isPostgres(bytes) && bytes.readInt32BE(0) <= bytes.length ? postgres() : null;
+  return Object.values(DECODERS).reduce<Protocol | null>((found, { open }) => found ?? open(bytes), null);
 }

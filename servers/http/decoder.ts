@@ -1,7 +1,7 @@
 /** Describes the messages of HTTP/1.1 as "POST /orders {…}" and "201 {…}". */
 import { ALL, EMPTY, type Statement } from "../kit/statement.ts";
 import { bodyOf, headOf } from "./message.ts";
-import { type Parser, type Protocol, type Request, readable } from "../kit/reader.ts";
+import { type Decoder, type Parser, type Protocol, type Request, readable } from "../kit/reader.ts";
 
 export function isHttp(bytes: Buffer): boolean {
   return /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/.test(bytes.toString("latin1", 0, 4096));
@@ -46,3 +46,8 @@ export function httpStatement(method: string, host = ""): Statement {
   const places = [ALL, host.toLowerCase()];
   return { ...EMPTY, reads: places, writes: method === "GET" || method === "HEAD" ? [] : places };
 }
+
+export const DECODER: Decoder = {
+  open: (sent) => (isHttp(sent) ? http() : null),
+  shown: { statement: (text) => httpStatement(text.split(" ", 1)[0]!) },
+};

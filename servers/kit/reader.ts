@@ -45,6 +45,24 @@ export type Protocol = {
   readonly advice?: Advice;
 };
 
+/** A wire protocol. Every run loads the decoders, so they import nothing of guests. */
+export type Decoder = {
+  /** Null unless these are the first bytes of one of its clients. */
+  readonly open: (sent: Buffer) => Protocol | null;
+  readonly shown: Shown;
+};
+
+/** How reports read the texts in a trace. Those may be cut, so no verdict depends on this. */
+export type Shown = {
+  readonly statement: (request: string) => Statement;
+  /** Matches the values in a request. Default: all but its first two words. */
+  readonly values?: RegExp;
+  /** Matches the responses to a write that changed nothing. */
+  readonly unchanged?: RegExp;
+  /** The transaction of a request, if that belongs to no connection. */
+  readonly session?: (request: string) => { readonly id: string; readonly step: string } | undefined;
+};
+
 /** A message that grows beyond this ends the decoding of its direction. */
 const PENDING_BYTES_MAX = 1 << 20;
 const TEXT_MAX = 2_000;

@@ -4,9 +4,9 @@ import { HOUSEKEEPING } from "../kit/statement.ts";
 import { at, type Document, dataOf, document, documentsIn, numberOf } from "./bson.ts";
 import { mongodbStatement } from "./statement.ts";
 import { commandText, replyText } from "./text.ts";
-import { FAIL_NEXT, isOk, lengthOf, message, nameOf, parse } from "./wire.ts";
+import { FAIL_NEXT, isMongodb, isOk, lengthOf, message, nameOf, parse } from "./wire.ts";
 import { CONNECT } from "../postgres/decoder.ts";
-import type { Failure, Parser, Protocol, Request, Response } from "../kit/reader.ts";
+import type { Decoder, Failure, Parser, Protocol, Request, Response } from "../kit/reader.ts";
 
 export type TransactionStep = { readonly id: string; readonly step: "starts" | "in" | "commits" | "aborts" };
 
@@ -86,3 +86,17 @@ function transactionText(command: Document): string {
   const id = transactionOf(command);
   return id === undefined ? "" : ` (${command.has("startTransaction") ? "starts" : "in"} transaction ${id})`;
 }
+
+export const DECODER: Decoder = {
+  open: (sent) => (isMongodb(sent) ? mongodb() : null),
+  shown: {
+    statement: (text) => {
+      const [name = "", subject = ""] = text.split(" ", 2);
+      return text === CONNECT ? HOUSEKEEPING : mongodbStatement(new Map([[name, subject]]));
+    },
+    values: /"(?:[^"\\]|\\.)*"?| \(\w+ transaction \S+$/g,
+    // "ok" answers what creates a collection or an index.
+    unchanged: /^(?:deleted 0|matched \d+, modified 0|no documents|ok)$/,
+    session: transactionStepOf,
+  },
+};

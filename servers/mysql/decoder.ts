@@ -16,7 +16,16 @@ import {
   STATUS,
 } from "./wire.ts";
 import { CONNECT, PREPARE } from "../postgres/decoder.ts";
-import { type Failure, type Parser, type Protocol, type Request, type Response, readable } from "../kit/reader.ts";
+import {
+  type Decoder,
+  type Failure,
+  type Parser,
+  type Protocol,
+  type Request,
+  type Response,
+  readable,
+} from "../kit/reader.ts";
+import { shownSql } from "../kit/shown-sql.ts";
 
 type Prepared = { readonly sql: string; readonly parameters: number; types: Buffer; readonly long: Set<number> };
 
@@ -171,3 +180,8 @@ function binaryText(value: Buffer, type: number, isUnsigned: boolean): string {
   const date = `${String(parts.readUInt16LE(0)).padStart(4, "0")}-${two(parts[2]!)}-${two(parts[3]!)}`;
   return type === TYPE.date ? date : `${date} ${clock(parts[4]!, 5)}`;
 }
+
+export const DECODER: Decoder = {
+  open: (sent) => (isMysql(sent) ? mysql() : null),
+  shown: shownSql(mysqlStatement, [CONNECT, PREPARE, "PING"]),
+};

@@ -3,7 +3,17 @@
  * Sync, and its response with ReadyForQuery.
  */
 import { SQL_ADVICE } from "../kit/advice.ts";
-import { type Failure, type Parser, type Protocol, type Request, type Response, readable } from "../kit/reader.ts";
+import {
+  type Decoder,
+  type Failure,
+  type Parser,
+  type Protocol,
+  type Request,
+  type Response,
+  readable,
+} from "../kit/reader.ts";
+import { shownSql } from "../kit/shown-sql.ts";
+import { sqliteStatement } from "../sqlite/statement.ts";
 import { combined, EMPTY, HOUSEKEEPING, UNKNOWN } from "../kit/statement.ts";
 import { postgresStatement } from "./statement.ts";
 import { message } from "./wire.ts";
@@ -174,3 +184,9 @@ export class Fields {
     return result;
   }
 }
+
+export const DECODER: Decoder = {
+  open: (sent) => (isPostgres(sent) && sent.readInt32BE(0) <= sent.length ? postgres() : null),
+  // The parser of Postgres rejects a cut text, and SQLite's tokens are near enough.
+  shown: shownSql(sqliteStatement, [CONNECT, PREPARE]),
+};

@@ -1,6 +1,6 @@
 /** Describes the messages of Redis as "SET lock 1 PX 500" and "OK". */
 import type { Advice } from "../kit/advice.ts";
-import { type Parser, type Protocol, type Request, type Response, readable } from "../kit/reader.ts";
+import { type Decoder, type Parser, type Protocol, type Request, type Response, readable } from "../kit/reader.ts";
 import { type RespLeaves, type RespValue, respAt } from "./resp.ts";
 import { redisStatement } from "./statement.ts";
 
@@ -58,3 +58,14 @@ function commandText([given = "", ...args]: readonly string[]): string {
 function textOf(value: RespValue<string>): string {
   return Array.isArray(value) ? `[${value.map(textOf).join(", ")}]` : value === "" ? '""' : (value ?? "nil");
 }
+
+export const DECODER: Decoder = {
+  open: (sent) => (isRedis(sent) ? redis() : null),
+  shown: {
+    statement: (text) => {
+      const statement = redisStatement(text.split(" ", 1));
+      // The results of a transaction are in the reply to EXEC.
+      return statement.role === "housekeeping" ? statement : { ...statement, role: "data" };
+    },
+  },
+};

@@ -40,9 +40,9 @@ test.each(Object.entries({ ...LISTS, ...DERIVED }))("%s is as npm run layers wri
   expect(read(name)).toBe(update(read(name)));
 });
 
-test.each(Object.entries(LISTS))("npm run layers adds a missing system to %s", (name, update) => {
+test.each(Object.entries(LISTS))("npm run layers adds a missing folder to %s", (name, update) => {
   const lines = read(name).split("\n");
-  const without = lines.filter((line) => !/\/gateway\/|^ {2}gateway,$/.test(line));
+  const without = lines.filter((line) => !/\/(gateway|redis)\/|^ {2}(gateway|redis),$/.test(line));
   expect(without.length).toBe(lines.length - 2);
   expect(update(without.join("\n")).split("\n").sort()).toEqual(lines.sort());
 });

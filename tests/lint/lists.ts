@@ -1,4 +1,4 @@
-/** Keeps the lists of systems complete. Run as a program, it adds each new folder to them. */
+/** Keeps the lists of systems and decoders complete. Run as a program, it adds each new folder to them. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
@@ -12,6 +12,7 @@ export const LISTS: Updates = {
   "systems/declarations.ts": listing("systems/*/declaration.ts", "{ DECLARATION as % }", "."),
   "scenarios/index.ts": listing("scenarios/*/index.ts", "* as %", "."),
   "scenarios/bugs.ts": listing("scenarios/*/bugs/index.ts", "{ BUGS as % }", "."),
+  "servers/decoders.ts": listing("servers/*/decoder.ts", "{ DECODER as % }", "."),
   "cli/definitions/serve.ts": listing("systems/*/node/command.ts", "* as %", "../../systems"),
 };
 

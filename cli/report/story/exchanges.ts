@@ -1,10 +1,10 @@
 /** The decoded requests of a trace, each with its response. */
 import { mayWrite, type Statement } from "../../../servers/kit/statement.ts";
-import { transactionStepOf, UNACKNOWLEDGED } from "../../../servers/mongodb/decoder.ts";
+import { UNACKNOWLEDGED } from "../../../servers/mongodb/decoder.ts";
 import { CONNECT } from "../../../servers/postgres/decoder.ts";
 import { PUSHED } from "../../../servers/redis/decoder.ts";
 import { SQLITE } from "../../../runtime/undecided.ts";
-import { shownStatement } from "../../../servers/shown.ts";
+import { shownOf } from "../../../servers/decoders.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { cut } from "./words.ts";
 
@@ -25,15 +25,6 @@ export type Exchange = {
   isUncommitted: boolean;
 };
 
-const VALUES: { readonly [protocol: string]: RegExp } = {
-  postgres: /'(?:[^']|'')*'?/g,
-  mysql: /'(?:[^']|'')*'?/g,
-  sqlite: /'(?:[^']|'')*'?/g,
-  mongodb: /"(?:[^"\\]|\\.)*"?| \(\w+ transaction \S+$/g,
-};
-/** "ok" answers what creates a collection or an index. */
-const MONGODB_IDLE = /^(?:deleted 0|matched \d+, modified 0|no documents|ok)$/;
-
 /** Without those that only set up a connection or a transaction. */
 export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   return allExchangesOf(trace).filter(({ request, response, statement: { role, reads, writes } }) => {
@@ -53,8 +44,8 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
     const queue = waiting.get(connection) ?? [];
     waiting.set(connection, queue);
     for (const request of (requests ?? []) as string[]) {
-      const statement = shownStatement(protocol, request);
-      const own = protocol === "mongodb" ? transactionStepOf(request) : undefined;
+      const statement = shownOf(protocol).statement(request);
+      const own = shownOf(protocol).session?.(request);
       const key = own?.id ?? connection;
       const open = transactions.get(key);
       const isBegin = own?.step === "starts" || statement.role === "begin";
@@ -90,7 +81,7 @@ export function isWrite({ statement }: Exchange): boolean {
 /** Whether it changed data, or may have. */
 export function hasEffect(exchange: Exchange): boolean {
   const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$)/.test(exchange.response ?? "");
-  if (exchange.protocol === "mongodb" && MONGODB_IDLE.test(exchange.response ?? "")) return false;
+  if (shownOf(exchange.protocol).unchanged?.test(exchange.response ?? "")) return false;
   return isWrite(exchange) && !exchange.isUncommitted && !isIdle;
 }
 
@@ -116,7 +107,7 @@ function cutAround(text: string, length: number, values: readonly string[]): str
 
 /** The request without its values. */
 export function shapeOf({ record, protocol, request }: Exchange): string {
-  const values = VALUES[protocol];
+  const { values } = shownOf(protocol);
   const text = values === undefined ? request.split(" ", 2).join(" ") : request.replace(values, "");
   return `${record.host} ${record.data!["to"]} ${text.replace(/\w*\d\w*/g, "")}`;
 }
