@@ -229,7 +229,7 @@ function faultLines(scenarios: readonly ScenarioReport[]): string[] {
 }
 
 const WHY: { readonly [code in MissCode]: string } = {
-  "after-end": "scheduled after the end of the fault phase",
+  "after-end": "scheduled after a failure or the end of the chaos phase (setting chaosUs)",
   "point-never-reached": "their trigger event never occurred",
   "too-few-points": "their trigger event occurred too few times",
   "no-target": "their target matched no host",

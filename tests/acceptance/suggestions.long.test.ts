@@ -8,13 +8,12 @@ import { Project } from "./project.ts";
 const project = Project.create();
 const seedbed = (words: string, code = 0): Promise<string> => project.expect(`seedbed ${words}`, code);
 
-/** Two scenarios in a file whose name needs quotes. With `dies`, a run ends its worker process, and so leaves no repro. */
+/** Two scenarios in a file whose name needs quotes. While the file `hangs` exists, a run is killed and leaves no repro. */
 const PAIR = `import { existsSync } from "node:fs";
 import { register } from "./backup/backup.scenario.js";
-const kill = process.kill.bind(process, process.pid, "SIGKILL");
-const dies = process.send !== undefined && existsSync("dies");
+const hangs = existsSync("hangs");
 export const first = { ...register, name: "first" };
-export const second = { ...register, name: "second", node: (name) => (dies && kill(), register.node(name)) };`;
+export const second = { ...register, name: "second", node: (name) => { while (hangs); return register.node(name); } };`;
 
 const planOf = (fault: object): string => JSON.stringify({ format: 1, faults: [{ atUs: 1e6, forUs: 3e5, ...fault }] });
 
@@ -98,13 +97,13 @@ test.each(["campaign -j 1", "run --quiet", "tla validate"])("the commands that %
 
 test("the command for a run without a repro repeats it with its file, settings and plan", async () => {
   const [digest] = /digest \w+/.exec(await seedbed(`run 'a pair.mjs#second' ${INPUT}`, 1))!;
-  project.write({ dies: "" });
+  project.write({ hangs: "" });
   const outputs = [
-    await seedbed(`campaign 'a pair.mjs' --grep second ${INPUT} --shard 0/1 --out shard`, 2),
+    await seedbed(`campaign 'a pair.mjs' --grep second ${INPUT} --run-timeout 200ms --shard 0/1 --out shard`, 2),
     await seedbed("merge shard", 2),
-    await seedbed(`campaign 'a pair.mjs' lesson-stale-read --grep second ${INPUT}`, 2),
+    await seedbed(`campaign 'a pair.mjs' lesson-stale-read --grep second ${INPUT} --run-timeout 200ms`, 2),
   ];
-  fs.rmSync(path.join(project.folder, "dies"));
+  fs.rmSync(path.join(project.folder, "hangs"));
   for (const output of outputs) expect((await follow(output, 1))[0]).toContain(digest);
 });
 
