@@ -9,7 +9,13 @@ export type EtcdRecords = {
   /** A member has given a command this number, by which the leader tells repetitions and the member its answer. */
   readonly "etcd.forwarded": { readonly member: number; readonly context: number };
   /** A snapshot with this checksum was taken or restored, and the store is in this state. */
-  readonly "etcd.image": { readonly checksum: number; readonly state: string; readonly isRestored?: boolean };
+  readonly "etcd.image": {
+    readonly checksum: number;
+    readonly state: string;
+    readonly isRestored?: boolean;
+    /** Only for a store on disk. */
+    readonly index?: number;
+  };
   /** The host has no member, and waits until one is added for it. */
   readonly "etcd.waiting": { readonly host: string };
   /** A member has received a request other than a watch's. */
@@ -91,6 +97,8 @@ export type EtcdAppliedRecord = {
   readonly kind: string;
   /** The request itself, as a record of etcd's protocol. */
   readonly request: object;
+  /** The whole command of the log. */
+  readonly command?: object;
   /** Lease and number, as "7/1": the same in all attempts at a command of a session. */
   readonly session?: string | undefined;
   /** Of a revocation that no client has asked for: the term of the leader by whose clock the lease has expired. */

@@ -101,6 +101,8 @@ export type RangeStateRecord = {
   readonly index: number;
   /** Of the whole replicated state. Each call encodes that state. */
   checksum(): number;
+  /** The live state, which later commands change. */
+  readonly state?: object;
 };
 
 /** A replica as its node sees it. */

@@ -26,6 +26,8 @@ export type RangeRecords = {
   readonly "ranges.replica": RangeReplicaRecord;
   readonly "ranges.step": RangeStepRecord;
   readonly "ranges.state": RangeStateRecord;
+  /** A replica begins to write a snapshot to this side of the engine. */
+  readonly "ranges.receiving": { readonly range: number; readonly side: number };
   readonly "ranges.tenure": RangeTenureRecord;
   readonly "ranges.read": RangeReadRecord;
   readonly "ranges.write": RangeWriteRecord;

@@ -3,8 +3,9 @@ import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { linkOf } from "../../run/phases.ts";
 import { type Check, type Client, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsOverride } from "../../run/settings.ts";
-import type { Host } from "../../sim/host.ts";
+import type { Host, Program } from "../../sim/host.ts";
 import { etcdServer } from "../../systems/etcd/server.ts";
+import { STORAGE_MARKS } from "../raft/recovery-plan.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
 import { etcdLeases, etcdLinearizable, etcdMembersAgree, etcdWatches } from "./checks.ts";
 import { EtcdProcess, isRequest } from "./client.ts";
@@ -29,6 +30,9 @@ const TTL_US = 1_000_000;
 /** Clients compact several times meanwhile, and write more than small buffers hold. */
 const STALLED_US = 1_500_000;
 
+/** Steps of the store on disk at which a fault may be injected. */
+export const ETCD_MARKS: readonly string[] = ["etcd.journal-written"];
+
 export type EtcdVariant = {
   readonly name: string;
   readonly title: string;
@@ -44,9 +48,12 @@ export type EtcdVariant = {
   readonly operate?: (host: Host, context: EtcdContext) => (() => void) | null;
   /** The longest time to live of the workload's leases. Default: 1 s. */
   readonly ttlUsMax?: number;
+  /** Default: all that the store must survive. */
+  readonly kinds?: EtcdScenario["faults"]["kinds"];
+  readonly operationsMin?: number;
   readonly plan?: EtcdScenario["plan"];
-  /** Instead of etcdServer. Its runs are not validated against the specification. */
-  readonly node?: EtcdScenario["node"];
+  /** Instead of etcdServer, unless it returns null. Its runs are not validated against the specification. */
+  readonly node?: (name: string, context: EtcdContext) => Program | null;
   /** Instead of watchEtcd; to call it, and watch more. */
   readonly watch?: EtcdScenario["watch"];
 };
@@ -91,20 +98,20 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     finalOperations,
     faults: {
       // A clock that leaves its declared bound may end a lease early: no store can promise otherwise.
-      kinds: [...FAULT_KINDS.filter((kind) => kind !== "clock-rho"), "reader-stall"],
+      kinds: variant.kinds ?? [...FAULT_KINDS.filter((kind) => kind !== "clock-rho"), "reader-stall"],
       lastingHarmMax: ({ nodes }) => Math.floor(((variant.founders ?? nodes) - 1) / 2),
       // A member whose disk is empty at a later boot refuses to vote.
       selfQuarantined: ["wipe"],
       intensityPerMille: 1500,
       points: {
         message: ["append", "append-reply", "vote", "vote-reply", "snapshot-chunk", "heartbeat", "forward"],
-        mark: ["raft.segment-changed", "raft.snapshot-taken"],
+        mark: ["raft.segment-changed", ...STORAGE_MARKS, ...ETCD_MARKS],
         state: RAFT_STATES,
       },
       episodes: ({ electionTimeoutUsMin }) => ({
         recovery: {
           message: ["append", "snapshot-chunk"],
-          mark: ["raft.repair-begun", "raft.snapshot-taken"],
+          mark: ["raft.repair-begun", "raft.snapshot-taken", "raft.install-begun"],
           state: ["snapshot-installed"],
         },
         transfers: ["snapshot-chunk"],
@@ -127,7 +134,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     checks: [etcdLinearizable(), etcdWatches(), etcdLeases(), etcdMembersAgree(), ...(variant.checks ?? [])],
     ...(variant.node === undefined ? { specification: etcdSpecification(variant.founders) } : {}),
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
-    floors: floorsOf(40),
+    floors: floorsOf(variant.operationsMin ?? 40),
   });
 }
 

@@ -57,6 +57,18 @@ export const SCENARIOS: readonly Listed[] = [
     load: async () => (await import("./repair.ts")).kvRepair,
   },
   {
+    name: "etcd-brief",
+    title: "etcd store as served: a short run of etcd-recovery",
+    default: true,
+    load: async () => (await import("./recovery.ts")).etcdBrief,
+  },
+  {
+    name: "etcd-recovery",
+    title: "etcd store as served: crashes during saves, snapshot transfers, conversion and recovery",
+    default: false,
+    load: async () => (await import("./recovery.ts")).etcdRecovery,
+  },
+  {
     name: "kv-etcd",
     title: "etcd store on Raft: revisions, transactions, leases and watches under all fault families",
     default: false,

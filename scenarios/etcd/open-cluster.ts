@@ -4,7 +4,6 @@
  */
 import type { Scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
-import { peerUrlOf } from "../../systems/etcd/cluster.ts";
 import { eraseMember, MemberError } from "../../systems/etcd/open/identity.ts";
 import { startMember } from "../../systems/etcd/open/member.ts";
 import { verifyDisk } from "../../systems/etcd/open/offline-backup.ts";
@@ -13,7 +12,7 @@ import { etcdScenario } from "./base.ts";
 import { OTHER_PEER_PORTS, VOTERS } from "./cluster-operator.ts";
 import { listed } from "./index.ts";
 import { operatedVariant } from "./operator.ts";
-import { membersOf, serverSettings } from "./options-of.ts";
+import { membersOf, peersOf, serverSettings } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
 
 const ASK_EVERY_US = 250_000;
@@ -43,13 +42,12 @@ async function runHost(host: Host, context: EtcdContext): Promise<void> {
   const hosts = membersOf(context);
   const self = hosts.find((each) => each.host === host.name)!; // it is a node
   const isJoining = !host.boot.isClusterFirst || self.id > VOTERS;
-  const listedHosts = isJoining ? hosts : hosts.slice(0, VOTERS);
   const settings = serverSettings(context.settings, host);
   const options = {
     name: host.name,
     peerPort: self.raftPort,
     clientURLs: [`http://${self.host}:${self.clientPort}`],
-    initialCluster: listedHosts.map((each) => ({ name: each.host, peerURLs: [peerUrlOf(each)] })),
+    initialCluster: peersOf(context).slice(0, isJoining ? hosts.length : VOTERS),
     isJoining,
     settings: {
       ...settings,
@@ -72,7 +70,7 @@ async function runHost(host: Host, context: EtcdContext): Promise<void> {
   }
 }
 
-function orNull<T>(work: Promise<T>): Promise<T | null> {
+export function orNull<T>(work: Promise<T>): Promise<T | null> {
   return work.catch((error: unknown) => (error instanceof MemberError ? null : Promise.reject(error)));
 }
 

@@ -3,8 +3,11 @@ import type { ClientLimits } from "../../checkers/etcd/clients-monitor.ts";
 import type { EtcdLimits } from "../../checkers/etcd/group.ts";
 import type { Host } from "../../sim/host.ts";
 import type { EtcdClientOptions } from "../../systems/etcd/client.ts";
-import type { EtcdMember } from "../../systems/etcd/cluster.ts";
+import { type EtcdMember, peerUrlOf } from "../../systems/etcd/cluster.ts";
+import type { NamedPeer } from "../../systems/etcd/open/founding.ts";
 import type { EtcdServerSettings } from "../../systems/etcd/server.ts";
+import type { DiskSettings } from "../../systems/etcd/stored/database.ts";
+import type { RaftOptions } from "../../systems/raft/options.ts";
 import { raftOptions } from "../raft/options.ts";
 import { SMALL_LSM } from "./engines.ts";
 import { type EtcdContext, OPERATIONS_MAX } from "./settings.ts";
@@ -20,6 +23,10 @@ export function membersOf({ nodes }: EtcdContext): EtcdMember[] {
   return nodes.map((host, i) => ({ id: i + 1, host, raftPort: RAFT_PORT, clientPort: CLIENT_PORT }));
 }
 
+export function peersOf(context: EtcdContext): NamedPeer[] {
+  return membersOf(context).map((member) => ({ name: member.host, peerURLs: [peerUrlOf(member)] }));
+}
+
 export function clientOptions(context: EtcdContext): EtcdClientOptions {
   const { attemptTimeoutUs, operationTimeoutUs, sessionTtl } = context.settings;
   return {
@@ -32,11 +39,26 @@ export function isOnDisk({ isOnDisk, engine }: EtcdContext["settings"]): boolean
   return isOnDisk && engine === "memory";
 }
 
+/** What `productionSettings` adds for a store on disk, at the size of a run. */
+function scaledDown({ pageEntries, hasInputChecks }: EtcdContext["settings"]): {
+  disk: DiskSettings;
+  raft: Partial<RaftOptions>;
+} {
+  return {
+    disk: { pageEntries, pieceBytes: 64 * pageEntries, batchBytes: 512 * pageEntries, level0Tables: 2 },
+    // The checks of Raft's inputs model none of these.
+    raft: hasInputChecks
+      ? {}
+      : { hasCommitNotices: true, hasEagerBacklog: true, snapshotThresholdBytes: 6_000, snapshotKeepBytes: 200 },
+  };
+}
+
 /** `host` is the one that boots with them. */
 export function serverSettings(settings: EtcdContext["settings"], host?: Host): EtcdServerSettings {
   const hasDisk = isOnDisk(settings) && !(settings.beginsInMemory && host?.boot.isClusterFirst === true);
+  const served = hasDisk && settings.isAsServed ? scaledDown(settings) : null;
   return {
-    ...(hasDisk ? { disk: { ...SMALL_LSM, batchBytes: BATCH_BYTES } } : {}),
+    ...(hasDisk ? { disk: { ...SMALL_LSM, batchBytes: BATCH_BYTES, ...served?.disk } } : {}),
     hasForwarding: settings.hasForwarding,
     quotaBytes: settings.quotaBytes,
     hashCheckEveryUs: settings.hashCheckEveryUs,
@@ -54,6 +76,7 @@ export function serverSettings(settings: EtcdContext["settings"], host?: Host): 
     progressEveryUs: settings.progressEveryUs,
     raft: {
       ...raftOptions(settings),
+      ...served?.raft,
       hasRepair: settings.hasRepair,
       uncommittedBytesMax: settings.uncommittedBytesMax,
     },

@@ -1,6 +1,6 @@
 /** The settings of the scenarios of the etcd store: those of a Raft group, and its own. */
 import type { ScenarioContext } from "../../run/scenario.ts";
-import { RAFT_SETTINGS } from "../raft/settings.ts";
+import { RAFT_SETTINGS, STORE_CHECKS_SETTING } from "../raft/settings.ts";
 
 /** In a transaction, as in etcd. */
 export const OPERATIONS_MAX = 128;
@@ -41,7 +41,11 @@ const OWN_SETTINGS = {
     of: [1_000, 1_000, 1_000, 2],
     about: "maximum pending commands at the leader; clients retry the rejected ones",
   },
-  hasForwarding: { kind: "boolean", about: "followers forward writes to the leader instead of redirecting clients" },
+  hasForwarding: {
+    kind: "boolean",
+    truePerMillion: 700_000,
+    about: "followers forward writes to the leader instead of redirecting clients",
+  },
   hasRepair: {
     kind: "boolean",
     truePerMillion: 800_000,
@@ -60,16 +64,24 @@ const OWN_SETTINGS = {
   },
   isOnDisk: {
     kind: "boolean",
-    truePerMillion: 150_000,
+    truePerMillion: 700_000,
     inOlderRepros: false,
     about: "the store is durable in an LSM tree, as in `seedbed serve etcd`, instead of the memory engine",
   },
+  isAsServed: {
+    kind: "boolean",
+    truePerMillion: 850_000,
+    inOlderRepros: false,
+    about: "with isOnDisk, Raft has the options of `serve etcd`, and the store's pages and batches are scaled down",
+  },
+  pageEntries: { kind: "choice", of: [3, 16, 64], about: "with isAsServed, entries in a page of the store on disk" },
   beginsInMemory: {
     kind: "boolean",
     truePerMillion: 300_000,
     inOlderRepros: false,
     about: "with isOnDisk, each member moves its store to the disk at its first restart",
   },
+  hasStoreChecks: STORE_CHECKS_SETTING as typeof STORE_CHECKS_SETTING,
   engineUsMax: {
     kind: "choice",
     of: [0, 0, 0, 0, 20, 400],

@@ -16,11 +16,13 @@ import type { RaftRecords } from "../../checkers/raft/record.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, RunEnd, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
+import { foundingOf } from "../../systems/etcd/open/founding.ts";
 import { watchRaft } from "../raft/watch.ts";
 import { witnessVerdict } from "./checks.ts";
 import { coverageOf } from "./coverage.ts";
-import { clientLimitsOf, limitsOf, serverSettings } from "./options-of.ts";
+import { clientLimitsOf, isOnDisk, limitsOf, peersOf, serverSettings } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
+import { EtcdStoredMonitor } from "./stored-monitor.ts";
 
 /** An election, the promotion of its winner, and a slow log. */
 const EXPIRED_US_MAX = 20_000_000;
@@ -47,8 +49,11 @@ export function watchEtcd(
   const store = new EtcdCommandsMonitor(ofLog, serverSettings(context.settings).ttlMin);
   // The model decides how long the silence lasts, so it follows the log in runs without monitors, too.
   const ofCalls = options.hasMonitors && hasListedHosts ? monitorsOfCalls(control, context, store) : [];
+  const isStoreRead = options.hasMonitors && context.settings.hasStoreChecks && isOnDisk(context.settings);
+  const firstState = hasListedHosts ? [] : foundingOf(peersOf(context).slice(0, founders ?? undefined), "").firstState;
+  const ofDisks = isStoreRead ? [new EtcdStoredMonitor(control, firstState)] : [];
   const all = options.hasMonitors
-    ? [new EtcdReplicasMonitor(), new EtcdNamesMonitor(), ofLog, store, ...ofCalls]
+    ? [new EtcdReplicasMonitor(), new EtcdNamesMonitor(), ofLog, store, ...ofCalls, ...ofDisks]
     : [ofLog, store];
   const { monitors } = watchMonitors<EtcdRecords & RaftRecords>(control, context.nodes, options, all);
   const watch: Watch = {

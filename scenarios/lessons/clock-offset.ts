@@ -26,6 +26,7 @@ const { specification: _specification, ...watched } = rangesScenario({
     requestsMax: { kind: "choice", of: [1_024], about: "requests that a range handles at a time" },
     hasCheckQuorum: { kind: "choice", of: [false], about: "only its lease stops a leader that is cut off" },
     hasEngine: { ...ENGINE_SETTINGS.hasEngine, truePerMillion: 0 },
+    hasDirectPath: { kind: "choice", of: [false], about: "a node's router sends messages to its own replicas too" },
     hasFaults: { kind: "choice", of: [true], others: [false], about: "whether faults are injected" },
   },
   kinds: ["partition", "clock-step", "clock-offset"],

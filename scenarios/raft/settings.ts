@@ -102,6 +102,14 @@ const OWN_SETTINGS = {
   },
 } as const;
 
+/** For a state machine in the LSM engine. */
+export const STORE_CHECKS_SETTING = {
+  kind: "boolean",
+  truePerMillion: 300_000,
+  inOlderRepros: false,
+  about: "at each snapshot, a monitor verifies the keys and values in the engine's durable files",
+} as const;
+
 export const RAFT_SETTINGS: typeof OWN_SETTINGS & { readonly pace: typeof PACE_SETTING } = {
   ...OWN_SETTINGS,
   pace: PACE_SETTING,

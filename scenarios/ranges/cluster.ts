@@ -24,6 +24,7 @@ import { groupsSpecification } from "../raft/group-specification.ts";
 import { rangesSpecification } from "./specification.ts";
 import type { Listing } from "../listed.ts";
 import { combineWatches } from "../raft/groups.ts";
+import { STORAGE_MARKS } from "../raft/recovery-plan.ts";
 import { RAFT_STATES } from "../raft/watch.ts";
 import { engineOptions } from "./engine.ts";
 import { boundaryOf } from "./nodes.ts";
@@ -34,8 +35,6 @@ import { RANGES_STATES, RANGES_TARGETS, watchRanges } from "./watch.ts";
 export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
   readonly settings?: Own;
   readonly services: (context: RangesContext<Own>) => readonly AnyService[];
-  /** Default: false. */
-  readonly hasDirectPath?: (context: RangesContext<Own>) => boolean;
   /** Whole keys at which the first ranges are divided, and at which the operator splits. */
   readonly splitKeys: (context: RangesContext<Own>) => readonly Bytes[];
   /** Starts what else runs on a node, once its replicas have recovered. */
@@ -91,9 +90,14 @@ export function rangesScenario(variant: RangesVariant): Scenario {
       selfQuarantined: ["wipe"],
       intensityPerMille: variant.intensityPerMille ?? 1500,
       killsClients: variant.killsClients ?? false,
-      points: { state: [...RAFT_STATES, ...RANGES_STATES], mark: ["raft.snapshot-taken", ...(variant.marks ?? [])] },
+      points: {
+        message: ["snapshot-chunk"],
+        state: [...RAFT_STATES, ...RANGES_STATES],
+        mark: [...STORAGE_MARKS, ...(variant.marks ?? [])],
+      },
       episodes: ({ leaseUs, deadUs }) => ({
         recovery: { disk: ["rename", "unlink", "sync"], state: ["snapshot-installed", ...RANGES_STATES] },
+        transfers: ["snapshot-chunk"],
         deposedUs: Math.max(leaseUs, deadUs) + 300_000,
       }),
     },
@@ -134,9 +138,9 @@ function nodeProgram(name: string, context: RangesContext, variant: RangesVarian
       ...router,
       services: variant.services(context),
       initialSplits,
-      hasDirectPath: variant.hasDirectPath?.(context) ?? false,
+      hasDirectPath: settings.hasDirectPath,
       hasEarlyElections: settings.isAsServed,
-      engine: engineOptions(settings),
+      engine: engineOptions(settings, host.boot.isClusterFirst),
       limits: rangeLimits(context),
       raft: groupOptions(context),
     });

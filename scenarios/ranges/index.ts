@@ -15,6 +15,12 @@ export const SCENARIOS: readonly Listed[] = [
     load: async () => (await import("./kv.ts")).rangesBrief,
   },
   {
+    name: "ranges-recovery",
+    title: "range store as served: crashes during saves, snapshot transfers, conversion and recovery",
+    default: false,
+    load: async () => (await import("./recovery.ts")).rangesRecovery,
+  },
+  {
     name: "ranges-calm",
     title: "range store: no faults, so every operation must succeed",
     default: false,

@@ -22,6 +22,8 @@ import { budgetOf, namesOf, plannedOperations } from "./workload.ts";
 
 type Scan = { readonly start: string; readonly end: string | null; readonly limit: number };
 
+const WEIGHTS = { get: 8, put: 7, cas: 4, delete: 1, scan: 2 };
+
 const keysOf = (context: RangesContext): string[] => namesOf("k", context.settings.keys);
 
 const LINEARIZABLE: Check = {
@@ -34,7 +36,7 @@ export function kvVariant(listing: Listing): RangesVariant {
     ...listing,
     services: () => collectionServices(),
     splitKeys: (context) => keysOf(context).map((key) => wholeKey(PREFIXES.kv, key)),
-    client: kvClient,
+    client: (host, router) => kvClient(host, router),
     operations: kvOperations,
     livenessOperations: (process, context) => {
       const keys = keysOf(context);
@@ -80,30 +82,38 @@ const { specification: _specification, ...brief } = rangesScenario({
 /** It is in the default campaign, so it is short and has no specification. */
 export const rangesBrief: Scenario = scenario(brief);
 
-function kvClient(host: Host, router: Router): Client {
+/** Stored values are padded with spaces to `valueBytes`. The history has them without. */
+export function kvClient(host: Host, router: Router, valueBytes: number = 0): Client {
   const kv = kvCollection(router);
+  const padded = (value: string | null): string | null => value?.padEnd(valueBytes) ?? null;
+  const textOf = (stored: Uint8Array): string => bytesOfArray(stored).trimEnd();
   return collectionClient(host, async ({ f, key = "", value }): Promise<Outcome> => {
     if (f === "get") {
       const found = await kv.get(key);
-      return { type: "ok", value: found === null ? null : bytesOfArray(found) };
+      return { type: "ok", value: found === null ? null : textOf(found) };
     }
     if (f === "scan") {
       const { start, end, limit } = value as Scan;
       const entries = await kv.scan({ start, limit, ...(end === null ? {} : { end }) });
-      return { type: "ok", result: entries.map((entry) => [entry.key, bytesOfArray(entry.value)]) };
+      return { type: "ok", result: entries.map((entry) => [entry.key, textOf(entry.value)]) };
     }
-    if (f === "cas")
-      return { type: "ok", result: await kv.compareAndSwap(key, ...(value as [string | null, string | null])) };
-    await (f === "put" ? kv.put(key, String(value)) : kv.delete(key));
+    if (f === "cas") {
+      const [expected, next] = value as [string | null, string | null];
+      return { type: "ok", result: await kv.compareAndSwap(key, padded(expected), padded(next)) };
+    }
+    await (f === "put" ? kv.put(key, String(value).padEnd(valueBytes)) : kv.delete(key));
     return { type: "ok" };
   });
 }
 
-function kvOperations(random: Random, context: RangesContext): PlannedOperation[] {
+export function kvOperations(
+  random: Random,
+  context: RangesContext,
+  weights: typeof WEIGHTS = WEIGHTS,
+): PlannedOperation[] {
   const keys = keysOf(context);
   const hot = random.pick(keys);
   const latest = new Map<string, string | null>();
-  const weights = { get: 8, put: 7, cas: 4, delete: 1, scan: 2 };
   const asRead = ({ key = hot }: PlannedOperation) => ({ f: "get", key, value: null });
   return plannedOperations(random, context, { weights, asRead }, (f, unique) => {
     if (f === "scan") {

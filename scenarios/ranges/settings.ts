@@ -4,6 +4,7 @@ import type { NoSettings, SettingsSpec } from "../../run/settings.ts";
 import type { RangeLimits, RangeNodeOptions, RouterOptions } from "../../systems/ranges/options.ts";
 import { PACE_SETTING } from "../pace.ts";
 import { GROUP_SETTINGS } from "../raft/groups.ts";
+import { STORE_CHECKS_SETTING } from "../raft/settings.ts";
 import { ENGINE_SETTINGS } from "./engine.ts";
 
 /** Small limits make splits, merges, snapshots and expired leases common. */
@@ -64,6 +65,13 @@ const OWN_SETTINGS = {
     inOlderRepros: false,
     about: "new ranges elect early and routers back off, as in serve ranges",
   },
+  hasStoreChecks: STORE_CHECKS_SETTING as typeof STORE_CHECKS_SETTING,
+  hasDirectPath: {
+    kind: "boolean",
+    truePerMillion: 800_000,
+    inOlderRepros: false,
+    about: "a node's router calls its own replicas directly, as in the servers",
+  },
   electionTimeoutUsMin: {
     kind: "integer",
     min: 150_000,
@@ -79,7 +87,7 @@ const OWN_SETTINGS = {
     isLogarithmic: true,
     about: "entries between snapshots",
   },
-  snapshotChunkBytes: { kind: "choice", of: [256, 16_384, 16_384], about: "maximum snapshot bytes per message" },
+  snapshotChunkBytes: { kind: "choice", of: [256, 1_024, 16_384], about: "maximum snapshot bytes per message" },
 } as const;
 
 export const RANGES_SETTINGS: typeof OWN_SETTINGS &

@@ -10,12 +10,14 @@ import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import { type Control, EPOCH_US } from "../../sim/control.ts";
 import { METADATA_RANGE } from "../../systems/ranges/descriptor.ts";
+import { metadataService } from "../../systems/ranges/metadata.ts";
 import type { AnyService } from "../../systems/ranges/service.ts";
 import { combineWatches, watchRaftGroups } from "../raft/groups.ts";
 import { RAFT_TARGETS } from "../raft/watch.ts";
 import { inspectNodes } from "./nodes.ts";
-import type { RangesContext } from "./settings.ts";
+import { type RangesContext, rangeLimits } from "./settings.ts";
 import { settledRanges } from "./settled.ts";
+import { RangesStoredMonitor } from "./stored-monitor.ts";
 
 /** `leaseholder` is the node that served the latest read outside the metadata range. */
 export const RANGES_TARGETS: readonly string[] = [...RAFT_TARGETS, "metadata-leader", "leaseholder"];
@@ -39,6 +41,10 @@ export function watchRanges(
   const { settings } = context;
   const layout = new RangeLayout();
   const isDamaged = (host: string): boolean => control.host(host).disk.hasLastingHarm;
+  const stored =
+    settings.hasEngine && settings.hasStoreChecks
+      ? [new RangesStoredMonitor(control, [metadataService(rangeLimits(context)), ...services])]
+      : [];
   const chosen = [
     new TilingMonitor(layout),
     new LeaseMonitor(layout, (timeUs) => EPOCH_US + timeUs + Math.floor(settings.offsetUsMax / 2)),
@@ -51,6 +57,7 @@ export function watchRanges(
     }),
     new OnceMonitor(),
     new ReplicaMonitor(layout, isDamaged),
+    ...stored,
   ];
   const { monitors } = watchMonitors<RangeRecords>(control, context.nodes, options, options.hasMonitors ? chosen : []);
   const reached = hasFaultKinds || settings.operatorEveryUs > 0 ? REACHED : [];

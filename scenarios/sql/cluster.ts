@@ -50,7 +50,6 @@ const SETTINGS = {
   heartbeatUs: { ...TXN_SETTINGS.heartbeatUs, min: 40_000, max: 150_000 },
   retentionUs: { ...TXN_SETTINGS.retentionUs, min: 300_000 },
   requestBytesMax: { ...TXN_SETTINGS.requestBytesMax, of: [300, 524_288, 524_288] },
-  hasDirectPath: TXN_SETTINGS.hasDirectPath,
 } as const;
 
 type Context = RangesContext<typeof SETTINGS>;
@@ -74,7 +73,6 @@ function clusterScenario(name: string, workload?: Workload): Scenario {
     ...listed(name),
     settings: { ...SETTINGS, ...own },
     services: ({ settings }) => [transactionService({ retentionUs: settings.retentionUs, sweepUs: 400_000 })],
-    hasDirectPath: ({ settings }) => settings.hasDirectPath,
     splitKeys: () => SPLIT_KEYS,
     onNodeStart: (host, router, context) => {
       if (context.settings.frontEnds === "nodes") serve(host, router, context);

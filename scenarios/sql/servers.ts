@@ -53,7 +53,12 @@ function serversScenario({ name, settings, nodeNames, servers, node, kinds, isBr
     nodeNames,
     settings: { ...SETTINGS, ...settings },
     ...(isSingleNode ? {} : { clocks: () => ({ offsetUsMax: OFFSET_US_MAX }) }),
-    node: (host, context) => node(host, engineOptions(context.settings)),
+    node: (name, { settings }) => {
+      const later = node(name, engineOptions(settings, false));
+      if (!settings.beginsInMemory) return later;
+      const first = node(name, engineOptions(settings, true));
+      return (host) => (host.boot.isClusterFirst ? first : later)(host);
+    },
     client: (host, context) => {
       if (!isBrief) declarePaths(host, drawnWorkload(context));
       return sqlClient(host, context, drawnWorkload(context), {

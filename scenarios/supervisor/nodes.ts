@@ -11,6 +11,7 @@ import {
   type Scheduler,
   startScheduler,
 } from "../../systems/supervisor/index.ts";
+import { SMALL_LSM } from "../etcd/engines.ts";
 import { MANAGER, SCHEDULER, type SupervisorContext } from "./settings.ts";
 import { decoding } from "./wire.ts";
 
@@ -28,12 +29,12 @@ export function programOf(name: string, context: SupervisorContext): Program {
 function plainProgramOf(name: string, context: SupervisorContext): Program {
   if (name === SCHEDULER) return (host) => runScheduler(host, context);
   if (name === MANAGER) return resourceManager({ silenceUs: 3 * REPORT_US });
-  const { snapshotCount } = context.settings;
-  const settings = productionSettings({ heartbeatUs: 80_000, electionTimeoutUs: 240_000, snapshotCount });
+  const { snapshotCount, isOnDisk } = context.settings;
+  const settings = productionSettings({ heartbeatUs: 80_000, electionTimeoutUs: 240_000, snapshotCount, isOnDisk });
   return etcdAgent({
     manager: MANAGER,
     reportEveryUs: REPORT_US,
-    settings: { ...settings, requestTimeoutUs: 800_000 },
+    settings: { ...settings, requestTimeoutUs: 800_000, ...(isOnDisk ? { disk: SMALL_LSM } : {}) },
   });
 }
 

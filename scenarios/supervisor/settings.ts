@@ -28,6 +28,12 @@ export const SUPERVISOR_SETTINGS = {
     about: "how often a command arrives again, up to 3 s later",
   },
   isDecoding: { kind: "boolean", truePerMillion: 150_000, about: "nodes decode datagrams, and malformed copies" },
+  isOnDisk: {
+    kind: "boolean",
+    truePerMillion: 700_000,
+    inOlderRepros: false,
+    about: "members keep their store in an LSM tree, as those of `serve supervisor` do",
+  },
   snapshotCount: { kind: "choice", of: [8, 30, 1_000], about: "log entries between two snapshots of a member" },
 } as const;
 

@@ -66,7 +66,6 @@ export function txnScenario(variant: TxnVariant): Scenario {
     specification: COMMIT_SPECIFICATION,
     settings: { ...TXN_SETTINGS, isolation, ...variant.settings } as typeof TXN_SETTINGS,
     services: (context) => [transactionService(serviceLimits(context))],
-    hasDirectPath: ({ settings }) => settings.hasDirectPath,
     // The first of them separates a key from the records that it anchors.
     splitKeys: (context) =>
       keysOf(context).map((key, i) => wholeKey(PREFIXES.transactions, i === 0 ? `${key}\0` : key)),

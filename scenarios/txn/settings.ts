@@ -41,7 +41,6 @@ export const TXN_SETTINGS = {
     of: [40, 524_288, 524_288],
     about: "size of the writes beyond which a commit sends them in several requests",
   },
-  hasDirectPath: { kind: "boolean", about: "whether a node's router calls its own replicas directly" },
   attemptsMax: { kind: "choice", of: [1, 3], about: "how often a client tries a transaction" },
   lockers: {
     kind: "choice",

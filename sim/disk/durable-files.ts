@@ -1,5 +1,5 @@
 /** What a disk holds durably, for monitors that look at every step and read little of it. */
-import { type FileData, stableBytes } from "./file-data.ts";
+import { type FileData, readCache, stableBytes } from "./file-data.ts";
 import { type DirectoryNode, eachFile } from "./names.ts";
 
 export class DurableFile {
@@ -15,6 +15,20 @@ export class DurableFile {
   get bytes(): Uint8Array {
     return stableBytes(this.#data);
   }
+}
+
+/** Every file as programs see it. The bytes are copied when they are read. */
+export function visibleFiles(root: DirectoryNode): readonly Pick<DurableFile, "path" | "bytes">[] {
+  const files: Pick<DurableFile, "path" | "bytes">[] = [];
+  eachFile(root, "entries", (path, { data }) => {
+    files.push({
+      path,
+      get bytes() {
+        return readCache(data, 0, data.size);
+      },
+    });
+  });
+  return files;
 }
 
 /** Every file with a durable name, in code point order. */

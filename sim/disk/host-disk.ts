@@ -11,7 +11,7 @@ import { type Disk, DiskError } from "../host.ts";
 import { type ActiveFault, type Consumer, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
 import { attachDisk, type Subject, type Submit } from "./attached-disk.ts";
 import { type Judgement, judgeFile, type PowerLossReport } from "./durability.ts";
-import { type DurableFile, durableFiles } from "./durable-files.ts";
+import { type DurableFile, durableFiles, visibleFiles } from "./durable-files.ts";
 import { DiskEffects } from "./effects.ts";
 import { FaultLedger, hasClaims, type LastingHarm } from "./fault-ledger.ts";
 import type { DiskFaultSpec } from "./faults.ts";
@@ -210,6 +210,11 @@ export class HostDisk {
   /** The same, but the bytes of a file are copied only when they are asked for. */
   durableFiles(): readonly DurableFile[] {
     return durableFiles(this.#files.names.root);
+  }
+
+  /** What a killed process would leave. */
+  visibleFiles(): ReturnType<typeof visibleFiles> {
+    return visibleFiles(this.#files.names.root);
   }
 
   /** Every file that programs see, with its size and how much of it is durable. */

@@ -35,8 +35,11 @@ export function* takeBackup(store: Store): Work<{ readonly revision: number; rea
 }
 
 /** The image of these entries, a frame at a time. */
-export async function* imageOf(pages: AsyncIterable<readonly EngineEntry[]>): AsyncGenerator<Uint8Array> {
-  for await (const chunk of chunksOfPages(pages)) yield streamFrame(chunk);
+export async function* imageOf(
+  pages: AsyncIterable<readonly EngineEntry[]>,
+  frameBytes?: number,
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunksOfPages(pages, frameBytes)) yield streamFrame(chunk);
 }
 
 /** The backup of the store at one moment. A store on disk is read again by each call of `read`. */

@@ -19,14 +19,17 @@ export function chunksOf(entries: Iterable<EngineEntry>, expectedBytes: number):
 }
 
 /** The same chunks, one at a time. */
-export async function* chunksOfPages(pages: AsyncIterable<readonly EngineEntry[]>): AsyncGenerator<Uint8Array> {
+export async function* chunksOfPages(
+  pages: AsyncIterable<readonly EngineEntry[]>,
+  chunkBytes: number = CHUNK_BYTES,
+): AsyncGenerator<Uint8Array> {
   let writer = new ByteWriter();
   for await (const page of pages) {
     for (const entry of page) {
       writeEntry(writer, entry);
-      if (writer.length < CHUNK_BYTES) continue;
+      if (writer.length < chunkBytes) continue;
       yield writer.finish();
-      writer = new ByteWriter(CHUNK_BYTES + CHUNK_BYTES / 4);
+      writer = new ByteWriter(Math.ceil(1.25 * chunkBytes));
     }
   }
   if (writer.length > 0) yield writer.finish();

@@ -33,8 +33,8 @@ export function summaryOf({ mvcc, lessor, alarms }: Store): string {
     .list()
     .toSorted(compareBytes)
     .map((id) => {
-      const { ttl, keys } = lessor.find(id)!; // it is listed
-      return `lease ${id} of ${ttl} s with ${keys.size} keys`;
+      const { ttl, remaining, nonce, keys } = lessor.find(id)!; // it is listed
+      return `lease ${id}/${nonce} of ${ttl} s (checkpoint ${remaining}) with keys [${[...keys].sort(compareBytes)}]`;
     });
   return [
     `revision ${mvcc.revision}`,

@@ -24,13 +24,14 @@ export type Lease = {
   readonly nonce: Id;
   /** Seconds. */
   readonly ttl: number;
+  /** Seconds that the log says it had left; 0: its whole time. The same on all members. */
+  readonly remaining: number;
   readonly keys: ReadonlySet<Bytes>;
 };
 
-type KnownLease = Omit<Lease, "keys"> & {
+type KnownLease = Omit<Lease, "keys" | "remaining"> & {
   readonly keys: Set<Bytes>;
   expiresUs: number;
-  /** Seconds that the log says it had left; 0: its whole time. The same on all members. */
   remaining: number;
   /** On the primary lessor: when it was last granted, renewed or told of to the log. */
   toldUs: number;

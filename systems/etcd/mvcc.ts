@@ -47,6 +47,14 @@ export class Mvcc {
   // Invariant: #compacted <= #revision. Below 0: never compacted.
   #compacted = -1;
 
+  readonly #pageEvents: number;
+  readonly #sliceKeys: number;
+
+  constructor(pageEntries?: number) {
+    this.#pageEvents = pageEntries ?? PAGE_EVENTS;
+    this.#sliceKeys = pageEntries ?? SLICE_KEYS;
+  }
+
   get revision(): number {
     return this.#revision;
   }
@@ -94,11 +102,11 @@ export class Mvcc {
   /** Removes the events of all slices of keys but the last, and returns the removals for that. */
   *#compactIndex(revision: number): Work<readonly EngineWrite[]> {
     for (let from = ""; ; ) {
-      const keys = this.#index.keysFrom(from, SLICE_KEYS);
+      const keys = this.#index.keysFrom(from, this.#sliceKeys);
       const removed = this.#index
         .compact(revision, keys)
         .map((at) => ({ key: eventKey(at), value: null, bytes: at.bytes }));
-      if (keys.length < SLICE_KEYS) return removed;
+      if (keys.length < this.#sliceKeys) return removed;
       yield* ask("write", removed);
       yield* pause();
       from = `${keys.at(-1)!}\0`;
@@ -166,7 +174,7 @@ export class Mvcc {
     const present = new Map<Bytes, KeyValue>();
     let from = EVENTS;
     for (;;) {
-      const entries = yield* ask("range", { from, to: EVENT_KEYS.to, limit: PAGE_EVENTS, isOutline: true });
+      const entries = yield* ask("range", { from, to: EVENT_KEYS.to, limit: this.#pageEvents, isOutline: true });
       for (const { key, value, bytes = value.length } of entries) {
         const { type, kv } = decode("Event", value);
         if (kv === null) continue;
@@ -176,7 +184,7 @@ export class Mvcc {
         if (type === "PUT" && kv.lease !== NO_LEASE) present.set(kv.key, kv);
         else present.delete(kv.key);
       }
-      if (entries.length < PAGE_EVENTS) break;
+      if (entries.length < this.#pageEvents) break;
       from = `${entries.at(-1)!.key}\0`;
     }
     for (const kv of present.values()) onPresent(kv);

@@ -139,7 +139,7 @@ export class EtcdServer {
     this.#hosts = hosts;
     this.#settings = settings;
     this.#queue = queue;
-    this.store = new Store({ ttlMin: settings.ttlMin, nowUs });
+    this.store = new Store({ ttlMin: settings.ttlMin, nowUs, pageEntries: settings.disk?.pageEntries });
     const options = { ...settings, queue, clusterId: String(settings.raft.cluster) };
     this.replica = new (parts.Replica ?? Replica)(host, this.store, options, (entry, command, outcome) => {
       if ("isDifferent" in outcome) this.#isDifferent = outcome.isDifferent === true;
@@ -233,7 +233,7 @@ export class EtcdServer {
       const size = this.#queue.isInstant
         ? (this.#queue.run(ask("size")) as number)
         : (this.disk?.engine.size() ?? null);
-      const done = { nonce: command.nonce, answer: refused === null ? outcome : undefined, refused, size };
+      const done = { command, nonce: command.nonce, answer: refused === null ? outcome : undefined, refused, size };
       return { host: this.#host.name, index, kind, request, session, expiredIn, ...done, revision, compacted, hash };
     });
   }

@@ -22,6 +22,8 @@ const LEASES = "l";
 export type StoreOptions = LessorOptions & {
   /** Monotonic; when leases end depends on it, no record and no answer to a command does. */
   readonly nowUs: () => number;
+  /** As in DiskSettings. */
+  readonly pageEntries?: number | undefined;
 };
 
 /** What each command is answered with. */
@@ -51,12 +53,13 @@ export function kindOf(command: Command): CommandKind {
 
 export class Store {
   readonly alarms: Alarms = new Alarms();
-  readonly mvcc: Mvcc = new Mvcc();
+  readonly mvcc: Mvcc;
   readonly lessor: Lessor;
   readonly #options: StoreOptions;
 
   constructor(options: StoreOptions) {
     this.#options = options;
+    this.mvcc = new Mvcc(options.pageEntries);
     this.lessor = new Lessor(options);
   }
 

@@ -64,6 +64,7 @@ export async function recover(context: Context, isReadOnly: boolean = false): Pr
     file.kind === "table" ? !live.has(file.number) : file.kind !== "receipt" && !logs.includes(file),
   );
   host.sometimes(obsolete.length > 0, "lsm: recovery removes an obsolete file");
+  if (obsolete.some(({ kind }) => kind === "table")) host.mark("lsm.stray-table-found");
   for (const { number, kind } of obsolete) await host.disk.unlink(numberedPath(directory, number, kind));
   if (stored === EMPTY) await writeManifest(host, directory, tree.manifest);
   else if (logs.length > 0 || families.length > stored.families.length) {

@@ -75,6 +75,7 @@ async function openDurably(host: Host, init: RaftNodeInit, machine: DurableMachi
   // The file is a repair, or was written for a state machine in memory. It stays until the machine has its state.
   const { state, ...head } = decodeImage(snapshot.data);
   const marker = markerOf(snapshot, head);
+  host.mark("raft.import-begun");
   await importState(machine, marker, state);
   await storage.saveSnapshot(marker);
   host.mark("raft.snapshot-imported");

@@ -75,6 +75,7 @@ export class ImageReceiver {
     if (transfer === null) return this.#reply(chunk, 0);
     if (chunk.offset === transfer.received) await write(transfer, chunk.data);
     const { received, marker } = transfer;
+    if (received < chunk.totalBytes && marker !== null) this.#init.host.mark("raft.image-streaming");
     if (received < chunk.totalBytes || marker === null) return this.#reply(chunk, received);
     if (transfer.checksum !== chunk.snapshotChecksum) {
       this.#init.host.mark("raft.snapshot-damaged");
@@ -102,6 +103,7 @@ export class ImageReceiver {
   async #discard(): Promise<void> {
     const transfer = this.#transfer;
     this.#transfer = null;
+    if (transfer?.marker != null) this.#init.host.mark("raft.image-discarded");
     await transfer?.image.discard();
   }
 

@@ -602,6 +602,7 @@ export class RaftNode {
     const image = receiver.complete!;
     return await this.#applier.restore(marker, async () => {
       if (this.#isStopped) return await new Promise(() => undefined);
+      this.#host.mark("raft.install-begun");
       await image.install(positionOf(marker));
       await this.#storage.saveSnapshot(marker);
     });

@@ -79,6 +79,7 @@ export async function recover(
   if (filed?.isMarker === true && stored !== undefined && (stored?.index ?? 0) < filed.index)
     throw new UntrustedDiskError(`The stored state at entry ${filed.index} is lost or damaged.`);
   const snapshot = stored != null && stored.index > (filed?.index ?? 0) ? stored : filed;
+  if (snapshot !== filed) host.mark(snapshot?.isInstalled === true ? "raft.install-resumed" : "raft.save-resumed");
   const extentFile = await readFile(host, `${directory}/${EXTENT_NAME}`);
   const { extent, isIntact } = decodeExtentFile(extentFile ?? new Uint8Array(0));
   if (extent === null) throw new UntrustedDiskError("The extent file is lost or damaged in both slots.");

@@ -108,10 +108,11 @@ export class RangeMachine implements StateMachine {
     return null;
   }
 
-  #reportState({ descriptor, index }: RangeState): void {
+  #reportState(state: RangeState): void {
+    const { descriptor, index } = state;
     const { host, states } = this.#context;
     if (!states.hasSubscribers) return;
     const checksum = (): number => this.checksum();
-    states.publish({ host: host.name, range: descriptor.id, index, checksum } satisfies RangeStateRecord);
+    states.publish({ host: host.name, range: descriptor.id, index, checksum, state } satisfies RangeStateRecord);
   }
 }

@@ -45,7 +45,7 @@ const CONTENT: Shape<Content> = struct<Content>({
 /** That of a store with an engine. A node without one would take all its replicas for damaged, so it must refuse. */
 const ENGINE_VERSION = 2;
 const IN_MEMORY: Shape<Content> = versioned(CONTENT);
-const WITH_ENGINE: Shape<Content> = withVersion(ENGINE_VERSION, CONTENT);
+export const WITH_ENGINE: Shape<Content> = withVersion(ENGINE_VERSION, CONTENT);
 
 type Kind = { readonly isSole?: boolean; readonly hasEngine?: boolean };
 

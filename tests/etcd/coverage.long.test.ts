@@ -13,7 +13,9 @@ test("the workloads reach every method, option and refusal, at rest and near a f
   let runs = 0;
   do {
     const scenario = scenarios[runs % scenarios.length]!; // below the length
-    reachability.add(await run(scenario, { seed: `coverage/${runs++}`, settings: { hasCoverage: true } }));
+    reachability.add(
+      await run(scenario, { seed: `coverage/${runs++}`, settings: { hasCoverage: true, isOnDisk: false } }),
+    );
   } while (runs < RUNS_MAX && reachability.missed().length > 0);
   expect(reachability.missed().map(({ name }) => name)).toEqual([]);
   // No single run has it all.

@@ -41,6 +41,7 @@ test("10,000 operations are decided from clients alone, and one wrong answer amo
     hasFaults: false,
     latencyUs: 200,
     engineUsMax: 0,
+    isOnDisk: false,
     chaosUs: 30_000_000,
   };
   const { result, history } = await execute(scenario, { seed: "large", settings, workload }, { hasMonitors: false });

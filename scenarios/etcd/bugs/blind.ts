@@ -19,7 +19,7 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
     mechanism: "Restore grants the lease with its checkpointed remainder, which permanently becomes its TTL.",
     invariant: "a lease ends no earlier than its granted TTL after the last renewal; grantedTTL never changes",
     scenario: "kv-lease",
-    checks: ["etcd.replicas-agree", "leases"],
+    checks: ["etcd.replicas-agree", "etcd.stored", "leases"],
     difficulty: "medium",
   },
   {
@@ -39,7 +39,7 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
     mechanism: "Skipping an empty batch skips the compacted mark too.",
     invariant: "the compacted revision never decreases, and members agree on it",
     scenario: "kv-compaction",
-    checks: ["etcd.replicas-agree"],
+    checks: ["etcd.replicas-agree", "etcd.stored"],
     difficulty: "medium",
   },
   {
@@ -59,7 +59,7 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
     mechanism: "Restore merges the snapshot's leases into the lessor instead of replacing them.",
     invariant: "a revoked lease stays revoked; members hold equal state",
     scenario: "kv-etcd",
-    checks: ["etcd.replicas-agree", "raft"],
+    checks: ["etcd.replicas-agree", "etcd.stored", "raft"],
     difficulty: "medium",
   },
   {

@@ -2,7 +2,7 @@
 import type { Bug } from "../../bug.ts";
 import { ETCD_BLIND_BUGS } from "./blind.ts";
 
-const REPLICAS: Bug["checks"] = ["etcd.replicas-agree", "members-agree", "linearizable", "watches"];
+const REPLICAS: Bug["checks"] = ["etcd.replicas-agree", "etcd.stored", "members-agree", "linearizable", "watches"];
 
 export const BUGS: readonly Bug[] = [
   {
@@ -13,6 +13,7 @@ export const BUGS: readonly Bug[] = [
       "The saved index is that of the last entry, but the data is from the last periodic commit. After a restart the entries in between are skipped, and the member silently diverges.",
     invariant: "members that have applied the same entries hold the same records",
     scenario: "kv-etcd",
+    settings: { isOnDisk: "false" },
     checks: REPLICAS,
     difficulty: "easy",
   },
@@ -168,7 +169,7 @@ export const BUGS: readonly Bug[] = [
       "A member that restores a snapshot loads the leases and records but does not attach keys to leases. When a lease expires, its keys stay on that member only.",
     invariant: "members that have applied the same entries hold the same records",
     scenario: "kv-etcd",
-    checks: ["etcd.replicas-agree", "etcd.follows-log", "members-agree"],
+    checks: ["etcd.replicas-agree", "etcd.stored", "etcd.follows-log", "members-agree"],
     difficulty: "easy",
   },
   {
@@ -256,6 +257,7 @@ export const BUGS: readonly Bug[] = [
       "A read or a watch runs while a command is half applied, and sees the store change between two engine calls.",
     invariant: "a read sees one revision",
     scenario: "kv-txn",
+    settings: { isOnDisk: "false" },
     checks: ["linearizable", "watches"],
     difficulty: "easy",
   },
@@ -277,7 +279,7 @@ export const BUGS: readonly Bug[] = [
     mechanism: "A member that restores a snapshot during an alarm applies commands that the others reject.",
     invariant: "members that have applied the same entries hold the same records",
     scenario: "kv-etcd",
-    checks: ["etcd.replicas-agree", "etcd.follows-log", "raft"],
+    checks: ["etcd.replicas-agree", "etcd.stored", "etcd.follows-log", "raft"],
     difficulty: "medium",
   },
   {
@@ -319,7 +321,8 @@ export const BUGS: readonly Bug[] = [
       "Messages split a snapshot at other offsets than the engine did. A record that spans two messages is dropped.",
     invariant: "a snapshot restores the state that it was taken from",
     scenario: "kv-etcd",
-    checks: ["etcd.replicas-agree", "etcd.follows-log", "raft", "linearizable"],
+    settings: { isOnDisk: "false" },
+    checks: ["etcd.replicas-agree", "etcd.stored", "etcd.follows-log", "raft", "linearizable"],
     difficulty: "easy",
   },
   {
@@ -342,6 +345,7 @@ export const BUGS: readonly Bug[] = [
       "A renewal of a lease that has expired by the member's own clock is refused without confirming the leadership. A leader that is cut off for longer than the TTL thus ends sessions that its successor keeps alive.",
     invariant: "only the current leader decides whether a lease has expired",
     scenario: "kv-lease",
+    settings: { isOnDisk: "false" },
     checks: ["etcd.lease-clock", "etcd.answers"],
     difficulty: "medium",
     rule: 8,
@@ -354,6 +358,7 @@ export const BUGS: readonly Bug[] = [
       "When a full connection drains, its watchers continue at the oldest revision that is left. The client is not told that a compaction removed events in between.",
     invariant: "a watch delivers every event, or is cancelled with the compacted revision",
     scenario: "kv-watch",
+    settings: { isOnDisk: "false" },
     checks: ["etcd.watch-streams", "watches"],
     difficulty: "medium",
     rule: 9,

@@ -6,7 +6,7 @@
  * a boot that finds such a head writes them again.
  */
 import { patientDisk } from "../../kit/patient-disk.ts";
-import { BLOB, BYTES, decode, encode, listOf, nullable, struct, UINT } from "../../kit/shape.ts";
+import { BLOB, BYTES, decode, encode, listOf, nullable, type Shape, struct, UINT } from "../../kit/shape.ts";
 import type { LsmHost } from "../../lsm/files.ts";
 import { openLsm } from "../../lsm/lsm.ts";
 import type { Tuning } from "../../lsm/options.ts";
@@ -19,6 +19,10 @@ import { entryOfOutline, outlineOf } from "./outline.ts";
 export type DiskSettings = Partial<Tuning> & {
   /** Of one batch, counting 400 bytes more for each entry. At most 12 MiB, the default. */
   readonly batchBytes?: number;
+  /** Entries that a scan, a boot or a compaction handles between two pauses. Default: 256 to 10,000, by the task. */
+  readonly pageEntries?: number;
+  /** Bytes of a snapshot that are handled at a time. Default: 64 KiB when sending, and 1 MiB when receiving. */
+  readonly pieceBytes?: number;
 };
 
 export type Head = {
@@ -39,10 +43,15 @@ export const EMPTY_HEAD: Head = { position: null, size: 0, lastEvent: "", journa
 /** Keeps a batch of many small entries from stopping the thread. */
 const ENTRY_WEIGHT = 400;
 const PAGE_ENTRIES = 256;
-const OUTLINES = "outlines";
-const OWN = "own";
-const HEAD_KEY = "head";
-const HEAD = struct<Head>({ position: nullable(BLOB), size: UINT, lastEvent: BYTES, journal: UINT });
+export const OUTLINES = "outlines";
+export const OWN = "own";
+export const HEAD_KEY = "head";
+export const HEAD: Shape<Head> = struct<Head>({
+  position: nullable(BLOB),
+  size: UINT,
+  lastEvent: BYTES,
+  journal: UINT,
+});
 const PART = listOf(struct<Pick<EngineWrite, "key" | "value">>({ key: BYTES, value: nullable(BLOB) }));
 
 /** All methods reject with StorageError. */
@@ -51,16 +60,20 @@ export class Database {
   head: Head = EMPTY_HEAD;
   readonly #host: LsmHost;
   readonly #batchBytes: number;
+  readonly #pageEntries: number;
 
-  private constructor(host: LsmHost, lsm: Lsm, batchBytes: number) {
+  private constructor(host: LsmHost, lsm: Lsm, batchBytes: number, pageEntries: number) {
     this.#host = host;
     this.lsm = lsm;
     this.#batchBytes = batchBytes;
+    this.#pageEntries = pageEntries;
   }
 
   /** Completes an interrupted commit, unless it is read-only. */
   static async open(host: LsmHost, directory: string, settings: DiskSettings, isReadOnly: boolean): Promise<Database> {
-    const { batchBytes = BATCH_BYTES, ...tuning } = settings;
+    const { batchBytes = BATCH_BYTES, pageEntries = PAGE_ENTRIES, pieceBytes = 1, ...tuning } = settings;
+    if (![pageEntries, pieceBytes].every((size) => Number.isSafeInteger(size) && size >= 1))
+      throw new RangeError("pageEntries and pieceBytes must be positive integers.");
     if (!(batchBytes >= 1 && batchBytes <= BATCH_BYTES))
       throw new RangeError(`batchBytes is ${batchBytes}: it has to be from 1 to ${BATCH_BYTES}.`);
     const patient: LsmHost = {
@@ -78,9 +91,10 @@ export class Database {
       { ...tuning, families: { [OUTLINES]: {}, [OWN]: {} } },
       { isReadOnly },
     );
-    const database = new Database(host, lsm, batchBytes);
+    const database = new Database(host, lsm, batchBytes, pageEntries);
     const head = await lsm.family(OWN).get(HEAD_KEY);
     if (head !== undefined) database.head = decode(HEAD, head);
+    if (database.head.journal > 0) host.mark("etcd.journal-found");
     if (database.head.journal > 0 && !isReadOnly) await database.#redo();
     return database;
   }
@@ -116,9 +130,9 @@ export class Database {
     const cursor = family.iterator({ gte: arrayOfBytes(from), lt: arrayOfBytes(to) }, { snapshot });
     try {
       for (
-        let page = await cursor.nextMany(PAGE_ENTRIES);
+        let page = await cursor.nextMany(this.#pageEntries);
         page.length > 0;
-        page = await cursor.nextMany(PAGE_ENTRIES)
+        page = await cursor.nextMany(this.#pageEntries)
       ) {
         yield page.map(([key, value]) =>
           isOutline === true ? entryOfOutline(bytesOfArray(key), value) : { key: bytesOfArray(key), value },

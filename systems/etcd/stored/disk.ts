@@ -27,7 +27,7 @@ export function isDamage(error: unknown): error is Error {
 export class StoreDisk {
   readonly engine: StoredEngine;
   readonly #host: LsmHost;
-  readonly #settings: DiskSettings;
+  readonly settings: DiskSettings;
   /** The open databases. Being current, or being filled, counts as one use. */
   readonly #open: Map<Database, { readonly number: number; uses: number }> = new Map();
   #current: Database | null = null;
@@ -37,7 +37,7 @@ export class StoreDisk {
 
   constructor(host: LsmHost, settings: DiskSettings, fail: (error: unknown) => Promise<never>) {
     this.#host = host;
-    this.#settings = settings;
+    this.settings = settings;
     const retain = (database: Database): (() => void) => {
       this.#open.get(database)!.uses += 1; // the engine has only the current one
       return () => this.#release(database);
@@ -65,11 +65,12 @@ export class StoreDisk {
     const frames = new StreamFrames(Number.POSITIVE_INFINITY);
     let opening: Promise<Database> | null = null;
     const open = (): Promise<Database> => (opening ??= this.#openDatabase(number, false));
+    const { pieceBytes = SLICE_BYTES } = this.settings;
     let { size, lastEvent } = EMPTY_HEAD;
     return {
       write: async (bytes) => {
-        for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
-          const entries = frames.push(bytes.subarray(at, at + SLICE_BYTES)).flatMap(entriesOf);
+        for (let at = 0; at < bytes.length; at += pieceBytes) {
+          const entries = frames.push(bytes.subarray(at, at + pieceBytes)).flatMap(entriesOf);
           for (const { key, value } of entries) size += key.length + value.length;
           lastEvent = entries.findLast(({ key }) => isEventKey(key))?.key ?? lastEvent;
           await (await open()).fill(entries);
@@ -89,7 +90,7 @@ export class StoreDisk {
   }
 
   async #openDatabase(number: number, isReadOnly: boolean): Promise<Database> {
-    const database = await Database.open(this.#host, folderOf(number), this.#settings, isReadOnly);
+    const database = await Database.open(this.#host, folderOf(number), this.settings, isReadOnly);
     this.#open.set(database, { number, uses: 1 });
     return database;
   }
@@ -105,6 +106,7 @@ export class StoreDisk {
   }
 
   #removeLeftovers(): void {
+    if (this.#leftovers.length > 0) this.#host.mark("etcd.leftover-found");
     for (const number of this.#leftovers) this.#tidy(() => removeDatabase(this.#host, number));
     this.#leftovers = [];
   }
@@ -114,6 +116,7 @@ export class StoreDisk {
     this.#host.timers.after(0, () =>
       work().catch((error: unknown) => {
         if (!(error instanceof StorageError || error instanceof DiskError)) throw error;
+        this.#host.mark("etcd.removal-failed");
       }),
     );
   }

@@ -35,8 +35,11 @@ export function storedMachine(host: Host, disk: StoreDisk, replica: Replica, sto
   const fail = exitOnFailure(host, false);
   // The index identifies the state as the checksum of an image does.
   const observe = (position: Uint8Array | null, isRestored: boolean): void => {
-    if (position !== null)
-      host.observe("etcd.image", () => ({ checksum: markerAt(position)!.index, state: summaryOf(store), isRestored }));
+    if (position === null) return;
+    host.observe("etcd.image", () => {
+      const { index } = markerAt(position)!;
+      return { checksum: index, index, state: summaryOf(store), isRestored };
+    });
   };
   const load = async (database: Database): Promise<void> => {
     await replica.replace(loadStore(engine, database, store));
@@ -75,7 +78,7 @@ export function storedMachine(host: Host, disk: StoreDisk, replica: Replica, sto
     },
     openImage: () => {
       const view = engine.storedView();
-      return { read: () => imageOf(view.pages()), close: view.close };
+      return { read: () => imageOf(view.pages(), disk.settings.pieceBytes), close: view.close };
     },
     receive,
   };

@@ -15,7 +15,7 @@ import type { Engine } from "./engine.ts";
 
 export const ROWS = "r";
 export const PENDING = "p";
-const HEADS = "h";
+export const HEADS = "h";
 /** Of a key before its whole key. */
 export const SPACE_BYTES = 6;
 export const NO_VALUE: Uint8Array = new Uint8Array(0);
@@ -31,7 +31,7 @@ export type StoredHead = {
 
 export type Space = { readonly range: number; readonly side: number };
 
-const HEAD: Shape<StoredHead> = versioned(
+export const HEAD: Shape<StoredHead> = versioned(
   struct<StoredHead>({ member: UINT, side: UINT, bytes: UINT, position: BLOB, front: BLOB }),
 );
 

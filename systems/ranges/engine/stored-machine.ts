@@ -90,6 +90,7 @@ export class StoredMachine implements DurableMachine {
     const { range, member } = this.#owner;
     const old = this.#rows?.space;
     const space = { range, side: old === undefined ? 0 : 1 - old.side };
+    this.#context.host.observe("ranges.receiving", () => space);
     const parser = new ImageParser(this.#context, engine, space);
     return {
       write: (bytes) =>

@@ -1,0 +1,133 @@
+/**
+ * The storage of `serve etcd`, with crashes within each path of several steps. That member never repairs its disk, so runs
+ * with `hasRepair` use `etcdServer` instead.
+ */
+import type { Eventually, PlannedOperation, Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Random } from "../../sim/random.ts";
+import { startMember } from "../../systems/etcd/open/member.ts";
+import { backUpMember } from "../../systems/etcd/open/offline-backup.ts";
+import { STORE_DIRECTORY } from "../../systems/etcd/stored/directory.ts";
+import { orExit } from "../../systems/kit/files.ts";
+import { combineWatches } from "../raft/groups.ts";
+import { pathsReached, RECOVERY_KINDS, recoveryPlan } from "../raft/recovery-plan.ts";
+import { APPLIED_US_MAX } from "../raft/watch.ts";
+import { ETCD_MARKS, type EtcdVariant, etcdScenario } from "./base.ts";
+import { listed } from "./index.ts";
+import { orNull } from "./open-cluster.ts";
+import { membersOf, peersOf, serverSettings } from "./options-of.ts";
+import { type EtcdContext, ETCD_SETTINGS as USUAL } from "./settings.ts";
+import { currentOf } from "./stored-monitor.ts";
+import { watchEtcd } from "./watch.ts";
+import { etcdOperations } from "./workload.ts";
+
+/** A receiver buffers the first 2 KiB of a snapshot, so a few revisions must exceed that. */
+const VALUE_BYTES = 150;
+const PATHS = {
+  "a crash interrupts a commit of several batches": "etcd.journal-found",
+  "a boot removes a partial or replaced database": "etcd.leftover-found",
+  "the store fails while it runs": "etcd.store-failed",
+};
+
+const RECOVERY: EtcdVariant = {
+  ...listed("etcd-recovery"),
+  settings: {
+    nodes: { ...USUAL.nodes, of: [3] },
+    keys: { ...USUAL.keys, min: 3, max: 10 },
+    chaosUs: { ...USUAL.chaosUs, max: 3_300_000 },
+    latencyUs: { ...USUAL.latencyUs, max: 3_000 },
+    attemptTimeoutUs: { ...USUAL.attemptTimeoutUs, max: 120_000 },
+    thinkUsMax: { ...USUAL.thinkUsMax, max: 50_000 },
+    chunkBytes: { ...USUAL.chunkBytes, min: 256, max: 2_048 },
+    pageEntries: { ...USUAL.pageEntries, of: [3, 8, 16] },
+    uncommittedBytesMax: { ...USUAL.uncommittedBytesMax, of: [1_073_741_824] },
+    transport: { ...USUAL.transport, of: ["connections"] },
+    engineUsMax: { ...USUAL.engineUsMax, of: [0] },
+    hasLeases: { ...USUAL.hasLeases, truePerMillion: 800_000 },
+    hasRepair: { ...USUAL.hasRepair, truePerMillion: 300_000 },
+    hasForwarding: { ...USUAL.hasForwarding, truePerMillion: 1_000_000 },
+    isOnDisk: { ...USUAL.isOnDisk, truePerMillion: 1_000_000 },
+    isAsServed: { ...USUAL.isAsServed, truePerMillion: 1_000_000 },
+    hasStoreChecks: { ...USUAL.hasStoreChecks, truePerMillion: 1_000_000 },
+  },
+  node: (_name, context) => (context.settings.hasRepair ? null : (host) => runMember(host, context)),
+  operations: largeOperations,
+  kinds: RECOVERY_KINDS,
+  plan: (random, context) => recoveryPlan(random, context, { marks: ETCD_MARKS, folder: STORE_DIRECTORY }),
+  watch: (control, context, options) =>
+    combineWatches(watchMembers(control, context, options), {
+      eventually: [tidy(control, context)],
+      sometimes: () => pathsReached(control, "etcd", PATHS),
+    }),
+};
+
+export const etcdRecovery: Scenario = etcdScenario(RECOVERY);
+
+/** It is in the default campaign, so it has one round of faults, which is too short for the rare paths. */
+export const etcdBrief: Scenario = etcdScenario({
+  ...RECOVERY,
+  ...listed("etcd-brief"),
+  settings: {
+    ...RECOVERY.settings,
+    clients: { ...USUAL.clients, max: 5 },
+    chaosUs: { ...USUAL.chaosUs, min: 1_000_000, max: 1_200_000 },
+    thinkUsMax: { ...USUAL.thinkUsMax, min: 60_000 },
+    pageEntries: { ...USUAL.pageEntries, of: [16] },
+    hasLeases: { ...USUAL.hasLeases, truePerMillion: 200_000 },
+    hasInputChecks: { ...USUAL.hasInputChecks, truePerMillion: 0 },
+  },
+  watch: watchMembers,
+  operationsMin: 20,
+});
+
+function watchMembers(control: Control, context: EtcdContext, options: WatchOptions): Watch {
+  return watchEtcd(control, context, options, context.nodes.length, context.settings.hasRepair);
+}
+
+/** Some boots first back up what the crash has left. A member that refuses its disk stays out. */
+async function runMember(host: Host, context: EtcdContext): Promise<void> {
+  const { raftPort: peerPort, clientPort } = membersOf(context).find((each) => each.host === host.name)!; // it is a node
+  if (host.random.chance(400_000)) {
+    const backup = await orExit(host, () => orNull(backUpMember(host)));
+    if (backup !== null) host.observe("etcd.offline-backup", () => backup);
+  }
+  const member = await orNull(
+    startMember(host, {
+      name: host.name,
+      peerPort,
+      clientURLs: [`http://${host.name}:${clientPort}`],
+      initialCluster: peersOf(context),
+      settings: serverSettings(context.settings, host),
+    }),
+  );
+  if (member === null) return;
+  const clients = member.server.portOf(member.gateway);
+  host.net.listen(clientPort, (connection) => clients.accept(connection));
+}
+
+function largeOperations(random: Random, context: EtcdContext): PlannedOperation[] {
+  return etcdOperations(random, context).map((operation) => {
+    const put = operation.value as { readonly value?: string };
+    if (operation.f !== "kv/put" || !put.value) return operation;
+    return { ...operation, value: { ...put, value: put.value.padEnd(VALUE_BYTES, ".") } };
+  });
+}
+
+/** A member keeps only its current database, and at most one later one for a transfer. A failed removal waits for a boot. */
+function tidy(control: Control, { nodes }: EtcdContext): Eventually {
+  const pending = (): string | null => {
+    if (control.world.properties.marks.has("etcd.removal-failed")) return null;
+    for (const host of nodes) {
+      const { disk } = control.host(host);
+      if (control.stateOf(host) === "down" || disk.hasLastingHarm) continue;
+      const files = disk.visibleFiles().filter(({ path }) => path.startsWith(STORE_DIRECTORY));
+      const current = currentOf(files) ?? 0;
+      const numbers = [...new Set(files.map(({ path }) => Number(path.split("/")[2])))].filter(Number.isInteger);
+      if (numbers.length > 2 || numbers.some((number) => number < current))
+        return `${host} uses database ${current}, but has the files of ${numbers.join(", ")}`;
+    }
+    return null;
+  };
+  return { name: "etcd-tidy", withinUs: APPLIED_US_MAX, pending };
+}

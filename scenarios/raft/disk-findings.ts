@@ -1,0 +1,54 @@
+/** What the monitors share that read a state machine's keys and values from the simulated disk. */
+import type { Violation } from "../../checkers/monitor.ts";
+import type { Control } from "../../sim/control.ts";
+import type { HostDisk } from "../../sim/disk/host-disk.ts";
+import { type Bytes, bytesOfArray } from "../../systems/kit/byte-string.ts";
+import { DecodeError } from "../../systems/kit/decode-error.ts";
+import { StorageError } from "../../systems/storage/store.ts";
+
+export type Entries = ReadonlyMap<Bytes, Uint8Array>;
+
+export class DiskFindings {
+  readonly violations: Violation[] = [];
+  protected readonly control: Control;
+  #count = 0;
+
+  constructor(control: Control) {
+    this.control = control;
+  }
+
+  judged(): number {
+    return this.#count;
+  }
+
+  /** Reports "<host> <claim>, but <flaw>". A disk that a fault has damaged is not checked. */
+  protected check(host: string, claim: string, flawOf: (disk: HostDisk) => string | null): void {
+    const { disk } = this.control.host(host);
+    if (disk.hasLastingHarm || this.control.quarantined.has(host)) return;
+    this.#count++;
+    let flaw: string | null;
+    try {
+      flaw = flawOf(disk);
+    } catch (error) {
+      if (!(error instanceof StorageError || error instanceof DecodeError)) throw error;
+      flaw = `its files cannot be read (${error.message})`;
+    }
+    if (flaw !== null) this.violations.push({ host, message: `${host} ${claim}, but ${flaw}.` });
+  }
+}
+
+/** The first key at which they differ, or null. `what` is the noun for an entry. */
+export function differenceOf(what: string, found: Entries, expected: Entries): string | null {
+  const nameOf = (key: Bytes): string => `the ${what} ${JSON.stringify(key)}`;
+  for (const [key, value] of expected) {
+    const own = found.get(key);
+    if (own === undefined) return `${nameOf(key)} is missing`;
+    let at = 0;
+    while (at < value.length && own[at] === value[at]) at++;
+    if (at === value.length && at === own.length) continue;
+    const show = (bytes: Uint8Array): string => JSON.stringify(bytesOfArray(bytes.subarray(at, at + 24)));
+    return `${nameOf(key)} has ${show(own)} at byte ${at}, instead of ${show(value)}`;
+  }
+  for (const key of found.keys()) if (!expected.has(key)) return `${nameOf(key)} should not exist`;
+  return null;
+}

@@ -1,0 +1,99 @@
+/**
+ * Fault plans for a Raft state machine in the LSM engine. Its paths of several steps last milliseconds, so drawn times
+ * seldom hit them. In each round, one node falls behind, and is interrupted while it boots and while it catches up.
+ */
+import { interrupt } from "../../nemesis/episodes.ts";
+import type { FaultKind } from "../../nemesis/kinds/registry.ts";
+import type { When } from "../../nemesis/plan.ts";
+import { chaosEndUs, SETUP_US } from "../../run/resolve.ts";
+import type { ScenarioContext } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Random } from "../../sim/random.ts";
+
+/** Each begins a path, or lies within one. */
+export const STORAGE_MARKS: readonly string[] = [
+  "raft.snapshot-taken",
+  "raft.image-streaming",
+  "raft.install-begun",
+  "raft.import-begun",
+  "lsm.table-written",
+];
+
+export const RECOVERY_KINDS: readonly FaultKind[] = ["kill", "power-loss", "partition", "disk-rot", "disk-eio"];
+
+const ROUND_US = 1_000_000;
+const CRASHES = ["kill", "power-loss"] as const;
+
+/** `marks` are the system's own steps, and `folder` is the prefix of its engine's files. */
+export function recoveryPlan(
+  random: Random,
+  { nodes, settings }: ScenarioContext,
+  { marks, folder }: { readonly marks: readonly string[]; readonly folder: string },
+): unknown {
+  const faults: object[] = [];
+  const crash = (host: string, time: { readonly atUs: number } | { readonly when: When }): unknown =>
+    faults.push(interrupt(random.pick(CRASHES), host, { ...time, forUs: random.logarithmic(1_000, 40_000) }));
+  const after = (name: string, afterUs: number): When => ({
+    on: "mark",
+    name,
+    afterUs,
+    count: random.logarithmic(1, 3),
+    delayUs: random.logarithmic(200, 20_000),
+  });
+  const endUs = settings.hasFaults ? chaosEndUs(settings) : 0;
+  if (settings.hasFaults && settings["beginsInMemory"] === true) {
+    for (const target of nodes.filter(() => random.chance(600_000)))
+      crash(target, { when: { ...after("raft.import-begun", 0), target, count: 1 } });
+  }
+  for (let roundUs = SETUP_US; roundUs + ROUND_US <= endUs; roundUs += ROUND_US) {
+    const host = random.pick(nodes);
+    const outage = { atUs: roundUs + random.below(300_000), forUs: random.between(200_000, 500_000) };
+    const backUs = outage.atUs + outage.forUs;
+    faults.push(interrupt(random.pick([...CRASHES, "partition"]), host, outage));
+    for (let left = random.below(3); left > 0; left--) {
+      const name = random.pick(["sync", "sync-done", "rename-done", "unlink"]);
+      crash(host, { when: { on: "disk", name, target: host, afterUs: backUs, count: random.logarithmic(1, 12) } });
+    }
+    const when = after(random.pick(["raft.image-streaming", "raft.install-begun"]), backUs);
+    // A receiver that survives has to discard what it has when another snapshot arrives.
+    if (random.chance(400_000)) crash("leader", { when: { ...after("raft.image-streaming", backUs), delayUs: 0 } });
+    else crash("trigger", { when });
+    crash("trigger", { when: after(random.pick(random.pick([STORAGE_MARKS, marks])), roundUs) });
+    const atUs = roundUs + random.below(ROUND_US);
+    const onEngine = { hosts: [host], pathPrefix: folder, atUs };
+    if (random.chance(100_000)) crash("all", { atUs });
+    else if (random.chance(200_000))
+      faults.push({ kind: "disk-eio", ...onEngine, forUs: 200_000, perMillion: 100_000 });
+    else if (random.chance(150_000)) {
+      faults.push({ kind: "disk-rot", ...onEngine, forUs: 1, sectors: 4, bits: 8 });
+      if (random.chance(500_000)) crash(host, { atUs: atUs + 1 });
+    }
+  }
+  return { format: 1, faults };
+}
+
+const PATHS = {
+  "a snapshot is stored while it arrives": "raft.image-streaming",
+  "a partial snapshot is discarded": "raft.image-discarded",
+  "a follower gets entries that were compacted during its transfer": "raft.backlog-sent",
+  "a crash interrupts the installation of a snapshot": "raft.install-resumed",
+  "a crash interrupts a save": "raft.save-resumed",
+  "a snapshot file is imported into the engine": "raft.snapshot-imported",
+  "the engine compacts tables": "lsm.compaction-started",
+  "a crash interrupts a flush or compaction": "lsm.stray-table-found",
+};
+
+/** The value for `Watch.sometimes`. `own` has the system's further paths, each with the mark that shows it. */
+export function pathsReached(
+  { world }: Control,
+  system: string,
+  own: { readonly [path: string]: string },
+): { [name: string]: boolean } {
+  const count = (mark: string): number => world.properties.marks.get(mark) ?? 0;
+  return {
+    ...Object.fromEntries(
+      Object.entries({ ...PATHS, ...own }).map(([path, mark]) => [`${system}: ${path}`, count(mark) > 0]),
+    ),
+    [`${system}: a crash interrupts an import`]: count("raft.import-begun") > count("raft.snapshot-imported"),
+  };
+}
