@@ -1,10 +1,12 @@
-/** What the tap needs of the database that runs inside a program, which has no connection to decode. */
+/** What episodes need of the database that runs inside a program, which has no connection to decode. */
 import { sqliteOn, type Watcher } from "../runtime/guests/sqlite/databases.ts";
 import { RESULT_CODES, SqliteFailure } from "../runtime/guests/sqlite/failure.ts";
 import type { FileSystem } from "../sim/disk/file-system.ts";
 import type { Response } from "./kit/reader.ts";
 
 export type { Connection } from "../runtime/guests/sqlite/connection.ts";
+export { isSqliteFile as isEmbeddedFile } from "../runtime/guests/sqlite/images.ts";
+export { SqliteStore as EmbeddedStore } from "./sqlite/store.ts";
 export { SQLITE_ADVICE as EMBEDDED_ADVICE, sqliteStatement as embeddedStatement } from "./sqlite/statement.ts";
 export type { Watcher };
 

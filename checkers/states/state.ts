@@ -3,7 +3,7 @@ import type { PlainJson } from "../history.ts";
 
 export type Row = { readonly [field: string]: PlainJson };
 
-/** A table, a collection of documents, the Redis keys with one prefix, a file, or the calls to an outside service. */
+/** A table, a collection of documents, the keys with one prefix, a file, or the calls to an outside service. */
 export type Collection = {
   /** As results name it. Unique in a state. */
   readonly name: string;

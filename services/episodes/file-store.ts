@@ -2,7 +2,7 @@
 import { crc32 } from "node:zlib";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
-import { isSqliteFile } from "../../runtime/guests/sqlite/images.ts";
+import { isEmbeddedFile } from "../../servers/embedded.ts";
 import type { Advice } from "../../servers/kit/advice.ts";
 import { ALL, EMPTY, type Statement } from "../../servers/kit/statement.ts";
 import { readCache } from "../../sim/disk/file-data.ts";
@@ -60,7 +60,7 @@ export class FileStore implements Store<Files> {
   async read(): Promise<Files> {
     const files = new Map<string, Buffer>();
     eachFile(this.#system.names.root, "entries", (path, { data }) => {
-      if (NO_DATA.test(path) || isSqliteFile(this.#system, path)) return;
+      if (NO_DATA.test(path) || isEmbeddedFile(this.#system, path)) return;
       // An unread log is not restored, so it grows with every episode.
       if (this.#counts(path) || data.size <= UNREAD_BYTES_MAX)
         files.set(path, Buffer.from(readCache(data, 0, data.size)));

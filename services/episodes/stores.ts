@@ -1,4 +1,4 @@
-/** The stores of an application: one for each server, and two for each program: its files and its SQLite. */
+/** The stores of an application: one for each server, and two for each program: its files and its embedded database. */
 import { uniquelyNamed } from "../../checkers/states/state.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { SERVERS } from "../../servers/kinds.ts";
@@ -7,7 +7,7 @@ import type { Layout } from "../layout.ts";
 import { type FileContext, FileStore } from "./file-store.ts";
 import type { OutsideService } from "../outside/service.ts";
 import { OutsideStore } from "../outside/store.ts";
-import { SqliteStore } from "../../servers/sqlite/store.ts";
+import { EmbeddedStore } from "../../servers/embedded.ts";
 import type { Store, StoreContext } from "../../servers/store.ts";
 
 export function storesOf(
@@ -23,7 +23,7 @@ export function storesOf(
     if (!isServer(definition))
       return [
         new FileStore(context, filesOf(name), suffix),
-        withUniqueNames(new SqliteStore(context, filesOf(name), suffix), name, owners),
+        withUniqueNames(new EmbeddedStore(context, filesOf(name), suffix), name, owners),
       ];
     if (node === layout.outside) return [new OutsideStore(outside!)];
     const { store } = SERVERS[definition.server];

@@ -27,7 +27,7 @@ test("every page that a source file names exists", () => {
   const named = SOURCE_FOLDERS.flatMap((folder) =>
     fs.readdirSync(path.join(repository, folder), { recursive: true }).map((file) => `${folder}/${file}`),
   )
-    .filter((file) => /\.(tsx?|mjs)$/.test(file) && !/\.test\.|node_modules/.test(file))
+    .filter((file) => /\.(tsx?|mjs)$/.test(file) && !/\.test\.|node_modules|planted-import/.test(file))
     .flatMap((file) => [...readPage(file).matchAll(/\bdocs\/[\w/-]+\.md/g)].map(([page]) => ({ file, page })));
   expect(named.length).toBeGreaterThan(100);
   expect(named.filter(({ page }) => !fs.existsSync(path.join(repository, page)))).toEqual([]);
@@ -76,11 +76,11 @@ test("entry-points.md lists every export of the package, and no other", () => {
 });
 
 test("each message of troubleshooting.md has all its fixed parts in one source file", () => {
-  const sources = ["campaign", "checkers", "cli", "run", "runtime", "sim"]
+  const sources = ["campaign", "checkers", "cli", "run", "runtime", "servers", "services", "sim"]
     .flatMap((folder) =>
       fs.readdirSync(path.join(repository, folder), { recursive: true }).map((file) => `${folder}/${file}`),
     )
-    .filter((file) => file.endsWith(".ts") && !/\.(test|fixture)\.|node_modules|fixtures/.test(file))
+    .filter((file) => file.endsWith(".ts") && !/\.(test|fixture)\.|node_modules|fixtures|planted-import/.test(file))
     .map((file) => readPage(file).replace(/^\s*(\/\/|\/?\*).*$/gm, ""));
   const messages = firstColumnOf("docs/start/troubleshooting.md");
   const occurs = (message: string): boolean =>

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { LAYERS, layerOf, runLayerOf, SOURCE_FOLDERS } from "../../runtime/layers.ts";
+import { SERVER_NAMES } from "../../servers/kinds.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
 import { repository } from "../docs/pages.ts";
 import { DERIVED } from "./derived.ts";
@@ -83,6 +84,23 @@ test("systems import only types from checkers", () => {
     .flatMap((file) => read(`systems/${file}`).match(/^(import|export)[^;]*"[./]+checkers\/[^"]+";/gm) ?? []);
   expect(imports.length).toBeGreaterThan(4);
   expect(imports.filter((text) => !/^(import|export) type /.test(text))).toEqual([]);
+});
+
+test("the episode engine names no database, and imports no kind's folder", () => {
+  const names = [...SERVER_NAMES.filter((name) => name !== "http"), "sqlite", "pglite", "mariadb"];
+  const named = new RegExp(`${names.join("|")}|/servers/(?!kit/)\\w+/`, "i");
+  const lines = ["services/episodes", "checkers/states"]
+    .flatMap((folder) =>
+      fs.readdirSync(path.join(repository, folder), { recursive: true }).map((file) => `${folder}/${file}`),
+    )
+    .filter((file) => /(?<!\.test|\.fixture)\.ts$/.test(file))
+    .flatMap((file) =>
+      read(file)
+        .split("\n")
+        .map((line) => `${file}: ${line}`),
+    );
+  expect(lines.length).toBeGreaterThan(1_000);
+  expect(lines.filter((line) => named.test(line))).toEqual([]);
 });
 
 test("only code that can change a run belongs to the layer of a run", () => {
