@@ -4,8 +4,8 @@ import { CORE_SYSTEMS, coreReporter } from "../report/core-summary.ts";
 import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
 
-/** For each scenario. */
-const SEEDS = "8";
+/** For each scenario. Some seeds draw a run without faults, and this range has none of them. */
+const SEEDS = { range: "11..18", count: "8" };
 const BASE = "seedbed";
 
 /** Takes the flags of `campaign`, and differs only in its defaults. */
@@ -14,7 +14,7 @@ export async function startCommand(given: CampaignArguments): Promise<number> {
   const isCore = given.scenarios.length === 0 && !given.all && given.grep === undefined;
   const hasSeeds = given.seed.length > 0 || (given.seeds ?? given.until) !== undefined;
   // Exact seeds leave out the corpus, so that a clone and an installed package make the same runs.
-  const usual = given.base === undefined ? `1..${SEEDS}` : SEEDS;
+  const usual = given.base === undefined ? SEEDS.range : SEEDS.count;
   const seeds = isCore && !hasSeeds ? usual : given.seeds;
   const isExact = given.seed.length > 0 || seeds?.includes("..") === true;
   const args: CampaignArguments = {

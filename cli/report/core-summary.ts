@@ -1,4 +1,4 @@
-/** The output of `seedbed start`: a row for each core system, the verdict and what to try next, in 80 by 24 characters. */
+/** The output of `seedbed start`: a row for each core system, the verdict and what to try next, on one screen. */
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import type { RunLine } from "../../campaign/run-line.ts";

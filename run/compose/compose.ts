@@ -34,8 +34,8 @@ export type Composition = Pick<Scenario, (typeof OWN)[number] | (typeof SHARED)[
 type Refuse = (what: string) => never;
 
 /**
- * Returns a scenario in which every node runs the programs of all parts. Each part keeps its clients, workload, monitors,
- * checks and floor. Throws TypeError if the parts cannot run together.
+ * Returns a scenario in which every node runs the programs of all parts. Each part keeps its clients, workload,
+ * monitors, checks and floor. Throws TypeError if the parts cannot run together.
  */
 export function compose(composition: Composition): Scenario {
   const refuse: Refuse = (what) => {

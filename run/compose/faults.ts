@@ -12,7 +12,7 @@ export function composeFaults(parts: readonly Part[]): FaultPolicy {
   const each = <T>(settings: Settings, ask: (policy: FaultPolicy, own: Settings) => T | undefined): T[] =>
     parts.flatMap((part) => ask(part.scenario.faults, part.settings(settings)) ?? []);
   const handling = (kind: FaultKind): number => policies.filter((it) => it.selfQuarantined?.includes(kind)).length;
-  // A quarantine applies to the whole node, so a part that expects the node back cannot share it with one that does not.
+  // A quarantine applies to the whole node, so the parts must agree on whether the node comes back.
   const isAgreed = (kind: FaultKind): boolean =>
     !UNDETECTABLE_KINDS.includes(kind) || handling(kind) === 0 || handling(kind) === parts.length;
   const kinds = policies[0]!.kinds.filter((kind) => isAgreed(kind) && policies.every((it) => it.kinds.includes(kind)));

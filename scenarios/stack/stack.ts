@@ -33,7 +33,7 @@ const membership: Scenario = {
     // The bound on detection does not hold under clock-rho, and the protocol monitor knows no publisher.
     const scope = { judgesDetection: false, judgesProtocol: false, needsContacts: false };
     const watch = watchMembership(control, context, { ...options, ...scope });
-    // Half links are judged only in seconds of quiet after convergence, which would double the cost of a run.
+    // Half links are checked only in seconds of quiet after convergence, which would double the cost of a run.
     const monitors = (watch.monitors ?? []).filter(({ name }) => name !== "membership-half-links");
     return withBalancerMonitors(
       { ...watch, monitors, eventually: watch.silently ?? [] },

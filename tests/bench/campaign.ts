@@ -104,8 +104,8 @@ function start({ sides, folder }: Bench): void {
     timeOf(["npm", "run", "seedbed", "--", "--version"], checkout);
     return timeOf(["npm", "start", "--", "--out", fs.mkdtempSync(path.join(folder, "store-"))], checkout);
   });
-  compare("npm start", "s", times, ({ wall }) => wall, headline);
-  compare("npm start", "processor s", times, ({ processor }) => processor);
+  compare("npm start", "s", times, ({ wall }) => wall);
+  compare("npm start", "processor s", times, ({ processor }) => processor, headline);
 }
 
 function compare<T>(

@@ -98,7 +98,7 @@ function answerOf({ type, f, value, result, error }: HistoryEvent, invocation: H
   if (type !== "ok") return `${type}${error === undefined ? "" : `: ${show(error)}`}`;
   const said = result ?? value;
   // To a write nothing means that it was done; to a read, that nothing is there.
-  const isRead = f === "read" || f === "get";
+  const isRead = /(^|\/)(read|get)$/.test(f);
   const isDone = !isRead && (said === null || show(said) === show(invocation.value));
   return isDone ? "ok" : `-> ${show(said)}`;
 }
