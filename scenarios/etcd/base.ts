@@ -31,7 +31,7 @@ const TTL_US = 1_000_000;
 const STALLED_US = 1_500_000;
 
 /** Steps of the store on disk at which a fault may be injected. */
-export const ETCD_MARKS: readonly string[] = ["etcd.journal-written"];
+export const ETCD_MARKS: readonly string[] = ["etcd.journal-written", "etcd.database-filled"];
 
 export type EtcdVariant = {
   readonly name: string;

@@ -45,7 +45,13 @@ function scaledDown({ pageEntries, hasInputChecks }: EtcdContext["settings"]): {
   raft: Partial<RaftOptions>;
 } {
   return {
-    disk: { pageEntries, pieceBytes: 64 * pageEntries, batchBytes: 512 * pageEntries, level0Tables: 2 },
+    disk: {
+      pageEntries,
+      pieceBytes: 64 * pageEntries,
+      batchBytes: 512 * pageEntries,
+      cacheBytes: 256 * pageEntries,
+      level0Tables: 2,
+    },
     // The checks of Raft's inputs model none of these.
     raft: hasInputChecks
       ? {}

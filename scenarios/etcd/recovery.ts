@@ -54,7 +54,12 @@ const RECOVERY: EtcdVariant = {
   node: (_name, context) => (context.settings.hasRepair ? null : (host) => runMember(host, context)),
   operations: largeOperations,
   kinds: RECOVERY_KINDS,
-  plan: (random, context) => recoveryPlan(random, context, { marks: ETCD_MARKS, folder: STORE_DIRECTORY }),
+  plan: (random, context) =>
+    recoveryPlan(random, context, {
+      marks: ETCD_MARKS,
+      engine: STORE_DIRECTORY,
+      others: ["/raft", "/etcd", `${STORE_DIRECTORY}/current`],
+    }),
   watch: (control, context, options) =>
     combineWatches(watchMembers(control, context, options), {
       eventually: [tidy(control, context)],

@@ -24,11 +24,18 @@ export const RECOVERY_KINDS: readonly FaultKind[] = ["kill", "power-loss", "part
 const ROUND_US = 1_000_000;
 const CRASHES = ["kill", "power-loss"] as const;
 
-/** `marks` are the system's own steps, and `folder` is the prefix of its engine's files. */
+type Targets = {
+  /** The system's own steps. */
+  readonly marks: readonly string[];
+  /** Path prefixes of its engine, and of its other files. */
+  readonly engine: string;
+  readonly others: readonly string[];
+};
+
 export function recoveryPlan(
   random: Random,
   { nodes, settings }: ScenarioContext,
-  { marks, folder }: { readonly marks: readonly string[]; readonly folder: string },
+  { marks, engine, others }: Targets,
 ): unknown {
   const faults: object[] = [];
   const crash = (host: string, time: { readonly atUs: number } | { readonly when: When }): unknown =>
@@ -58,16 +65,18 @@ export function recoveryPlan(
     // A receiver that survives has to discard what it has when another snapshot arrives.
     if (random.chance(400_000)) crash("leader", { when: { ...after("raft.image-streaming", backUs), delayUs: 0 } });
     else crash("trigger", { when });
-    crash("trigger", { when: after(random.pick(random.pick([STORAGE_MARKS, marks])), roundUs) });
+    crash("trigger", { when: after(random.pick(random.pick([STORAGE_MARKS, marks, marks])), roundUs) });
     const atUs = roundUs + random.below(ROUND_US);
-    const onEngine = { hosts: [host], pathPrefix: folder, atUs };
     if (random.chance(100_000)) crash("all", { atUs });
     else if (random.chance(200_000))
-      faults.push({ kind: "disk-eio", ...onEngine, forUs: 200_000, perMillion: 100_000 });
-    else if (random.chance(150_000)) {
-      faults.push({ kind: "disk-rot", ...onEngine, forUs: 1, sectors: 4, bits: 8 });
-      if (random.chance(500_000)) crash(host, { atUs: atUs + 1 });
-    }
+      faults.push({ kind: "disk-eio", hosts: [host], pathPrefix: engine, atUs, forUs: 200_000, perMillion: 100_000 });
+  }
+  // Late, because the monitors do not read a damaged disk.
+  if (endUs >= SETUP_US + ROUND_US && random.chance(500_000)) {
+    const [host, atUs] = [random.pick(nodes), endUs - random.between(ROUND_US / 2, ROUND_US)];
+    const pathPrefix = random.pick(random.pick([[engine], others]));
+    faults.push({ kind: "disk-rot", hosts: [host], pathPrefix, atUs, forUs: 1, sectors: 8, bits: 8 });
+    crash(host, { atUs: atUs + (pathPrefix === engine ? random.pick([1, 400_000]) : 1) });
   }
   return { format: 1, faults };
 }

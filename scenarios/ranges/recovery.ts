@@ -3,7 +3,7 @@ import type { Scenario, Watch } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { collectionServices } from "../../systems/ranges/collections/index.ts";
 import { PREFIXES } from "../../systems/ranges/keys.ts";
-import { FOLDER } from "../../systems/ranges/registry.ts";
+import { FOLDER, REGISTRY_PATH } from "../../systems/ranges/registry.ts";
 import { pathsReached, RECOVERY_KINDS, recoveryPlan } from "../raft/recovery-plan.ts";
 import { rangesScenario } from "./cluster.ts";
 import { listed } from "./index.ts";
@@ -20,6 +20,7 @@ const PATHS = {
   "a boot removes the files of an unrecorded replica": "ranges.orphan-removed",
   "a boot verifies an engine that has failed": "ranges.engine-verified",
   "a node replaces its damaged engine": "ranges.engine-damaged",
+  "a node replaces its damaged registry": "ranges.registry-damaged",
 };
 
 export const rangesRecovery: Scenario = rangesScenario({
@@ -55,7 +56,8 @@ export const rangesRecovery: Scenario = rangesScenario({
   operations: (random, context) => kvOperations(random, context, { get: 2, put: 10, cas: 1, delete: 3, scan: 1 }),
   kinds: RECOVERY_KINDS,
   marks: MARKS,
-  plan: (random, context) => recoveryPlan(random, context, { marks: MARKS, folder: `${FOLDER}/engine-` }),
+  plan: (random, context) =>
+    recoveryPlan(random, context, { marks: MARKS, engine: `${FOLDER}/engine-`, others: [FOLDER, REGISTRY_PATH] }),
   watch: watchStorage,
   operationsMin: 15,
 });

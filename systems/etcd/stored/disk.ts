@@ -79,6 +79,7 @@ export class StoreDisk {
       commit: async (position) => {
         const database = await open();
         await database.commit([], { position, size, lastEvent, journal: 0 });
+        this.#host.mark("etcd.database-filled");
         await writeCurrent(this.#host, number);
         const replaced = this.#current;
         this.#current = database;
