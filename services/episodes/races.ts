@@ -1,5 +1,5 @@
 /** Holds A at each of its messages while B runs, and compares with the serial orders: `as-if-serial` and `no-new-errors`. */
-import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { methodOf, namesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./bench.ts";
 import { anomalyOf, errorOf } from "./causes.ts";
 import { comparisonAfter } from "./comparison.ts";
@@ -171,7 +171,8 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
   const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a race", context));
   const isSelf = pair.other.request === bench.step.request;
   const again = pair.other.as === bench.step.as ? "twice" : "from two accounts";
-  const routes = isSelf ? `${bench.route} ${again}` : `${bench.route} and ${routeOfStep(pair.other)}`;
+  const [own, other] = [bench.step, pair.other].map((step) => namesOf(step).join(", "));
+  const routes = isSelf && own === other ? `${own} ${again}` : `${own} and ${other}`;
   if (mismatch !== null) {
     // An earlier episode may have emptied the pool, for example. `race` then repeats them with a boot for each.
     if (!bench.alwaysBoots && !bench.isAsUsual(await bench.execute(bench.once.script))) return;
