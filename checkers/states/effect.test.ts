@@ -79,6 +79,13 @@ test("a time may differ as far as the clock does, and not at all if it does not 
   fc.assert(property, { seed: 3 });
 });
 
+test("a time with jitter may be any time, but not null", () => {
+  const state = (at) => [users({ id: 1, at })];
+  const references = [state(NOW_MS + 900_001), state(NOW_MS + 300_001)];
+  expect(difference(state(NOW_MS), references, state(NOW_MS))).toBeNull();
+  expect(difference(state(NOW_MS), references, state(null))).not.toBeNull();
+});
+
 test("a refreshed time alone is no difference, and one that a stale write has undone is", () => {
   const state = (seenAt, bio) => [users({ id: 1, seenAt, bio })];
   const [old, references] = [state(NOW_MS, "a"), (bio) => [0, 1].map((run) => state(clockOf(run), bio))];

@@ -65,7 +65,7 @@ export function effectOf({ before, after, changed, span }: Change, { noise, isIg
         if (each !== null && isGenerated(at)) return wasThere(collection, at, each) ? "<old>" : "<new>";
         const ms = noise.clocks.has(at) ? timeOf(each, span) : undefined;
         if (ms === undefined) return each;
-        times.push([at, ms]);
+        if (!noise.irregular.has(at)) times.push([at, ms]);
         return "<time>";
       });
       return [[field, masked]];

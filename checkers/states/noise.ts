@@ -23,6 +23,8 @@ export class Noise {
   readonly collections: Set<string> = new Set();
   /** The places of times that follow the clock. */
   readonly clocks: Set<string> = new Set();
+  /** Those among them that were seen to differ by more, as with jitter or a timer. Any time is right there. */
+  readonly irregular: Set<string> = new Set();
   /** The places of texts in which only some words differ. Each word has the place "…#0", "…#1" and so on. */
   readonly texts: Set<string> = new Set();
   /** The columns that have any such place. */
@@ -114,14 +116,15 @@ export class Noise {
 
   #sample(name: string, [row, twin]: readonly [Row, Row], [one, other]: readonly (Span | undefined)[]): void {
     const places = new Set<string>();
-    const followsClock = (x: number | undefined, y: number | undefined): boolean =>
-      x !== undefined &&
-      y !== undefined &&
-      (one === undefined || agree([x, one], [y, other!]) || agree([y, other!], [x, one]));
     const compare = (x: PlainJson | undefined, y: PlainJson | undefined, place: string, column: string): void => {
       if (x === y) return;
-      if (followsClock(timeOf(x, other), timeOf(y, other))) this.#addClock(place, column);
-      else if (Array.isArray(x) && Array.isArray(y) && x.length === y.length) {
+      const [xMs, yMs] = [timeOf(x, other), timeOf(y, other)];
+      if (xMs !== undefined && yMs !== undefined) {
+        this.#addClock(place, column);
+        if (one === undefined || agree([xMs, one], [yMs, other!]) || agree([yMs, other!], [xMs, one])) return;
+        this.irregular.add(place);
+        this.columns.set(column, "generated");
+      } else if (Array.isArray(x) && Array.isArray(y) && x.length === y.length) {
         for (const [i, each] of x.entries()) compare(each, y[i], `${place}[]`, column);
       } else if (isObject(x) && isObject(y) && Object.keys(x).length === Object.keys(y).length) {
         const [own, others] = [Object.keys(x), Object.keys(y)];

@@ -43,8 +43,14 @@ export function anomalyOf(
   if (inserted.length > missing.filter(({ isAdded }) => isAdded).length && isDuplicate && isSelf)
     return as(isOfTotal ? "staleTotal" : "duplicate", `duplicate rows in ${namesOf(inserted)}`);
   const isLost = missing.some((each) => each.isAdded && (isKeyValue || counterpartOf(each, effect) !== undefined));
-  if (inserted.length > 0 && !isLost)
-    return as(isOfTotal ? "staleTotal" : "strayRows", `rows in ${places} that no serial order leaves`);
+  if (inserted.length > 0 && !isLost) {
+    const cause = `rows in ${places} that no serial order leaves`;
+    // The requests create the row and then update it.
+    const isUpdated = !isOneRefused && inserted.every((each) => counterpartOf({ ...each, isAdded: false }, missing));
+    return isUpdated
+      ? { ...as("lostUpdate", `a lost update of ${route} in ${places}`), cause }
+      : as(isOfTotal ? "staleTotal" : "strayRows", cause);
+  }
   const isDeleted = (each: (typeof missing)[number]): boolean =>
     !each.isAdded && counterpartOf(each, effect) === undefined;
   if (effect.some(isDeleted) && !missing.some(({ isAdded }) => isAdded) && extra.some(({ isAdded }) => isAdded))

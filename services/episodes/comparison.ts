@@ -78,9 +78,9 @@ function excuseOf(event: Event, { bench }: Context, collection: Collection, fiel
   const { profiles, flow, step, profile } = bench;
   const isRepeat = event === "a repeated request";
   if (collection.isJobs === true) return event === "an outage" ? null : "their number depends on the workers' timing";
-  // A write with a trigger is unknown. That the trigger may read the audit trail which it fills matters only in a race.
+  // A trigger makes a write unknown, which does not make it a reader of every log. It may check its own table in a race.
   const counts = ({ statement: { reads, writes } }: Profile["requested"][number]): boolean =>
-    event === "a race" || writes.length === 0 || isAmong(reads, collection);
+    writes.length === 0 || isAmong(reads, collection) || (event === "a race" && isAmong(writes, collection));
   const isReadBy = ({ requested }: Profile): boolean => mayRead(requested.filter(counts), collection);
   const isNamed =
     field === null
