@@ -60,7 +60,7 @@ describe.runIf(hasMysql)("an application", () => {
       await runScript(host, { host: "db", port: 3306 }, `${script}${order}`);
       const store = new MysqlStore(
         { host, hasOpenTransaction: () => false, onGap: () => {} },
-        { name: "db", port: 3306 },
+        { address: { host: "db", port: 3306 } },
       );
       const before = await store.read();
       await client.ask(`${order}; UPDATE kinds SET ratio = 1, id = 0`);
