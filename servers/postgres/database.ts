@@ -1,6 +1,6 @@
 /** Reads and restores the tables of one database, on any engine of Postgres. */
 import type { Collection } from "../../checkers/states/state.ts";
-import { encoded, message, PROTOCOL_3_0 } from "./wire.ts";
+import { encoded, message, messagesIn, PROTOCOL_3_0 } from "./wire.ts";
 import { Fields } from "./decoder.ts";
 import type { ServerNode } from "../kind.ts";
 import { STORE_CLIENT } from "./real/catalog.ts";
@@ -241,14 +241,6 @@ function insertOf({ table: { path, generated }, columns, rows }: Contents): stri
 
 export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
-}
-
-function* messagesIn(bytes: Buffer): Generator<readonly [type: string, start: number, end: number]> {
-  for (let at = 0; at + 5 <= bytes.length && at + 1 + bytes.readInt32BE(at + 1) <= bytes.length; ) {
-    const end = at + 1 + Math.max(4, bytes.readInt32BE(at + 1));
-    yield [String.fromCharCode(bytes[at]!), at + 5, end];
-    at = end;
-  }
 }
 
 /** The result of each statement, or the message of an error. Undefined until the server is ready again. */

@@ -1,5 +1,5 @@
 /** A minimal client for Postgres's simple query protocol, for invariants and setup files. */
-import { decoded, encoded, fieldOf, message, PROTOCOL_3_0 } from "./wire.ts";
+import { decoded, encoded, fieldOf, message, messagesIn, PROTOCOL_3_0 } from "./wire.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import { Fields } from "./decoder.ts";
 import { exchange } from "../kit/exchange.ts";
@@ -45,15 +45,12 @@ export function parsePostgresAnswer(bytes: Buffer): PostgresAnswer | undefined {
 export function repliesIn(bytes: Buffer, count: number = 1, endsAtError: boolean = false): Reply[] | undefined {
   const replies: Reply[] = [];
   let reply: Reply = { columns: [], rows: [] };
-  for (let at = 0; at + 5 <= bytes.length; ) {
-    const end = at + 1 + Math.max(4, bytes.readInt32BE(at + 1));
-    if (end > bytes.length) break;
-    const type = String.fromCharCode(bytes[at]!);
-    const body = bytes.subarray(at + 5, end);
+  for (const [type, start, end] of messagesIn(bytes)) {
+    const body = bytes.subarray(start, end);
     if (type === "T") reply.columns = new Fields(body).columns();
     if (type === "D") reply.rows.push(new Fields(body).row());
     if (type === "E") {
-      const field = (code: string): string => decoded(fieldOf(bytes.subarray(at, end), code));
+      const field = (code: string): string => decoded(fieldOf(bytes.subarray(start - 5, end), code));
       reply.error = { code: field("C"), text: field("M") || "unknown error" };
       if (endsAtError || field("S") === "FATAL") return [...replies, reply];
     }
@@ -61,7 +58,6 @@ export function repliesIn(bytes: Buffer, count: number = 1, endsAtError: boolean
       if (replies.push({ ...reply, isIdle: String(body) === "I" }) === count) return replies;
       reply = { columns: [], rows: [] };
     }
-    at = end;
   }
   return undefined;
 }

@@ -89,10 +89,11 @@ export class Framer {
   }
 }
 
-/** The complete messages at the start of `bytes`. Throws RangeError for an invalid length. */
-export function messagesIn(bytes: Buffer): Buffer[] {
-  const [framer, messages]: [Framer, Buffer[]] = [new Framer(), []];
-  framer.add(bytes);
-  for (let next = framer.next(); next !== null; next = framer.next()) messages.push(next);
-  return messages;
+/** The complete messages of a server's reply, each with the offsets of its body. */
+export function* messagesIn(bytes: Buffer): Generator<readonly [type: string, start: number, end: number]> {
+  for (let at = 0; at + 5 <= bytes.length && at + 1 + bytes.readInt32BE(at + 1) <= bytes.length; ) {
+    const end = at + 1 + Math.max(4, bytes.readInt32BE(at + 1));
+    yield [String.fromCharCode(bytes[at]!), at + 5, end];
+    at = end;
+  }
 }

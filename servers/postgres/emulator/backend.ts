@@ -28,7 +28,7 @@ export class Backend {
     if (typeOf(message) === "Q") this.statementOwners.delete("");
     const parts: Buffer[] = [];
     await this.#database.execProtocolRawStream(message, { onRawData: (bytes) => parts.push(Buffer.from(bytes)) });
-    return messagesIn(Buffer.concat(parts));
+    return framesOf(Buffer.concat(parts));
   }
 
   /** Only outside of a client's transaction. Returns the first column of each row; throws PostgresError. */
@@ -44,4 +44,8 @@ export class Backend {
     // The first aborts what has had no Sync yet. After an error it is skipped up to a Sync, and the second one counts.
     for (const message of [ROLLBACK, SYNC, ROLLBACK]) await this.execute(message);
   }
+}
+
+function framesOf(reply: Buffer): Buffer[] {
+  return Array.from(messagesIn(reply), ([, start, end]) => reply.subarray(start - 5, end));
 }
