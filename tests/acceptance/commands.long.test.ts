@@ -15,7 +15,7 @@ function workingFolder(name: string, page: string): Project {
   for (const shipped of ["docs", "tla"])
     fs.symlinkSync(path.join(project.folder, "node_modules/seedbed", shipped), path.join(folder.folder, shipped));
   for (const { info, text } of blocksOf(page)) {
-    const file = /^ts (\S+)$/.exec(info)?.[1];
+    const file = /^(?:ts|json) (\S+)$/.exec(info)?.[1];
     if (file !== undefined) folder.write({ [file]: text });
   }
   return folder;
