@@ -1,5 +1,5 @@
 /** Hosts with a cluster key on loopback, and a relay between them. tests/conformance has the ordinary connections. */
-import { createHash, hkdfSync } from "node:crypto";
+import { hkdfSync } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import * as net from "node:net";
@@ -11,7 +11,7 @@ import type { HostOptions } from "../options.ts";
 import { keysOf } from "./keys.ts";
 import { KIND, kindOf, seal } from "./packets.ts";
 
-const [KEY, OTHER] = ["a", "b"].map((letter) => createHash("sha256").update(letter).digest("hex"));
+const [KEY, OTHER] = ["a", "b"].map((letter) => letter.repeat(32));
 /** As version 1 of the protocol sends it, under KEY. */
 const HELLO =
   "xVsBAQCpCjpdEP4oNzf2shU/2qKyk85qZkYvm+sDRDnm+gBUCe5jkKXCufS34GKimEnB0V0RgaqL9ut+AAWMU18fJSYCM2rxzQpipt95LMEGToss" +
@@ -32,7 +32,8 @@ async function member(name: string, options: Partial<HostOptions> = {}) {
   const opened = await openClientHost({
     name,
     clusterKey: KEY,
-    onLog: ({ message }) => warnings.push(message),
+    // keys.test.ts has the warning about these keys.
+    onLog: ({ message }) => message.includes("looks weak") || warnings.push(message),
     ...options,
   });
   onTestFinished(async () => expect(await opened.close()).toMatchObject({ kind: "stopped" }));
@@ -354,7 +355,7 @@ describe("cluster keys", () => {
     ]) {
       const { code, message } = await openClientHost({ clusterKey: clusterKey as string }).catch((error) => error);
       expect([code, message]).toEqual(["options", expect.stringMatching(`${problem}.*openssl rand`)]);
-      expect(message).not.toMatch(new RegExp(`hunter|${KEY}`));
+      expect(message).not.toMatch(/hunter|aaa/);
     }
   });
 });
