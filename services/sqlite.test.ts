@@ -10,8 +10,10 @@ function bank(request, env = {}, more = {}) {
 
 const failures = ({ properties }) => properties.filter(({ verdict }) => verdict !== "valid");
 
-async function episodesOf(request, env) {
-  const result = await run(bank(request, env, { episodes: true }).episodes.scenarioOf(1), { seed: "episodes/1" });
+async function episodesOf(request, env, more = {}) {
+  const result = await run(bank(request, env, { episodes: true, ...more }).episodes.scenarioOf(1), {
+    seed: "episodes/1",
+  });
   expect(failures(result).filter(({ verdict }) => verdict === "unknown")).toEqual([]);
   return result.episodes;
 }
@@ -34,6 +36,13 @@ test.each([
   expect(findings.map(({ accept }) => accept)).toEqual(found);
   if (request.includes("users")) expect([findings[0].steps[0].who, findings[0].steps[1].who]).toEqual(["A", "B"]);
   expect(await episodesOf(request, { MODE, FIXED: "1" })).toMatchObject({ findings: [], gaps: [] });
+});
+
+test("an overdraft is named as a stale check, and its cause accepts it too", async () => {
+  const [{ title, cause }] = (await episodesOf("POST /withdrawals", {})).findings;
+  expect(title).toBe("POST /withdrawals twice at once: a check in accounts that both requests passed");
+  expect(cause).toBe("a lost update of POST /withdrawals in accounts");
+  expect((await episodesOf("POST /withdrawals", {}, { accept: [`as-if-serial: ${cause}`] })).findings).toEqual([]);
 });
 
 const settings = { chaosUs: 6_000_000, clients: 2 };

@@ -13,6 +13,8 @@ export type Statement = {
   readonly isUnknown: boolean;
   /** Other names that the server's catalogue may define, such as functions. Present if the catalogue has to be consulted. */
   readonly names?: readonly string[];
+  /** What only foreign keys have added to the lists. */
+  readonly implied?: readonly string[];
 };
 
 /**
@@ -85,6 +87,7 @@ export function resolverOf(catalog: readonly CatalogEntry[]): (statement: Statem
       ...statement,
       reads: [...new Set([...reads, ...names.filter(is("table")), ...parents])],
       writes,
+      implied: [...writes, ...parents].filter((name) => !reads.includes(name) && !statement.writes.includes(name)),
       isUnknown,
     };
   };

@@ -1,6 +1,6 @@
 /** What a statement of Postgres uses, from its syntax tree, and the query for the catalogue that completes it. */
 import type { A_Expr, ColumnRef, CommonTableExpr, FuncCall, InsertStmt, Node, RangeVar } from "libpg-query";
-import { ALL, combined, EMPTY, HOUSEKEEPING, type Statement, UNKNOWN, wordsOf } from "../kit/statement.ts";
+import { ALL, combined, EMPTY, HOUSEKEEPING, mayWrite, type Statement, UNKNOWN, wordsOf } from "../kit/statement.ts";
 import { parseSql } from "./parser.ts";
 
 /** The first OID of an object that is not built in. */
@@ -67,8 +67,9 @@ function statementOf(node: Node): Statement {
   const [type = ""] = Object.keys(node);
   const statement = usesOf(node);
   if (type !== "SelectStmt") return WRITES.has(type) ? statement : { ...statement, isUnknown: true };
-  const isConstant = [...statement.reads, ...statement.writes, ...statement.names!].every((name) => name === "version");
-  return isConstant && statement.reads.length === 0 && !statement.isUnknown ? HOUSEKEEPING : statement;
+  const usesData =
+    statement.reads.length > 0 || mayWrite(statement) || statement.names!.some((name) => name !== "version");
+  return usesData ? statement : HOUSEKEEPING;
 }
 
 function usesOf(root: Node): Statement {

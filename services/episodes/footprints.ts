@@ -9,7 +9,8 @@ export function isAmong(places: readonly string[], { name, word = name }: Collec
 
 /** For display: an unknown statement may use more than it names. */
 export function uses({ statement }: Message, collection: Collection): boolean {
-  return isAmong(statement.reads, collection) || isAmong(statement.writes, collection);
+  const { reads, writes, implied = [] } = statement;
+  return isAmong([...reads, ...writes], collection) && !isAmong(implied, collection);
 }
 
 /** A program can use its files synchronously, which is no message. */

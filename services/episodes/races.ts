@@ -43,9 +43,12 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   // B may have changed what the programs keep in memory, such as a session.
   const mayBeSpoiled = unreached > 0 || methodOf(pair.other) !== "GET";
   if (!alwaysBoots && !context.isDone() && mayBeSpoiled && !bench.isAsUsual(await bench.execute(bench.once.script))) {
+    // A B without messages, such as a logout, is not worth a boot for each hold.
+    const isSilent = raced + unreached === 0 && messagesOf(await bench.reference(pair.alone)).length === 0;
     bench.alwaysBoots = true;
     bench.forgetReferences();
-    ({ raced, unreached } = await raceAll(context, pair, true));
+    if (isSilent) context.onGap(`races with ${routeOfStep(pair.other)}, which changes only memory: use --exhaustive`);
+    else ({ raced, unreached } = await raceAll(context, pair, true));
     bench.reboot();
   }
   for (let i = 0; i < raced; i++) context.onSchedule("as-if-serial", "no-new-errors");

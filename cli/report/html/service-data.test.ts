@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { shownStatement } from "../../../servers/shown.ts";
 import { OVERWRITES } from "../story/lost-update.ts";
 import { pollingIn } from "./polling.ts";
 import { expiredLockPage } from "./service.fixture.ts";
@@ -34,6 +35,7 @@ test.each([
   const exchanges = Array.from({ length: count }, (_, i) => ({
     record: { host, data: { to: "db" } },
     request: request.replace("#", `${i}`),
+    statement: shownStatement(request.startsWith("SELECT") ? "postgres" : "redis", request),
     response: response.replace("#", `${i}`),
   }));
   expect(pollingIn(exchanges, new Set(["c1"])).size).toBe(expected);
