@@ -140,10 +140,13 @@ export class Relay {
 
   #watchIdle(delayUs: number, isConfirming: boolean): void {
     const { host, options } = this.#parts;
+    const sinceUs = host.clock.monotonicUs();
     this.#idleTimer = host.timers.after(delayUs, () => {
       const leftUs = this.#activeUs + options.idleUs - host.clock.monotonicUs();
       if (leftUs > 0) this.#watchIdle(leftUs, false);
       else if (!isConfirming) this.#watchIdle(CONFIRM_US, true);
+      // A late confirmation follows another pause. The delay doubles, so that a process that always lags gets past it.
+      else if (host.clock.monotonicUs() - sinceUs > 2 * delayUs) this.#watchIdle(2 * delayUs, true);
       else {
         host.mark("proxy.idle");
         this.abort();
