@@ -4,7 +4,7 @@ import { ReseedMonitor } from "./reseed-monitor.ts";
 import { StepsMonitor } from "./steps-monitor.ts";
 
 const peerUrlOf = ({ number }) => `url-${number}`;
-const RULES = { size: 3, reseedTimeoutUs: 10, replaceTimeoutUs: 10, fenceTimeoutUs: 10, peerUrlOf };
+const RULES = { size: 3, revisionBump: 100, reseedTimeoutUs: 10, replaceTimeoutUs: 10, fenceTimeoutUs: 10, peerUrlOf };
 
 const task = (number, generation = 1) => ({ number, agent: `a${number}`, session: 1, generation });
 const started = (of, kind = "join") => ["supervisor.started", { task: of, start: { kind } }];
@@ -80,7 +80,7 @@ const lost = (nowUs) => [
   ...round(nowUs, [], null, [1, 2]),
   decided("voter† voter† voter", { isFencing: true }),
 ];
-function seeded(revision) {
+function seeded(revision, bump = RULES.revisionBump) {
   const [, state] = decided("retired† retired† retired†");
   const tasks = [...state.tasks, { ...SEED, role: "voter", source: 3, hasEnded: false }];
   const fenced = [ends(3), ...stopped(3), decided("voter† voter† voter†", { isFencing: true })];
@@ -88,7 +88,7 @@ function seeded(revision) {
     ...fenced,
     ["supervisor.decided", { ...state, generation: 2, tasks }],
     started(SEED, "reseed"),
-    applied(4, 1, revision),
+    applied(4, 1, revision + bump),
   ];
 }
 const unanswered = [1, 2].map((number) => command({ call: "stop", task: task(number) }));
@@ -118,6 +118,7 @@ test.each([
   ],
   ["a reseed begins after only 4 µs", lost(5)],
   ["a voter of a cluster whose quorum is alive", [command({ call: "destroy", task: task(2) })]],
+  ["the reseed must add 100", [...lost(20), ...stopped(1), ...stopped(2), ...seeded(2, 0)]],
   ["task 1 had revision 2", [...lost(20), ...stopped(1), ...seeded(1)]],
   ["task 1 had revision 2 and was reachable", [...lost(20), ...unanswered, ...round(25), ...seeded(1)]],
   ["without waiting for task 1", [...lost(20), ...seeded(2)]],

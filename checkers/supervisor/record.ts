@@ -70,6 +70,8 @@ export type SupervisorRecords = {
 export type SupervisorRules = {
   readonly size: number;
   readonly reseedTimeoutUs: number;
+  /** What a reseed must add to the revision for each generation since that of its source. */
+  readonly revisionBump: number;
   readonly replaceTimeoutUs: number;
   readonly fenceTimeoutUs: number;
   readonly peerUrlOf: (task: TaskRecord) => string;

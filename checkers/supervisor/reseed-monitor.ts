@@ -1,4 +1,4 @@
-/** A reseed needs a lost quorum and the timeout, keeps what reachable survivors had, and has one seed. */
+/** A reseed needs a lost quorum and the timeout, keeps what reachable survivors had, bumps the revision, and has one seed. */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { Fleet } from "./fleet.ts";
 import type { PlacedRecord, StateRecord, SupervisorRecords, SupervisorRules } from "./record.ts";
@@ -15,7 +15,12 @@ type Boot = {
 };
 
 /** What a new cluster must begin with, and who had it. */
-type Debt = { readonly revision: number; readonly holder: number; readonly source: number | null };
+type Debt = {
+  readonly revision: number;
+  readonly holder: number;
+  readonly generation: number | null;
+  readonly source: number | null;
+};
 
 /** Since the last answer to a request to stop, or else since the first request. */
 function silenceOf(number: number, { nowUs, askedUs, answeredUs }: Boot): number {
@@ -71,10 +76,15 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
       const debt = this.#debts.get(generation);
       this.#debts.delete(generation);
       const first = data.revision - (data.kind === "put" ? 1 : 0);
-      if (debt === undefined || first >= debt.revision || this.#fleet.runOf(debt.source ?? 0)?.isHarmed === true)
-        return;
+      if (debt === undefined || this.#fleet.runOf(debt.source ?? 0)?.isHarmed === true) return;
+      // The bump must not pass for writes that were kept.
+      const bump = debt.source === null ? 0 : this.#rules.revisionBump * (generation - (debt.generation ?? generation));
+      if (first >= debt.revision + bump) return;
       const had = `task ${debt.holder} had revision ${debt.revision} and was reachable`;
-      this.#fail(`cluster ${generation} begins at revision ${first}, but ${had}.`, moment);
+      this.#fail(
+        `cluster ${generation} begins at revision ${first}, but ${had}, and the reseed must add ${bump}.`,
+        moment,
+      );
     },
   };
 
@@ -129,7 +139,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
     // A later cluster has replaced an earlier one even if it began with less.
     const latest = Math.max(...tasks.filter(({ number }) => this.#hasLog(number)).map((task) => task.generation));
     const [most] = held.filter(({ generation }) => generation >= latest).sort((a, b) => b.revision - a.revision);
-    return most ?? { revision: 0, holder: 0 };
+    return most ?? { revision: 0, holder: 0, generation: null };
   }
 
   #hasLog(number: number): boolean {

@@ -35,7 +35,7 @@ export function watchSupervisor(
 ): Watch {
   const { settings, nodes } = context;
   const fleet = new Fleet();
-  const rules = { ...settings, peerUrlOf };
+  const rules = { ...settings, peerUrlOf, revisionBump: 1_000_000_000 };
   const seen = {
     view: null as ViewRecord | null,
     tasks: 0,
