@@ -6,6 +6,7 @@ import { type Changed, updatesOf } from "../../checkers/states/change.ts";
 import type { Masks } from "../../checkers/states/effect.ts";
 import type { Noise } from "../../checkers/states/noise.ts";
 import type { Collection } from "../../checkers/states/state.ts";
+import { ALL } from "../../servers/kit/statement.ts";
 import { isKeyed, methodOf } from "../flows/flow.ts";
 import type { Mismatch } from "./bench.ts";
 import type { Context } from "./episode.ts";
@@ -78,9 +79,15 @@ function excuseOf(event: Event, { bench }: Context, collection: Collection, fiel
   const { profiles, flow, step, profile } = bench;
   const isRepeat = event === "a repeated request";
   if (collection.isJobs === true) return event === "an outage" ? null : "their number depends on the workers' timing";
+  // A script names no table, and may read all data of its server.
+  const servers = (): string[] =>
+    profiles.flatMap(({ messages }) => messages.filter((each) => uses(each, collection)).map(({ to }) => to));
   // A trigger makes a write unknown, which does not make it a reader of every log. It may check its own table in a race.
-  const counts = ({ statement: { reads, writes } }: Profile["requested"][number]): boolean =>
-    writes.length === 0 || isAmong(reads, collection) || (event === "a race" && isAmong(writes, collection));
+  const counts = ({ to, statement: { reads, writes } }: Profile["requested"][number]): boolean =>
+    (writes.includes(ALL) && (servers().length === 0 || servers().includes(to))) ||
+    writes.length === 0 ||
+    isAmong(reads, collection) ||
+    (event === "a race" && isAmong(writes, collection));
   const isReadBy = ({ requested }: Profile): boolean => mayRead(requested.filter(counts), collection);
   const isNamed =
     field === null

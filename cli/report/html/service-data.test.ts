@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { shownStatement } from "../../../servers/shown.ts";
+import { postgresStatement } from "../../../servers/postgres/statement.ts";
+import { redisStatement } from "../../../servers/redis/statement.ts";
 import { OVERWRITES } from "../story/lost-update.ts";
 import { pollingIn } from "./polling.ts";
 import { expiredLockPage } from "./service.fixture.ts";
@@ -35,7 +36,7 @@ test.each([
   const exchanges = Array.from({ length: count }, (_, i) => ({
     record: { host, data: { to: "db" } },
     request: request.replace("#", `${i}`),
-    statement: shownStatement(request.startsWith("SELECT") ? "postgres" : "redis", request),
+    statement: request.startsWith("SELECT") ? postgresStatement(request) : redisStatement(request.split(" ")),
     response: response.replace("#", `${i}`),
   }));
   expect(pollingIn(exchanges, new Set(["c1"])).size).toBe(expected);
