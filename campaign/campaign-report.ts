@@ -117,7 +117,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
 }
 
 function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusion): ScenarioReport {
-  const { routes, episodes } = plan.entries.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
+  const { routes, episodes } = plan.entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
   if (routes === undefined || routes.all.length === 0 || report.runs + report.corpusRuns === 0) return report;
   const account = accountOf(routes, {
     episodes: earlierEpisodes ?? report.episodes,

@@ -30,7 +30,7 @@ export type RunPlan = Iterable<PlannedRun> & {
   readonly corpusLength: number;
   /** How many runs each scenario has, by its name. */
   readonly counts: ReadonlyMap<string, number>;
-  readonly entries: readonly Cataloged[];
+  readonly entries?: readonly Cataloged[];
   /** Whether a run of this plan has this number, from 0. */
   has(index: number): boolean;
   /** Makes the run with this number. */

@@ -7,7 +7,7 @@ import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { EXIT, UsageError } from "../runtime/errors.ts";
 import { maskArguments, printable } from "../runtime/printable.ts";
-import { printVersion } from "./version.ts";
+import { printVersion } from "../runtime/commit.ts";
 
 let isOutputLost = false;
 

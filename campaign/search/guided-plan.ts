@@ -23,7 +23,7 @@ export class GuidedPlan implements RunPlan {
   readonly size: number;
   readonly corpusLength: number;
   readonly counts: ReadonlyMap<string, number>;
-  readonly entries: RunPlan["entries"];
+  readonly entries: NonNullable<RunPlan["entries"]>;
   readonly rounds: Rounds = {
     end: () => this.#start + this.#round.length,
     learn: (index, line) => this.#learn(index, line),

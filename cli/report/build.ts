@@ -9,7 +9,7 @@ import { bundle } from "../../runtime/loader/bundle.mjs";
 import { quickenSpreads, SUPPORTED } from "../../runtime/loader/spreads.mjs";
 import { BUILT_HASHES, hashLayers } from "../../runtime/sources.ts";
 import { toolRoot } from "../../runtime/version.ts";
-import { BUILT_COMMIT, toolCommit } from "../version.ts";
+import { BUILT_COMMIT, toolCommit } from "../../runtime/commit.ts";
 import { collectParts } from "./collect-parts.ts";
 import { buildBundle } from "./html/bundle.ts";
 

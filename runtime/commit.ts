@@ -1,7 +1,7 @@
-/** `seedbed --version`. */
+/** The commit that this copy of Seedbed comes from, and `seedbed --version`. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { toolRoot, toolVersion } from "../runtime/version.ts";
+import { toolRoot, toolVersion } from "./version.ts";
 
 /** Where `npm run build` stores the commit, relative to dist/. */
 export const BUILT_COMMIT = "bundle/commit.txt";
@@ -19,6 +19,6 @@ export async function toolCommit(): Promise<string | null> {
   if (fs.existsSync(built)) return fs.readFileSync(built, "utf8");
   // Otherwise git would report the commit of the project that contains this copy.
   if (!fs.existsSync(path.join(toolRoot(), ".git"))) return null;
-  const commit = (await import("../runtime/sources.ts")).gitCommit(toolRoot());
+  const commit = (await import("./sources.ts")).gitCommit(toolRoot());
   return commit && `${commit.id}${commit.isDirty ? "-dirty" : ""}`;
 }
