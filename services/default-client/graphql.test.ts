@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isExpected, isWriteStep, namesOf } from "../flows/flow.ts";
+import { watchingReads } from "../discovery/reads.ts";
 import { hasOnlyErrors, operationsIn } from "./graphql.ts";
 import { filled } from "./http-request.ts";
 
@@ -61,4 +62,10 @@ test.each([
 ])("the query %j with the response %j is a success: %s", (query, body, isSuccess) => {
   const response = { status: 200, hasOnlyErrors: hasOnlyErrors("/g", JSON.stringify({ query }), JSON.stringify(body)) };
   expect(isExpected({ status: 200 }, response)).toBe(isSuccess);
+});
+
+test("looking for an operation in a body does not count as the service reading its fields", async () => {
+  const body = '{"email":"a"}';
+  const [, reads] = await watchingReads(body, async () => hasOnlyErrors("/users", body, '{"errors":["invalid"]}'));
+  expect(reads).toEqual({ isParsed: false, isListed: false, paths: [] });
 });

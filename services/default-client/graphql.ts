@@ -16,6 +16,9 @@ export const TOKEN: RegExp = /"""[\s\S]*?(?<!\\)"""|"(?:[^"\\\n]|\\.)*"|#.*|\{\{
 /** A document inside a text: in JSON, a multipart body, a form or a URL. */
 export const EMBEDDED: RegExp = /"query"\s*:\s*"(?:[^"\\]|\\.)*"|\bquery=[^&]*/g;
 
+/** Discovery replaces `JSON.parse` to see which fields the service reads, and must not see these reads. */
+const { parse } = JSON;
+
 const TYPES = ["query", "mutation", "subscription"];
 const NAME = /^[A-Za-z_]\w*$/;
 
@@ -82,7 +85,7 @@ export function hasOnlyErrors(path: string, body: string | undefined, response: 
 
 function parsed(text: string): { readonly [name: string]: unknown } {
   try {
-    return Object(JSON.parse(text));
+    return Object(parse(text));
   } catch {
     return {};
   }
