@@ -139,6 +139,7 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
   const { extra, missing } = nearestOf({ found, references }).difference;
   const roots = rootsOf([...extra, ...missing]).map(({ name }) => name);
   const rank = ({ collection }: Entry): number => Number(!roots.includes(collection.name));
+  const differsInTimes = extra.some((one) => missing.some((other) => keyOf(one) === keyOf(other)));
   const labelOf = (one: Compared): string =>
     references
       .filter((other) => isSame(other, one))
@@ -149,18 +150,22 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
     ...distinct.map((each) => ({ label: labelOf(each), effect: each.effect })),
   ].map(({ label, effect }) => ({
     label,
-    lines: linesOf(effect.filter(({ collection }) => names.has(collection.name)).sort((x, y) => rank(x) - rank(y))),
+    lines: linesOf(
+      effect.filter(({ collection }) => names.has(collection.name)).sort((x, y) => rank(x) - rank(y)),
+      differsInTimes ? () => false : isTimeField,
+    ),
   }));
 }
 
 /** "+ users {…}" for a new row, "- users {…}" for a deleted one, and "users id=1: age 30 -> 31". */
-function linesOf(effect: Effect): string[] {
+function linesOf(effect: Effect, isHidden: typeof isTimeField): string[] {
   const lines = effect.flatMap((entry) => {
     const { collection, isAdded, row } = entry;
     const other = counterpartOf(entry, effect);
-    if (other === undefined) return [cut(`${isAdded ? "+" : "-"} ${collection.name} {${fieldsOf(row)}}`, TEXT_MAX)];
+    if (other === undefined)
+      return [cut(`${isAdded ? "+" : "-"} ${collection.name} {${fieldsOf(row, isHidden)}}`, TEXT_MAX)];
     if (!isAdded) return [];
-    const changes = changesOf(other.row, row, "");
+    const changes = changesOf(other.row, row, "", isHidden);
     const key = collection.key!.map((field) => `${field}=${shown(row[field])}`).join(" ");
     return [cut(`${collection.name} ${key}: ${changes.join(", ") || "only its times"}`, 2 * TEXT_MAX)];
   });
@@ -169,12 +174,17 @@ function linesOf(effect: Effect): string[] {
 }
 
 /** Names the innermost fields that differ. */
-function changesOf(was: PlainJson | undefined, is: PlainJson | undefined, path: string): string[] {
+function changesOf(
+  was: PlainJson | undefined,
+  is: PlainJson | undefined,
+  path: string,
+  isHidden: typeof isTimeField,
+): string[] {
   if (JSON.stringify(was) === JSON.stringify(is)) return [];
   if (!isObject(was) || !isObject(is)) return [`${path} ${shown(was, REPLY_MAX)} -> ${shown(is, REPLY_MAX)}`];
   return Object.keys({ ...was, ...is })
-    .filter((field) => !isTimeField(field))
-    .flatMap((field) => changesOf(was[field], is[field], path === "" ? field : `${path}.${field}`));
+    .filter((field) => !isHidden(field))
+    .flatMap((field) => changesOf(was[field], is[field], path === "" ? field : `${path}.${field}`, isHidden));
 }
 
 /** The other half of an update. */
@@ -187,8 +197,8 @@ export function counterpartOf({ collection, isAdded, row }: Entry, effect: Effec
   );
 }
 
-function fieldsOf(row: Row): string {
-  const fields = Object.entries(row).filter(([field, value]) => value !== null && !isTimeField(field));
+function fieldsOf(row: Row, isHidden: typeof isTimeField): string {
+  const fields = Object.entries(row).filter(([field, value]) => value !== null && !isHidden(field));
   return fields
     .map(([field, value]) => `${field}: ${shown(value, fields.length > 2 ? VALUE_MAX : REPLY_MAX)}`)
     .join(", ");
