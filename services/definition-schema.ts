@@ -232,7 +232,7 @@ function requireRequests(
     complain("mustWrite", "cannot recognize the writes of a client file.");
   if (mustCover === true && client !== undefined && Object.keys(routes).length === 0)
     complain("mustCover", "cannot recognize the routes of a client file.");
-  for (const name of Object.keys(routes).filter((each) => !/^[A-Z]+ \S/.test(each)))
+  for (const name of Object.keys(routes).filter((each) => !/^[A-Z-]+ \S/.test(each)))
     complain(formatPath(["routes", name]), 'expected a method and a path, such as "POST /orders/:id".');
   if (skipped !== undefined && mustWrite !== true) complain("skipped", "has no effect without mustWrite: true.");
   const listening = Object.keys(hosts).filter((name) => (hosts[name] as ProgramHost).port !== undefined);

@@ -9,10 +9,10 @@ import type { Keeps, Known, Spoken } from "../probe/looked.ts";
 import { schemesOf } from "./accounts.ts";
 import { type Call, type Outcome, textOf, upgrades } from "./caller.ts";
 import { Explorer } from "./explorer.ts";
-import { type Gaps, graphqlEndpoints, hiddenHandlers, isAsNowhere, NOWHERE, post } from "./hidden.ts";
+import { type Gaps, graphqlEndpoints, hiddenHandlers, isAsNowhere, NOWHERE, post, undeclaredWrite } from "./hidden.ts";
 import { documentIn, keyHeadersOf, operationsOf, placesOf } from "./openapi.ts";
 import { roleOf } from "./order.ts";
-import { isBehind, isWildcard, nameOf, patternOf, type Route, routesOf, stemOf } from "./routes.ts";
+import { isBehind, isWildcard, loosePaths, nameOf, patternOf, type Route, routesOf, stemOf } from "./routes.ts";
 import { type Attempt, isAccepted, isDenied } from "./search.ts";
 import type { Sources } from "./sources.ts";
 import { Tour } from "./tour.ts";
@@ -102,8 +102,12 @@ export async function discover(
     isUndeclared === true && isAccepted && method !== "GET" && !Object.keys(gaps).some((each) => isBehind(each, route));
   const stray = requests
     .filter(isHidden)
-    .find(({ route }) => !declared.some(({ path }) => route === `POST ${patternOf(path)}`));
-  if (stray !== undefined) gaps["ALL /*"] = `middleware serves ${stray.route}, and may hide more routes`;
+    .find(({ method, route }) => !declared.some(({ path }) => route === `${method} ${patternOf(path)}`));
+  const loose = (declared.every(({ isMounted }) => isMounted) ? [] : loosePaths(sources)).filter(
+    (path) => !endpoints.has(path) && !Object.keys(gaps).some((each) => isBehind(each, `POST ${path}`)),
+  );
+  const served = stray?.route ?? (await undeclaredWrite(call, declared, loose));
+  if (served !== undefined) gaps["ALL /*"] = `middleware serves ${served}, and may hide more routes`;
   const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt, sources));
   const isHttp = nowhere.GET.response.status !== null || requests.some(({ status }) => status !== null);
   const steps = tour.steps.filter((step) => requests.some(({ route }) => route === step.route));

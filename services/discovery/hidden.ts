@@ -3,7 +3,7 @@ import { isWrite } from "../definition.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { type Call, type Outcome, textOf } from "./caller.ts";
 import type { DeclaredRoute, Foreign } from "./frameworks/framework.ts";
-import { isBehind, isWildcard, patternOf, stemOf } from "./routes.ts";
+import { isBehind, isWildcard, METHODS, matches, patternOf, stemOf } from "./routes.ts";
 import { isDenied } from "./search.ts";
 
 /** Why each route is not tested. */
@@ -29,6 +29,9 @@ export async function hiddenHandlers(call: Call, declared: readonly DeclaredRout
   const plain = declared.filter((each) => !isWildcard(each));
   const refusers = declared.filter((each) => isWildcard(each) && each.handlers.every(onlyRefuses));
   const gaps: Gaps = {};
+  for (const { method, path } of plain)
+    if (isWrite(method) && ![...METHODS, "ALL", "TRACE"].includes(method) && !isCatchAll(plain, path))
+      gaps[`${method} ${patternOf(path)}`] = "discovery does not send this method";
   for (const route of declared.filter((each) => isWildcard(each) && isWrite(each.method))) {
     const { method, isMounted = false, takesNext = false } = route;
     const stem = stemOf(route);
@@ -47,6 +50,38 @@ export async function hiddenHandlers(call: Call, declared: readonly DeclaredRout
     gaps[name] = `${isMounted ? "a mounted" : "a wildcard"} handler hides its routes`;
   }
   return gaps;
+}
+
+/** Some frameworks list a handler for all methods once for each. */
+function isCatchAll(declared: readonly DeclaredRoute[], path: string): boolean {
+  return METHODS.every((method) => declared.some((each) => each.method === method && each.path === path));
+}
+
+/** A write that no declared route fits, and that is accepted or has its body rejected, unlike a GET or an unknown path. */
+export async function undeclaredWrite(
+  call: Call,
+  declared: readonly DeclaredRoute[],
+  paths: readonly string[],
+): Promise<string | undefined> {
+  const statusOf = async (method: string, path: string): Promise<number> => {
+    const body = method === "GET" ? {} : { body: "{}" };
+    return (
+      (await call({ method, path, headers: { "content-type": "application/json" }, ...body })).response.status ?? 500
+    );
+  };
+  for (const method of METHODS.filter(isWrite)) {
+    const own = declared.filter((each) => !each.isMounted && [method, "ALL"].includes(each.method));
+    for (const path of paths) {
+      // The last parameter may be optional.
+      if (own.some((each) => [path, `${path}/x`].some((one) => matches(patternOf(each.path), one)))) continue;
+      const status = await statusOf(method, path);
+      if (status >= 300 && ![400, 409, 422].includes(status)) continue;
+      const sibling = path.replace(/\/[^/]+\/?$/, NOWHERE);
+      if (status !== (await statusOf(method, sibling)) && status !== (await statusOf("GET", path)))
+        return `${method} ${path}`;
+    }
+  }
+  return undefined;
 }
 
 /** The paths that speak GraphQL, each with its mutations. Without introspection, the endpoint itself is the gap. */

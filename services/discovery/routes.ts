@@ -33,7 +33,7 @@ const QUOTED_PATH = "(?<quote>[\"'`])(?<path>/[\\w\\-./:*]*)\\k<quote>";
 /** `app.get("/todos", …)`, as in most routers. */
 const CALL = new RegExp(`\\.(?<method>get|post|put|patch|delete|all|use|route)\\s*\\(\\s*${QUOTED_PATH}`, "g");
 const ANY_PATH = new RegExp(QUOTED_PATH, "g");
-const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"];
+export const METHODS: readonly string[] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 const WITH_BODY = ["POST", "PUT", "PATCH"];
 const GUESSES_MAX = 60;
 const WILDCARD = /\/?\{?\/?(?:\*|\(\.[*+]\)|:\w+(?:[*+]|[({]\.?[*+][)}])).*/;
@@ -130,7 +130,7 @@ function ofDeclared(declared: readonly DeclaredRoute[], calls: readonly Call[], 
   const byName = new Map<string, DeclaredRoute[]>();
   for (const route of declared) {
     // A wildcard for all methods names no route. `hiddenHandlers` reports it.
-    const methods = route.method !== "ALL" ? [route.method] : route.path.includes("*") ? [] : ["GET", "POST"];
+    const methods = route.method !== "ALL" ? [route.method] : route.path.includes("*") ? [] : methodsOf(route, calls);
     for (const method of methods.filter((each) => METHODS.includes(each))) {
       const name = `${method} ${encodeURI(patternOf(route.path).replace(/^\/?/, "/"))}`;
       byName.set(name, [...(byName.get(name) ?? []), route]);
@@ -149,6 +149,21 @@ function ofDeclared(declared: readonly DeclaredRoute[], calls: readonly Call[], 
     const mayTakeText = /\.(?:text\(|on\(["']data|pipe\(|body\b)|for await/.test(own + call);
     return { method, path, fields: all.find((each) => each.length > 0) ?? [], isGuessed, mayTakeText };
   });
+}
+
+/** Of a handler for all methods: GET, POST, and those that its source names. */
+function methodsOf({ path, handlers }: DeclaredRoute, calls: readonly Call[]): string[] {
+  const own = calls.filter((each) => each.method === "ALL" && path.endsWith(each.path));
+  const source = [...handlers, ...own.map(({ handler }) => handler)].join();
+  return METHODS.filter(
+    (each) => each === "GET" || each === "POST" || new RegExp(`\\b${each}\\b(?! \\w)`).test(source),
+  );
+}
+
+/** The paths in the source that no call of a router declares, also after a method as in "PUT /a". */
+export function loosePaths({ text }: Sources): string[] {
+  const found = text.replace(CALL, "").matchAll(/["'`](?:[A-Z]+ )?(\/[\w\-./:]+)["'`]/g);
+  return [...new Set([...found].map(([, path]) => path!))].slice(0, GUESSES_MAX);
 }
 
 /** A document may leave out the prefix of its paths. */

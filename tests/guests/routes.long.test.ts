@@ -39,11 +39,15 @@ test.each(["express", "express4"])(
       engine: "seedbed",
     });
     expect(Object.keys(spoken.api.gaps)).toEqual([
+      "LOCK /draft",
       "ALL /auth/*",
       "PUT /files/*",
       "ALL /rpc/*",
       "ALL /wrapped/*",
       "ALL /late/*",
+      "ALL /*",
     ]);
+    expect(spoken.api.gaps["ALL /*"]).toContain("DELETE /cache");
+    expect(spoken.api.requests.map(({ route }) => route)).toContain("PATCH /any");
   },
 );
