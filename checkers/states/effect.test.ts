@@ -104,6 +104,13 @@ test.each([
   expect(difference([], references, [of("ccc", 1)])).not.toBeNull();
 });
 
+test("a text that lists generated values keeps their number, even if it was learned with one", () => {
+  const state = (...ids) => [users({ ids: `{${ids}}` })];
+  const references = [state("a81f03"), state("77c2e9")];
+  expect(difference([], references, state("0b,d44"))).toBeNull();
+  expect(difference([], references, state("0b5d44", "e1f2a3"))).not.toBeNull();
+});
+
 test("an object may have generated keys", () => {
   const state = (key, ...titles) => [
     users({ todos: Object.fromEntries(titles.map((title, i) => [key + i, { title }])) }),

@@ -62,7 +62,8 @@ export function effectOf({ before, after, changed, span }: Change, { noise, isIg
         return [[field, named === undefined ? "<no row>" : normalized(target, named, links - 1)]];
       }
       const masked = mapped(value, place, noise, isGenerated, (each, at) => {
-        if (each !== null && isGenerated(at)) return wasThere(collection, at, each) ? "<old>" : "<new>";
+        if (each !== null && isGenerated(at))
+          return wasThere(collection, at, each) ? "<old>" : "<new>".repeat(noise.countIn(at, each));
         const ms = noise.clocks.has(at) ? timeOf(each, span) : undefined;
         if (ms === undefined) return each;
         if (!noise.irregular.has(at)) times.push([at, ms]);

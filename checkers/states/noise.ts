@@ -14,6 +14,8 @@ type Kind = { readonly places: Set<string>; isUneven: boolean };
 
 /** Pairing more rows by likeness would take too long, so they are paired in order. */
 const PAIRED_MAX = 200;
+/** The characters around the only item of a list. */
+const BRACKETS = 2;
 
 export class Noise {
   readonly values: Set<string> = new Set();
@@ -29,6 +31,8 @@ export class Noise {
   readonly texts: Set<string> = new Set();
   /** The columns that have any such place. */
   readonly columns: Map<string, "generated" | "clock"> = new Map();
+  /** The length of the generated values that were one word. */
+  readonly #lengths: Map<string, number> = new Map();
   readonly #counted: Set<string> = new Set();
   readonly #samples: Map<string, Sample[]> = new Map();
   readonly #kinds: Map<string, Map<string, Kind>> = new Map();
@@ -73,6 +77,13 @@ export class Noise {
     const kind = this.#kindOf(name, row);
     return (place) =>
       this.#counted.has(place) || (kind === undefined || kind.isUneven ? this.values : kind.places).has(place);
+  }
+
+  /** How many generated values a text lists. A list with one item looks like a single value while its noise is learned. */
+  countIn(place: string, value: PlainJson): number {
+    const length = this.#lengths.get(place);
+    if (length === undefined) return 1;
+    return Math.max(1, wordsOf(value).filter((word) => word.length >= length - BRACKETS).length);
   }
 
   /** In `collections`, only those rows count that equal executions were seen to have equally often. */
@@ -138,6 +149,8 @@ export class Noise {
         const others = wordsOf(y);
         for (const [i, word] of wordsOf(x).entries()) compare(word, others[i], `${place}#${i}`, column);
       } else {
+        if (wordsOf(x).length === 1 && wordsOf(y).length === 1 && String(x).length === String(y).length)
+          this.#lengths.set(place, String(x).length);
         for (const set of [this.values, places]) set.add(place);
         this.columns.set(column, "generated");
       }

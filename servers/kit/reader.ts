@@ -36,12 +36,16 @@ export type Failure = {
   readonly reply: (received: Buffer) => Buffer | undefined;
 };
 
+/** How to run a statement in a transaction of its own. `reply` makes the three replies into that of the statement. */
+export type Wrapping = Pick<Failure, "reply"> & { readonly begin: Buffer; readonly commit: Buffer };
+
 /** The parsers of one connection. They may share state. */
 export type Protocol = {
   readonly name: string;
   readonly request: Parser<Request>;
   readonly response: Parser<Response>;
   readonly failure?: Failure;
+  readonly wrapping?: Wrapping;
   readonly advice?: Advice;
 };
 

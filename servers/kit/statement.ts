@@ -13,6 +13,8 @@ export type Statement = {
   readonly isUnknown: boolean;
   /** Other names that the server's catalogue may define, such as functions. Present if the catalogue has to be consulted. */
   readonly names?: readonly string[];
+  /** It has the same effect inside the protocol's `wrapping`. `hasQuery`: it also reads rows that it need not lock. */
+  readonly wrappable?: { readonly hasQuery: boolean } | undefined;
   /** What only foreign keys have added to the lists. */
   readonly implied?: readonly string[];
 };
@@ -54,6 +56,7 @@ export function combined(all: readonly Statement[]): Statement {
     names: union("names"),
     locks: parts.some(({ locks }) => locks),
     isUnknown: parts.some(({ isUnknown }) => isUnknown),
+    ...(parts.every(({ wrappable }) => wrappable) ? { wrappable: { hasQuery: true } } : {}),
   };
 }
 

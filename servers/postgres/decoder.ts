@@ -11,12 +11,13 @@ import {
   type Request,
   type Response,
   readable,
+  type Wrapping,
 } from "../kit/reader.ts";
 import { shownSql } from "../kit/shown-sql.ts";
 import { sqliteStatement } from "../sqlite/statement.ts";
 import { combined, EMPTY, HOUSEKEEPING, UNKNOWN } from "../kit/statement.ts";
 import { postgresStatement } from "./statement.ts";
-import { message } from "./wire.ts";
+import { message, messagesIn, typeOf } from "./wire.ts";
 
 /** The text of the startup, to which the server responds as to a query. */
 export const CONNECT = "(connect)";
@@ -40,6 +41,19 @@ const FAILURE: Failure = {
     return ready.toString("latin1", 0, 5) === "Z\0\0\0\x05"
       ? Buffer.concat([message("E", ...TIMEOUT), ready])
       : undefined;
+  },
+};
+const WRAPPING: Wrapping = {
+  begin: message("Q", "BEGIN"),
+  commit: message("Q", "COMMIT"),
+  reply: (received) => {
+    const all = [...messagesIn(received)].map(([, start, end]) => received.subarray(start - 5, end));
+    const [begun, done, committed] = [...all.keys()].filter((i) => typeOf(all[i]!) === "Z");
+    if (committed === undefined) return undefined;
+    // Notifications stay, and so does the error of a deferred constraint.
+    const isOwn = (each: Buffer, i: number): boolean =>
+      (i <= begun! || (i >= done! && i < committed)) && "CZ".includes(typeOf(each));
+    return Buffer.concat([...all.filter((each, i) => !isOwn(each, i)), received.subarray(Buffer.concat(all).length)]);
   },
 };
 
@@ -110,7 +124,7 @@ export function postgres(): Protocol {
       return value;
     });
   };
-  return { name: "postgres", request, response, failure: FAILURE, advice: SQL_ADVICE };
+  return { name: "postgres", request, response, failure: FAILURE, wrapping: WRAPPING, advice: SQL_ADVICE };
 }
 
 function framed<T>(bytes: Buffer, read: (type: string, body: Fields) => T | "part" | undefined): ReturnType<Parser<T>> {

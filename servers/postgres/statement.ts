@@ -66,7 +66,8 @@ function statementOf(node: Node): Statement {
   }
   const [type = ""] = Object.keys(node);
   const statement = usesOf(node);
-  if (type !== "SelectStmt") return WRITES.has(type) ? statement : { ...statement, isUnknown: true };
+  if (WRITES.has(type)) return statement;
+  if (type !== "SelectStmt") return { ...statement, isUnknown: true, wrappable: undefined };
   const usesData =
     statement.reads.length > 0 || mayWrite(statement) || statement.names!.some((name) => name !== "version");
   return usesData ? statement : HOUSEKEEPING;
@@ -111,6 +112,7 @@ function usesOf(root: Node): Statement {
     // A WITH query may have the name of a table that the statement reads too.
     names: distinct([...names, ...queries]),
     locks,
+    wrappable: { hasQuery: "MergeStmt" in root || relations.some((name) => !queries.includes(name)) },
     isUnknown: isUnknown || names.some((name) => STATEFUL.test(name)),
   };
 }

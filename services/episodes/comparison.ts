@@ -41,7 +41,7 @@ export function comparisonAfter(event: Event, context: Context): Comparison {
       if (ignore.includes(place)) return true;
       if (field !== null || collection.isExpiring !== true) return false;
       onLeftOut(
-        `${place} (has a time to live: may be absent${isStrict(collection, null) ? "" : ", and is not compared after a fault"})`,
+        `${place} (its time to live; it may be absent${isStrict(collection, null) ? "" : ", and is not compared after a fault"})`,
       );
       return (event === "a fault" || event === "an outage") && !isStrict(collection, null);
     },

@@ -8,6 +8,7 @@ import { evidenceOf } from "./evidence.ts";
 import { footprintOf, isWriting } from "./footprints.ts";
 import { NUMBER } from "./profile.ts";
 import { areIndependent, areTransparent, equalsPreviousHold, isAwaited, rivalsIn } from "./reduction.ts";
+import { isResponseShared, overwrittenValue, overwrittenWinner } from "./responses.ts";
 import type { Held, Message } from "./tap.ts";
 
 /** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. `asOther` is A from another account. */
@@ -22,7 +23,7 @@ type Pair = {
 };
 
 /** The number of A's message. Without one, both requests are sent at once. */
-type Hold = { readonly at: number | null; readonly isOfReply?: true };
+type Hold = { readonly at: number | null; readonly instead?: "reply" | "commit" };
 /** `hasWaited`: B could not finish while A was held. */
 type Race = { readonly execution: Execution; readonly held: Held | null; readonly hasWaited: boolean };
 
@@ -101,12 +102,30 @@ async function raceAll(
       if (held?.blocksB && !before.embedded?.isSynchronous)
         context.onGap(`races of ${bench.route} on its shared connection to ${held.message.to}: test two replicas`);
     } else if (before.connection !== messages[at]!.connection || context.isExhaustive)
-      await check({ at: at - 1, isOfReply: true });
+      await check({ at: at - 1, instead: "reply" });
   }
+  for (const at of isReadOnly && !context.isExhaustive ? [] : implicitCommitsOf(context))
+    if (!context.isDone()) await check({ at, instead: "commit" });
   // Between two synchronous statements A may wait for something that is no message, such as a password hash.
   const hasGaps = messages.length === 0 || messages.some(({ embedded }) => embedded?.isSynchronous);
   if (hasGaps && !context.isDone()) await check({ at: null });
   return counts;
+}
+
+/** The statements outside of a transaction that may both check and write. B does not see their work until they commit. */
+function implicitCommitsOf(context: Context): number[] {
+  const { bench, solo } = context;
+  const messages = messagesOf(solo);
+  const hasHiddenWrite =
+    solo.change.changed.length > 0 && messages.every(({ statement }) => statement.writes.length === 0);
+  return holdsOf(context).filter((at) => {
+    const { statement, isInTransaction, connection } = messages[at]!;
+    const { wrappable, isUnknown, names } = statement;
+    if (isInTransaction || connection === null || !isWriting(messages[at]!)) return false;
+    if (wrappable === undefined && names !== undefined && hasHiddenWrite)
+      context.onGap(`races inside a procedure that ${bench.route} calls outside of a transaction`);
+    return wrappable !== undefined && (wrappable.hasQuery || isUnknown || context.isExhaustive);
+  });
 }
 
 function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner): Pair {
@@ -134,16 +153,12 @@ function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner)
 }
 
 /** The execution has only A if that has no such message. */
-async function interleave(
-  { bench, solo }: Context,
-  { other, bodyNumber }: Pair,
-  { at, isOfReply }: Hold,
-): Promise<Race> {
+async function interleave({ bench, solo }: Context, { other, bodyNumber }: Pair, { at, instead }: Hold): Promise<Race> {
   const { lab } = bench;
   const { tap } = lab;
   let [held, hasWaited] = [null as Held | null, false];
   const execution = await bench.execute(async (session) => {
-    if (isOfReply) tap.instead = "reply";
+    tap.instead = instead ?? null;
     const a = at === null ? lab.send(bench.step, session) : await bench.sendHeld(session, at);
     ({ held } = tap);
     if (at !== null && held === null) return [a];
@@ -192,11 +207,24 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     });
     return;
   }
+  const report = (anomaly: NonNullable<ReturnType<typeof overwrittenValue>>): void => {
+    const title = `${routes} at once: ${anomaly.cause.replace(` of ${bench.route}`, "")}`;
+    context.onFinding({ check: "as-if-serial", title, ...anomaly });
+  };
+  if (pair.isSame && hasA && hasB) {
+    const inTurn = await bench.reference(pair.serial[0]!);
+    const anomaly = overwrittenValue(context, execution, inTurn);
+    if (anomaly !== null) return report(anomaly);
+    if (isResponseShared(context, execution, inTurn))
+      context.onNote(`${routes} at once get the same response, and in turn different ones`);
+  }
   const serial: Execution[] = [];
   for (const each of pair.serial) {
     serial.push(await bench.reference(each));
     if (statusesOf(serial.at(-1)!) === statusesOf(execution) && execution.crashes.length === 0) return;
   }
+  const anomaly = hasA && hasB ? await overwrittenWinner(context, execution, serial, pair.alone) : null;
+  if (anomaly !== null) return report(anomaly);
   const isUsual = (i: number): boolean => serial.some(({ sent }) => (pair.isSame ? sent : [sent[i]!]).some(isError));
   let victim = execution.sent.findIndex((each, i) => isError(each) && !isUsual(i));
   if (victim < 0 && execution.crashes.length > 0 && serial.every(({ crashes }) => crashes.length === 0)) victim = 0;

@@ -59,9 +59,9 @@ export class Tap {
   holdAt: number | null = null;
   /**
    * What happens to that message instead: the program is killed before a synchronous one, an embedded database fails it,
-   * or it is sent and its reply is held.
+   * or it is sent and its reply or its implicit commit is held.
    */
-  instead: "kill" | "fail" | "reply" | null = null;
+  instead: "kill" | "fail" | "reply" | "commit" | null = null;
   /** Completes a statement with the catalogues of the servers. */
   resolve: (statement: Statement) => Statement = resolverOf([]);
   /** The hosts with traffic since `begin` that is in no known protocol, or that has broken its decoder. */

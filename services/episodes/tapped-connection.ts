@@ -28,7 +28,7 @@ export class TappedConnection {
   #queue: (() => void)[] | null = null;
   /** What has arrived since a reply was held. */
   #arrivals: (() => unknown)[] | null = null;
-  #failing: { readonly failure: Failure; received: Buffer } | null = null;
+  #rewrite: { readonly reply: Failure["reply"]; received: Buffer } | null = null;
 
   constructor(tap: Tap, host: Host, connection: Connection) {
     this.from = host.name;
@@ -53,6 +53,7 @@ export class TappedConnection {
       if (this.#queue === null) return connection.write(bytes);
       const copy = Uint8Array.from(bytes);
       this.#queue.push(() => connection.write(copy));
+      if (this.#tap.instead === "commit") this.#holdCommit();
       return true;
     };
     const { end, close, reset } = connection;
@@ -84,9 +85,21 @@ export class TappedConnection {
     if (failure === undefined || this.#partial !== null || others.length > 0 || !first?.message) return false;
     // A COMMIT that fails would have ended its transaction.
     if (endsTransaction(first.message.statement)) return false;
-    this.#failing = { failure, received: Buffer.alloc(0) };
+    this.#rewrite = { reply: failure.reply, received: Buffer.alloc(0) };
     this.#queue = [() => this.#connection.write(failure.request), ...(failure.isPrefix ? this.#queue! : [])];
     return true;
+  }
+
+  /** Lets the held statement run, once it is whole and if it is alone on the connection, and holds its commit instead. */
+  #holdCommit(): void {
+    const [wrapping, message] = [this.#decoder?.wrapping, this.#tap.held?.message];
+    if (wrapping === undefined || message?.statement.wrappable === undefined || this.transaction !== null) return;
+    if (this.#partial !== null || this.#waiting.length !== 1 || this.#rewrite !== null) return;
+    this.#rewrite = { reply: wrapping.reply, received: Buffer.alloc(0) };
+    this.#connection.write(wrapping.begin);
+    for (const act of this.#queue!) act();
+    this.#queue = [() => this.#connection.write(wrapping.commit)];
+    this.#tap.log.push(message, "that statement has run, and has not committed yet");
   }
 
   #inOrder(act: () => void): void {
@@ -140,11 +153,11 @@ export class TappedConnection {
   /** Undefined while a reply is kept back. */
   #onRead(read: Uint8Array): Uint8Array | undefined {
     let bytes: Uint8Array | undefined = read;
-    if (this.#failing !== null) {
-      this.#failing.received = Buffer.concat([this.#failing.received, read]);
-      bytes = this.#failing.failure.reply(this.#failing.received);
+    if (this.#rewrite !== null) {
+      this.#rewrite.received = Buffer.concat([this.#rewrite.received, read]);
+      bytes = this.#rewrite.reply(this.#rewrite.received);
       if (bytes === undefined) return undefined;
-      this.#failing = null;
+      this.#rewrite = null;
     }
     if (this.#decoder === null || isHandshake(bytes)) return bytes;
     for (const response of this.#decoder.responses.read(bytes)) {

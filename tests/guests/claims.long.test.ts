@@ -1,0 +1,28 @@
+import { beforeAll, expect, test } from "vitest";
+import { run } from "../../run/execute.ts";
+import { application } from "../../services/application.ts";
+import { install } from "./install.fixture.ts";
+
+beforeAll(() => install("tests/guests/dependencies"), 300_000);
+
+async function episodesOf(path, env) {
+  const api = { entry: "./dependencies/claims.cjs", port: 80, env };
+  const hosts = { db: { server: "postgres", engine: "seedbed" }, api };
+  const requests = { [`POST /${path}`]: { body: { name: "$id" } } };
+  const scenario = application({ name: "claims", hosts, requests, episodes: true });
+  const { episodes, properties } = await run(scenario, { seed: "episodes/1" });
+  expect(properties.filter(({ verdict }) => verdict === "unknown")).toEqual([]);
+  expect(episodes.gaps).toEqual([]);
+  return episodes;
+}
+
+test.each([
+  ["simple", "duplicate rows in claims"],
+  ["extended", "duplicate rows in claims"],
+  ["seat", "two winners of POST /seat in seats"],
+  ["key", "a response of POST /key with a value that seats.owner does not hold"],
+])("POST /%s has %s, and its twin has no race", async (path, cause) => {
+  expect((await episodesOf(path, {})).findings).toMatchObject([{ cause }]);
+  const twin = await episodesOf(path, { FIXED: "1" });
+  expect(twin).toMatchObject({ findings: [], notes: [], untested: [], effective: [`POST /${path}`] });
+});
