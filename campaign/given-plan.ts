@@ -1,5 +1,6 @@
 /** Checks a plan from `--plan` against the settings that seeds can draw, before any run. */
 import { type Plan, undeclaredTriggers } from "../nemesis/index.ts";
+import { WORKLOAD_START_US } from "../run/phases.ts";
 import { boundsOf, chaosEndUs } from "../run/resolve.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { resolveSettings, type SettingValue } from "../run/settings.ts";
@@ -22,14 +23,18 @@ export function seedsOfEachSize(scenario: Scenario, seeds: SeedList, fixed: Fixe
   return [...bySize.values()];
 }
 
-/** Names the faults that may never be injected. The plan must have been parsed before. */
+/** Names the faults that may be injected at another time, or never. The plan must have been parsed before. */
 export function planWarnings(
   scenario: Scenario,
   { file, value }: { readonly file: string; readonly value: unknown },
   fixed: Fixed,
 ): string[] {
   const plan = value as Plan;
-  const warnings = [...undeclaredTriggers(plan, scenario.faults.points ?? {}), ...lateFault(scenario, plan, fixed)];
+  const warnings = [
+    ...undeclaredTriggers(plan, scenario.faults.points ?? {}),
+    ...earlyFault(plan),
+    ...lateFault(scenario, plan, fixed),
+  ];
   return warnings.map((warning) => `${file}: ${warning}`);
 }
 
@@ -37,6 +42,15 @@ export function planWarnings(
 export function chaosEndsUs(scenario: Scenario, fixed: Fixed = {}): number[] {
   const lengths = fixed["chaosUs"] === undefined ? boundsOf(scenario, "chaosUs") : [fixed["chaosUs"]];
   return [...new Set([lengths[0]!, lengths.at(-1)!])].map((chaosUs) => chaosEndUs({ chaosUs }));
+}
+
+function earlyFault({ faults }: Plan): string[] {
+  const i = faults.findIndex(({ atUs }) => atUs !== undefined && atUs > 0 && atUs < WORKLOAD_START_US);
+  if (i < 0) return [];
+  return [
+    `faults[${i}] starts at ${faults[i]!.atUs! / 1e6} s, and is delayed until clients start at ${WORKLOAD_START_US / 1e6} s. ` +
+      "Times are in microseconds: a second is 1000000.",
+  ];
 }
 
 function lateFault(scenario: Scenario, { faults }: Plan, fixed: Fixed): string[] {

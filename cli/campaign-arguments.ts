@@ -93,7 +93,7 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
     seeds: isCounted ? seedsOf(args.seed, args.seeds, 1) : args.until === undefined ? null : seedsUntil(args.until),
     settings: pairs("--set", args.set),
     ...searchStrategyOf(args),
-    kinds: args.nemesis === undefined ? null : (words("--nemesis", args.nemesis, KNOWN_KINDS) as FaultKind[]),
+    kinds: args.nemesis === undefined ? null : kindsOf(args.nemesis),
     ...episodesOf(args),
     ...(args.exhaustive ? { isExhaustive: true } : {}),
     ...(args.grep === undefined ? {} : { grep: args.grep }),
@@ -101,6 +101,14 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
     ...(args.shard === undefined ? {} : { shard: shardOf(args.shard) }),
     ...(args.plan === undefined ? {} : { plan: { file: args.plan, value: readJson(args.plan) } }),
   };
+}
+
+function kindsOf(text: string): FaultKind[] {
+  if (path.extname(text) !== "")
+    throw new UsageError(
+      `--nemesis takes fault kinds, such as partition,kill. For a file, use --plan ${quoted(text)}.`,
+    );
+  return words("--nemesis", text, KNOWN_KINDS) as FaultKind[];
 }
 
 function episodesOf(args: ChoiceFlags): Pick<RunChoice, "episodes"> {

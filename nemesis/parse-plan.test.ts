@@ -141,11 +141,11 @@ test("every other mistake has a message that says where, what and what next", ()
 
     a string for a number:
     plan.json: faults[0].atUs: expected an integer, found "soon".
-    docs/simulation/plan.md lists the kinds and their fields.
+    Times are in microseconds: a second is 1000000.
 
     a fraction:
     plan.json: faults[0].atUs: expected an integer, found 1.5.
-    docs/simulation/plan.md lists the kinds and their fields.
+    Times are in microseconds: a second is 1000000.
 
     a negative time:
     plan.json: faults[0].atUs: -1 is below 0.

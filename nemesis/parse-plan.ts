@@ -81,6 +81,7 @@ export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[]
 /** The bound on drift where the scenario declares none. */
 const DRIFT_PPM_MAX = 200;
 
+const UNIT = "Times are in microseconds: a second is 1000000.";
 const SEE = "docs/simulation/plan.md lists the kinds and their fields.";
 const SEE_UPGRADES = "docs/services/upgrades.md shows how to add an old version.";
 const FILL = "Add a value, or omit the field.";
@@ -102,7 +103,7 @@ function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complai
     case "too_small":
       return complain(path, describeIssue(issue, found), found === undefined || typeof found === "number" ? SEE : FILL);
     default:
-      return complain(path, describeIssue(issue, found), SEE);
+      return complain(path, describeIssue(issue, found), path.endsWith("Us") && found !== undefined ? UNIT : SEE);
   }
 }
 

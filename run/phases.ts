@@ -74,7 +74,7 @@ export type RunOptions = {
 
 export const LIMITS: Limits = { eventsMax: 4_000_000, livenessUsMax: 15_000_000, checkerStepsMax: 5_000_000 };
 
-const WORKLOAD_START_US = 250_000;
+export const WORKLOAD_START_US = 250_000;
 /** How often `eventually` is asked after healing. */
 const EVENTUALLY_US = 50_000;
 /** How often the catch-up phase compares the completed operations with the floor. */

@@ -90,6 +90,7 @@ const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
     /cannot be given together/,
   ],
   ["a flag given twice", ["run", "lesson-stale-read", "--seed", "1", "--seed", "2"], /--seed is given 2 times/],
+  ["a plan given to --nemesis", ["campaign", "kv", "--nemesis", "p.json"], /use --plan "p.json"/],
   ["workers that are no number", ["campaign", "lesson-stale-read", "-j", "x"], /--workers: expected an integer/],
   [
     "a time limit without unit",
