@@ -71,6 +71,8 @@ export class Bench {
   alwaysBoots = false;
   /** Whether to wait for work that goes on after the programs have fallen silent. */
   isLate: boolean;
+  /** The findings in times or in data that expires, which the longer waits of a confirmation can hide. */
+  readonly timeSensitive: Set<string> = new Set();
   readonly #parts: BenchParts;
   readonly #references: Map<string, Execution> = new Map();
   /** The references whose noise was learned. */

@@ -49,6 +49,17 @@ export function nearestOf({ references }: Mismatch): Compared {
   return references.toSorted((x, y) => size(x) - size(y))[0]!;
 }
 
+/** Whether the passing of time alone can make the mismatch disappear. */
+export function isTimeSensitive(mismatch: Mismatch): boolean {
+  const { difference } = nearestOf(mismatch);
+  const entries = [...difference.extra, ...difference.missing];
+  return differsInTimes(difference) || entries.every(({ collection }) => collection.isExpiring === true);
+}
+
+function differsInTimes({ extra, missing }: Compared["difference"]): boolean {
+  return extra.some((one) => missing.some((other) => keyOf(one) === keyOf(other)));
+}
+
 /** The collections in which it differs from the nearest reference. */
 export function placesOf(mismatch: Mismatch): string {
   const { extra, missing } = nearestOf(mismatch).difference;
@@ -139,7 +150,6 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
   const { extra, missing } = nearestOf({ found, references }).difference;
   const roots = rootsOf([...extra, ...missing]).map(({ name }) => name);
   const rank = ({ collection }: Entry): number => Number(!roots.includes(collection.name));
-  const differsInTimes = extra.some((one) => missing.some((other) => keyOf(one) === keyOf(other)));
   const labelOf = (one: Compared): string =>
     references
       .filter((other) => isSame(other, one))
@@ -152,7 +162,7 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
     label,
     lines: linesOf(
       effect.filter(({ collection }) => names.has(collection.name)).sort((x, y) => rank(x) - rank(y)),
-      differsInTimes ? () => false : isTimeField,
+      differsInTimes({ extra, missing }) ? () => false : isTimeField,
     ),
   }));
 }

@@ -4,7 +4,7 @@ import { type Execution, hasSucceeded, isError, messagesOf, type Reference, stat
 import { anomalyOf, errorOf } from "./causes.ts";
 import { comparisonAfter } from "./comparison.ts";
 import { type Context, holdsOf } from "./episode.ts";
-import { evidenceOf } from "./evidence.ts";
+import { evidenceOf, isTimeSensitive } from "./evidence.ts";
 import { footprintOf, isWriting } from "./footprints.ts";
 import { NUMBER } from "./profile.ts";
 import { areIndependent, areTransparent, equalsPreviousHold, isAwaited, rivalsIn } from "./reduction.ts";
@@ -197,6 +197,7 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     let isOneRefused = hasA === true && hasB === true;
     for (const each of pair.serial) isOneRefused &&= !(await bench.reference(each)).sent.every(hasSucceeded);
     const { cause, name, remedy } = anomalyOf(execution, mismatch, { route: bench.route, isSelf, isOneRefused });
+    if (isTimeSensitive(mismatch)) bench.timeSensitive.add(`as-if-serial: ${name}`);
     context.onFinding({
       check: "as-if-serial",
       cause,

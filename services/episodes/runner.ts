@@ -180,6 +180,8 @@ export class Runner {
     if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
     for (const key of open)
       if (fresh.found.has(key)) this.#findings.push({ ...fresh.found.get(key)!, operation });
+      else if (bench.timeSensitive.has(key))
+        this.#onUntested(bench.step, `a race that depends on the clock could not be confirmed (${key})`);
       else this.#report.notes.add(`did not recur in a fresh boot: ${key}`);
   }
 

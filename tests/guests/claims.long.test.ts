@@ -26,3 +26,8 @@ test.each([
   const twin = await episodesOf(path, { FIXED: "1" });
   expect(twin).toMatchObject({ findings: [], notes: [], untested: [], effective: [`POST /${path}`] });
 });
+
+test("a lost extension of a deadline, which the waits of the confirmation hide, leaves its route untested", async () => {
+  const { untested } = await episodesOf("extend", {});
+  expect(untested).toEqual([{ route: "POST /extend", reason: expect.stringContaining("depends on the clock") }]);
+});

@@ -1,4 +1,4 @@
-// Races inside one statement, and races that only the responses show. FIXED corrects each.
+// Races inside one statement, and races that only the responses show. FIXED corrects all but /extend.
 const { randomUUID } = require("node:crypto");
 const { text } = require("node:stream/consumers");
 
@@ -13,6 +13,10 @@ const routes = {
   "/simple": () => one(claim("1")),
   "/extended": () => one(claim("$1::int"), 1),
   "/seat": async (body) => !(await owner()) && take(body),
+  "/extend": async () => {
+    const deadline = Number((await owner()) ?? Date.now());
+    return one("UPDATE seats SET owner = $1 RETURNING id", String(deadline + 10_000));
+  },
   "/key": async () => (await owner()) ?? (await take(randomUUID()))?.owner ?? owner(),
 };
 const server = require("node:http").createServer(async (request, response) => {
