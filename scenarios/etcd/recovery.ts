@@ -2,6 +2,8 @@
  * The storage of `serve etcd`, with crashes within each path of several steps. That member never repairs its disk, so runs
  * with `hasRepair` use `etcdServer` instead.
  */
+import { interrupt } from "../../nemesis/episodes.ts";
+import { SETUP_US } from "../../run/resolve.ts";
 import type { Eventually, PlannedOperation, Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -11,7 +13,7 @@ import { backUpMember } from "../../systems/etcd/open/offline-backup.ts";
 import { STORE_DIRECTORY } from "../../systems/etcd/stored/directory.ts";
 import { orExit } from "../../systems/kit/files.ts";
 import { combineWatches } from "../raft/groups.ts";
-import { pathsReached, RECOVERY_KINDS, recoveryPlan } from "../raft/recovery-plan.ts";
+import { pathsReached, RECOVERY_KINDS, type RecoveryPlan, recoveryPlan } from "../raft/recovery-plan.ts";
 import { APPLIED_US_MAX } from "../raft/watch.ts";
 import { ETCD_MARKS, type EtcdVariant, etcdScenario } from "./base.ts";
 import { listed } from "./index.ts";
@@ -24,6 +26,8 @@ import { etcdOperations } from "./workload.ts";
 
 /** A receiver buffers the first 2 KiB of a snapshot, so a few revisions must exceed that. */
 const VALUE_BYTES = 150;
+const CURRENT = `${STORE_DIRECTORY}/current`;
+const CURRENT_RENAMED = "etcd.current-renamed";
 const PATHS = {
   "a crash interrupts a commit of several batches": "etcd.journal-found",
   "a boot removes a partial or replaced database": "etcd.leftover-found",
@@ -54,12 +58,7 @@ const RECOVERY: EtcdVariant = {
   node: (_name, context) => (context.settings.hasRepair ? null : (host) => runMember(host, context)),
   operations: largeOperations,
   kinds: RECOVERY_KINDS,
-  plan: (random, context) =>
-    recoveryPlan(random, context, {
-      marks: ETCD_MARKS,
-      engine: STORE_DIRECTORY,
-      others: ["/raft", "/etcd", `${STORE_DIRECTORY}/current`],
-    }),
+  plan: planRounds,
   watch: (control, context, options) =>
     combineWatches(watchMembers(control, context, options), {
       eventually: [tidy(control, context)],
@@ -67,7 +66,14 @@ const RECOVERY: EtcdVariant = {
     }),
 };
 
-export const etcdRecovery: Scenario = etcdScenario(RECOVERY);
+export const etcdRecovery: Scenario = etcdScenario({
+  ...RECOVERY,
+  node: (_name, context) => (context.settings.hasRepair ? null : (host) => runMember(markingRenames(host), context)),
+  plan: (random, context) => {
+    const plan = planRounds(random, context);
+    return { ...plan, faults: [...plan.faults, ...killsAtRenames(random, context)] };
+  },
+});
 
 /** It is in the default campaign, so it has one round of faults, which is too short for the rare paths. */
 export const etcdBrief: Scenario = etcdScenario({
@@ -85,6 +91,30 @@ export const etcdBrief: Scenario = etcdScenario({
   watch: watchMembers,
   operationsMin: 20,
 });
+
+function planRounds(random: Random, context: EtcdContext): RecoveryPlan {
+  return recoveryPlan(random, context, {
+    marks: ETCD_MARKS,
+    engine: STORE_DIRECTORY,
+    others: ["/raft", "/etcd", CURRENT],
+  });
+}
+
+/** A disk trigger cannot name a path, and few of all renames switch the database. */
+function markingRenames(host: Host): Host {
+  const rename = async (from: string, to: string): Promise<void> => {
+    await host.disk.rename(from, to);
+    if (to === CURRENT) host.mark(CURRENT_RENAMED);
+  };
+  return { ...host, disk: { ...host.disk, rename } };
+}
+
+/** The next boot then reads a name that is not durable yet. */
+function killsAtRenames(random: Random, { settings }: EtcdContext): readonly object[] {
+  if (!settings.hasFaults || settings.hasRepair) return [];
+  const when = { on: "mark", name: CURRENT_RENAMED, afterUs: SETUP_US, count: random.between(1, 4) } as const;
+  return [interrupt("kill", "trigger", { when, forUs: random.logarithmic(1_000, 40_000) })];
+}
 
 function watchMembers(control: Control, context: EtcdContext, options: WatchOptions): Watch {
   return watchEtcd(control, context, options, context.nodes.length, context.settings.hasRepair);

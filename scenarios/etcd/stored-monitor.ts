@@ -41,11 +41,17 @@ export class EtcdStoredMonitor extends DiskFindings implements Monitor<Records> 
   readonly listens: Monitor<Records>["listens"] = {
     "etcd.applied": (record, { isQuarantined }) => void (isQuarantined || this.#apply(record)),
     "host.up": (host) => void this.#checked.delete(host),
-    "etcd.image": ({ index, state }, { host }) => {
+    "etcd.image": ({ index, state, isRestored }, { host }) => {
       if (index === undefined) return;
       if (!this.#checked.has(host)) this.#checked.set(host, 0);
       const { summary } = this.#stateAt(index);
       this.check(host, `has ${state} at entry ${index}`, () => (state === summary ? null : `the log gives ${summary}`));
+      if (!isRestored) return;
+      this.check(host, `has loaded its store at entry ${index}`, (disk) =>
+        currentOf(disk.durableFiles()) === currentOf(disk.visibleFiles())
+          ? null
+          : "that database is not durably the current one",
+      );
     },
     "raft.state": ({ host, snapshotIndex: index, role, term, commit }) => {
       if (role === "leader") this.#commits.set(term, commit);

@@ -24,6 +24,8 @@ export const RECOVERY_KINDS: readonly FaultKind[] = ["kill", "power-loss", "part
 const ROUND_US = 1_000_000;
 const CRASHES = ["kill", "power-loss"] as const;
 
+export type RecoveryPlan = { readonly format: 1; readonly faults: readonly object[] };
+
 type Targets = {
   /** The system's own steps. */
   readonly marks: readonly string[];
@@ -36,7 +38,7 @@ export function recoveryPlan(
   random: Random,
   { nodes, settings }: ScenarioContext,
   { marks, engine, others }: Targets,
-): unknown {
+): RecoveryPlan {
   const faults: object[] = [];
   const crash = (host: string, time: { readonly atUs: number } | { readonly when: When }): unknown =>
     faults.push(interrupt(random.pick(CRASHES), host, { ...time, forUs: random.logarithmic(1_000, 40_000) }));
