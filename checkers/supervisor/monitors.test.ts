@@ -80,9 +80,9 @@ const lost = (nowUs) => [
   ...round(nowUs, [], null, [1, 2]),
   decided("voter† voter† voter", { isFencing: true }),
 ];
-function seeded(revision, bump = RULES.revisionBump) {
+function seeded(revision, bump = RULES.revisionBump, isLossless = false) {
   const [, state] = decided("retired† retired† retired†");
-  const tasks = [...state.tasks, { ...SEED, role: "voter", source: 3, hasEnded: false }];
+  const tasks = [...state.tasks, { ...SEED, role: "voter", source: 3, isLossless, hasEnded: false }];
   const fenced = [ends(3), ...stopped(3), decided("voter† voter† voter†", { isFencing: true })];
   return [
     ...fenced,
@@ -118,6 +118,7 @@ test.each([
   ],
   ["a reseed begins after only 4 µs", lost(5)],
   ["a voter of a cluster whose quorum is alive", [command({ call: "destroy", task: task(2) })]],
+  ["without a bump, but 2 was applied", [...lost(20), ...stopped(1), ...stopped(2), ...seeded(1, 0, true)]],
   ["the reseed must add 100", [...lost(20), ...stopped(1), ...stopped(2), ...seeded(2, 0)]],
   ["task 1 had revision 2", [...lost(20), ...stopped(1), ...seeded(1)]],
   ["task 1 had revision 2 and was reachable", [...lost(20), ...unanswered, ...round(25), ...seeded(1)]],

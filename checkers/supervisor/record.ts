@@ -12,6 +12,7 @@ export type TaskRecord = {
 export type PlacedRecord = TaskRecord & {
   readonly role: "learner" | "promoting" | "voter" | "leaving" | "retired" | "discarded";
   readonly source: number | null;
+  readonly isLossless?: boolean;
   readonly hasEnded: boolean;
 };
 

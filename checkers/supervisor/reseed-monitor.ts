@@ -1,4 +1,4 @@
-/** A reseed needs a lost quorum and the timeout, keeps what reachable survivors had, bumps the revision, and has one seed. */
+/** A reseed needs a lost quorum and the timeout, keeps what reachable survivors had, reuses no revision, and has one seed. */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { Fleet } from "./fleet.ts";
 import type { PlacedRecord, StateRecord, SupervisorRecords, SupervisorRules } from "./record.ts";
@@ -20,6 +20,8 @@ type Debt = {
   readonly holder: number;
   readonly generation: number | null;
   readonly source: number | null;
+  /** The scheduler omits the bump. */
+  readonly isLossless: boolean;
 };
 
 /** Since the last answer to a request to stop, or else since the first request. */
@@ -40,6 +42,8 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
   /** Generations whose end was decided for a reason. */
   readonly #givenUp: Set<number> = new Set();
   #wasHealthy = false;
+  /** The highest revision that any member has applied. */
+  #revisionMax = 0;
 
   constructor(fleet: Fleet, rules: SupervisorRules) {
     this.#fleet = fleet;
@@ -76,7 +80,17 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
       const debt = this.#debts.get(generation);
       this.#debts.delete(generation);
       const first = data.revision - (data.kind === "put" ? 1 : 0);
+      const seen = this.#revisionMax;
+      this.#revisionMax = Math.max(seen, data.revision);
       if (debt === undefined || this.#fleet.runOf(debt.source ?? 0)?.isHarmed === true) return;
+      if (debt.isLossless) {
+        if (first < seen)
+          this.#fail(
+            `cluster ${generation} begins at revision ${first} without a bump, but ${seen} was applied.`,
+            moment,
+          );
+        return;
+      }
       // The bump must not pass for writes that were kept.
       const bump = debt.source === null ? 0 : this.#rules.revisionBump * (generation - (debt.generation ?? generation));
       if (first >= debt.revision + bump) return;
@@ -121,14 +135,18 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
         role !== "discarded" && !boot.answeredUs.has(number) && silenceOf(number, boot) < this.#rules.fenceTimeoutUs,
     );
     if (unheard !== undefined) this.#fail(`a seed is chosen without waiting for task ${unheard.number}.`, moment);
-    this.#debts.set(generation, { ...this.#mostHeld(before.tasks, boot), source: seed.source });
+    this.#debts.set(generation, {
+      ...this.#mostHeld(before.tasks, boot),
+      source: seed.source,
+      isLossless: seed.isLossless === true,
+    });
     boot.healthyUs = boot.nowUs;
     boot.askedUs.clear();
     boot.answeredUs.clear();
   }
 
   /** A survivor counts as reachable unless it was asked, and has been silent for the whole timeout. */
-  #mostHeld(tasks: readonly PlacedRecord[], boot: Boot): Omit<Debt, "source"> {
+  #mostHeld(tasks: readonly PlacedRecord[], boot: Boot): Omit<Debt, "source" | "isLossless"> {
     const held = tasks.flatMap(({ number, role, generation }) => {
       const run = this.#fleet.runOf(number);
       const silentUs = silenceOf(number, boot);

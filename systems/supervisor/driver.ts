@@ -20,7 +20,7 @@ export type Start =
   /** An empty cluster of one member. */
   | { readonly kind: "found" }
   /** A cluster of one member with the data of an ended task on the same agent, whose directory stays as it is. */
-  | { readonly kind: "reseed"; readonly from: Task }
+  | { readonly kind: "reseed"; readonly from: Task; readonly isLossless?: boolean }
   /** It was added as a learner. `peers` are the other members. */
   | { readonly kind: "join"; readonly peers: readonly Task[] };
 
@@ -78,7 +78,10 @@ export function nameOf({ number }: Pick<Task, "number">): string {
 /** More than a reseed can lose: a week of 1,500 writes a second, as in etcd's guide to disaster recovery. */
 const REVISIONS_PER_GENERATION = 1_000_000_000;
 
-/** What a seed adds to the revision of its source. Clients may also have seen the lost clusters between the two. */
-export function revisionBumpOf(seed: Task, source: Task): number {
-  return REVISIONS_PER_GENERATION * (seed.generation - source.generation);
+/**
+ * What a seed adds to the revision of its source. Clients may also have seen the lost clusters between the two. A bump
+ * compacts the history, so there is none unless writes may be lost.
+ */
+export function revisionBumpOf(seed: Task, { from, isLossless }: Extract<Start, { kind: "reseed" }>): number {
+  return isLossless === true ? 0 : REVISIONS_PER_GENERATION * (seed.generation - from.generation);
 }

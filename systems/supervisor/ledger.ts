@@ -66,12 +66,27 @@ export class Ledger {
   }
 
   /** Places a learner, or the first voter of the next generation, which retires all other tasks. `agent` is free. */
-  async place(agent: string, role: "learner" | "voter", source: number | null = null): Promise<void> {
+  async place(
+    agent: string,
+    role: "learner" | "voter",
+    source: number | null = null,
+    isLossless = false,
+  ): Promise<void> {
     const isFirst = role === "voter";
     const number = this.state.lastNumber + 1;
     const generation = this.state.generation + (isFirst ? 1 : 0);
     const session = this.#offers.get(agent)!; // it is offered
-    const task = { number, agent, session, generation, role, id: null, source, hasEnded: false };
+    const task = {
+      number,
+      agent,
+      session,
+      generation,
+      role,
+      id: null,
+      source,
+      ...(isLossless && { isLossless }),
+      hasEnded: false,
+    };
     const others = this.tasks.map(
       (other): TaskState => (isFirst && other.role !== "discarded" ? { ...other, role: "retired" } : other),
     );

@@ -116,7 +116,7 @@ export class MemberTask {
       token: `generation-${task.generation}`,
       settings,
       ...(source === undefined ? {} : { backup: source.backup }),
-      ...(start.kind === "reseed" ? { bumpRevision: revisionBumpOf(task, start.from) } : {}),
+      ...(start.kind === "reseed" ? { bumpRevision: revisionBumpOf(task, start) } : {}),
     });
     if (this.hasEnded) return;
     const clients = member.server.portOf(member.gateway);

@@ -3,7 +3,7 @@ import type { Host } from "../../sim/host.ts";
 import { compareLogPositions } from "../etcd/open/offline-backup.ts";
 import type { Driver, LogPosition, Task } from "./driver.ts";
 import type { Ledger } from "./ledger.ts";
-import { isFenced } from "./quorum.ts";
+import { isFenced, mayVote } from "./quorum.ts";
 import { shareOf } from "./timeouts.ts";
 
 type Answer = { readonly task: Task; readonly position: LogPosition | null; readonly atUs: number };
@@ -56,7 +56,11 @@ export class Reseed {
     if (!ledger.freeAgents().includes(seed.task.agent)) return `an offer from ${seed.task.agent}`;
     this.#host.sometimes(!isComplete, "supervisor: a reseed goes ahead without an agent");
     this.#host.sometimes(seed.task.generation < ledger.state.generation, "supervisor: a lost seed is replaced");
-    await ledger.place(seed.task.agent, "voter", seed.task.number);
+    // The most recent log among all voters has every committed entry, as after a reboot.
+    const hasLog = ({ number }: Task): boolean =>
+      answers.some(({ task, position }) => task.number === number && position !== null);
+    const isLossless = seed.task.generation === ledger.state.generation && tasks.filter(mayVote).every(hasLog);
+    await ledger.place(seed.task.agent, "voter", seed.task.number, isLossless);
     this.#host.mark("supervisor.seed-chosen");
     return "the seed";
   }

@@ -183,6 +183,10 @@ class Rounds {
 
   #launchFirst(task: TaskState): Promise<void> {
     const from = this.#ledger.tasks.find(({ number }) => number === task.source);
-    return this.#options.driver.launch(task, from === undefined ? { kind: "found" } : { kind: "reseed", from });
+    const known = task.isLossless === true ? { isLossless: true } : {};
+    return this.#options.driver.launch(
+      task,
+      from === undefined ? { kind: "found" } : { kind: "reseed", from, ...known },
+    );
   }
 }

@@ -27,6 +27,8 @@ export type TaskState = Task & {
   readonly id: string | null;
   /** For a seed: the number of the task whose data it begins with. */
   readonly source: number | null;
+  /** For a seed: that data certainly has every committed write. */
+  readonly isLossless?: boolean;
   /** Its agent has confirmed that it does not run and never will. */
   readonly hasEnded: boolean;
 };

@@ -90,7 +90,7 @@ export class LocalDriver implements Driver {
         start.kind === "reseed"
           ? await this.#program.reseed(this.directoryOf(start.from), directory, {
               peerUrl: urlOf(peer),
-              bump: revisionBumpOf(task, start.from),
+              bump: revisionBumpOf(task, start),
             })
           : { flags: [], indexMin: Math.max(0, ...peers.map((each) => this.#begun(each)?.indexMin ?? 0)) };
       const command = [

@@ -66,8 +66,9 @@ export function seedbedProgram(serve: readonly string[], flags: readonly string[
     reseed: async (source, target, { bump }) => {
       const saved = await saveStoppedMember(source, `${target}.backup`);
       if (saved === null) throw new Error(`${source} holds no log.`);
+      const bumping = bump === 0 ? [] : [`--bump-revision=${bump}`, "--mark-compacted"];
       // Members get the first state in one snapshot.
-      return { flags: [`--restore-from=${target}.backup`, `--bump-revision=${bump}`, "--mark-compacted"], indexMin: 0 };
+      return { flags: [`--restore-from=${target}.backup`, ...bumping], indexMin: 0 };
     },
     accountOf: (url) =>
       fetch(`${url}/voters`, { signal: AbortSignal.timeout(CALL_MS_MAX) })
