@@ -8,6 +8,7 @@ import { Bench, type Execution } from "./bench.ts";
 import { leftOutBy } from "./comparison.ts";
 import { crash } from "./crashes.ts";
 import { type CheckName, type Context, halfDoneCause } from "./episode.ts";
+import { acceptedIn, adding, type Found, recurrenceOf } from "./found.ts";
 import { evidenceOf, responseText } from "./evidence.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
@@ -28,8 +29,6 @@ export type Rules = {
   readonly skipped: readonly string[];
   readonly isExhaustive?: boolean;
 };
-
-type Found = Map<string, Omit<Finding, "operation">>;
 
 /** A bench, and where its findings go. */
 type Station = { readonly bench: Bench; readonly solo: Execution; readonly found: Found };
@@ -162,9 +161,7 @@ export class Runner {
     if (isTestable) await EPISODES[f]!(this.#contextOf(station, null), value);
     for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.onLeftOut(what);
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
-    const accepted = [...found].flatMap(([key, { check, cause }]) =>
-      [key, `${check}: ${cause}`].some((each) => this.#rules.accept.includes(each)) ? [key] : [],
-    );
+    const accepted = acceptedIn(found, this.#rules.accept);
     found.clear();
     if (wanted.includes(`all-or-nothing: ${bench.route}`))
       this.#judged.add(`no-new-errors: ${halfDoneCause(bench.route)}`);
@@ -178,11 +175,16 @@ export class Runner {
     lab.tap.wantsSites = false;
     // What it leaves in memory must not show in later episodes.
     if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
-    for (const key of open)
-      if (fresh.found.has(key)) this.#findings.push({ ...fresh.found.get(key)!, operation });
-      else if (bench.timeSensitive.has(key))
+    const acceptedAgain = acceptedIn(fresh.found, this.#rules.accept);
+    for (const key of open) {
+      const again = recurrenceOf(key, fresh.found, (other) => this.#judged.has(other) || acceptedAgain.includes(other));
+      if (again !== undefined) {
+        this.#judged.add(again);
+        this.#findings.push({ ...fresh.found.get(again)!, operation });
+      } else if (bench.timeSensitive.has(key))
         this.#onUntested(bench.step, `a race that depends on the clock could not be confirmed (${key})`);
       else this.#report.notes.add(`did not recur in a fresh boot: ${key}`);
+    }
   }
 
   /** `reason`: why the step does not test its route; null if it does. One that expects a refusal never does. */
@@ -282,9 +284,3 @@ function gapsOf(reasons: ReadonlyMap<string, string>): RouteGap[] {
 }
 
 /** Keeps the first finding of each cause. */
-function adding(found: Found): Context["onFinding"] {
-  return (finding) => {
-    const accept = finding.accept ?? `${finding.check}: ${finding.cause}`;
-    if (!found.has(accept)) found.set(accept, { ...finding, accept });
-  };
-}
