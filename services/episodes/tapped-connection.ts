@@ -1,7 +1,7 @@
 /** One outgoing connection of a program under the tap: cuts its bytes into messages, and matches their replies. */
 import { type Failure, type Protocol, Reader, type Request, type Response } from "../../servers/kit/reader.ts";
 import { endsTransaction, type Statement, UNKNOWN } from "../../servers/kit/statement.ts";
-import { isHandshake } from "../../servers/kit/tls.ts";
+import { HelloFilter, isHandshake } from "../../servers/kit/tls.ts";
 import { protocolOf } from "../../servers/traffic.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import type { Message, Tap } from "./tap.ts";
@@ -28,6 +28,8 @@ export class TappedConnection {
   #queue: (() => void)[] | null = null;
   /** What has arrived since a reply was held. */
   #arrivals: (() => unknown)[] | null = null;
+  /** Null unless the client has begun a TLS handshake. */
+  #hello: HelloFilter | null = null;
   #rewrite: { readonly reply: Failure["reply"]; received: Buffer } | null = null;
 
   constructor(tap: Tap, host: Host, connection: Connection) {
@@ -108,7 +110,10 @@ export class TappedConnection {
   }
 
   #onWrite(bytes: Uint8Array): void {
-    if (isHandshake(bytes)) return;
+    if (isHandshake(bytes)) {
+      this.#hello ??= new HelloFilter();
+      return;
+    }
     const protocol = this.#decoder === null ? protocolOf(Buffer.from(bytes)) : null;
     if (protocol !== null) {
       const requests = new Reader(protocol.request, MESSAGE_BYTES_MAX);
@@ -159,8 +164,9 @@ export class TappedConnection {
       if (bytes === undefined) return undefined;
       this.#rewrite = null;
     }
-    if (this.#decoder === null || isHandshake(bytes)) return bytes;
-    for (const response of this.#decoder.responses.read(bytes)) {
+    const data = this.#hello?.after(bytes) ?? bytes;
+    if (this.#decoder === null) return bytes;
+    for (const response of this.#decoder.responses.read(data)) {
       const request = response.isPushed ? undefined : this.#waiting.shift();
       if (request !== undefined) this.#onResponse(request, response);
     }
