@@ -12,13 +12,19 @@ import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf, NOT_SENT, placesOf, responseText } from "./evidence.ts";
 import { isWriting } from "./footprints.ts";
 import { isFinishedLater } from "./finishing.ts";
-import { type Sent, stateOf } from "./lab.ts";
+import { type Sent, type Snapshots, stateOf } from "./lab.ts";
 import { isLoggedOut } from "./profile.ts";
+import { untilRecovered } from "./recovery.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
 import type { Message } from "./tap.ts";
 
-/** `holdAt` is null for the moment of the response. */
-type CrashPoint = { readonly holdAt: number | null; readonly isAcknowledged: boolean; readonly isComplete?: true };
+/** `holdAt` is null for the moment of the response. `after` is the data at that point. */
+type CrashPoint = {
+  readonly holdAt: number | null;
+  readonly isAcknowledged: boolean;
+  readonly isComplete?: true;
+  readonly after?: Snapshots | null;
+};
 
 const KILLS_MAX = 8;
 
@@ -42,7 +48,7 @@ async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
   const { lab } = bench;
   const { tap } = lab;
   const holds = holdsOf(context);
-  const seen: (CrashPoint & { readonly after: Awaited<ReturnType<typeof lab.peek>> })[] = [];
+  const seen: (CrashPoint & { readonly after: Snapshots | null })[] = [];
   const stepped = await bench.execute(async (session) => {
     const sent = await bench.sendHeld(session, 0);
     while (tap.held !== null && seen.length < holds.length) {
@@ -110,9 +116,9 @@ function synchronousPointsOf({ bench, solo, onGap, isExhaustive }: Context): num
 
 /** Sends A, kills the program at the point, and lets it recover. False in `isUp` if it does not start again. */
 async function sendAndKill(
-  { bench }: Context,
+  { bench, solo }: Context,
   session: Session,
-  { holdAt }: CrashPoint,
+  { holdAt, after }: CrashPoint,
 ): Promise<{ readonly sent: Sent; readonly isUp: boolean }> {
   const { lab } = bench;
   const { tap } = lab;
@@ -129,7 +135,7 @@ async function sendAndKill(
   tap.holdAt = null;
   await lab.kill(names);
   const isUp = await lab.untilUp();
-  if (isUp) await lab.sleep(lab.recoveryUs);
+  if (isUp) await untilRecovered(lab, { atKill: stateOf(after ?? []), usual: solo.change.after });
   // What a program does at its start is no part of the story.
   tap.log = [...log, ...tap.log.filter((each) => typeof each === "string").slice(0, 1)];
   return { sent, isUp };
