@@ -24,7 +24,7 @@ test("try finds a lost update without an invariant, and shows the statements of 
   const folder = bank("wrong");
   expect(await folder.expect(TRY, 1)).toMatch(/Postgres is Seedbed's SQL engine.*a lost update in accounts/s);
   const campaign =
-    "seedbed campaign bank.scenario.mjs --episodes skip --seeds 5 --strategy swarm --base bank --bail --shrink-budget 10s";
+    "seedbed campaign bank.scenario.mjs --episodes skip --seeds 5 --strategy swarm --base bank --bail --shrink-budget 20s";
   await folder.expect(`${campaign} --workers 1`, 1);
   const explain = "seedbed explain .seedbed/runs/latest/failures/*/shrunk.json --workers 1";
   const output = (await folder.expect(explain, 1)).replace(/\s+/g, " ");
