@@ -7,7 +7,8 @@ const pool = new (require("pg").Pool)({ host: "db", user: "app" }).on("error", (
 const one = async (sql, ...values) => (await pool.query(sql, values)).rows[0];
 const owner = async () => (await one("SELECT owner FROM seats")).owner;
 const take = (name) => one(`UPDATE seats SET owner = $1 ${FIXED ? "WHERE owner IS NULL" : ""} RETURNING owner`, name);
-const claim = (value) => `INSERT INTO claims SELECT ${value} WHERE NOT EXISTS (SELECT 1 FROM claims) ON CONFLICT DO NOTHING RETURNING n`;
+const claim = (value) =>
+  `INSERT INTO claims SELECT ${value} WHERE NOT EXISTS (SELECT 1 FROM claims) ON CONFLICT DO NOTHING RETURNING n`;
 
 const routes = {
   "/simple": () => one(claim("1")),
