@@ -9,7 +9,7 @@ import { addColumn, fillColumn, readColumn } from "./columns.ts";
 import { addConstraints, setNotNull } from "./constraints.ts";
 import { dropColumn, dropForeignKey, dropIndex } from "./drop.ts";
 import type { Editor } from "./editor.ts";
-import { columnAt } from "./names.ts";
+import { columnAt, columnsIn } from "./names.ts";
 import { changeTypes } from "./retype.ts";
 import { addOwnSequence, readIdentity, setDefault } from "./sequences.ts";
 
@@ -42,6 +42,9 @@ export async function alterTable(node: AlterTableStmt, editor: Editor): Promise<
     if (!ACTIONS.has(command.subtype!)) throw new UnsupportedError(`ALTER TABLE … ${words.toUpperCase()}`);
     refuseOtherFields("ALTER TABLE", command, ["subtype", "name", "def", "behavior", "missing_ok"]);
   }
+  const read = columnsIn(commands.filter(({ subtype }) => subtype === "AT_AlterColumnType"));
+  if (commands.some(({ subtype, name }) => subtype === "AT_DropColumn" && read.includes(name!)))
+    throw new UnsupportedError("USING with a column that the same statement drops");
   const allowsReaders = commands.every((command) => constraintOf(command)?.contype === "CONSTR_FOREIGN");
   const mode = allowsReaders ? TABLE_LOCKS.freeze : TABLE_LOCKS.exclusive;
   const name = nameOf(node.relation!);

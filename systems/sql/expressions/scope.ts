@@ -169,10 +169,11 @@ export class Scope {
     return relation;
   }
 
-  /** Adds a table and makes it visible. */
+  /** Adds a table and makes it visible. Unlike in FROM, a name that is taken fails only where it is used. */
   addTable(table: Table, alias: string = table.name): Relation {
     const relation = this.addRelation(alias, columnsOfTable(table), table);
-    this.visible = joinNamespaces(this.visible, namespaceOf(relation));
+    const { relations, columns } = this.visible;
+    this.visible = { relations: [...relations, relation], columns: [...columns, ...relation.columns] };
     return relation;
   }
 
@@ -201,7 +202,9 @@ export class Scope {
   }
 
   findRelation(name: string): Relation | undefined {
-    return this.visible.relations.find((relation) => relation.name === name) ?? this.parent?.findRelation(name);
+    const [found, other] = this.visible.relations.filter((relation) => relation.name === name);
+    if (other !== undefined) throw new SqlError("42P09", `table reference "${name}" is ambiguous`);
+    return found ?? this.parent?.findRelation(name);
   }
 
   /** The relation that the qualifier of a column names: `relation` or `schema.relation`. */

@@ -58,6 +58,12 @@ function expandStar(qualifier: readonly string[], scope: Scope): readonly NamedC
   }));
 }
 
+/** The columns for which `*` or `relation.*` stands; null for any other node. */
+export function columnsOfStar(node: Node, scope: Scope): NamedColumn[] | null {
+  if (!("ColumnRef" in node && "A_Star" in node.ColumnRef.fields!.at(-1)!)) return null;
+  return expandStar(namesOf(node.ColumnRef.fields).slice(0, -1), scope).filter(({ column }) => !column.isHidden);
+}
+
 function refuseVirtual({ name, kind }: Relation): void {
   if (kind === "virtual") throw new UnsupportedError(`all columns of the catalogue relation ${name}`);
 }
@@ -70,9 +76,9 @@ export function bindOutputs(nodes: readonly Node[], scope: Scope, clause: string
     const target = (node as { ResTarget: ResTarget }).ResTarget;
     refuseOtherFields("a result column", target, ["name", "val"]);
     const fields = "ColumnRef" in target.val! ? target.val.ColumnRef.fields! : null;
-    if (fields !== null && "A_Star" in fields.at(-1)!) {
-      for (const { column, expression } of expandStar(namesOf(fields).slice(0, -1), scope)) {
-        if (column.isHidden) continue;
+    const expanded = columnsOfStar(target.val!, scope);
+    if (expanded !== null) {
+      for (const { column, expression } of expanded) {
         columns.push(column);
         outputs.push(expression);
       }

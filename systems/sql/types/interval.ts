@@ -86,20 +86,27 @@ function parseInterval(input: string): Interval {
   const isRepeated = hasFraction && (names.has("millisecond") || names.has("microsecond"));
   const isAgoMisplaced = ago !== undefined && /^P|(^| )[+-]?[\d.]+$/.test(text!);
   if (isRepeated || isAgoMisplaced) throw invalidInput("interval", input, "22007");
-  const sign = ago === undefined ? 1 : -1;
-  let [months, days, us] = [0, 0, 0n];
-  let isAfterClock = false;
-  for (const { number, unit, isClock } of fields) {
-    const amount = amountOf(number, unit!);
-    // Postgres reads from the right, and a time of day replaces what fractions of days have spilled.
-    const added = isAfterClock && !isClock ? 0n : amount.us;
-    isAfterClock ||= isClock;
-    [months, days, us] = [months + amount.months, days + amount.days, us + added];
-    if (Math.abs(unit!.us === undefined ? Number(number) : days) > 0x7fff_ffff || BigInt.asIntN(64, us) !== us) {
+  let [years, months, days, us] = [0, 0, 0, 0n];
+  const checkRange = (count = 0): void => {
+    if ([count, years, months, days].some((value) => (value | 0) !== value) || BigInt.asIntN(64, us) !== us)
       throw new SqlError("22015", `interval field value out of range: "${input}"`);
-    }
+  };
+  // Postgres reads its own format from the right, and every partial sum must fit.
+  for (const { number, unit, isClock } of text!.startsWith("P") ? fields : fields.toReversed()) {
+    const amount = amountOf(number, unit!);
+    const count = unit!.us === undefined ? Math.trunc(Number(number)) : 0;
+    const wholeYears = unit!.name === "year" ? count : 0;
+    // A time of day replaces what fractions of days have spilled.
+    if (isClock && unit!.name === "second") us = 0n;
+    years += wholeYears;
+    months += amount.months - wholeYears * 12;
+    days += amount.days;
+    us += amount.us;
+    checkRange(count * (unit!.days ?? 1));
   }
-  return intervalOf(sign * months, sign * days, BigInt(sign) * us);
+  if (ago !== undefined) [years, months, days, us] = [-years, -months, -days, -us];
+  checkRange();
+  return intervalOf(years * 12 + months, days, us);
 }
 
 function formatInterval({ months, days, us }: Interval): string {

@@ -7,6 +7,7 @@ import { bindExpression } from "../expressions/bind.ts";
 import { assign } from "../expressions/coerce.ts";
 import { constant, type Expression, evaluateAll, expressionOf, type Frame } from "../expressions/expression.ts";
 import { Scope } from "../expressions/scope.ts";
+import { columnsOfStar } from "../expressions/targets.ts";
 import type { Assigned } from "../row-access.ts";
 import { refuseOtherFields } from "../syntax.ts";
 import { TYPES } from "../types/index.ts";
@@ -69,9 +70,7 @@ export function alwaysGenerated({ name }: Column, message: string): SqlError {
 
 /** The table is the first relation of `scope`. */
 export function bindAssignments(table: Table, nodes: readonly Node[], scope: Scope): Assignments {
-  const sources = nodes
-    .map(sourceOf)
-    .map((node) => ("SetToDefault" in node ? null : bindExpression(node, scope, "UPDATE")));
+  const sources = nodes.flatMap((node) => bindSources(node, scope));
   const given = nodes.map((node, at) => {
     const position = targetColumn(table, node);
     const column = table.columns[position]!;
@@ -94,13 +93,17 @@ export function bindAssignments(table: Table, nodes: readonly Node[], scope: Sco
   };
 }
 
-/** In `(a, b) = (1, 2)`, each column has an item that holds the whole row. */
-function sourceOf(node: Node): Node {
+/** In `(a, b) = (1, 2)`, each column has an item that holds the whole row, and the first binds it. Null is DEFAULT. */
+function bindSources(node: Node, scope: Scope): (Expression | null)[] {
+  const bind = (item: Node) => ("SetToDefault" in item ? null : bindExpression(item, scope, "UPDATE"));
   const source = (node as { ResTarget: ResTarget }).ResTarget.val!;
-  if (!("MultiAssignRef" in source)) return source;
+  if (!("MultiAssignRef" in source)) return [bind(source)];
   const { source: row, colno, ncolumns } = source.MultiAssignRef;
   if (!("RowExpr" in row!)) throw new UnsupportedError("assigning several columns from a subquery");
-  if (row.RowExpr.args?.length !== ncolumns)
-    throw new SqlError("42601", "number of columns does not match number of values");
-  return row.RowExpr.args![colno! - 1]!;
+  if (colno !== 1) return [];
+  const values = (row.RowExpr.args ?? []).flatMap(
+    (item) => columnsOfStar(item, scope)?.map(({ expression }) => expression) ?? [bind(item)],
+  );
+  if (values.length !== ncolumns) throw new SqlError("42601", "number of columns does not match number of values");
+  return values;
 }
