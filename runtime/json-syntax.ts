@@ -1,7 +1,7 @@
 /** Finds the line and the cause of a JSON syntax error. The engine's own message has neither in every version. */
 import { quoted } from "./errors.ts";
 
-export type JsonProblem = { readonly line: number; readonly cause: string };
+export type JsonProblem = { readonly line: number; readonly column: number; readonly cause: string };
 
 type Expected = "a value" | "a value or ]" | "a key" | "a key or }" | "a colon" | "a comma or a closing bracket";
 
@@ -16,7 +16,7 @@ const CUT_OFF = "the text ends in the middle of the document. Is the file cut of
  * `refusesRepeatedKeys`, a key that an object has twice is a problem too: JSON.parse would drop its first value.
  */
 export function findJsonProblem(text: string, levelsMax: number, refusesRepeatedKeys = false): JsonProblem | null {
-  const problem = (at: number, cause: string): JsonProblem => ({ line: text.slice(0, at).split("\n").length, cause });
+  const problem = (at: number, cause: string): JsonProblem => ({ ...positionOf(text, at), cause });
   const closers: string[] = [];
   /** The keys of the open object at each depth. */
   const keys: Set<string>[] = [];
@@ -54,6 +54,29 @@ export function findJsonProblem(text: string, levelsMax: number, refusesRepeated
     previous = character;
     at = end;
   }
+}
+
+/** Both count from 1. */
+export function positionOf(text: string, offset: number): Omit<JsonProblem, "cause"> {
+  const lines = text.slice(0, offset).split("\n");
+  return { line: lines.length, column: lines.at(-1)!.length + 1 };
+}
+
+/** Where the field or item at `path` begins in valid JSON. If it is absent, where its nearest parent does. */
+export function offsetOf(text: string, path: readonly PropertyKey[]): number {
+  const open: (string | number)[] = [];
+  let [offset, previous] = [endOf(SPACE, text, 0), ""];
+  for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|\S/g)) {
+    if (token === "]" || token === "}") open.pop();
+    else if (["[", "{", ","].includes(previous)) {
+      const last = open.pop();
+      open.push(typeof last === "number" ? last + 1 : JSON.parse(token));
+      if (open.every((key, i) => key === path[i])) offset = index;
+    }
+    if (token === "[" || token === "{") open.push(token === "[" ? -1 : "");
+    previous = token;
+  }
+  return offset;
 }
 
 /** Where the match at `at` ends; `at` if there is none. */

@@ -2,7 +2,7 @@
 import type { Address, Host, Program } from "../sim/host.ts";
 import type { RealServer } from "./kit/real-server.ts";
 import type { PostgresEngine } from "./postgres/guest.ts";
-import type { Answer, Query, QueryField } from "./query.ts";
+import type { Answer, Executed, Parameter, Query, QueryField } from "./query.ts";
 import type { Store, StoreContext } from "./store.ts";
 
 export type Variables = { readonly [name: string]: string };
@@ -77,6 +77,8 @@ export type ServerKind = {
   };
   /** An invariant, as source text, that generated scenarios show in a comment. */
   readonly example?: string;
+  /** Required if `query.field` is "sql". Runs one statement of a flow, with bound parameters. */
+  readonly execute?: (host: Host, to: Address, sql: string, params: readonly Parameter[]) => Promise<Executed>;
   /** Required if `query.field` is "sql". The result has `error` if the script failed. */
   readonly runScript?: (host: Host, server: ServerNode, script: Script) => Promise<object>;
 };

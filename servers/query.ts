@@ -33,6 +33,11 @@ export type Selected = { readonly rows: readonly Row[]; readonly seen: number } 
 
 export type Answer = Selected | { readonly reply: PlainJson; readonly seen: number };
 
+export type Parameter = string | number | boolean | null;
+
+/** The result of a statement that may write. */
+export type Executed = { readonly rows: readonly Row[] } | { readonly error: string };
+
 export const ROWS_MAX = 10_000;
 
 export const SQL_EXAMPLE = '{ name: "no negative balance", sql: "SELECT * FROM accounts WHERE balance < 0" }';

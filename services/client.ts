@@ -56,7 +56,13 @@ export function clientOf(
       if (invariant !== undefined) return { type: "ok", result: await query(host, layout, invariant, supervisor) };
       while (!supervisor.isReady && host.clock.monotonicUs() < bootUs + startupUs) await host.timers.sleep(POLL_US);
       const flow = flowOf(flows, operation);
-      if (flow !== undefined) return performFlow(host, layout, flow, executions, operation, CLIENT_TIMEOUT_MS * 1000);
+      if (flow !== undefined)
+        return performFlow(
+          { host, layout, supervisor, timeoutUs: CLIENT_TIMEOUT_MS * 1000 },
+          flow,
+          executions,
+          operation,
+        );
       return sender?.invoke(operation) ?? { type: "fail", error: "the scenario has no such request" };
     };
     return {

@@ -253,7 +253,7 @@ export function routeOf(name: string): { readonly method: string; readonly path:
   return method === undefined ? null : { method, path: path! };
 }
 
-/** Whether requests with this HTTP method may change data. */
+/** Whether requests with this HTTP method may change data. "SQL" marks a setup step, which is no request. */
 export function isWrite(method: string): boolean {
-  return !["GET", "HEAD", "OPTIONS"].includes(method);
+  return !["GET", "HEAD", "OPTIONS", "SQL"].includes(method);
 }

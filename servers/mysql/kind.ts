@@ -2,7 +2,7 @@
 import type { ServerKind } from "../kind.ts";
 import { SQL_EXAMPLE } from "../query.ts";
 import { isMysql, mysqlDatabaseIn } from "./decoder.ts";
-import { databaseFor, runScript, selectOnMysql } from "./query.ts";
+import { databaseFor, execute, runScript, selectOnMysql } from "./query.ts";
 import { mysqlServer } from "./real/program.ts";
 import { MysqlStore } from "./store.ts";
 
@@ -25,6 +25,7 @@ export const MYSQL: ServerKind = {
     run: (host, { address }, { sql, inDatabase }) => selectOnMysql(host, address, sql!, inDatabase),
   },
   example: SQL_EXAMPLE,
+  execute,
   runScript: (host, { address, definition }, { sql, env, scripts }) =>
     runScript(host, address, sql, databaseFor(definition.argv ?? [], env, scripts())),
 };

@@ -6,7 +6,7 @@ import { CAPABILITY, COMMAND, command, framed, identifier, loginPayload, packetI
 import type { Address, Host } from "../../sim/host.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import { exchange } from "../kit/exchange.ts";
-import { ROWS_MAX, type Selected } from "../query.ts";
+import { type Executed, type Parameter, ROWS_MAX, type Row, type Selected } from "../query.ts";
 
 type Variables = { readonly [name: string]: string };
 
@@ -105,10 +105,24 @@ export async function selectOnMysql(host: Host, server: Address, sql: string, da
     .map((path) => `(SELECT count(*) FROM ${path.map(identifier).join(".")})`);
   const total = (await ask(host, server, loginRequest(), [`SELECT ${[0, ...counts].join(" + ")}`])).at(-1)!;
   if (total.error !== null) return { error: total.error.message };
-  const named = rows.map((row) =>
-    valuesIn(row).map((value, i) => [columns[i]!.name, value && jsonOf(value, columns[i]!)]),
+  return { rows: rowsOf({ columns, rows }), seen: Number(String(valuesIn(total.rows[0]!)[0])) };
+}
+
+/** The statement is prepared. Texts reach its variables in hexadecimal, so that the server never parses them. */
+export async function execute(host: Host, to: Address, sql: string, params: readonly Parameter[]): Promise<Executed> {
+  const variables = [sql, ...params].map(
+    (each, i) => `@p${i} = ${typeof each === "string" ? `_utf8mb4 x'${Buffer.from(each).toString("hex")}'` : each}`,
   );
-  return { rows: named.map(Object.fromEntries), seen: Number(String(valuesIn(total.rows[0]!)[0])) };
+  const using = params.length === 0 ? "" : ` USING ${params.map((_, i) => `@p${i + 1}`)}`;
+  const queries = [`SET ${variables}`, "PREPARE step FROM @p0", `EXECUTE step${using}`];
+  const result = (await ask(host, to, loginRequest("", false), queries)).at(-1)!;
+  return result.error === null ? { rows: rowsOf(result) } : { error: result.error.message };
+}
+
+function rowsOf({ columns, rows }: Pick<Result, "columns" | "rows">): Row[] {
+  return rows.map((row) =>
+    Object.fromEntries(valuesIn(row).map((value, i) => [columns[i]!.name, value && jsonOf(value, columns[i]!)])),
+  );
 }
 
 function jsonOf(value: Buffer, column: Column): PlainJson {

@@ -4,6 +4,7 @@ import { SQL_EXAMPLE } from "../query.ts";
 import { isPostgres } from "./decoder.ts";
 import { postgres } from "./guest.ts";
 import { selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./invariant.ts";
+import { execute } from "./query.ts";
 import { installedPostgresServer } from "./real/program.ts";
 import { runScript } from "./script.ts";
 import { PostgresStore } from "./store.ts";
@@ -28,5 +29,6 @@ export const POSTGRES: ServerKind = {
       SELECTS[definition.engine ?? "pglite"](host, address, sql!, inDatabase),
   },
   example: SQL_EXAMPLE,
+  execute,
   runScript,
 };

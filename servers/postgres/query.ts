@@ -1,8 +1,9 @@
-/** A minimal client for Postgres's simple query protocol, for invariants and setup files. */
-import { decoded, encoded, fieldOf, message, messagesIn, PROTOCOL_3_0 } from "./wire.ts";
+/** A minimal client for Postgres, for invariants, setup files and the SQL of flows. */
+import { decoded, encoded, fieldOf, message, messagesIn, PROTOCOL_3_0, SYNC } from "./wire.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import { Fields } from "./decoder.ts";
 import { exchange } from "../kit/exchange.ts";
+import type { Executed, Parameter } from "../query.ts";
 
 /** The rows of all statements as text, with the columns of the last query; or the server's error message. */
 export type PostgresAnswer =
@@ -20,8 +21,35 @@ export type Reply = {
   isIdle?: boolean;
 };
 
+const BOOLEAN = 16;
+/** smallint, integer, json and jsonb. */
+const JSON_TYPES = [21, 23, 114, 3802];
+
 export function askPostgres(host: Host, to: Address, sql: string, login: Login = {}): Promise<PostgresAnswer> {
   return exchange(host, to, Buffer.concat([startupOf(login), message("Q", encoded(sql))]), parsePostgresAnswer);
+}
+
+/** Its rows hold booleans, JSON and integers of up to 32 bits as such, and all else as text. */
+export function execute(host: Host, to: Address, sql: string, params: readonly Parameter[]): Promise<Executed> {
+  const none = Buffer.alloc(2);
+  const values = params.flatMap((each) =>
+    each === null ? -1 : [Buffer.byteLength(`${each}`), Buffer.from(`${each}`)],
+  );
+  // The number's first two bytes are the count of format codes.
+  const bound = [message("P", "", encoded(sql), none), message("B", "", "", params.length, ...values, none)];
+  const request = Buffer.concat([startupOf({}), ...bound, message("D", "P"), message("E", "", 0), SYNC]);
+  return exchange<Executed>(host, to, request, (bytes) => {
+    const answer = parsePostgresAnswer(bytes);
+    if (answer === undefined || "error" in answer) return answer;
+    let at = ([...messagesIn(bytes)].find(([type]) => type === "T")?.[1] ?? 0) + 2;
+    // In a RowDescription, 18 bytes follow each name. The type is at the seventh.
+    const types = answer.columns.map(() => bytes.readInt32BE((at = bytes.indexOf(0, at) + 19) - 12));
+    const entryOf = (text: string | null, i: number): unknown[] => [
+      answer.columns[i],
+      text && (types[i] === BOOLEAN ? text === "t" : JSON_TYPES.includes(types[i]!) ? JSON.parse(text) : text),
+    ];
+    return { rows: answer.rows.map((row) => Object.fromEntries(row.map(entryOf))) };
+  });
 }
 
 export function startupOf(login: Login): Buffer {

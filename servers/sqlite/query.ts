@@ -1,23 +1,50 @@
-/** The SQLite database of a program, for the .sql files of the setup and for invariants. */
+/** The SQLite database of a program, for the .sql files of the setup, invariants and the SQL of flows. */
 import * as path from "node:path";
 import type { PlainJson } from "../../checkers/history.ts";
 import { GUEST_ROOT } from "../../runtime/guests/project/project.ts";
-import type { Value } from "../../runtime/guests/sqlite/connection.ts";
+import { atOnce, type Value } from "../../runtime/guests/sqlite/connection.ts";
 import { sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
 import { SqliteFailure } from "../../runtime/guests/sqlite/failure.ts";
 import { ImageReader, imageOf, replace } from "../../runtime/guests/sqlite/images.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import type { Host } from "../../sim/host.ts";
-import { ROWS_MAX, type Selected } from "../query.ts";
+import { type Executed, type Parameter, ROWS_MAX, type Row, type Selected } from "../query.ts";
 
 /** Runs a script on the database of this host, at once and durably. */
 export function executeOnSqlite(host: Host, database: string, sql: string): { readonly error?: string } {
   const [{ fileSystem }, file] = [systemCallsOf(host.disk), path.posix.resolve(GUEST_ROOT, database)];
   return orError(() => {
-    replace(fileSystem, file, new ImageReader(host).changed(file, imageOf(fileSystem, file), sql), null);
+    const image = new ImageReader(host).changed(file, imageOf(fileSystem, file), (to) => atOnce(to.executing(sql)));
+    replace(fileSystem, file, image, null);
     sqliteOn(fileSystem).files.add(file);
     return {};
+  });
+}
+
+/** Runs one statement while the program runs, at once and durably. Throws if the program holds a lock. */
+export function runOnSqlite(
+  host: Host,
+  system: FileSystem,
+  database: string,
+  sql: string,
+  params: readonly Parameter[],
+): Executed {
+  const [file, running] = [path.posix.resolve(GUEST_ROOT, database), sqliteOn(system).databases];
+  if (running?.vfs.isLocked(file)) throw new Error("the database is locked");
+  const values = params.map((each) => (typeof each === "boolean" || Number.isSafeInteger(each) ? BigInt(each!) : each));
+  const rows: Row[] = [];
+  return orError(() => {
+    const image = new ImageReader(host).changed(file, imageOf(system, file), (connection) => {
+      const { statement, rest } = connection.prepare(sql);
+      if (statement?.parameters.length !== params.length || connection.prepare(rest).statement !== null)
+        throw new SqliteFailure(1, 'expected one statement, with a parameter for each value of "params"');
+      statement.bind(new Map(values.map((value, i) => [i + 1, value])));
+      while (atOnce(statement.stepping()))
+        rows.push(Object.fromEntries(statement.values.map((value, i) => [statement.names[i], plainValue(value)])));
+    });
+    replace(system, file, image, running);
+    return { rows };
   });
 }
 

@@ -2,6 +2,8 @@
 import { stripVTControlCharacters } from "node:util";
 import type { Address, Host } from "../../sim/host.ts";
 import { type HttpRequest, type HttpResponse, sendHttp } from "../flows/http.ts";
+import type { Step } from "../flows/flow.ts";
+import { runSql } from "../flows/sql.ts";
 import type { Probe } from "../probe/probe.ts";
 import { type Reads, watchingReads } from "./reads.ts";
 
@@ -77,6 +79,14 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     if (outcome.response.status !== 429 || isWatched !== true) return outcome;
     await host.timers.sleep(LIMITED_US);
     return once(request, isWatched);
+  };
+}
+
+export function setupCallOf({ layout, supervisor }: Probe, host: Host, step: Step): Call {
+  return async (request) => {
+    const context = { host, layout, supervisor, timeoutUs: TIMEOUT_US };
+    const [response, reads] = await watchingReads(undefined, () => runSql(context, step, request));
+    return { request, response, reads, log: [], errors: [], isCrash: false };
   };
 }
 

@@ -1,6 +1,16 @@
 /** Sends the steps of a flow without faults, and leaves out those that do not get their status. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { type Flow, isExpected, isWriteStep, methodOf, pathOf, namesOf, type Step } from "../flows/flow.ts";
+import {
+  type Flow,
+  isExpected,
+  isSetup,
+  isWriteStep,
+  methodOf,
+  pathOf,
+  namesOf,
+  routeOfStep,
+  type Step,
+} from "../flows/flow.ts";
 import { jsonOrText, Session } from "../flows/session.ts";
 import type { Dropped, Replayed } from "../probe/looked.ts";
 import type { Call } from "./caller.ts";
@@ -21,12 +31,13 @@ export async function replay(
   const bodies = new Map<string, PlainJson>();
   for (const written of flow.steps) {
     const given = isDraft ? withFittingFields(written, bodies) : written;
-    const step = { ...given, route: routeAmong(routes, given) };
+    const step = isSetup(given) ? given : { ...given, route: routeAmong(routes, given) };
     const [request, call] = [session.requestOf(step), callOf(step)];
     const isWrite = isWriteStep(step) && (step.status ?? 200) < 400;
-    const head = { isWrite, route: namesOf(step)[0]!, method: methodOf(step), path: pathOf(step) };
+    const head = { isWrite, route: namesOf(step)[0] ?? routeOfStep(step), method: methodOf(step), path: pathOf(step) };
     if ("missing" in request || call === undefined) {
-      const text = "missing" in request ? `${request.missing} has no value` : "its program does not speak HTTP";
+      const text =
+        "missing" in request ? `${request.missing} has no value: ${request.why}` : "its program does not speak HTTP";
       dropped.push({ ...head, status: null, text, isSent: false, isCrash: false });
       continue;
     }
@@ -35,7 +46,7 @@ export async function replay(
       session = session.after(step, outcome.response);
       if (step.name !== undefined && outcome.response.status !== null)
         bodies.set(step.name, jsonOrText(outcome.response.text));
-      steps.push({ ...step, status: outcome.response.status! });
+      steps.push(isSetup(step) ? step : { ...step, status: outcome.response.status! });
     } else dropped.push({ ...head, ...answerOf(outcome), isSent: true, isCrash: outcome.isCrash });
   }
   return { flow: { ...flow, steps }, dropped };

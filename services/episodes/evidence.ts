@@ -6,7 +6,8 @@ import { isObject } from "../../checkers/states/noise.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import type { Finding, FindingStep } from "../../run/episodes.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
-import { type Compared, type Execution, hasSucceeded, type Mismatch } from "./bench.ts";
+import { isSetup } from "../flows/flow.ts";
+import { type Bench, type Compared, type Execution, hasSucceeded, type Mismatch } from "./bench.ts";
 import { isWriting, uses } from "./footprints.ts";
 import type { Sent } from "./lab.ts";
 import type { Message } from "./tap.ts";
@@ -41,6 +42,13 @@ export function evidenceOf(execution: Execution, mismatch?: Mismatch): Pick<Find
     steps.splice(STEPS_MAX / 2, count, { text: `${count} more messages` });
   }
   return { requests: sent.map(requestOf), steps, rows: mismatch === undefined ? [] : rowsOf(mismatch) };
+}
+
+/** SQL may have made a state that no request can, so a finding begins with the setup steps that ran before it. */
+export function withSetup<F extends Pick<Finding, "steps">>(finding: F, { flow, step }: Bench): F {
+  const earlier = flow.steps.slice(0, flow.steps.indexOf(step)).filter(isSetup);
+  const texts = earlier.map(({ sql, body }) => `setup by SQL: ${sql} ${JSON.stringify(body) ?? ""}`);
+  return { ...finding, steps: [...texts.map((text) => ({ text: cut(text, PAGE_MAX) })), ...finding.steps] };
 }
 
 /** The reference that differs least. */

@@ -5,9 +5,10 @@ import { type CatalogEntry, resolverOf } from "../../servers/kit/statement.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { isServer } from "../definition.ts";
-import { routeOfStep, type Step } from "../flows/flow.ts";
+import { isSetup, routeOfStep, type Step } from "../flows/flow.ts";
 import { type HttpRequest, type HttpResponse, sendHttp } from "../flows/http.ts";
 import type { Session } from "../flows/session.ts";
+import { runSql } from "../flows/sql.ts";
 import type { Layout } from "../layout.ts";
 import { type Snapshot, type Store, StoreError } from "../../servers/store.ts";
 import { storesOf } from "./stores.ts";
@@ -49,6 +50,7 @@ const POLL_US = { min: 500, max: 250_000 };
 
 export class Lab {
   readonly tap: Tap;
+  readonly onGap: LabParts["onGap"];
   readonly settleUs: number;
   /** Time for stalled jobs and expiring locks after a restart. */
   readonly recoveryUs: number;
@@ -65,6 +67,7 @@ export class Lab {
     const { control, layout, supervisor, tap } = parts;
     this.#parts = parts;
     this.tap = tap;
+    this.onGap = parts.onGap;
     tap.eventUs = () => control.nowUs;
     this.settleUs = parts.settleUs;
     this.recoveryUs = 2 * parts.timeoutUs + parts.settleUs;
@@ -169,12 +172,14 @@ export class Lab {
     const { host, layout, timeoutUs } = this.#parts;
     const request = session.requestOf(step, bodyNumber);
     if ("missing" in request) {
-      const response = { status: null, error: `${request.missing} has no value`, isSent: false };
+      const response = { status: null, error: `${request.missing} has no value: ${request.why}`, isSent: false };
       return { route: routeOfStep(step), request: null, response, abort: () => {} };
     }
     const nodes = layout.replicasOf(step.to ?? layout.front.group);
     const { name, port } = nodes[replica % nodes.length]!;
-    const { response, abort } = sendHttp(host, { host: name, port: port! }, request, timeoutUs + this.settleUs);
+    const { response, abort } = isSetup(step)
+      ? { response: runSql(this.#parts, step, request), abort: () => {} }
+      : sendHttp(host, { host: name, port: port! }, request, timeoutUs + this.settleUs);
     const sent: Sent = { route: routeOfStep(step), request, response: undefined, abort };
     this.tap.activity++;
     void response.then((result) => {

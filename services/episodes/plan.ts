@@ -1,7 +1,16 @@
 /** The runs of episodes: one for each write of the flows, and one for the other steps of a flow. */
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { isWrite } from "../definition.ts";
-import { type Flow, methodOf, namesOf, REFERENCE, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import {
+  type Flow,
+  isSetup,
+  methodOf,
+  namesOf,
+  REFERENCE,
+  referencesOf,
+  routeOfStep,
+  type Step,
+} from "../flows/flow.ts";
 
 /** The `value` of an episode's operation. Steps count from 0. */
 export type EpisodeValue = {
@@ -52,7 +61,7 @@ export function planEpisodes(flows: readonly Flow[], isExhaustive = false): Plan
       ]);
     }
     const rest = chosen
-      .filter((each) => !isTested(flow.steps[each]!))
+      .filter((each) => !isTested(flow.steps[each]!) && !isSetup(flow.steps[each]!))
       .map((index) => operationOf("other", flow, index));
     if (rest.length > 0) others!.push(rest);
   }
@@ -74,7 +83,7 @@ export function partnersOf({ steps }: Flow, index: number): number[] {
   const forms = new Set([formOf(steps[index]!)]);
   return [...steps.keys()]
     .sort((x, y) => Math.abs(x - index) - Math.abs(y - index) || x - y)
-    .filter((i) => referencesOf(steps[i]!).every((name) => names.includes(name)))
+    .filter((i) => !isSetup(steps[i]!) && referencesOf(steps[i]!).every((name) => names.includes(name)))
     .filter((i) => !forms.has(formOf(steps[i]!)) && forms.add(formOf(steps[i]!)));
 }
 
@@ -82,7 +91,7 @@ export function partnersOf({ steps }: Flow, index: number): number[] {
 export function asOtherAccount({ steps }: Flow, index: number): Step | undefined {
   const step = steps[index]!;
   const earlier = steps.slice(0, index);
-  const as = earlier.find((each) => each.as !== step.as);
+  const as = earlier.find((each) => each.as !== step.as && !isSetup(each));
   if (as === undefined || /password/i.test(JSON.stringify(step.body ?? null))) return undefined;
   let isComplete = true;
   const swapped = (text: string): string =>

@@ -1,6 +1,6 @@
 /** One pass through a flow without faults, to see what each step touches. */
 import { type Change, changeOf } from "../../checkers/states/change.ts";
-import { type Flow, isExpected, type Step } from "../flows/flow.ts";
+import { type Flow, isExpected, isSetup, routeOfStep, type Step } from "../flows/flow.ts";
 import type { HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
@@ -82,6 +82,8 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
       tap.begin();
       response = await lab.responseOf(lab.send(step, session));
     }
+    if (isSetup(step) && !isExpected(step, response))
+      lab.onGap(`what needs ${routeOfStep(step)}, which fails without any fault`);
     const answered = tap.messages;
     await lab.untilQuiet();
     const [early, activity] = [await lab.peek(), tap.activity];

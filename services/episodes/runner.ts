@@ -9,7 +9,7 @@ import { leftOutBy } from "./comparison.ts";
 import { crash } from "./crashes.ts";
 import { type CheckName, type Context, halfDoneCause } from "./episode.ts";
 import { acceptedIn, adding, type Found, recurrenceOf } from "./found.ts";
-import { evidenceOf, responseText } from "./evidence.ts";
+import { evidenceOf, responseText, withSetup } from "./evidence.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
 import { loseReplies } from "./lost-replies.ts";
@@ -180,7 +180,7 @@ export class Runner {
       const again = recurrenceOf(key, fresh.found, (other) => this.#judged.has(other) || acceptedAgain.includes(other));
       if (again !== undefined) {
         this.#judged.add(again);
-        this.#findings.push({ ...fresh.found.get(again)!, operation });
+        this.#findings.push({ ...withSetup(fresh.found.get(again)!, fresh.bench), operation });
       } else if (bench.timeSensitive.has(key))
         this.#onUntested(bench.step, `a race that depends on the clock could not be confirmed (${key})`);
       else this.#report.notes.add(`did not recur in a fresh boot: ${key}`);

@@ -1,17 +1,18 @@
 /** Flows in a run with random faults. All clients work on the same execution of a flow, so that they meet on its rows. */
-import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { isOpen, isSuccess } from "../default-client/http-request.ts";
 import type { Layout } from "../layout.ts";
-import { type Flow, isExpected, isKeyed, methodOf, referencesOf, routeOfStep, type Step } from "./flow.ts";
+import { type Flow, isExpected, isKeyed, isSetup, methodOf, referencesOf, routeOfStep, type Step } from "./flow.ts";
 import { type HttpResponse, sendHttp } from "./http.ts";
 import { Session } from "./session.ts";
+import { runSql, type SqlContext } from "./sql.ts";
 
 /** The `value` of an operation. Without `step`, it is the whole flow, after the faults. */
 export type FlowValue = { readonly flow: string; readonly step?: number; readonly n: number };
 
-type Progress = { session: Session; readonly done: Set<Step> };
+/** `claimed`: the setup steps that a client has begun. */
+type Progress = { session: Session; readonly claimed: Set<Step>; readonly done: Set<Step> };
 
 /** What the clients of a run share. `count` numbers the executions. */
 export type Executions = { readonly current: Map<Flow, Progress>; count: number };
@@ -24,7 +25,7 @@ const BACKOFF_US = 100_000;
 const FIRST_EXECUTION = 20_000;
 
 export function flowChoices(flows: readonly Flow[]): { readonly flow: Flow; readonly step: number }[] {
-  return flows.flatMap((flow) => flow.steps.map((_, step) => ({ flow, step })));
+  return flows.flatMap((flow) => flow.steps.flatMap((each, step) => (isSetup(each) ? [] : { flow, step })));
 }
 
 export function flowOperation(
@@ -49,13 +50,12 @@ export function flowOf(flows: readonly Flow[], { value }: Pick<PlannedOperation,
 }
 
 export async function performFlow(
-  host: Host,
-  layout: Layout,
+  context: SqlContext,
   flow: Flow,
   executions: Executions,
   { key, value }: PlannedOperation,
-  timeoutUs: number,
 ): Promise<Outcome> {
+  const { host, layout, timeoutUs } = context;
   const { step: index, n } = value as FlowValue;
   const send = async (
     step: Step,
@@ -64,6 +64,7 @@ export async function performFlow(
   ): Promise<HttpResponse | null> => {
     const request = session.requestOf(step, bodyNumber);
     if ("missing" in request) return null;
+    if (isSetup(step)) return runSql(context, step, request);
     const nodes = layout.replicasOf(step.to ?? layout.front.group);
     const { name, port } = nodes.find((node) => node.name === key) ?? nodes[0]!;
     const isRetried = isKeyed(step) || ["GET", "PUT", "DELETE"].includes(request.method);
@@ -73,12 +74,16 @@ export async function performFlow(
       await host.timers.sleep(BACKOFF_US << attempt);
     }
   };
-  const fresh = (): Progress => ({ session: new Session(FIRST_EXECUTION + ++executions.count), done: new Set() });
+  const fresh = (): Progress => ({
+    session: new Session(FIRST_EXECUTION + ++executions.count),
+    claimed: new Set(),
+    done: new Set(),
+  });
   if (index === undefined) {
     let { session } = fresh();
     for (const step of flow.steps) {
       const response = await send(step, session);
-      if (response === null) continue;
+      if (response === null || (isSetup(step) && response.status === null)) continue;
       if ((response.status ?? 500) >= 500 && response.status !== step.status)
         return { type: "fail", error: `${routeOfStep(step)}: ${errorOf(response)}` };
       session = session.after(step, response);
@@ -96,6 +101,18 @@ export async function performFlow(
   };
   const named = new Set(flow.steps.flatMap(referencesOf));
   for (const earlier of flow.steps.slice(0, index)) {
+    if (isSetup(earlier)) {
+      // One client runs it, and the others wait.
+      if (!progress.claimed.has(earlier)) {
+        progress.claimed.add(earlier);
+        advance(earlier, await send(earlier, progress.session));
+      }
+      for (let us = 0; !progress.done.has(earlier) && us < timeoutUs; us += BACKOFF_US)
+        await host.timers.sleep(BACKOFF_US);
+      if (progress.done.has(earlier)) continue;
+      if (executions.current.get(flow) === progress) executions.current.delete(flow);
+      return { type: "fail", error: `first ${routeOfStep(earlier)}: it did not finish` };
+    }
     // A POST may set a cookie, or create what later steps need.
     if (progress.done.has(earlier) || (methodOf(earlier) !== "POST" && !named.has(earlier.name!))) continue;
     const response = await send(earlier, progress.session);

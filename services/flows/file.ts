@@ -2,15 +2,16 @@
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { findJsonProblem } from "../../runtime/json-syntax.ts";
+import { findJsonProblem, offsetOf, positionOf } from "../../runtime/json-syntax.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
-import { type Flow, referencesOf } from "./flow.ts";
+import { type Flow, isSetup, REFERENCE, referencesOf, type Step } from "./flow.ts";
 
 export const FLOWS_MAX = 500;
 export const STEPS_MAX = 1_000;
 const FORMAT = 1;
 const BYTES_MAX = 16 * MIB;
 const LEVELS_MAX = 100;
+const PARAMS_MAX = 1_000;
 
 const text = z.string().min(1);
 const matching = (pattern: RegExp, what: string): z.ZodType => z.string().refine((given) => pattern.test(given), what);
@@ -24,53 +25,95 @@ const step = z.strictObject({
   body: z.json().optional(),
   status: z.int().min(100).max(599).optional(),
 });
-const flow = z.strictObject({ name: text, source: text.optional(), steps: z.array(step).min(1).max(STEPS_MAX) });
+const setup = z.strictObject({
+  name: step.shape.name,
+  sql: matching(/^\s*[^\s\0][^\0]*$/, "expected a statement").refine(
+    (sql) => String(sql).search(REFERENCE) < 0 && !/\$(?:id|n|key)\b(?!\$)/.test(String(sql)),
+    'expected values in "params", and $1 (Postgres) or ? in their place',
+  ),
+  params: z.array(z.json()).max(PARAMS_MAX).optional(),
+  to: text.optional(),
+});
+const flow = z.strictObject({ name: text, source: text.optional(), steps: z.array(z.unknown()).min(1).max(STEPS_MAX) });
 const document = z.strictObject({
   format: z.literal(FORMAT),
   generated: text.optional(),
-  flows: z.array(flow).max(FLOWS_MAX),
+  flows: z.array(z.unknown()).max(FLOWS_MAX),
 });
 
+/** Why the application has no host for a step; null if it has one. */
+type TargetCheck = (step: Step) => string | null;
+
 /** Throws UsageError with the place of the first mistake. */
-export function readFlows(file: string): readonly Flow[] {
-  return parseFlows(readTextFile(file, { bytesMax: BYTES_MAX }), shownPath(file));
+export function readFlows(file: string, checkTarget?: TargetCheck): readonly Flow[] {
+  return parseFlows(readTextFile(file, { bytesMax: BYTES_MAX }), shownPath(file), checkTarget);
 }
 
 /** `where` begins every message. */
-export function parseFlows(json: string, where: string): readonly Flow[] {
-  const complain = (place: readonly PropertyKey[], what: string): never => {
-    throw new UsageError(`${where}: ${place.length === 0 ? "" : `${formatPath(place)}: `}${what}`);
-  };
+export function parseFlows(json: string, where: string, checkTarget?: TargetCheck): readonly Flow[] {
   const problem = findJsonProblem(json, LEVELS_MAX, true);
-  if (problem !== null) complain([], `line ${problem.line}: ${problem.cause}`);
+  if (problem !== null)
+    throw new UsageError(`${where}: line ${problem.line}, column ${problem.column}: ${problem.cause}`);
+  const complain = (place: readonly PropertyKey[], what: string, at = offsetOf(json, place)): never => {
+    const { line, column } = positionOf(json, at);
+    const path = place.length === 0 ? "" : `${formatPath(place)}: `;
+    throw new UsageError(`${where}: line ${line}, column ${column}: ${path}${what}`);
+  };
   const value: unknown = JSON.parse(json);
-  const format = valueAt(value, ["format"]);
-  if (typeof format === "number" && format > FORMAT) complain([], `format ${format} needs a newer version of Seedbed.`);
-  const issue = document.safeParse(value).error?.issues[0];
-  if (issue !== undefined) {
-    const found = valueAt(value, issue.path);
-    if (issue.code === "custom") complain(issue.path, `${issue.message}, found ${showValue(found)}.`);
-    const isStray = issue.code === "unrecognized_keys";
-    complain(issue.path, isStray ? `unknown field ${showValue(issue.keys[0])}.` : describeIssue(issue, found));
-  }
-  const { flows } = value as { readonly flows: readonly Flow[] };
-  for (const [i, { name, steps }] of flows.entries()) {
-    if (flows.findIndex((other) => other.name === name) < i)
-      complain(["flows", i], `${showValue(name)} names two flows.`);
-    const earlier: string[] = [];
-    for (const [j, each] of steps.entries()) {
-      const place = ["flows", i, "steps", j];
-      const unknown = referencesOf(each).find((other) => !earlier.includes(other));
-      if (unknown !== undefined)
-        complain(place, `no earlier step is named ${showValue(unknown)}. ${suggestion(unknown, earlier, "Steps")}`);
-      const header = Object.keys(each.headers ?? {}).find((key) => !/^[\w!#$%&'*+.^`|~-]+$/.test(key));
-      if (header !== undefined) complain(place, `${showValue(header)} cannot name a header.`);
-      if (each.name === undefined) continue;
-      if (earlier.includes(each.name)) complain(place, `${showValue(each.name)} names two steps.`);
-      earlier.push(each.name);
+  const demand = (schema: z.ZodObject, place: readonly PropertyKey[]): void => {
+    const issues = schema.safeParse(valueAt(value, place)).error?.issues ?? [];
+    // A misspelt field also causes a missing one.
+    for (const key of issues.flatMap((issue) =>
+      issue.code === "unrecognized_keys" && issue.path.length === 0 ? issue.keys : [],
+    )) {
+      const hint = suggestion(key, Object.keys(schema.shape), "Fields");
+      complain(place, `unknown field ${showValue(key)}. ${hint}`, offsetOf(json, [...place, key]));
     }
-  }
-  return flows;
+    for (const issue of issues) {
+      const path = [...place, ...issue.path];
+      const found = valueAt(value, path);
+      if (issue.code === "unrecognized_keys") complain([...path, issue.keys[0]!], "unknown field.");
+      complain(
+        path,
+        issue.code === "custom" ? `${issue.message}, found ${showValue(found)}.` : describeIssue(issue, found),
+      );
+    }
+  };
+  const format = valueAt(value, ["format"]);
+  if (typeof format === "number" && format > FORMAT)
+    throw new UsageError(`${where}: format ${format} needs a newer version of Seedbed.`);
+  demand(document, []);
+  const { flows } = value as { readonly flows: readonly Flow[] };
+  return flows.map((given, i) => {
+    demand(flow, ["flows", i]);
+    if (flows.findIndex(({ name }) => name === given.name) < i)
+      complain(["flows", i], `${showValue(given.name)} names two flows.`);
+    const earlier: string[] = [];
+    const steps = given.steps.map((written, j) => {
+      const place = ["flows", i, "steps", j];
+      demand("sql" in Object(written) ? setup : step, place);
+      const each = isSetup(written) ? setupStepOf(written) : written;
+      for (const name of referencesOf(each).filter((other) => !earlier.includes(other))) {
+        const isLater = given.steps.some((other) => other?.name === name);
+        const known = earlier.length === 0 ? 'Give that step a "name".' : suggestion(name, earlier, "Steps");
+        const start = offsetOf(json, place);
+        const what = `no earlier step is named ${showValue(name)}. ${isLater ? "That step has not run yet." : known}`;
+        complain(place, what, Math.max(start, json.indexOf(`{{${name}.`, start)));
+      }
+      const header = Object.keys(each.headers ?? {}).find((key) => !/^[\w!#$%&'*+.^`|~-]+$/.test(key));
+      if (header !== undefined) complain([...place, "headers"], `${showValue(header)} cannot name a header.`);
+      const noTarget = checkTarget?.(each);
+      if (noTarget) complain(each.to === undefined ? place : [...place, "to"], noTarget);
+      if (earlier.includes(each.name!)) complain(place, `${showValue(each.name)} names two steps.`);
+      if (each.name !== undefined) earlier.push(each.name);
+      return each;
+    });
+    return { ...given, steps };
+  });
+}
+
+function setupStepOf({ name, sql, params, to }: Step & { readonly params?: Step["body"] }): Step {
+  return { ...(name && { name }), request: "SQL /", sql: sql!, ...(params ? { body: params } : {}), ...(to && { to }) };
 }
 
 /** One line for each field of a step. `generated` says which command wrote the file. */
@@ -80,8 +123,10 @@ export function flowsText(flows: readonly Flow[], generated?: string): string {
       .filter(([, each]) => each !== undefined)
       .map(([name, each]) => `"${name}": ${JSON.stringify(each, null, 1).replace(/\n */g, " ")}`)
       .join(`,\n${indent}`);
+  const written = (each: Step): object =>
+    isSetup(each) ? { name: each.name, sql: each.sql, params: each.body, to: each.to } : each;
   const texts = flows.map(({ steps, ...head }) => {
-    const lines = steps.map((each) => `        { ${fieldsOf(each, "          ")} }`);
+    const lines = steps.map((each) => `        { ${fieldsOf(written(each), "          ")} }`);
     return `    {\n      ${fieldsOf(head, "      ")},\n      "steps": [\n${lines.join(",\n")}\n      ]\n    }`;
   });
   return `{\n  ${fieldsOf({ format: FORMAT, generated }, "  ")},\n  "flows": [\n${texts.join(",\n")}\n  ]\n}\n`;

@@ -25,6 +25,8 @@ export type Step = {
   readonly body?: PlainJson;
   /** The status without faults. Default: any below 400. */
   readonly status?: number;
+  /** The statement of a setup step. Its `request` is "SQL /", and its `body` lists the parameters. */
+  readonly sql?: string;
 };
 
 export type Flow = {
@@ -35,7 +37,13 @@ export type Flow = {
 };
 
 /** The groups are the step, the part of its response, and the path in that part with a leading dot. */
-export const REFERENCE: RegExp = /\{\{([\w-]+)\.(body|headers|cookies)((?:\.[^.{}]+)*)\}\}/g;
+export const REFERENCE: RegExp =
+  /\{\{([\w-]+)\.(html(?=\.(?:input|meta|link|form)\.)|body|headers|cookies)((?:\.[^.{}]+)*)\}\}/g;
+
+/** It prepares data for later steps, and is never tested itself. */
+export function isSetup({ sql }: Step): boolean {
+  return sql !== undefined;
+}
 
 export function methodOf({ request }: Step): string {
   return request.slice(0, request.indexOf(" "));
@@ -45,7 +53,8 @@ export function pathOf({ request }: Step): string {
   return request.slice(request.indexOf(" ") + 1);
 }
 
-export function routeOfStep({ route, request }: Step): string {
+export function routeOfStep({ route, request, sql }: Step): string {
+  if (sql !== undefined) return `SQL ${sql.replace(/\s+/g, " ")}`;
   if (route !== undefined) return route;
   const named = request.replace(
     REFERENCE,
@@ -56,6 +65,7 @@ export function routeOfStep({ route, request }: Step): string {
 
 /** Its names in the account of coverage: its route, or one such as "POST /graphql mutation like" for each root field. */
 export function namesOf(step: Step): string[] {
+  if (isSetup(step)) return [];
   const names = executedBy(pathOf(step), step.body).flatMap(({ type, name, fields }) => {
     const own = fields.filter((field) => field !== "__typename");
     return (own.length > 0 ? own : [name ?? "…"]).map((field) => `${routeOfStep(step)} ${type} ${field}`);

@@ -14,23 +14,34 @@ test("a file of flows reads back as it was written", () => {
     { request: fc.constant("POST /x"), body, status: fc.constant(201) },
     { requiredKeys: ["request"], noNullPrototype: true },
   );
-  const property = fc.property(fc.string({ minLength: 1 }), fc.array(step, { minLength: 1 }), (name, steps) => {
-    expect(parseFlows(flowsText([{ name, steps }]), "f")).toEqual([{ name, steps }]);
-  });
+  const setup = fc.array(fc.string(), { maxLength: 2 }).map((body) => ({ request: "SQL /", sql: "SELECT $1", body }));
+  const property = fc.property(
+    fc.string({ minLength: 1 }),
+    fc.array(fc.oneof(step, setup), { minLength: 1 }),
+    (name, steps) => {
+      expect(parseFlows(flowsText([{ name, steps }]), "f")).toEqual([{ name, steps }]);
+    },
+  );
   fc.assert(property, { seed: 1 });
 });
 
 test.each([
-  ['{\n"format": 1,\n"flows": [,]}', "f: line 3: "],
+  ['{\n"format": 1,\n"flows": [,]}', "f: line 3, column 11: "],
   ['{ "format": 2 }', "f: format 2 needs a newer version"],
-  [fileOf({ request: "/x" }), "f: flows[0].steps[0].request: expected a method and a path"],
-  [fileOf({ request: "GET /", header: {} }), 'f: flows[0].steps[0]: unknown field "header"'],
-  [fileOf({ request: "GET /", headers: { a: "1\r\nb: 2" } }), "f: flows[0].steps[0].headers.a: expected one line"],
+  [fileOf({ request: "/x" }), "column 44: flows[0].steps[0].request: expected a method and a path"],
+  [fileOf({ request: "GET /", header: {} }), 'column 62: flows[0].steps[0]: unknown field "header"'],
+  [
+    fileOf({ request: "GET /", headers: { a: "1\r\nb: 2" } }),
+    "column 73: flows[0].steps[0].headers.a: expected one line",
+  ],
   [
     fileOf({ name: "login", request: "GET /" }, { request: "GET /{{logn.body.id}}" }),
     'steps[1]: no earlier step is named "logn"',
   ],
   [fileOf({ name: "a", request: "GET /" }, { name: "a", request: "GET /" }), '"a" names two steps'],
+  [fileOf({ request: "GET /{{b.body}}" }, { name: "b", sql: "SELECT 1" }), /column 60: .* has not run yet/],
+  [fileOf({ sql: "SELECT '$id'" }), 'sql: expected values in "params"'],
+  [fileOf(null), "column 43: flows[0].steps[0]: expected"],
 ])("the mistake in %s is named with its place", (text, message) => {
   expect(() => parseFlows(text, "f")).toThrow(UsageError);
   expect(() => parseFlows(text, "f")).toThrow(message);
@@ -52,7 +63,23 @@ test("references keep their type, are encoded in a path, and are never expanded 
   expect(session.requestOf({ request: "GET {{made.headers.Location}}" })).toMatchObject({ path: "/items/7" });
   expect(session.requestOf({ request: "GET /{{made.body.constructor}}" })).toEqual({
     missing: "{{made.body.constructor}}",
+    why: "made.body has id, items",
   });
+});
+
+test("values come from the inputs, meta tags, links and forms of a page, and not from its comments or scripts", () => {
+  const property = fc.property(fc.string({ unit: "grapheme" }), fc.string(), (x, y) => {
+    const value = (x + y).replaceAll("&", "&amp;").replaceAll('"', "&#34;").replaceAll("'", "&#x27;");
+    const text = `<!-- <input name=a.b> --><script>"<meta name=t>"</script><META content='${value}' name=t>
+      <form><input\nvalue="${value}" name=a.b /><a href="edit?a=1&amp;b=2#top"> <b>Edit</b>\nit</a>`;
+    const session = new Session(1).after({ name: "p", request: "GET /posts/$n/" }, { status: 200, headers: [], text });
+    const body = ["{{p.html.input.a.b}}", "{{p.html.meta.t}}", "{{p.html.form.0}}", "{{p.html}}"];
+    expect(session.requestOf({ request: "POST {{p.html.link.Edit it}}", body })).toMatchObject({
+      path: "/posts/1/edit?a=1&b=2",
+      body: JSON.stringify([x + y, x + y, "/posts/1/", "{{p.html}}"]),
+    });
+  });
+  fc.assert(property, { seed: 3 });
 });
 
 test("each account has its own cookies, until a response removes them", () => {

@@ -6,18 +6,19 @@ import type { Application } from "../definition.ts";
 import type { Layout } from "../layout.ts";
 import { readFlows } from "./file.ts";
 import type { Flow } from "./flow.ts";
+import { databaseOf, NO_DATABASE } from "./sql.ts";
 
 /** Throws UsageError for an invalid file. */
 export function flowsOf({ flows: file }: Application, layout: Layout): readonly Flow[] {
   if (file === undefined) return [];
-  const flows = readFlows(file);
+  const flows = readFlows(file, ({ to, sql }) => {
+    if (sql === undefined) {
+      const isKnown = to === undefined || layout.programs.some(({ group, port }) => group === to && port !== null);
+      return isKnown ? null : `${JSON.stringify(to)} is no program with a port.`;
+    }
+    return databaseOf(layout, to) === undefined ? NO_DATABASE : null;
+  });
   if (flows.length === 0) throw new UsageError(`${shownPath(file)} has no flow.`);
-  for (const [i, { steps }] of flows.entries())
-    for (const [j, { to }] of steps.entries())
-      if (to !== undefined && !layout.programs.some(({ group, port }) => group === to && port !== null))
-        throw new UsageError(
-          `${shownPath(file)}: flows[${i}].steps[${j}].to: ${JSON.stringify(to)} is no program with a port.`,
-        );
   return flows;
 }
 

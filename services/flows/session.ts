@@ -2,13 +2,21 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import { filled } from "../default-client/http-request.ts";
 import { decoded, methodOf, pathOf, REFERENCE, type Step } from "./flow.ts";
+import { type PageValues, valuesIn } from "./html.ts";
 import type { Answered, HttpRequest, HttpResponse } from "./http.ts";
 
 type Texts = { readonly [name: string]: string };
-type Parts = { readonly body: PlainJson; readonly headers: Texts; readonly cookies: Texts };
+type Parts = {
+  readonly body: PlainJson;
+  readonly headers: Texts;
+  readonly cookies: Texts;
+  readonly html: () => PageValues;
+};
 
-/** A reference has no value. */
-export type Unresolved = { readonly missing: string };
+/** A reference has no value. `why` says what the response has instead. */
+export type Unresolved = { readonly missing: string; readonly why: string };
+
+const SHOWN_MAX = 300;
 
 export class Session {
   /** Stands for `$n`, and its word for `$id`. */
@@ -28,14 +36,12 @@ export class Session {
 
   /** `bodyNumber` replaces the session's number in the body and the headers. */
   requestOf(step: Step, bodyNumber: number = this.number): HttpRequest | Unresolved {
-    let missing: string | undefined;
+    let unresolved: Unresolved | undefined;
     const referred = (whole: string, name: string, part: string, path: string): PlainJson => {
-      let value = this.#responses.get(name)?.[part as keyof Parts] as PlainJson | undefined;
-      for (const key of (part === "headers" ? path.toLowerCase() : path).split(".").slice(1))
-        value =
-          typeof value === "object" && value !== null && Object.hasOwn(value, key) ? (value as Texts)[key] : undefined;
-      if (value === undefined) missing ??= whole;
-      return value ?? null;
+      const found = lookUp(this.#responses.get(name), name, part, path);
+      if ("value" in found) return found.value;
+      unresolved ??= { missing: whole, why: found.why };
+      return null;
     };
     const inText = (text: string, encode: (value: string, at: number) => string = String): string =>
       text.replace(REFERENCE, (whole, name: string, part: string, path: string, at: number) =>
@@ -62,13 +68,13 @@ export class Session {
     const cookies = Object.entries(this.#jars.get(step.as ?? "") ?? {}).map(([name, value]) => `${name}=${value}`);
     if (cookies.length > 0) headers["cookie"] = [headers["cookie"] ?? [], cookies].flat().join("; ");
     const request = { method: methodOf(step), path, headers };
-    if (step.body === undefined) return missing === undefined ? request : { missing };
+    if (step.body === undefined) return unresolved ?? request;
     const isText = typeof step.body === "string";
     headers["content-type"] ??= isText ? "text/plain" : "application/json";
     const value = inValue(filled(step.body, bodyNumber));
     const isForm = headers["content-type"].startsWith("application/x-www-form-urlencoded");
     const body = isText ? textOf(value) : isForm ? formOf(value) : JSON.stringify(value);
-    return missing === undefined ? { ...request, body } : { missing };
+    return unresolved ?? { ...request, body };
   }
 
   /** The session after this response. This one stays as it is. */
@@ -79,9 +85,35 @@ export class Session {
     const jars = new Map(this.#jars).set(step.as ?? "", Object.fromEntries(jar));
     if (step.name === undefined) return new Session(this.number, this.#responses, jars);
     const cookies = Object.fromEntries(Object.entries(set).map(([name, value]) => [name, decoded(value)]));
-    const parts = { body: jsonOrText(response.text), headers: Object.fromEntries(response.headers), cookies };
+    let page: PageValues | undefined;
+    const html = (): PageValues =>
+      (page ??= valuesIn(response.text, (this.requestOf(step) as HttpRequest).path ?? "/"));
+    const parts = { body: jsonOrText(response.text), headers: Object.fromEntries(response.headers), cookies, html };
     return new Session(this.number, new Map(this.#responses).set(step.name, parts), jars);
   }
+}
+
+function lookUp(
+  parts: Parts | undefined,
+  name: string,
+  part: string,
+  path: string,
+): { value: PlainJson } | { why: string } {
+  if (parts === undefined) return { why: `the step ${name} has failed` };
+  const keys = (part === "headers" ? path.toLowerCase() : path).split(".").slice(1);
+  let [value, place] = [(part === "html" ? parts.html() : parts[part as keyof Parts]) as PlainJson, `${name}.${part}`];
+  while (keys.length > 0) {
+    const fields = typeof value === "object" && value !== null ? (value as Texts) : {};
+    // A name may contain dots, as the cookie connect.sid does.
+    const key = Object.hasOwn(fields, keys[0]!) ? keys.shift()! : keys.splice(0).join(".");
+    if (!Object.hasOwn(fields, key)) {
+      const names = Array.isArray(value) ? "" : Object.keys(fields).join(", ");
+      const why = `${place} ${names === "" ? `is ${JSON.stringify(value)}` : `has ${names}`}`;
+      return { why: why.length > SHOWN_MAX ? `${why.slice(0, SHOWN_MAX)}…` : why };
+    }
+    [value, place] = [fields[key]!, `${place}.${key}`];
+  }
+  return { value };
 }
 
 /** A cookie that the response removes has the empty value. */

@@ -104,6 +104,10 @@ export class Probe {
     return [...this.#supervisor.disks].map(([name, disk]) => [name, [...sqliteOn(disk).files]]);
   }
 
+  get supervisor(): Supervisor {
+    return this.#supervisor;
+  }
+
   get outside(): Supervisor["outside"] {
     return this.#supervisor.outside;
   }

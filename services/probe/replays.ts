@@ -1,8 +1,8 @@
 /** Replays the flows of an application in new boots. Discovered flows count only if the others miss a write route. */
 import type { Address } from "../../sim/host.ts";
 import { isWrite, type ProgramHost } from "../definition.ts";
-import { type Flow, methodOf, routeOfStep } from "../flows/flow.ts";
-import { callerOf, onClient } from "../discovery/caller.ts";
+import { type Flow, isSetup, methodOf, routeOfStep } from "../flows/flow.ts";
+import { callerOf, onClient, setupCallOf } from "../discovery/caller.ts";
 import { withFittingPaths } from "../discovery/fit.ts";
 import { replay } from "../discovery/replay.ts";
 import type { Looked, Replayed } from "./looked.ts";
@@ -45,7 +45,7 @@ export async function replayAll(
           results.push(
             await replay(
               flow,
-              ({ to = front! }) => calls.get(to),
+              (step) => (isSetup(step) ? setupCallOf(probe, host, step) : calls.get(step.to ?? front!)),
               routes,
               FIRST_NUMBER + results.length,
               fitted.includes(flow),

@@ -122,11 +122,11 @@ export class ImageReader {
     }
   }
 
-  /** The image after a script. Throws SqliteFailure. */
-  changed(file: string, image: Image, sql: string): Image {
+  /** The image after `change`. Throws SqliteFailure. */
+  changed(file: string, image: Image, change: (connection: Connection) => void): Image {
     const connection = this.#open(file, image);
     try {
-      atOnce(connection.executing(sql));
+      change(connection);
     } finally {
       connection.close();
     }
