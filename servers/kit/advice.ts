@@ -1,7 +1,14 @@
 /** The usual remedies for a race, in the terms of one kind of server. */
 
 /** `staleCheck`: both requests passed a check of one row. `staleTotal`: the same for a count or a sum. */
-export type Anomaly = "duplicate" | "staleCheck" | "staleTotal" | "strayRows" | "revival" | "lostUpdate";
+export type Anomaly =
+  | "duplicate"
+  | "staleCheck"
+  | "staleTotal"
+  | "strayRows"
+  | "revival"
+  | "lostUpdate"
+  | "repeatedEffect";
 
 export type Advice = {
   readonly anomalies: { readonly any: string } & { readonly [anomaly in Anomaly]?: string };
@@ -22,6 +29,8 @@ export const SQL_ADVICE: Required<Omit<Advice, "isKeyValue">> = {
     staleCheck: "repeat the check in the WHERE of the UPDATE, read the row FOR UPDATE, or add a CHECK constraint.",
     staleTotal:
       "the check reads many rows: first lock a parent row (FOR UPDATE) or take an advisory lock, or use SERIALIZABLE with retries.",
+    repeatedEffect:
+      "claim the row first, with the check in the WHERE of its UPDATE or DELETE, and go on only if that changed a row.",
     revival: "write with an UPDATE, not an upsert such as save(), or read the row FOR UPDATE.",
     lostUpdate:
       "compute the value in the UPDATE (n = n + 1), repeat the check in its WHERE, or read the row FOR UPDATE.",

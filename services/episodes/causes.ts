@@ -65,6 +65,11 @@ function isTotal({ statement: { names = [] }, reply = "" }: Message): boolean {
   return names.includes("sum") || (names.includes("count") && /: [1-9]\d*\}/.test(reply));
 }
 
+export function remedyOf(anomaly: Anomaly, messages: readonly Message[]): string {
+  const { anomalies } = adviceOf(messages.some(isWriting) ? messages.filter(isWriting) : messages);
+  return anomalies[anomaly] ?? anomalies.any;
+}
+
 /** A database comes before its cache. */
 function adviceOf(messages: readonly Message[]): Advice {
   const all = messages.flatMap(({ advice }) => advice ?? []);

@@ -1,11 +1,12 @@
 /** Holds A at each of its messages while B runs, and compares with the serial orders: `as-if-serial` and `no-new-errors`. */
 import { methodOf, namesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./bench.ts";
-import { anomalyOf, errorOf } from "./causes.ts";
+import { anomalyOf, errorOf, remedyOf } from "./causes.ts";
 import { comparisonAfter } from "./comparison.ts";
 import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf, isTimeSensitive } from "./evidence.ts";
 import { footprintOf, isWriting } from "./footprints.ts";
+import { doubleGrant } from "./grants.ts";
 import { NUMBER } from "./profile.ts";
 import { areIndependent, areTransparent, equalsPreviousHold, isAwaited, rivalsIn } from "./reduction.ts";
 import { isResponseShared, overwrittenValue, overwrittenWinner } from "./responses.ts";
@@ -220,12 +221,19 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
       context.onNote(`${routes} at once get the same response, and in turn different ones`);
   }
   const serial: Execution[] = [];
+  const grant = (): string | null => (hasA && hasB && isSelf ? doubleGrant(context, execution, serial) : null);
   for (const each of pair.serial) {
     serial.push(await bench.reference(each));
-    if (statusesOf(serial.at(-1)!) === statusesOf(execution) && execution.crashes.length === 0) return;
+    if (statusesOf(serial.at(-1)!) === statusesOf(execution) && execution.crashes.length === 0 && !grant()) return;
   }
   const anomaly = hasA && hasB ? await overwrittenWinner(context, execution, serial, pair.alone) : null;
   if (anomaly !== null) return report(anomaly);
+  if (grant() !== null)
+    return report({
+      cause: `a repeated effect of ${bench.route}: ${grant()}`,
+      remedy: remedyOf("repeatedEffect", messagesOf(execution)),
+      ...evidenceOf(execution),
+    });
   const isUsual = (i: number): boolean => serial.some(({ sent }) => (pair.isSame ? sent : [sent[i]!]).some(isError));
   let victim = execution.sent.findIndex((each, i) => isError(each) && !isUsual(i));
   if (victim < 0 && execution.crashes.length > 0 && serial.every(({ crashes }) => crashes.length === 0)) victim = 0;
