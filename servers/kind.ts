@@ -4,6 +4,7 @@ import type { RealServer } from "./kit/real-server.ts";
 import type { PostgresEngine } from "./postgres/guest.ts";
 import type { Answer, Executed, Parameter, Query, QueryField } from "./query.ts";
 import type { Store, StoreContext } from "./store.ts";
+import type { Mail } from "./smtp/message.ts";
 
 export type Variables = { readonly [name: string]: string };
 
@@ -28,6 +29,7 @@ export type Start = {
   readonly channels: readonly string[];
   /** For a real server: the directory with the data that a run starts with. */
   readonly image: string | undefined;
+  readonly onMail?: (mail: Mail) => void;
 };
 
 /** An `.sql` file of the setup. */

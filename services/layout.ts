@@ -54,6 +54,10 @@ export class Layout {
     });
   }
 
+  get canSendMail(): boolean {
+    return Object.values(this.hosts).some((host) => isOutside(host) || (isServer(host) && host.server === "smtp"));
+  }
+
   get programs(): readonly Node[] {
     return this.nodes.filter(({ definition }) => !isServer(definition));
   }

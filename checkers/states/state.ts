@@ -21,6 +21,8 @@ export type Collection = {
   readonly counter?: string;
   /** Its rows are calls that an outside service has carried out. */
   readonly isOutside?: boolean;
+  /** Its rows are the mails that a server has received. */
+  readonly isMail?: boolean;
   /** Its rows count the unfinished jobs of queues. */
   readonly isJobs?: boolean;
   /** A word that a message contains if it uses the collection. Default: its name. */

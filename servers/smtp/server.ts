@@ -1,16 +1,20 @@
 /** A mail server that accepts any login and any message, and delivers nothing (RFC 5321, with STARTTLS and AUTH). */
 import { terminate } from "../../runtime/guests/tls-terminator.ts";
 import type { Connection, ConnectionHandlers, Program } from "../../sim/host.ts";
+import { type Mail, parseMessage } from "./message.ts";
 
 export const SMTP_PORT = 25;
 
 /** Its clients begin with a TLS handshake, as on port 465. */
 export const SMTP_TLS = "--tls";
 
+/** Episodes compare the mails that it receives. */
+export const SMTP_COMPARE = "--compare";
+
 const GREETING = "220 localhost ESMTP";
 const LINE_CHARS_MAX = 1 << 20;
 
-export function smtpServer(argv: readonly string[]): Program {
+export function smtpServer(argv: readonly string[], onMail?: (mail: Mail) => void): Program {
   const isTls = argv.includes(SMTP_TLS);
   return (host) =>
     void host.net.listen(SMTP_PORT, (connection) => {
@@ -20,25 +24,33 @@ export function smtpServer(argv: readonly string[]): Program {
         if (isTls) greet();
         return connection.write(hello);
       };
-      const secured = (): ConnectionHandlers => terminate({ ...connection, write }, converse(connection, null), "any");
+      const secured = (): ConnectionHandlers =>
+        terminate({ ...connection, write }, converse(connection, null, onMail), "any");
       const startTls = (): void => {
         handlers = secured();
       };
-      let handlers = isTls ? secured() : converse(connection, startTls);
+      let handlers = isTls ? secured() : converse(connection, startTls, onMail);
       if (!isTls) greet();
       return { onData: (bytes) => handlers.onData(bytes), onEnd: () => connection.end() };
     });
 }
 
 /** `startTls` is null if the connection has TLS already. */
-function converse(connection: Connection, startTls: (() => void) | null): ConnectionHandlers {
+function converse(
+  connection: Connection,
+  startTls: (() => void) | null,
+  onMail?: (mail: Mail) => void,
+): ConnectionHandlers {
   let rest = "";
   let isInMessage = false;
+  let [recipients, message] = [[] as string[], ""];
   /** The replies to the remaining lines of a login. */
   let login: string[] = [];
   const replyTo = (line: string): string | undefined => {
     if (isInMessage) {
       isInMessage = line !== ".";
+      if (!isInMessage) for (const to of recipients) onMail?.({ to, ...parseMessage(message) });
+      else if (message.length < LINE_CHARS_MAX) message += `${line.replace(/^\./, "")}\r\n`;
       return isInMessage ? undefined : "250 Queued";
     }
     const [verb, method = "", initial] = line.toUpperCase().split(" ");
@@ -47,6 +59,8 @@ function converse(connection: Connection, startTls: (() => void) | null): Connec
         initial === undefined ? 0 : 1,
       );
     if (login.length > 0) return login.shift();
+    if (verb === "MAIL") [recipients, message] = [[], ""];
+    if (verb === "RCPT") recipients.push(/<([^<>]*)>/.exec(line)?.[1] ?? "");
     isInMessage = verb === "DATA";
     if (isInMessage) return "354 Go ahead";
     // It does not offer AUTH: a client with an empty password would give up.

@@ -1,7 +1,8 @@
 /** Sends requests to a program of the probe, one at a time, and notes what the application does meanwhile. */
 import { stripVTControlCharacters } from "node:util";
 import type { Address, Host } from "../../sim/host.ts";
-import { type HttpRequest, type HttpResponse, sendHttp } from "../flows/http.ts";
+import { exchange } from "../flows/exchange.ts";
+import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Step } from "../flows/flow.ts";
 import { runSql } from "../flows/sql.ts";
 import type { Probe } from "../probe/probe.ts";
@@ -59,7 +60,9 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     probe.tables.takeErrors();
     const [response, reads] = await watchingReads(
       isWatched ? request.body : undefined,
-      () => sendHttp(host, to, request, TIMEOUT_US).response,
+      () =>
+        exchange({ host, layout: probe.layout, supervisor: probe.supervisor, timeoutUs: TIMEOUT_US }, to, request)
+          .response,
     );
     await host.timers.sleep(AFTERMATH_US);
     const ends = probe.takeEnds();

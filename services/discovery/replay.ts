@@ -3,6 +3,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import {
   type Flow,
   isExpected,
+  isMailNeeded,
   isSetup,
   isWriteStep,
   methodOf,
@@ -44,6 +45,7 @@ export async function replay(
     const outcome = await call(request);
     if (isExpected(step, outcome.response) && !outcome.isCrash) {
       session = session.after(step, outcome.response);
+      if ("outgoing" in outcome.response && isMailNeeded(flow, step)) await outcome.response.outgoing.untilMail();
       if (step.name !== undefined && outcome.response.status !== null)
         bodies.set(step.name, jsonOrText(outcome.response.text));
       steps.push(isSetup(step) ? step : { ...step, status: outcome.response.status! });

@@ -7,7 +7,7 @@ import type { Masks } from "../../checkers/states/effect.ts";
 import type { Noise } from "../../checkers/states/noise.ts";
 import type { Collection } from "../../checkers/states/state.ts";
 import { ALL } from "../../servers/kit/statement.ts";
-import { isKeyed, methodOf } from "../flows/flow.ts";
+import { isKeyed, isRedelivered, methodOf } from "../flows/flow.ts";
 import type { Mismatch } from "./bench.ts";
 import type { Context } from "./episode.ts";
 import { nearestOf } from "./evidence.ts";
@@ -39,6 +39,11 @@ export function comparisonAfter(event: Event, context: Context): Comparison {
     isIgnored: (collection, field) => {
       const place = placeOf(collection.name, field);
       if (ignore.includes(place)) return true;
+      // SMTP has no transactions and no idempotency keys, so a fault can always lose or repeat a mail.
+      if (collection.isMail && (event === "a fault" || event === "an outage") && !isStrict(collection, null)) {
+        onLeftOut(`${collection.name} (after a fault)`);
+        return true;
+      }
       if (field !== null || collection.isExpiring !== true) return false;
       onLeftOut(
         `${place} (its time to live; it may be absent${isStrict(collection, null) ? "" : ", and is not compared after a fault"})`,
@@ -78,6 +83,7 @@ export function leftOutBy({ columns, collections }: Noise, ignore: readonly stri
 function excuseOf(event: Event, { bench }: Context, collection: Collection, field: string | null): string | null {
   const { profiles, flow, step, profile } = bench;
   const isRepeat = event === "a repeated request";
+  if (collection.isMail) return isRepeat && !isKeyed(step) && !isRedelivered(step) ? "only a mail is repeated" : null;
   if (collection.isJobs === true) return event === "an outage" ? null : "their number depends on the workers' timing";
   // A script names no table, and may read all data of its server.
   const servers = (): string[] =>

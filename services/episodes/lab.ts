@@ -6,7 +6,8 @@ import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { isServer } from "../definition.ts";
 import { isSetup, routeOfStep, type Step } from "../flows/flow.ts";
-import { type HttpRequest, type HttpResponse, sendHttp } from "../flows/http.ts";
+import { exchange } from "../flows/exchange.ts";
+import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Session } from "../flows/session.ts";
 import { runSql } from "../flows/sql.ts";
 import type { Layout } from "../layout.ts";
@@ -112,7 +113,7 @@ export class Lab {
     const { host, layout, supervisor, tap, onGap, onLeftOut, compare } = this.#parts;
     if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? supervisor.pending);
     const context = { host, onGap, onLeftOut, compare, hasOpenTransaction: () => tap.transactions.length > 0 };
-    this.#stores = storesOf(context, layout, this.outside, (name) => tap.files.get(name)!);
+    this.#stores = storesOf(context, layout, supervisor, (name) => tap.files.get(name)!);
     await this.sleep(this.settleUs);
   }
 
@@ -169,7 +170,7 @@ export class Lab {
     session: Session,
     { replica = 0, bodyNumber }: { readonly replica?: number; readonly bodyNumber?: number } = {},
   ): Sent {
-    const { host, layout, timeoutUs } = this.#parts;
+    const { layout, timeoutUs } = this.#parts;
     const request = session.requestOf(step, bodyNumber);
     if ("missing" in request) {
       const response = { status: null, error: `${request.missing} has no value: ${request.why}`, isSent: false };
@@ -179,7 +180,7 @@ export class Lab {
     const { name, port } = nodes[replica % nodes.length]!;
     const { response, abort } = isSetup(step)
       ? { response: runSql(this.#parts, step, request), abort: () => {} }
-      : sendHttp(host, { host: name, port: port! }, request, timeoutUs + this.settleUs);
+      : exchange({ ...this.#parts, timeoutUs: timeoutUs + this.settleUs }, { host: name, port: port! }, request);
     const sent: Sent = { route: routeOfStep(step), request, response: undefined, abort };
     this.tap.activity++;
     void response.then((result) => {

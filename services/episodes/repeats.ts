@@ -1,5 +1,5 @@
 /** `safe-to-retry`: a request that clients and proxies repeat has the same effect when it is sent twice. */
-import { isKeyed, methodOf } from "../flows/flow.ts";
+import { isKeyed, isRedelivered, methodOf } from "../flows/flow.ts";
 import { comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
 import { evidenceOf, placesOf } from "./evidence.ts";
@@ -7,7 +7,7 @@ import { evidenceOf, placesOf } from "./evidence.ts";
 export async function repeat(context: Context): Promise<void> {
   const { bench } = context;
   const { step, route } = bench;
-  if (!["PUT", "DELETE"].includes(methodOf(step)) && !isKeyed(step)) return;
+  if (!["PUT", "DELETE"].includes(methodOf(step)) && !isKeyed(step) && !isRedelivered(step)) return;
   // The second is sent as if the first response had been lost: without its cookies.
   const execution = await bench.execute(bench.twice.script);
   context.onSchedule("safe-to-retry");
@@ -17,9 +17,10 @@ export async function repeat(context: Context): Promise<void> {
     check: "safe-to-retry",
     cause: route,
     title: `a repeated ${route} changes ${placesOf(mismatch)} again`,
-    remedy: isKeyed(step)
-      ? "store the idempotency key under a unique constraint, in the transaction that does the work."
-      : "set the value instead of changing it, or use POST with an idempotency key.",
+    remedy:
+      isKeyed(step) || isRedelivered(step)
+        ? `store the ${isRedelivered(step) ? "id of the event" : "idempotency key"} under a unique constraint, in the transaction that does the work.`
+        : "set the value instead of changing it, or use POST with an idempotency key.",
     ...evidenceOf(execution, mismatch),
   });
 }

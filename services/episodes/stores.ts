@@ -5,7 +5,8 @@ import { SERVERS } from "../../servers/kinds.ts";
 import { isServer } from "../definition.ts";
 import type { Layout } from "../layout.ts";
 import { type FileContext, FileStore } from "./file-store.ts";
-import type { OutsideService } from "../outside/service.ts";
+import { SMTP_COMPARE } from "../../servers/smtp/server.ts";
+import type { Supervisor } from "../simulated/supervisor.ts";
 import { OutsideStore } from "../outside/store.ts";
 import { EmbeddedStore } from "../../servers/embedded.ts";
 import type { Store, StoreContext } from "../../servers/store.ts";
@@ -13,7 +14,7 @@ import type { Store, StoreContext } from "../../servers/store.ts";
 export function storesOf(
   context: StoreContext & FileContext,
   layout: Layout,
-  outside: OutsideService | null,
+  { outside, outbox }: Supervisor,
   filesOf: (host: string) => FileSystem,
 ): Store[] {
   const owners = new Map<string, string>();
@@ -26,6 +27,7 @@ export function storesOf(
         withUniqueNames(new EmbeddedStore(context, filesOf(name), suffix), name, owners),
       ];
     if (node === layout.outside) return [new OutsideStore(outside!)];
+    if (definition.argv?.includes(SMTP_COMPARE)) return [withUniqueNames(outbox.storeOf(name), name, owners)];
     const { store } = SERVERS[definition.server];
     if (store !== undefined) return [withUniqueNames(store(context, layout.server(name)), name, owners)];
     context.onGap(`the data in ${name} (${definition.server}) is neither compared nor restored`);

@@ -3,8 +3,19 @@ import type { Random } from "../../sim/random.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { isOpen, isSuccess } from "../default-client/http-request.ts";
 import type { Layout } from "../layout.ts";
-import { type Flow, isExpected, isKeyed, isSetup, methodOf, referencesOf, routeOfStep, type Step } from "./flow.ts";
-import { type HttpResponse, sendHttp } from "./http.ts";
+import {
+  type Flow,
+  isExpected,
+  isKeyed,
+  isMailNeeded,
+  isSetup,
+  methodOf,
+  referencesOf,
+  routeOfStep,
+  type Step,
+} from "./flow.ts";
+import { exchange } from "./exchange.ts";
+import type { HttpResponse } from "./http.ts";
 import { Session } from "./session.ts";
 import { runSql, type SqlContext } from "./sql.ts";
 
@@ -69,7 +80,9 @@ export async function performFlow(
     const { name, port } = nodes.find((node) => node.name === key) ?? nodes[0]!;
     const isRetried = isKeyed(step) || ["GET", "PUT", "DELETE"].includes(request.method);
     for (let attempt = 1; ; attempt++) {
-      const response = await sendHttp(host, { host: name, port: port! }, request, timeoutUs).response;
+      const response = await exchange(context, { host: name, port: port! }, request).response;
+      if (response.status !== null && response.outgoing && isMailNeeded(flow, step))
+        await response.outgoing.untilMail();
       if ((response.status ?? 500) < 500 || !isRetried || attempt === ATTEMPTS) return response;
       await host.timers.sleep(BACKOFF_US << attempt);
     }

@@ -24,6 +24,16 @@ const step = z.strictObject({
   headers: z.record(z.string(), matching(/^[^\r\n\0]*$/, "expected one line")).optional(),
   body: z.json().optional(),
   status: z.int().min(100).max(599).optional(),
+  sign: z
+    .strictObject({
+      secret: matching(/^\w+$/, "expected the name of a variable"),
+      payload: text.optional(),
+      algorithm: z.enum(["sha1", "sha256", "sha512"]).optional(),
+      encoding: z.enum(["hex", "base64", "base64url"]).optional(),
+      key: z.enum(["base64", "hex"]).optional(),
+    })
+    .optional(),
+  redelivered: z.boolean().optional(),
 });
 const setup = z.strictObject({
   name: step.shape.name,
@@ -102,6 +112,8 @@ export function parseFlows(json: string, where: string, checkTarget?: TargetChec
       }
       const header = Object.keys(each.headers ?? {}).find((key) => !/^[\w!#$%&'*+.^`|~-]+$/.test(key));
       if (header !== undefined) complain([...place, "headers"], `${showValue(header)} cannot name a header.`);
+      if (each.sign !== undefined && !/\$(?:signature|secret)\b/.test(JSON.stringify(each.headers ?? {})))
+        complain([...place, "sign"], "no header contains $signature.");
       const noTarget = checkTarget?.(each);
       if (noTarget) complain(each.to === undefined ? place : [...place, "to"], noTarget);
       if (earlier.includes(each.name!)) complain(place, `${showValue(each.name)} names two steps.`);

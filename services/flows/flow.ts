@@ -27,6 +27,21 @@ export type Step = {
   readonly status?: number;
   /** The statement of a setup step. Its `request` is "SQL /", and its `body` lists the parameters. */
   readonly sql?: string;
+  readonly sign?: Signature;
+  /** Its sender may deliver it twice, which must have the effect of once. Default: true if it is signed. */
+  readonly redelivered?: boolean;
+};
+
+/** An HMAC, for which `$signature` stands in the headers. */
+export type Signature = {
+  /** The name of the program's variable that holds the key. */
+  readonly secret: string;
+  /** Default: "$body". It may also have `$time`, `$millis`, and headers such as `$(webhook-id)`. */
+  readonly payload?: string;
+  readonly algorithm?: "sha1" | "sha256" | "sha512";
+  readonly encoding?: "hex" | "base64" | "base64url";
+  /** How the variable encodes the key. Default: its text is the key. */
+  readonly key?: "base64" | "hex";
 };
 
 export type Flow = {
@@ -38,7 +53,7 @@ export type Flow = {
 
 /** The groups are the step, the part of its response, and the path in that part with a leading dot. */
 export const REFERENCE: RegExp =
-  /\{\{([\w-]+)\.(html(?=\.(?:input|meta|link|form)\.)|body|headers|cookies)((?:\.[^.{}]+)*)\}\}/g;
+  /\{\{([\w-]+)\.(html(?=\.(?:input|meta|link|form)\.)|body|headers|cookies|mail|calls)((?:\.[^.{}]+)*)\}\}/g;
 
 /** It prepares data for later steps, and is never tested itself. */
 export function isSetup({ sql }: Step): boolean {
@@ -94,6 +109,15 @@ export function isExpected({ status }: Step, response: Reply): boolean {
 /** Whether the server can recognize a repetition by a header. */
 export function isKeyed({ headers = {} }: Step): boolean {
   return Object.keys(headers).some((name) => /idempoten/i.test(name));
+}
+
+export function isRedelivered({ sign, redelivered }: Step): boolean {
+  return redelivered ?? sign !== undefined;
+}
+
+/** Whether a step of the flow refers to the mail of this one. */
+export function isMailNeeded({ steps }: Flow, { name }: Step): boolean {
+  return name !== undefined && JSON.stringify(steps).includes(`{{${name}.mail`);
 }
 
 /** Percent-decodes a text. One with a malformed escape stays as it is. */

@@ -49,7 +49,7 @@ export function valuesIn(html: string, path: string): PageValues {
   return { input, meta, link, form };
 }
 
-function unescaped(text: string): string {
+export function unescaped(text: string): string {
   return text.replace(
     /&(?:#(\d+|[xX][\da-fA-F]+)|(amp|lt|gt|quot|apos|nbsp));/g,
     (_, code, name?: keyof typeof ENTITIES) =>

@@ -2,6 +2,9 @@
 import type { Address, Connection, Host } from "../../sim/host.ts";
 import { bodyOf, headOf } from "../../servers/http/message.ts";
 import { hasOnlyErrors } from "../default-client/graphql.ts";
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Signature } from "./flow.ts";
+import type { MailValues } from "./mail.ts";
 
 export type HttpRequest = {
   readonly method: string;
@@ -10,7 +13,12 @@ export type HttpRequest = {
   /** The names are in lower case. */
   readonly headers: { readonly [name: string]: string };
   readonly body?: string;
+  /** `exchange` applies it. */
+  readonly sign?: Signature;
 };
+
+/** What the application has sent out since a request: its first mail, and the responses to its outside calls. */
+export type Outgoing = { mail(): MailValues | null; calls(): PlainJson[]; untilMail(): Promise<void> };
 
 export type Answered = {
   readonly status: number;
@@ -19,6 +27,7 @@ export type Answered = {
   readonly text: string;
   /** A GraphQL operation failed, whatever the status. */
   readonly hasOnlyErrors?: true;
+  readonly outgoing?: Outgoing;
 };
 
 /** `isSent` is false if no connection was made, so that the request had no effect. */

@@ -3,10 +3,10 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { filled } from "../default-client/http-request.ts";
 import { decoded, methodOf, pathOf, REFERENCE, type Step } from "./flow.ts";
 import { type PageValues, valuesIn } from "./html.ts";
-import type { Answered, HttpRequest, HttpResponse } from "./http.ts";
+import type { Answered, HttpRequest, HttpResponse, Outgoing } from "./http.ts";
 
 type Texts = { readonly [name: string]: string };
-type Parts = {
+type Parts = Partial<Outgoing> & {
   readonly body: PlainJson;
   readonly headers: Texts;
   readonly cookies: Texts;
@@ -67,7 +67,7 @@ export class Session {
     );
     const cookies = Object.entries(this.#jars.get(step.as ?? "") ?? {}).map(([name, value]) => `${name}=${value}`);
     if (cookies.length > 0) headers["cookie"] = [headers["cookie"] ?? [], cookies].flat().join("; ");
-    const request = { method: methodOf(step), path, headers };
+    const request = { method: methodOf(step), path, headers, ...(step.sign && { sign: step.sign }) };
     if (step.body === undefined) return unresolved ?? request;
     const isText = typeof step.body === "string";
     headers["content-type"] ??= isText ? "text/plain" : "application/json";
@@ -89,7 +89,7 @@ export class Session {
     const html = (): PageValues =>
       (page ??= valuesIn(response.text, (this.requestOf(step) as HttpRequest).path ?? "/"));
     const parts = { body: jsonOrText(response.text), headers: Object.fromEntries(response.headers), cookies, html };
-    return new Session(this.number, new Map(this.#responses).set(step.name, parts), jars);
+    return new Session(this.number, new Map(this.#responses).set(step.name, { ...parts, ...response.outgoing }), jars);
   }
 }
 
@@ -101,7 +101,9 @@ function lookUp(
 ): { value: PlainJson } | { why: string } {
   if (parts === undefined) return { why: `the step ${name} has failed` };
   const keys = (part === "headers" ? path.toLowerCase() : path).split(".").slice(1);
-  let [value, place] = [(part === "html" ? parts.html() : parts[part as keyof Parts]) as PlainJson, `${name}.${part}`];
+  const whole = parts[part as keyof Parts] ?? null;
+  let [value, place] = [(typeof whole === "function" ? whole() : whole) as PlainJson, `${name}.${part}`];
+  if (part === "mail" && value === null) return { why: `no mail has followed the step ${name}` };
   while (keys.length > 0) {
     const fields = typeof value === "object" && value !== null ? (value as Texts) : {};
     // A name may contain dots, as the cookie connect.sid does.

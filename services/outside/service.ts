@@ -49,6 +49,7 @@ export class OutsideService {
   readonly sources: Map<string, Source> = new Map();
   /** Episodes set it: what replaces the reply to a request that has been carried out, if anything. */
   losesReply: (done: Done) => "reset" | 500 | false = () => false;
+  onCall: (call: OutsideCall) => void = () => {};
   readonly isStrict: boolean;
   readonly #interim: WeakMap<Done, Interim> = new WeakMap();
   readonly #responder: Responder;
@@ -186,6 +187,7 @@ export class OutsideService {
     const done = { call, key: isKept ? key : null, response, atUs: this.#nowUs };
     this.sources.set(callRoute(request), source);
     this.done = [...this.done, done];
+    this.onCall(call);
     return { response, done, isNew: true };
   }
 }

@@ -31,6 +31,7 @@ import { OutsideService } from "../outside/service.ts";
 import { executeOnSqlite } from "../../servers/sqlite/query.ts";
 import { type StartupRules, watchStartup } from "./startup.ts";
 import type { Template } from "./template.ts";
+import { Outbox } from "../flows/mail.ts";
 
 const POLL_US = 50_000;
 const BACKOFF_US = { min: 100_000, max: 10_000_000 };
@@ -46,6 +47,7 @@ export class Supervisor {
   startup: StartupRules | null = null;
   /** Null without a host of outside services. */
   readonly outside: OutsideService | null;
+  readonly outbox: Outbox = new Outbox();
   /** If set, a program that ends by itself is restarted and reported here, and does not fail the run. */
   onEnd: ((name: string, reason: string) => void) | null = null;
   /** Of the programs that have booted. */
@@ -80,6 +82,7 @@ export class Supervisor {
     this.#setup = setup;
     const outside = layout.outside?.definition as ServerHost | undefined;
     this.outside = outside === undefined ? null : new OutsideService(outside, () => this.startup?.control);
+    if (this.outside !== null) this.outside.onCall = (call) => this.outbox.onCall(call);
   }
 
   get isReady(): boolean {
@@ -109,7 +112,8 @@ export class Supervisor {
     const { definition, name } = node;
     if (isServer(definition)) {
       const { folder, programs = {} } = this.#template ?? {};
-      const start = { channels: this.#channels, image: folder && path.join(folder, name) };
+      const onMail = this.outbox.onMail.bind(this.outbox, name);
+      const start = { channels: this.#channels, onMail, image: folder && path.join(folder, name) };
       const server = SERVERS[definition.server].program?.(this.#layout.server(name), start) ?? this.outside!.program;
       return (host) => {
         for (const [program, hash] of Object.entries(programs)) host.identify(program, hash);

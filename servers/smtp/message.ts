@@ -1,0 +1,28 @@
+/** Reads the subject and the text parts of a message (RFC 2045 to 2047). Any input gives a result. */
+
+/** `text` has all plain and HTML parts. */
+export type Mail = { readonly to: string; readonly subject: string; readonly text: string };
+
+const DEPTH_MAX = 8;
+
+/** `raw` has one character for each byte. */
+export function parseMessage(raw: string, depth = 0): Omit<Mail, "to"> {
+  const [head = "", body = ""] = raw.split(/(?:^|\r\n)\r\n(.*)/s);
+  const header = (name: string): string =>
+    new RegExp(`^${name}: *(.*)`, "im").exec(head.replace(/\r\n(?=[ \t])/g, ""))?.[1] ?? "";
+  const subject = header("subject").replace(/=\?[\w-]+\?([bq])\?([^?]*)\?=(?:\s+(?==\?))?/gi, (_, how, word) =>
+    /b/i.test(how) ? decoded(word, "base64") : decoded(word.replaceAll("_", " "), "quoted-printable"),
+  );
+  const type = header("content-type");
+  const boundary = /^multipart.*boundary="?([^";]+)/i.exec(type)?.[1];
+  if (boundary === undefined || depth === DEPTH_MAX)
+    return { subject, text: /^(?:text\/|$)/i.test(type) ? decoded(body, header("content-transfer-encoding")) : "" };
+  const parts = `\r\n${body}`.split(`\r\n--${boundary}`).slice(1, -1);
+  return { subject, text: parts.map((part) => parseMessage(part.slice(2), depth + 1).text).join("\n") };
+}
+
+function decoded(text: string, encoding: string): string {
+  const byteOf = (_: string, hex?: string): string => Buffer.from(hex ?? "", "hex").toString("latin1");
+  const bytes = /quoted/i.test(encoding) ? text.replace(/=(?:\r\n|([\da-f]{2}))/gi, byteOf) : text;
+  return Buffer.from(bytes, /base64/i.test(encoding) ? "base64" : "latin1").toString();
+}

@@ -1,0 +1,44 @@
+/** Sends the request of a step: signs it, and attaches to its response what the application has sent out since. */
+import type { Address } from "../../sim/host.ts";
+import type { ProgramHost } from "../definition.ts";
+import { decoded } from "./flow.ts";
+import { type HttpRequest, type Outgoing, type Pending, sendHttp } from "./http.ts";
+import { valuesOfMail } from "./mail.ts";
+import { signed } from "./signature.ts";
+import type { SqlContext } from "./sql.ts";
+
+/** For a worker that sends the mail. */
+const MAIL_US = { poll: 100_000, max: 3_000_000 };
+
+export function exchange(
+  { host, layout, supervisor, timeoutUs }: SqlContext,
+  to: Address,
+  request: HttpRequest,
+): Pending {
+  const { sign } = request;
+  const { env = {} } = (layout.nodes.find(({ name }) => name === to.host) ?? layout.front).definition as ProgramHost;
+  if (sign !== undefined && !Object.hasOwn(env, sign.secret)) {
+    const error = `${to.host} has no variable ${sign.secret} to sign with`;
+    return { response: Promise.resolve({ status: null, error, isSent: false }), abort: () => {} };
+  }
+  const whole = sign === undefined ? request : signed(request, sign, env[sign.secret]!, host.clock.wallUs() / 1000);
+  const { response, abort } = sendHttp(host, to, whole, timeoutUs);
+  if (!layout.canSendMail) return { response, abort };
+  const { mails, calls } = supervisor.outbox;
+  const [firstMail, firstCall] = [mails.length, calls.length];
+  const outgoing: Outgoing = {
+    mail: () => {
+      const all = mails.slice(firstMail);
+      // Other clients cause mail too, and a greeting may precede the link.
+      const own = all.filter((mail) => decoded(request.body ?? "").includes(mail.to));
+      const values = (own.length > 0 ? own : all).slice(0, 2).map(valuesOfMail);
+      return values.find(({ token, code }) => token ?? code) ?? values[0] ?? null;
+    },
+    calls: () => calls.slice(firstCall).map((call) => call.response.body),
+    untilMail: async () => {
+      for (let us = 0; us < MAIL_US.max && mails.length === firstMail; us += MAIL_US.poll)
+        await host.timers.sleep(MAIL_US.poll);
+    },
+  };
+  return { response: response.then((each) => (each.status === null ? each : { ...each, outgoing })), abort };
+}

@@ -1,0 +1,95 @@
+/** The mails and outside calls of a run, and the values in them to which steps refer (docs/services/mail-webhooks.md). */
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Row } from "../../checkers/states/state.ts";
+import type { Mail } from "../../servers/smtp/message.ts";
+import type { Store } from "../../servers/store.ts";
+import type { OutsideCall } from "../outside/call.ts";
+import { decoded } from "./flow.ts";
+import { unescaped } from "./html.ts";
+
+export type MailValues = Mail & {
+  readonly links: string[];
+  readonly query: { readonly [name: string]: string };
+  readonly link?: string;
+  readonly token?: string;
+  readonly code?: string;
+};
+
+const LINK = /(?:\b[a-z]+:\/\/|(?<=href=["']))[^\s"'<>]*[^\s"'<>.,;:!)\]]/g;
+const CODES = [/\b\d{6}\b/, /(?<=(?:[Cc]ode|OTP|PIN)\b[^\d]{1,30})\b[A-Z\d][A-Z\d-]{3,11}\b/, /\b\d{4,8}\b/];
+
+export class Outbox {
+  /** These only grow, so that a response keeps its mail when episodes restore the data. */
+  readonly mails: Mail[] = [];
+  readonly calls: OutsideCall[] = [];
+  readonly #rows: Map<string, readonly Row[]> = new Map();
+
+  onMail(server: string, mail: Mail): void {
+    this.mails.push(mail);
+    this.#rows.set(server, [...(this.#rows.get(server) ?? []), { to: mail.to, subject: mail.subject }]);
+  }
+
+  /** A call is also a mail, or a text message, if its body names a recipient. */
+  onCall(call: OutsideCall): void {
+    this.calls.push(call);
+    const all = textsIn(call.body, "");
+    const isRecipient = (key: string): boolean => /\.(?:to|recipient|destination|phone)|^\.email$/i.test(key);
+    const to = all.find(([key, text]) => isRecipient(key) && /@|^\+?\d{7,}$/.test(text))?.[1];
+    if (to === undefined) return;
+    const content = all.filter(([key, text]) => text !== to && !/(?:from|id|key|type)$/i.test(key));
+    const subject = all.find(([key]) => /subject/i.test(key))?.[1] ?? "";
+    this.mails.push({ to, subject, text: content.map(([, text]) => text).join("\n") });
+  }
+
+  /** The recipients and subjects of what an SMTP server has received. */
+  storeOf(name: string): Store {
+    return {
+      read: async () => ({ state: [{ name, isMail: true, rows: this.#rows.get(name) ?? [] }] }),
+      restore: async ({ state }) => void this.#rows.set(name, state[0]!.rows),
+    };
+  }
+}
+
+export function valuesOfMail(mail: Mail): MailValues {
+  const text = `${mail.text}\n${mail.subject}`.replace(/<style.*?<\/style>|<(?:img|html|!doctype)[^>]*>/gis, " ");
+  const links = [...new Set(text.match(LINK)?.map(unescaped))];
+  const prose = text.replace(LINK, " ").replace(/<[^<>]*>|&#?\w+;|[\w.+-]{1,64}@[\w.-]+/g, " ");
+  const link = links.find((each) => tokenIn(each) !== undefined && !/unsubscribe/i.test(each)) ?? links[0];
+  const token = tokenIn(link ?? "") ?? prose.match(/[\w+/=-]+(?:\.[\w-]+)*/g)?.find(isToken);
+  const code = CODES.map((pattern) => pattern.exec(prose)?.[0]).find(Boolean);
+  const found = { ...(link && { link }), ...(token && { token }), ...(code && { code }) };
+  return { ...mail, links, query: queryOf(link ?? ""), ...found };
+}
+
+/** A front end may take its parameters from the fragment. */
+function queryOf(link: string): MailValues["query"] {
+  return Object.fromEntries(
+    [...link.matchAll(/[?#&]([\w-]+)=([^&#]*)/g)].map(([, name, text]) => [name, decoded(text!)]),
+  );
+}
+
+function tokenIn(link: string): string | undefined {
+  const named = Object.entries(queryOf(link)).find(([name]) => /token|code|key|otp/i.test(name));
+  return (
+    named?.[1] ??
+    link
+      .replace(/^\w+:\/\/[^/]*/, "")
+      .split(/[/?#&=]/)
+      .map(decoded)
+      .findLast(isToken)
+  );
+}
+
+function isToken(word: string): boolean {
+  return (
+    word.length >= 12 &&
+    /^[\w+/=.:-]+$/.test(word) &&
+    /\d|.[A-Z].*[A-Z]/.test(word) &&
+    !/w\d+w|:\/|^[\d-]{10}T/.test(word)
+  );
+}
+
+function textsIn(value: PlainJson, key: string): [key: string, text: string][] {
+  if (typeof value !== "object") return [[key, String(value)]];
+  return Object.entries(value ?? {}).flatMap(([name, each]) => textsIn(each, `${key}.${name}`));
+}
