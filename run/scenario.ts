@@ -263,6 +263,12 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly episodes?: EpisodeRuns;
   /** Set by `application`: what the account of coverage lists. */
   readonly routes?: KnownRoutes;
+  /** Set by `application`: its flows, and the run in which `seedbed flows` sends some of them. */
+  readonly flows?: {
+    readonly file: string;
+    readonly names: readonly string[];
+    readonly scenarioOf: (names: readonly string[]) => Scenario;
+  };
   readonly floors?: Floors;
   readonly limits?: Partial<Limits>;
   /** Options of the simulated network and disks; default: latency from the setting latencyUs. */

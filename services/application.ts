@@ -21,7 +21,7 @@ import {
   realServerOf,
 } from "./definition.ts";
 import { requireApplication } from "./definition-schema.ts";
-import { episodeRuns } from "./episodes/scenario.ts";
+import { type EpisodeParts, episodeRuns, walkOf } from "./episodes/scenario.ts";
 import { type Flow, routeOfStep } from "./flows/flow.ts";
 import { flowOfRequests, flowsOf, identifyFlows } from "./flows/of-application.ts";
 import { idempotent } from "./idempotent.ts";
@@ -140,9 +140,8 @@ export function application(definition: Application): Scenario {
     floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole, flows) },
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },
   });
-  if (whole.episodes !== true) return random;
   const { ignore = [], compare = [], accept = [] } = whole;
-  const episodes = episodeRuns({
+  const parts: EpisodeParts = {
     ...{ random, layout, ignore, compare, accept, settleUs, timeoutUs: Math.max(EPISODE_TIMEOUT_US, ...timeoutsUs) },
     skipped: [
       ...Object.keys(whole.skipped ?? {}),
@@ -150,8 +149,20 @@ export function application(definition: Application): Scenario {
     ],
     flows: whole.flows === undefined ? [flowOfRequests(whole)] : flows,
     makeSupervisor: () => new Supervisor(layout, setup, {}, templateOf(layout, setup)),
+  };
+  const walks = whole.flows && {
+    file: whole.flows,
+    names: flows.map((flow) => flow.name),
+    scenarioOf: (names: readonly string[]) => ({
+      ...walkOf(parts, names),
+      routes: knownRoutesOf({ ...whole, episodes: true }, flows),
+    }),
+  };
+  return scenario({
+    ...random,
+    ...(walks && { flows: walks }),
+    ...(whole.episodes && { episodes: episodeRuns(parts) }),
   });
-  return scenario({ ...random, episodes });
 }
 
 /** Half of the runs are short. The others have room to outlast one of the long timeouts. */
@@ -181,7 +192,7 @@ function checksOf({ requests = {}, invariants = [], checks = [] }: Application, 
 }
 
 function withAbsolutePaths(definition: Application, folder: string): Application {
-  const { hosts, setup, upgrade, client, flows } = definition;
+  const { hosts, setup, upgrade, client, flows, generatedFlows } = definition;
   const placed = Object.entries(hosts).map(([name, host]) => [
     name,
     isServer(host)
@@ -200,6 +211,7 @@ function withAbsolutePaths(definition: Application, folder: string): Application
       : { setup: setup.map((step) => withFile(step, (file) => path.resolve(folder, file))) }),
     ...(upgrade && { upgrade: withAbsoluteUpgrade(upgrade, (file) => path.resolve(folder, file)) }),
     ...(flows === undefined ? {} : { flows: path.resolve(folder, flows) }),
+    ...(generatedFlows === undefined ? {} : { generatedFlows: path.resolve(folder, generatedFlows) }),
     ...(client === undefined ? {} : { client: path.resolve(folder, client) }),
   };
 }

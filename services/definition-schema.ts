@@ -121,6 +121,7 @@ const application = z.strictObject({
   upgrade: z.looseObject({}).optional(),
   requests: z.record(text, z.looseObject({})).optional(),
   flows: text.optional(),
+  generatedFlows: text.optional(),
   episodes: z.boolean().optional(),
   ignore: texts.optional(),
   compare: texts.optional(),
@@ -255,7 +256,7 @@ function requireRequests(
 }
 
 function requireEpisodes(
-  { hosts, flows, episodes, ignore, compare, accept, requests = {}, client }: Application,
+  { hosts, flows, generatedFlows, episodes, ignore, compare, accept, requests = {}, client }: Application,
   complain: Complain,
 ): void {
   const finding = accept?.find((entry) => !entry.startsWith(UNTESTED));
@@ -268,6 +269,7 @@ function requireEpisodes(
         "must begin with a check and a colon, as a finding prints it.",
         suggestion(entry.split(":")[0]!, CHECKS, "Checks"),
       );
+  if (flows === undefined && generatedFlows !== undefined) complain("generatedFlows", "needs flows.");
   if (flows !== undefined && Object.values(hosts).every((host) => (host as ProgramHost).port === undefined))
     complain("flows", "no program has a port to send them to.", "Add port: 3000 to its host.");
   if (episodes === true && flows === undefined && (client !== undefined || Object.keys(requests).length === 0))

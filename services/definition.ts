@@ -127,6 +127,8 @@ export type Application = {
    * A file of flows: requests that refer to earlier responses, such as those behind a login (docs/services/flows.md).
    */
   readonly flows?: string;
+  /** A second file of flows, which `try` writes so that it need not change yours. */
+  readonly generatedFlows?: string;
   /**
    * Adds runs that check races, crashes and errors of each write systematically, without invariants
    * (docs/services/episodes.md).

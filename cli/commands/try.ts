@@ -101,6 +101,7 @@ async function tryOnce(
       ? `record the project's tests (${record})`
       : "put working requests in an .http, HAR or Postman file";
     terminal.out(`\nnext: to reach the untested routes, ${source}, and run try again.\n`);
+    terminal.out(`To write a flow yourself, start with ${terminal.command(`flows ${shellPath(scenario)}`)}\n`);
     terminal.out(`Or accept them in ${scenario}, then run\n  ${go}\n`);
   } else terminal.out(`\nnext: add your own invariants to ${scenario}, then run\n  ${go}\n`);
   return worstExit([exitCode, ofEpisodes, failing.length === 0 ? EXIT.held : EXIT.failed]);

@@ -4,6 +4,13 @@ import { START } from "./campaigns.ts";
 import { BASE, QUIET, STRATEGY, WORKERS } from "./flags.ts";
 import { JSON_OUTPUT, list, text, toggle, withDefault, zeroOrMore } from "../../runtime/command/flags.ts";
 
+const PROBING = {
+  setup: list("a migration or seed script, or an .sql file, to run first"),
+  files: list("a project file or directory that the programs read"),
+  env: list("an environment variable in addition to .env: NAME=value"),
+  engine: text("what serves as Postgres: installed, seedbed or pglite (default: the first that can)"),
+};
+
 export const STARTING: CommandGroup = {
   title: "Get started",
   commands: [
@@ -15,18 +22,28 @@ export const STARTING: CommandGroup = {
       flags: {
         client: text("a file that exports invoke(operation) (default: generate one)"),
         replicas: list("number of hosts for all programs, or for one: 3, worker=3"),
-        setup: list("a migration or seed script, or an .sql file, to run first"),
-        files: list("a project file or directory that the programs read"),
-        env: list("an environment variable in addition to .env: NAME=value"),
+        ...PROBING,
         flows: list("a HAR, Postman, .http or flows file with requests (default: those in the project)"),
         durable: toggle("also check that no acknowledged write is lost"),
         exhaustive: toggle("skip no schedule of the episodes, however long that takes"),
-        engine: text("what serves as Postgres: installed, seedbed or pglite (default: the first that can)"),
         seeds: text("number of runs (default 30)"),
         base: BASE,
         workers: WORKERS,
       },
       run: async (args) => (await import("../commands/try.ts")).tryCommand(args),
+    }),
+    command({
+      name: "flows",
+      summary: "run a service's flows once, and show what each step does",
+      positionals: { targets: zeroOrMore("a scenario file, or entry files as for try (default: the project's)") },
+      flags: {
+        flow: list("run only the flow with this name"),
+        probe: toggle("find the servers and routes again, as try does; implied by the next four flags"),
+        ...PROBING,
+        verbose: toggle("show whole bodies, headers and the log of every step"),
+        json: JSON_OUTPUT,
+      },
+      run: async (args) => (await import("../commands/flows.ts")).flowsCommand(args),
     }),
     command({
       name: "record",

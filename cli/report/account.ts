@@ -5,9 +5,9 @@ import { escapeControls } from "../../runtime/printable.ts";
 /** Of more routes, those with the same reason share a line. The other reports list them all. */
 const ROUTES_SHOWN_MAX = 12;
 
-export function accountLines(account: Account | undefined): string[] {
+export function accountLines(account: Account | undefined, shownMax: number = ROUTES_SHOWN_MAX): string[] {
   if (account === undefined) return [];
-  const routes = sectionsOf(account).flatMap(({ title, routes }) => [title, ...routeLines(routes)]);
+  const routes = sectionsOf(account).flatMap(({ title, routes }) => [title, ...routeLines(routes, shownMax)]);
   return [...routes, ...remarkLines(account)].map(escapeControls);
 }
 
@@ -33,14 +33,14 @@ export function remarkLines({ gaps, leftOut, warnings }: Pick<Account, "gaps" | 
   ];
 }
 
-function routeLines(routes: readonly RouteCoverage[]): string[] {
+function routeLines(routes: readonly RouteCoverage[], shownMax: number): string[] {
   const open = routes.filter(({ status }) => status !== "tested");
-  const rows = groupsOf(open, ({ route, status, reason }) =>
-    open.length > ROUTES_SHOWN_MAX ? status + reason : route,
-  ).map(([first, ...others]) => ({
-    ...first!,
-    route: first!.route + (others.length === 0 ? "" : ` and ${others.length} more`),
-  }));
+  const rows = groupsOf(open, ({ route, status, reason }) => (open.length > shownMax ? status + reason : route)).map(
+    ([first, ...others]) => ({
+      ...first!,
+      route: first!.route + (others.length === 0 ? "" : ` and ${others.length} more`),
+    }),
+  );
   const width = Math.max(...rows.map(({ route }) => route.length));
   return rows.map(({ route, status, reason }) => `  ${status.padEnd(8)}  ${route.padEnd(width)}  ${reason}`);
 }

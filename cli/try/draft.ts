@@ -23,6 +23,7 @@ export type DraftOptions = Pick<LookRequest, "setup" | "client"> &
     readonly isDurable: boolean;
     /** The file of the flows, if there are any. */
     readonly flows: string | null;
+    readonly generatedFlows?: string | undefined;
     readonly coverage: Coverage;
   };
 
@@ -32,7 +33,7 @@ const KINDS_WITHOUT_SERVERS = [...DEFAULT_FAULTS, "disk-eio", "disk-full", "disk
 const STARTUP_MS_MAX = 2_500;
 
 export function draftOf(looked: Looked, options: DraftOptions): Draft {
-  const { stem, env, setup, client, isDurable, flows, coverage } = options;
+  const { stem, env, setup, client, isDurable, flows, generatedFlows, coverage } = options;
   const folder = path.dirname(stem);
   const hosts = Object.entries(looked.hosts).map(([name, host]) => {
     if ("server" in host) return [name, withOutsideFiles(host, (file) => relative(folder, file))] as const;
@@ -59,6 +60,7 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
             )
           : clientOperations(looked.operations),
       ...(flows === null ? {} : { flows: relative(folder, flows) }),
+      ...(flows && generatedFlows && { generatedFlows: relative(folder, generatedFlows) }),
       ...(coverage.reached.size === 0 ? {} : { episodes: true, mustWrite: true }),
       ...(setup.length === 0 ? {} : { setup: setup.map((step) => withFile(step, (file) => relative(folder, file))) }),
       ...(client === null ? {} : { client: relative(folder, client) }),

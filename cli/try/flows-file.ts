@@ -1,10 +1,15 @@
-/** The file `<name>.flows.json`. `try` replaces only the flows that it generated and that are unedited. */
+/**
+ * The file `<name>.flows.json`. `try` replaces only the flows that it generated and that are unedited. It never writes
+ * to a file that is all the user's: its own flows then go to `<name>.generated.flows.json`.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { crc32 } from "node:zlib";
 import { writeWhole } from "../../campaign/store.ts";
+import { unmatched } from "../../checkers/states/change.ts";
 import { FLOWS_MAX, flowsText, readFlows } from "../../services/flows/file.ts";
 import { type Flow, methodOf } from "../../services/flows/flow.ts";
+import { isRecorded } from "../../services/importers/stamp.ts";
 import { isWrite, type Replayed } from "../../services/probe/looked.ts";
 
 const STAMP = /(?:^|, )written by try \(([\da-f]{8})\)$/;
@@ -13,13 +18,27 @@ export class FlowsFile {
   readonly file: string;
   /** Recorded or edited by the user. */
   readonly own: readonly Flow[];
+  /** The flows of a file that must stay as it is. */
+  readonly #fixed: readonly Flow[];
+  /** The file that is written, and its flows. */
+  readonly #target: string;
   readonly #all: readonly Flow[];
 
   /** Throws UsageError if the file is malformed. */
   constructor(stem: string) {
     this.file = `${stem}.flows.json`;
-    this.#all = fs.existsSync(this.file) ? readFlows(this.file) : [];
-    this.own = this.#all.filter((flow) => STAMP.exec(flow.source ?? "")?.[1] !== checksum(flow));
+    const flowsIn = (file: string): readonly Flow[] => (fs.existsSync(file) ? readFlows(file) : []);
+    const isOwn = (flow: Flow): boolean => STAMP.exec(flow.source ?? "")?.[1] !== checksum(flow);
+    const flows = flowsIn(this.file);
+    this.#fixed = flows.every(isOwn) && !flows.every(isRecorded) ? flows : [];
+    this.#target = this.#fixed.length === 0 ? this.file : `${stem}.generated.flows.json`;
+    this.#all = flowsIn(this.#target);
+    this.own = [...this.#fixed, ...this.#all.filter(isOwn)];
+  }
+
+  /** The second file, if these flows need one. */
+  generatedFor(flows: readonly Flow[]): string | undefined {
+    return this.#fixed.length > 0 && flows.length > this.#fixed.length ? this.#target : undefined;
   }
 
   /** A flow that was imported and then edited is not imported again. */
@@ -43,11 +62,12 @@ export class FlowsFile {
   }
 
   /** Returns the lines to print. */
-  write(flows: readonly Flow[]): string[] {
-    if (JSON.stringify(flows) === JSON.stringify(this.#all)) return [];
-    if (flows.length === 0) fs.rmSync(this.file);
-    else writeWhole(this.file, flowsText(flows, "seedbed try"));
-    return [`${flows.length === 0 ? "removed" : "wrote"} ${path.relative(process.cwd(), this.file)}`];
+  write(all: readonly Flow[]): string[] {
+    const flows = all.slice(this.#fixed.length);
+    if (unmatched(flows, this.#all, (flow) => JSON.stringify(flow)).flat().length === 0) return [];
+    if (flows.length === 0) fs.rmSync(this.#target);
+    else writeWhole(this.#target, flowsText(flows, "seedbed try"));
+    return [`${flows.length === 0 ? "removed" : "wrote"} ${path.relative(process.cwd(), this.#target)}`];
   }
 }
 

@@ -27,6 +27,15 @@ export function writeGenerated(texts: { readonly [file: string]: string }): void
     );
 }
 
+/** Adds a file of flows to an unedited scenario in which `try` reached no write. False for any other scenario. */
+export function addFlows(file: string, flows: string): boolean {
+  const text = textOf(file);
+  if (!isUnedited(text) || /^ {2}(?:flows|episodes|client):/m.test(text)) return false;
+  const fields = `  flows: ${JSON.stringify(`./${path.basename(flows)}`)},\n  episodes: true,\n  mustWrite: true,\n`;
+  writeGenerated({ [file]: text.replace(STAMP, "").replace(/\}\);\n$/, (end) => fields + end) });
+  return true;
+}
+
 export type EarlierFlags = {
   readonly env: { readonly [name: string]: string };
   readonly replicas: number;

@@ -35,6 +35,8 @@ export type PrepareArguments = {
   readonly files: readonly string[];
   readonly flows?: readonly string[];
   readonly durable: boolean;
+  /** For `seedbed flows`, which needs no request that works. */
+  readonly isForFlows?: true;
 };
 
 export type Prepared = {
@@ -141,6 +143,7 @@ export function prepare(
       isDurable: args.durable,
       coverage,
       flows: hasWrites && usesFlows ? flowsFile.file : null,
+      generatedFlows: flowsFile.generatedFor(flows),
     },
   );
   const texts = { [file]: scenarioText(draft), ...(generated === null ? {} : { [own]: generated }) };
@@ -152,6 +155,7 @@ export function prepare(
   const unserved = unservedLines(looked);
   if (unserved.length > 0)
     throw new UsageError([...unserved, `Add an emulator of your own to the hosts of ${scenario}, ${then}`].join("\n"));
+  if (args.isForFlows) return { scenario, retention: null, isFailing: false, failing: [] };
   const refusals = refusalLines(looked);
   if (refusals.length > 0 && !hasWrites)
     throw new UsageError([...refusals, `Or do without those routes: ${then.slice(5)}`].join("\n"));

@@ -12,6 +12,8 @@ import { isWriting, uses } from "./footprints.ts";
 import type { Sent } from "./lab.ts";
 import type { Message } from "./tap.ts";
 
+type ChangedRow = Pick<Entry, "collection" | "isAdded" | "row">;
+
 /** The reply to the message at which a program is killed. */
 export const NOT_SENT = "(not sent)";
 
@@ -176,7 +178,7 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
 }
 
 /** "+ users {…}" for a new row, "- users {…}" for a deleted one, and "users id=1: age 30 -> 31". */
-function linesOf(effect: Effect, isHidden: typeof isTimeField): string[] {
+export function linesOf(effect: readonly ChangedRow[], isHidden: typeof isTimeField = isTimeField): string[] {
   const lines = effect.flatMap((entry) => {
     const { collection, isAdded, row } = entry;
     const other = counterpartOf(entry, effect);
@@ -206,7 +208,10 @@ function changesOf(
 }
 
 /** The other half of an update. */
-export function counterpartOf({ collection, isAdded, row }: Entry, effect: Effect): Entry | undefined {
+export function counterpartOf<E extends ChangedRow>(
+  { collection, isAdded, row }: E,
+  effect: readonly E[],
+): E | undefined {
   const key = collection.key ?? [];
   const isSameRow = (other: Row): boolean =>
     key.length > 0 && key.every((field) => field in row && JSON.stringify(other[field]) === JSON.stringify(row[field]));

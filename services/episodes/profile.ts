@@ -3,7 +3,7 @@ import { type Change, changeOf } from "../../checkers/states/change.ts";
 import { type Flow, isExpected, isSetup, routeOfStep, type Step } from "../flows/flow.ts";
 import type { HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
-import { type Lab, type Snapshots, stateOf } from "./lab.ts";
+import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
 import type { Message } from "./tap.ts";
 
 /** The data and the session before a step. `boots` and `madeUs` determine whether that session is still valid. */
@@ -65,7 +65,12 @@ export async function replayed(
 }
 
 /** The data must be `initial`. */
-export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Promise<Profile[]> {
+export async function profilesOf(
+  lab: Lab,
+  flow: Flow,
+  initial: Snapshots,
+  onStep?: (step: Step, sent: Sent, profile: Profile) => void,
+): Promise<Profile[]> {
   const { tap } = lab;
   const profiles: Profile[] = [];
   let [snapshots, session] = [initial, new Session(NUMBER)];
@@ -73,14 +78,16 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
   for (const [i, step] of flow.steps.entries()) {
     let point: Point = { snapshots, session, boots: lab.boots, madeUs };
     tap.begin();
-    let response = await lab.responseOf(lab.send(step, session));
+    let sent = lab.send(step, session);
+    let response = await lab.responseOf(sent);
     if (isLoggedOut(step, response) && lab.nowUs - madeUs > TOKEN_US_MIN) {
       // Its token may have expired while this pass waited after each step.
       await lab.restore(initial, await lab.needsBoot(initial));
       point = (await replayed(lab, flow.steps.slice(0, i), profiles, false))!;
       ({ session, madeUs } = point);
       tap.begin();
-      response = await lab.responseOf(lab.send(step, session));
+      sent = lab.send(step, session);
+      response = await lab.responseOf(sent);
     }
     if (isSetup(step) && !isExpected(step, response))
       lab.onGap(`what needs ${routeOfStep(step)}, which fails without any fault`);
@@ -108,6 +115,7 @@ export async function profilesOf(lab: Lab, flow: Flow, initial: Snapshots): Prom
       isLate,
       isHarmful: lab.boots > point.boots,
     });
+    onStep?.(step, sent, profiles[i]!);
     session = session.after(step, response);
   }
   // A step may have changed the schema.

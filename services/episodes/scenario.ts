@@ -14,6 +14,7 @@ import { Lab, type LabParts } from "./lab.ts";
 import { planEpisodes } from "./plan.ts";
 import { type Rules, Runner } from "./runner.ts";
 import { Tap } from "./tap.ts";
+import { walker } from "./walk.ts";
 
 export type EpisodeParts = Rules &
   Pick<LabParts, "settleUs" | "timeoutUs"> & {
@@ -28,6 +29,7 @@ type RunState = { readonly supervisor: Supervisor; readonly tap: Tap; readonly r
 /** A run ends with its last episode, long before this. */
 const RUN_US_MAX = 500_000_000_000;
 const EVENTS_MAX = 20_000_000;
+const WALK = "flow";
 const LATENCY_US = 200;
 
 export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
@@ -35,9 +37,13 @@ export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
   return { ...runsOf(parts), exhaustive: () => (exhaustive ??= runsOf({ ...parts, isExhaustive: true })) };
 }
 
-function runsOf(parts: EpisodeParts): EpisodeRuns {
+/** One run that sends each of these flows once. */
+export function walkOf(parts: EpisodeParts, names: readonly string[]): Scenario {
+  return runsOf(parts, [names.map((key) => ({ process: 0, afterUs: 1_000, f: WALK, key, value: null }))]).scenarioOf(1);
+}
+
+function runsOf(parts: EpisodeParts, runs = planEpisodes(parts.flows, parts.isExhaustive)): EpisodeRuns {
   const { random, layout, settleUs, timeoutUs, compare } = parts;
-  const runs = planEpisodes(parts.flows, parts.isExhaustive);
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {
     if (!states.has(context))
@@ -78,6 +84,8 @@ function runsOf(parts: EpisodeParts): EpisodeRuns {
         onLeftOut,
         onGap,
       });
+      const takeLog = (): string[] => control!.world.prints.splice(0).map(({ host, text }) => `${host}: ${text}`);
+      if (runs[0]?.[0]?.f === WALK) return walker(lab, parts, takeLog);
       return { invoke: (operation) => runner.perform(lab, operation) };
     },
     faults: { kinds: [] },

@@ -5,21 +5,24 @@ import type { Host } from "../../sim/host.ts";
 import type { Application } from "../definition.ts";
 import type { Layout } from "../layout.ts";
 import { readFlows } from "./file.ts";
-import type { Flow } from "./flow.ts";
+import type { Flow, Step } from "./flow.ts";
 import { databaseOf, NO_DATABASE } from "./sql.ts";
 
 /** Throws UsageError for an invalid file. */
-export function flowsOf({ flows: file }: Application, layout: Layout): readonly Flow[] {
+export function flowsOf({ flows: file, generatedFlows }: Application, layout: Layout): readonly Flow[] {
   if (file === undefined) return [];
-  const flows = readFlows(file, ({ to, sql }) => {
+  const checkTarget = ({ to, sql }: Step): string | null => {
     if (sql === undefined) {
       const isKnown = to === undefined || layout.programs.some(({ group, port }) => group === to && port !== null);
       return isKnown ? null : `${JSON.stringify(to)} is no program with a port.`;
     }
     return databaseOf(layout, to) === undefined ? NO_DATABASE : null;
-  });
+  };
+  const flows = readFlows(file, checkTarget);
   if (flows.length === 0) throw new UsageError(`${shownPath(file)} has no flow.`);
-  return flows;
+  const generated = generatedFlows === undefined ? [] : readFlows(generatedFlows, checkTarget);
+  // A copy in the user's file takes the place of a generated flow.
+  return [...flows, ...generated.filter(({ name }) => !flows.some((flow) => flow.name === name))];
 }
 
 /** Lets a replay detect that the flows have been edited. */

@@ -1,4 +1,4 @@
-/** `record` and `try` on the tests of a service whose only write needs a code that no guess finds. */
+/** `record`, `flows` and `try` on the tests of a service whose only write needs a code that no guess finds. */
 import { expect } from "vitest";
 import type { Project } from "./project.ts";
 
@@ -38,6 +38,7 @@ export async function recordExample(project: Project): Promise<void> {
   expect(await own.expect("seedbed record -- npm test")).toMatch(
     /kept 1 flow.*POST \/vouchers.*wrote shop\.flows\.json/s,
   );
+  expect(await own.expect("seedbed flows")).toMatch(/ok +1\. .*POST \/vouchers.*-> 201.*vouchers\.txt/s);
   const output = await own.expect("seedbed try --seeds 1 --base acceptance --workers 1");
   expect(output).toMatch(/write routes: 1 of 1 tested/);
 }

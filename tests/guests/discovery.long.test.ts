@@ -53,5 +53,7 @@ test("discovery keeps cookies and CSRF tokens, and leaves the user's flows as th
   enter("cookie", { "market.flows.json": { format: 1, flows: [mine] } });
   const { flows } = prepared();
   expect([writeRoutes().length, gaps().length]).toEqual([15, 2]);
-  expect(flows).toEqual([mine, expect.objectContaining({ name: "discovered-2" })]);
+  expect(flows).toEqual([mine]);
+  expect(fs.readFileSync("market.generated.flows.json", "utf8")).toContain('"name": "discovered-2"');
+  expect(fs.readFileSync("market.scenario.mjs", "utf8")).toContain('generatedFlows: "./market.generated.flows.json"');
 });

@@ -1,0 +1,131 @@
+/** `seedbed flows`: sends the flows of an application once without faults, for someone who is writing them. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { accountOf } from "../../campaign/account.ts";
+import { SCENARIO_FILE } from "../../campaign/catalog.ts";
+import { suggestion } from "../../nemesis/issue.ts";
+import { EXIT, quoted, shownPath, UsageError } from "../../runtime/errors.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";
+import { readFlows } from "../../services/flows/file.ts";
+import { existingFile, projectOf } from "../../services/project/project.ts";
+import { oneScenario, timed } from "../input.ts";
+import { type FlowsReport, flowsLines } from "../report/flows.ts";
+import type { Terminal } from "../report/reporters.ts";
+import { type Looks, makeTerminal, printData } from "../terminal.ts";
+import { EngineChoice } from "../try/engine.ts";
+import { addFlows } from "../try/generated-files.ts";
+import { prepare } from "../try/prepare.ts";
+import type { TryArguments } from "./try.ts";
+
+type FlowsArguments = Looks &
+  Pick<TryArguments, "env" | "setup" | "files" | "engine"> & {
+    readonly targets: readonly string[];
+    readonly flow: readonly string[];
+    readonly probe: boolean;
+    readonly json: boolean;
+  };
+
+const SCENARIO = /\.scenario\.[cm]?[jt]s$/;
+const EXAMPLE = '{ "format": 1, "flows": [{ "name": "first", "steps": [{ "request": "POST /users", "body": {} }] }] }';
+
+export async function flowsCommand(args: FlowsArguments): Promise<number> {
+  const terminal = makeTerminal(args);
+  const given = args.targets.filter((each) => extensionOf(each) === ".json");
+  for (const file of given) readFlows(file);
+  const target = scenarioFor({ ...args, targets: args.targets.filter((each) => !given.includes(each)) }, terminal);
+  const usual = target.replace(/(?:\.scenario)?\.\w+(?:#[\w-]+)?$/, ".flows.json");
+  if (SCENARIO.test(target) && fs.existsSync(usual) && addFlows(target, usual))
+    terminal.err(`added ${usual} to ${target}\n`);
+  const { ref, scenario } = await oneScenario(target);
+  const { file = path.resolve(usual), names = [] } = scenario.flows ?? {};
+  const other = given.find((each) => !fs.existsSync(file) || fs.realpathSync(each) !== fs.realpathSync(file));
+  if (other !== undefined)
+    throw new UsageError(
+      `${target} does not use ${other}. Name it in the scenario's flows, or move it to ${shownPath(file)}.`,
+    );
+  if (scenario.flows === undefined && fs.existsSync(file))
+    throw new UsageError(
+      `${target} has no flows. Add flows: ${quoted(`./${path.basename(file)}`)}, episodes: true to its application.`,
+    );
+  const unknown = args.flow.find((name) => names.length > 0 && !names.includes(name));
+  if (unknown !== undefined)
+    throw new UsageError(`--flow: no flow is named ${quoted(unknown)}. ${suggestion(unknown, names, "Flows")}`);
+  const chosen = names.filter((name) => args.flow.length === 0 || args.flow.includes(name));
+  const walk = scenario.flows?.scenarioOf(chosen);
+  const { history = [], result } =
+    walk === undefined ? {} : (await timed({ ref, scenario: walk }, { seed: "flows" }, {})).outcome;
+  const flows: FlowsReport["flows"] = history
+    .filter(({ type }) => type === "ok")
+    .map(({ key, result }) => ({ name: String(key), steps: JSON.parse(result as string) }));
+  const steps = flows.flatMap((flow) => flow.steps);
+  const causes = [
+    ...history.map(({ error }) => error?.toString()),
+    ...(result?.properties ?? []).map(({ reason }) => reason),
+  ];
+  const troubles =
+    flows.length === chosen.length ? [] : [causes.find(Boolean) ?? "The run ended before the last flow."];
+  const { routes = { mustCover: false, all: [] } } = walk ?? scenario;
+  const episodes = result?.episodes && {
+    ...result.episodes,
+    effective: steps.flatMap(({ routes, gap }) => (gap === null ? routes : [])),
+    ineffective: [
+      ...steps.flatMap(({ routes, gap }) => routes.map((route) => ({ route, reason: gap ?? "" }))),
+      ...routes.all.flatMap(({ inEpisodes }) => inEpisodes.map((route) => ({ route, reason: "its flow did not run" }))),
+    ],
+  };
+  const account = accountOf(routes, { episodes, plansAllEpisodes: true, hasRandomRuns: false });
+  const hasFailed = steps.some(({ error }) => error !== null);
+  const exitCode = EXIT[hasFailed ? "failed" : troubles.length > 0 ? "unknown" : walk ? "held" : "nothingMatched"];
+  const report: FlowsReport = {
+    format: 1,
+    exitCode,
+    scenario: target,
+    file: path.relative(".", file),
+    flows,
+    troubles,
+    account,
+  };
+  if (args.json) printData(`${JSON.stringify(report, null, 2)}\n`);
+  else terminal.out(`${flowsLines(report, terminal).join("\n")}\n`);
+  if (walk === undefined)
+    terminal.err(`There is no flow yet. Write ${usual} (docs/services/flows.md), such as\n  ${EXAMPLE}\n`);
+  else if (exitCode === EXIT.held && !args.json)
+    terminal.out(`next: test them with races and faults: ${terminal.command(`campaign ${shellPath(target)}`)}\n`);
+  return exitCode;
+}
+
+/** The scenario that is named, or the project's. If there is none, this writes one as `try` does. */
+function scenarioFor(args: FlowsArguments, terminal: Terminal): string {
+  const { targets, env, setup, files, engine } = args;
+  const probes = args.probe || engine !== undefined || env.length + setup.length + files.length > 0;
+  if (targets.some(isScenario)) {
+    if (probes || targets.length > 1)
+      throw new UsageError(
+        "A scenario file takes no entry files, and no flags for probing. Edit the scenario instead.",
+      );
+    return targets[0]!;
+  }
+  const here = fs.readdirSync(".").filter((file) => SCENARIO.test(file) && /\bapplication\(/.test(textOf(file)));
+  if (targets.length === 0 && !probes && here.length === 1) return here[0]!;
+  const file = path.relative(".", `${projectOf(targets, process.cwd()).stem}.scenario.mjs`);
+  if (fs.existsSync(file) && !probes) return file;
+  if (targets.length === 0 && !probes && here.length > 1)
+    throw new UsageError(`Name one of the scenarios: ${here.join(", ")}.`);
+  const notices = { ...terminal, out: terminal.err };
+  return prepare(
+    { ...args, programs: targets, replicas: [], durable: false, isForFlows: true },
+    notices,
+    new EngineChoice(engine),
+    false,
+  ).scenario;
+}
+
+function isScenario(target: string): boolean {
+  const file = existingFile(SCENARIO_FILE.exec(target)?.[1] ?? target, "Pass a scenario file or an entry file.");
+  return SCENARIO.test(file) || /["']seedbed\/services["']/.test(textOf(file));
+}
+
+function textOf(file: string): string {
+  return readTextFile(file, { bytesMax: 64 * MIB });
+}

@@ -1,0 +1,95 @@
+/** The client of `seedbed flows`. It sends each flow once, as episodes do first, and reports what each step did. */
+import { stripVTControlCharacters } from "node:util";
+import { type Change, changeOf } from "../../checkers/states/change.ts";
+import type { Row } from "../../checkers/states/state.ts";
+import type { Client } from "../../run/scenario.ts";
+import { StoreError } from "../../servers/store.ts";
+import { isSetup, isWriteStep, namesOf, REFERENCE, type Step } from "../flows/flow.ts";
+import type { Answered, HttpRequest } from "../flows/http.ts";
+import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
+import { type Profile, profilesOf } from "./profile.ts";
+import type { Rules } from "./runner.ts";
+
+export type StepReport = {
+  readonly name: string | null;
+  /** As the file has it. */
+  readonly step: string;
+  /** The routes that it is meant to test. */
+  readonly routes: readonly string[];
+  /** Why it does not test them; null if it does. */
+  readonly gap: string | null;
+  readonly request: HttpRequest | { readonly sql: string; readonly params: readonly unknown[] } | null;
+  readonly response: Answered | null;
+  /** Null if the step worked. */
+  readonly error: string | null;
+  /** A row that was updated is both removed and added. */
+  readonly changes: readonly { name: string; key: readonly string[]; added: readonly Row[]; removed: readonly Row[] }[];
+  readonly warnings: readonly string[];
+  /** What the programs printed, and the errors of their servers. */
+  readonly log: readonly string[];
+};
+
+/** The key of an operation names the flow, and its result lists the steps. `takeLog` returns the new lines of output. */
+export function walker(lab: Lab, { flows, ignore }: Rules, takeLog: () => string[]): Client {
+  let initial: Snapshots | undefined;
+  let idle: Change;
+  const walk = async (name: unknown): Promise<StepReport[]> => {
+    if (initial === undefined) {
+      await lab.open();
+      const early = await lab.read();
+      await lab.sleep(lab.settleUs);
+      initial = await lab.read();
+      idle = changeOf(stateOf(early), stateOf(initial));
+    } else await lab.restore(initial, true);
+    const ignored = [...ignore, ...idle.changed.map(({ collection }) => collection.name)];
+    const reports: StepReport[] = [];
+    takeLog();
+    await profilesOf(lab, flows.find((flow) => flow.name === name)!, initial, (step, sent, profile) => {
+      const errors = profile.messages.flatMap(({ to, reply }) => (reply?.startsWith("ERROR") ? `${to}: ${reply}` : []));
+      const log = [...lab.crashes.splice(0), ...errors, ...takeLog()].map(stripVTControlCharacters);
+      reports.push({ ...reportOf(step, sent, profile, ignored), log });
+    });
+    return reports;
+  };
+  return {
+    invoke: async ({ key }) => {
+      try {
+        return { type: "ok", result: JSON.stringify(await walk(key)) };
+      } catch (error) {
+        if (!(error instanceof StoreError)) throw error;
+        return { type: "fail", error: [error.message, ...new Set(takeLog())].join("\n") };
+      }
+    },
+  };
+}
+
+function reportOf(step: Step, sent: Sent, profile: Profile, ignored: readonly string[]): Omit<StepReport, "log"> {
+  const [{ request }, response, error] = [sent, sent.response!, errorOf(step, sent, profile)];
+  const changes = profile.change.changed.map(({ collection: { name, key = [] }, ...rows }) => ({ name, key, ...rows }));
+  const isEffective = !isWriteStep(step) || changes.some(({ name }) => !ignored.includes(name));
+  const strays = JSON.stringify(step)
+    .replace(REFERENCE, "")
+    .match(/\{\{[^{}"]+\}\}/g);
+  return {
+    name: step.name ?? null,
+    step: step.sql ?? step.request,
+    routes: (step.status ?? 200) < 400 ? namesOf(step) : [],
+    gap: error !== null ? "its step fails" : isEffective ? null : "it changed no data that Seedbed compares",
+    request: request && isSetup(step) ? { sql: step.sql!, params: JSON.parse(request.body ?? "[]") } : request,
+    response: response.status === null || (isSetup(step) && !profile.works) ? null : response,
+    error,
+    changes,
+    warnings: (strays ?? []).map((text) => `${text} is sent as written. A reference looks like {{step.body.field}}.`),
+  };
+}
+
+function errorOf(step: Step, sent: Sent, { works, isHarmful }: Profile): string | null {
+  const response = sent.response!;
+  if (isHarmful) return "it ends the program, or leaves a transaction open";
+  if (response.status === null) return response.error;
+  if (works) return null;
+  if (isSetup(step)) return response.text;
+  return response.hasOnlyErrors
+    ? "the response has only errors"
+    : `expected a status ${step.status === undefined ? "below 400" : `of ${step.status}`}`;
+}
