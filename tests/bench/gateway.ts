@@ -4,12 +4,10 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import * as fs from "node:fs";
 import * as http from "node:http";
-import * as os from "node:os";
 import * as path from "node:path";
 import { lastingPort, Servers, until } from "../etcd/servers.ts";
-import { repository, stage } from "../package/pack.ts";
+import { builtMain } from "./built.ts";
 import { headline, median, row } from "./measure.ts";
 
 const STREAMS = 32;
@@ -111,9 +109,7 @@ async function compare(gateway: Side, proxy: Side, calls: () => number): Promise
 }
 
 export async function benchGateway(): Promise<void> {
-  const base = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
-  const staged = path.join(base, "staged");
-  const main = path.join(staged, "dist/cli/main.js");
+  const main = builtMain();
   const etcd = new Servers([process.execPath, main, "serve", "etcd"]);
   const sides: Side[] = [];
   let calls = 0;
@@ -122,9 +118,6 @@ export async function benchGateway(): Promise<void> {
     request.resume().on("end", () => response.end("ok"));
   });
   try {
-    // The compiled package, as users run it.
-    stage(staged);
-    fs.symlinkSync(path.join(repository, "node_modules"), path.join(staged, "node_modules"));
     const [member] = await etcd.found(1);
     const [events, config, proxy, port] = [
       await lastingPort(),
@@ -151,6 +144,5 @@ export async function benchGateway(): Promise<void> {
     for (const { child } of sides) child.kill("SIGKILL");
     target.close();
     await etcd.remove();
-    fs.rmSync(base, { recursive: true, force: true });
   }
 }

@@ -1,14 +1,12 @@
 /** The compiled `seedbed mysql` on real MariaDB servers, and the manager's plans for simulated ones. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import * as fs from "node:fs";
-import * as path from "node:path";
 import { withServers } from "../../scenarios/mysql/bench.fixture.ts";
 import { createManager, type Layout, type Request } from "../../systems/mysql/index.ts";
 import { until } from "../etcd/servers.ts";
 import { Application, Operator } from "../mysql/application.ts";
 import { type Server, Servers } from "../mysql/servers.ts";
-import { repository, stage } from "../package/pack.ts";
+import { builtMain } from "./built.ts";
 import { headline, median, row, secondsOf, short } from "./measure.ts";
 
 const ROWS = Number(process.env["MYSQL_ROWS"] ?? 250_000);
@@ -125,11 +123,8 @@ export async function benchMysql(): Promise<void> {
   await benchPlans();
   const servers = new Servers();
   try {
-    const staged = path.join(servers.folder, "staged");
-    stage(staged);
-    fs.symlinkSync(path.join(repository, "node_modules"), path.join(staged, "node_modules"));
     for (const part of [benchCopy, benchPauses]) {
-      await part(servers, path.join(staged, "dist/cli/main.js"));
+      await part(servers, builtMain());
       await servers.clear();
     }
   } finally {

@@ -10,8 +10,8 @@ import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { processorMs } from "../../runtime/spawn.ts";
 import { open, ROOT } from "../../systems/organizer/node/index.ts";
-import { repository } from "../docs/pages.ts";
-import { plainEnv, stage } from "../package/pack.ts";
+import { plainEnv } from "../package/pack.ts";
+import { builtMain } from "./built.ts";
 import { headline, median, row } from "./measure.ts";
 
 const REPEATS = 10;
@@ -32,9 +32,7 @@ export async function benchOrganizer(): Promise<void> {
   if (process.platform !== "linux") return row("skipped", "", "it reads /proc, which only Linux has");
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   try {
-    stage(path.join(folder, "seedbed"));
-    fs.symlinkSync(path.join(repository, "node_modules"), path.join(folder, "node_modules"));
-    const main = path.join(folder, "seedbed/dist/cli/main.js");
+    const main = builtMain();
     for (const count of [10_000, 100_000]) {
       const directory = path.join(folder, `notes-${count}`);
       const changes = await fill(directory, count);

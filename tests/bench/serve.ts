@@ -4,12 +4,10 @@
  */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
-import * as os from "node:os";
-import * as path from "node:path";
 import { Histogram } from "../../runtime/histogram/index.ts";
 import { GrpcClient } from "../../cli/targets/etcd/grpc-client.ts";
 import { ETCD, type Member, Servers } from "../etcd/servers.ts";
-import { repository, stage } from "../package/pack.ts";
+import { builtMain } from "./built.ts";
 import { headline } from "./measure.ts";
 import { benchLargeStore } from "./serve-large.ts";
 
@@ -115,16 +113,7 @@ export async function benchServe(): Promise<void> {
     process.stdout.write("  skipped: it needs Linux and etcd (Debian's etcd-server)\n");
     return;
   }
-  // The compiled package, as users run it.
-  const base = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
-  try {
-    const staged = path.join(base, "staged");
-    stage(staged);
-    fs.symlinkSync(path.join(repository, "node_modules"), path.join(staged, "node_modules"));
-    const command = [process.execPath, path.join(staged, "dist/cli/main.js"), "serve", "etcd"];
-    await compareWithEtcd(command);
-    for (const megabytes of SIZES) await benchLargeStore(command, megabytes);
-  } finally {
-    fs.rmSync(base, { recursive: true, force: true });
-  }
+  const command = [process.execPath, builtMain(), "serve", "etcd"];
+  await compareWithEtcd(command);
+  for (const megabytes of SIZES) await benchLargeStore(command, megabytes);
 }

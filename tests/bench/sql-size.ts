@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { repository, stage } from "../package/pack.ts";
+import { builtMain } from "./built.ts";
 import { freePort } from "../ports.ts";
 import { type SqlProcess, startSql } from "../sql/server.fixture.ts";
 import { headline, type row } from "./measure.ts";
@@ -23,18 +23,10 @@ const updatesOf = (rows: number): number => Math.min(1_000, Math.ceil(rows / 20)
 const since = (startMs: number): string => `${((performance.now() - startMs) / 1_000).toFixed(1)} s`;
 
 export async function benchSqlSize(): Promise<void> {
-  const base = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
-  const staged = path.join(base, "staged");
-  const main = path.join(staged, "dist/cli/main.js");
-  try {
-    stage(staged);
-    fs.symlinkSync(path.join(repository, "node_modules"), path.join(staged, "node_modules"));
-    for (const size of sizesOf(process.env["SQL_MEGABYTES"] ?? "200,2000")) await measureSize(main, size, headline);
-    for (const size of sizesOf(process.env["SQL_CATCH_UP_MEGABYTES"] ?? "200"))
-      await measureCatchUp(main, size, headline);
-  } finally {
-    fs.rmSync(base, { recursive: true, force: true });
-  }
+  const main = builtMain();
+  for (const size of sizesOf(process.env["SQL_MEGABYTES"] ?? "200,2000")) await measureSize(main, size, headline);
+  for (const size of sizesOf(process.env["SQL_CATCH_UP_MEGABYTES"] ?? "200"))
+    await measureCatchUp(main, size, headline);
 }
 
 /** `main` is the compiled command line. Throws if a statement fails or a row is missing. */

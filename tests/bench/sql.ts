@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { residentBytes } from "../../runtime/spawn.ts";
-import { repository, stage } from "../package/pack.ts";
+import { builtMain } from "./built.ts";
 import { startPostgres } from "../sql/postgres.fixture.ts";
 import { type SqlProcess, startSql } from "../sql/server.fixture.ts";
 import { headline, median, row } from "./measure.ts";
@@ -32,18 +32,7 @@ const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(0)} MB`;
 const since = (startMs: number): string => `${((performance.now() - startMs) / 1_000).toFixed(1)} s`;
 
 export async function benchSql(): Promise<void> {
-  const base = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
-  const staged = path.join(base, "staged");
-  try {
-    // The compiled package, as users run it.
-    stage(staged);
-    fs.symlinkSync(path.join(repository, "node_modules"), path.join(staged, "node_modules"));
-    await measureSql(path.join(staged, "dist/cli/main.js"), SIZES, (name, ...rest) =>
-      (HEADLINES.test(name) ? headline : row)(name, ...rest),
-    );
-  } finally {
-    fs.rmSync(base, { recursive: true, force: true });
-  }
+  await measureSql(builtMain(), SIZES, (name, ...rest) => (HEADLINES.test(name) ? headline : row)(name, ...rest));
 }
 
 /** `main` is the compiled command line. Throws if a statement fails or a balance is wrong. */

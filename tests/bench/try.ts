@@ -9,7 +9,8 @@ import * as path from "node:path";
 import { EXIT } from "../../runtime/errors.ts";
 import { processorMs } from "../../runtime/spawn.ts";
 import { readPage } from "../docs/pages.ts";
-import { plainEnv, stage } from "../package/pack.ts";
+import { plainEnv } from "../package/pack.ts";
+import { builtPackage } from "./built.ts";
 import { headline, median, row } from "./measure.ts";
 import { benchPostgresEngines } from "./postgres-engines.ts";
 
@@ -47,10 +48,9 @@ export async function benchTry(): Promise<void> {
 }
 
 function installed(folder: string): string {
-  const [staged, project] = [path.join(folder, "seedbed"), path.join(folder, "payments")];
+  const [staged, project] = [builtPackage(), path.join(folder, "payments")];
   const npm = (cwd: string, ...words: string[]): string =>
     execFileSync("npm", [...words, "--ignore-scripts", "--silent"], { cwd, env: plainEnv(), encoding: "utf8" }).trim();
-  stage(staged);
   const files = {
     "package.json": '{ "name": "payments", "private": true, "type": "module" }',
     "tsconfig.json": '{ "compilerOptions": { "module": "NodeNext", "paths": { "@/*": ["./src/*"] } } }',
