@@ -80,7 +80,7 @@ export type ServerKind = {
   /** An invariant, as source text, that generated scenarios show in a comment. */
   readonly example?: string;
   /** Required if `query.field` is "sql". Runs one statement of a flow, with bound parameters. */
-  readonly execute?: (host: Host, to: Address, sql: string, params: readonly Parameter[]) => Promise<Executed>;
+  readonly execute?: (host: Host, server: ServerNode, sql: string, params: readonly Parameter[]) => Promise<Executed>;
   /** Required if `query.field` is "sql". The result has `error` if the script failed. */
   readonly runScript?: (host: Host, server: ServerNode, script: Script) => Promise<object>;
 };

@@ -17,6 +17,7 @@ export type FlowsReport = {
   readonly account: Account;
 };
 
+const ROUTES_MAX = 60;
 const LINE_MAX = 400;
 const LOG_LINES_MAX = 8;
 
@@ -29,7 +30,7 @@ export function flowsLines({ file, flows, troubles, account }: FlowsReport, { is
     ...flows
       .flatMap(({ name, steps }) => [`flow ${name}`, ...steps.flatMap((step, i) => stepLines(step, i, isVerbose)), ""])
       .map(shown),
-    ...accountLines(account, isVerbose ? Number.POSITIVE_INFINITY : undefined),
+    ...accountLines(account, isVerbose ? Number.POSITIVE_INFINITY : ROUTES_MAX),
     ...troubles.map((trouble) => `unknown: ${trouble}`),
     ...(steps.length === 0 ? [] : [`${file}: ${working} of ${counted(steps.length, "step")} worked without faults`]),
   ];

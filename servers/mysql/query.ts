@@ -5,11 +5,13 @@ import { type Column, INTEGER_BYTES, Reply, type Result, TYPE, valuesIn } from "
 import { CAPABILITY, COMMAND, command, framed, identifier, loginPayload, packetIn } from "./wire.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import type { PlainJson } from "../../checkers/history.ts";
+import type { ServerNode } from "../kind.ts";
 import { exchange } from "../kit/exchange.ts";
 import { type Executed, type Parameter, ROWS_MAX, type Row, type Selected } from "../query.ts";
 
 type Variables = { readonly [name: string]: string };
 
+const NO_DATABASE = 1046;
 const UTF8MB4 = 45;
 const JSON_METADATA = 8;
 const NUMBERS: readonly number[] = [TYPE.float, TYPE.double, TYPE.decimal];
@@ -109,13 +111,23 @@ export async function selectOnMysql(host: Host, server: Address, sql: string, da
 }
 
 /** The statement is prepared. Texts reach its variables in hexadecimal, so that the server never parses them. */
-export async function execute(host: Host, to: Address, sql: string, params: readonly Parameter[]): Promise<Executed> {
+export async function execute(
+  host: Host,
+  server: ServerNode,
+  sql: string,
+  params: readonly Parameter[],
+): Promise<Executed> {
   const variables = [sql, ...params].map(
     (each, i) => `@p${i} = ${typeof each === "string" ? `_utf8mb4 x'${Buffer.from(each).toString("hex")}'` : each}`,
   );
   const using = params.length === 0 ? "" : ` USING ${params.map((_, i) => `@p${i + 1}`)}`;
   const queries = [`SET ${variables}`, "PREPARE step FROM @p0", `EXECUTE step${using}`];
-  const result = (await ask(host, to, loginRequest("", false), queries)).at(-1)!;
+  const runIn = async (database?: string): Promise<Result> =>
+    (await ask(host, server.address, loginRequest(database, false), queries)).at(-1)!;
+  let result = await runIn();
+  // No program has connected yet.
+  if (result.error?.code === NO_DATABASE)
+    result = await runIn(databaseFor(server.definition.argv ?? [], server.environments[0]!, []));
   return result.error === null ? { rows: rowsOf(result) } : { error: result.error.message };
 }
 

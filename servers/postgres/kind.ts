@@ -29,6 +29,6 @@ export const POSTGRES: ServerKind = {
       SELECTS[definition.engine ?? "pglite"](host, address, sql!, inDatabase),
   },
   example: SQL_EXAMPLE,
-  execute,
+  execute: (host, { address }, sql, params) => execute(host, address, sql, params),
   runScript,
 };

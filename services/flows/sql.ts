@@ -36,8 +36,7 @@ export function runSql(
     const node = databaseOf(layout, to);
     if (node === undefined) return { error: NO_DATABASE };
     const { name, definition } = node;
-    if (isServer(definition))
-      return SERVERS[definition.server].execute!(host, layout.server(name).address, sql!, params);
+    if (isServer(definition)) return SERVERS[definition.server].execute!(host, layout.server(name), sql!, params);
     return runOnSqlite(host, supervisor.disks.get(name)!, definition.sqlite!, sql!, params);
   };
   return new Promise((resolve) => {
