@@ -18,9 +18,15 @@ const LENGTH_FIRST = 64;
 const VARINT_BYTES_MAX = 8;
 const U32_RADIX = 4_294_967_296;
 const U48_MAX = 281_474_976_710_655;
+const SPARE_BYTES_MAX = 65_536;
+
+/** The zeroed buffer of a finished writer, for the next one that grows. A new one costs more than most encodings. */
+let spare: Uint8Array | null = null;
 
 export class ByteWriter {
   #bytes: Uint8Array;
+  /** Until then, the buffer may be the caller's. */
+  #hasGrown = false;
   /** Made by the first float: most encodings hold none. */
   #view: DataView | null = null;
   #length = 0;
@@ -150,7 +156,13 @@ export class ByteWriter {
   /** What was written. Later writes do not change it. */
   finish(): Uint8Array {
     // A full buffer is never written again: whatever follows needs a larger one.
-    return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.slice(0, this.#length);
+    if (this.#length === this.#bytes.length) return this.#bytes;
+    const written = this.#bytes.slice(0, this.#length);
+    if (this.#hasGrown && this.#bytes.length <= SPARE_BYTES_MAX) {
+      spare = this.#bytes.fill(0, 0, this.#length);
+      this.#bytes = written;
+    }
+    return written;
   }
 
   #text(value: string, size: number): void {
@@ -171,7 +183,10 @@ export class ByteWriter {
   }
 
   #grow(needed: number): void {
-    const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
+    const length = Math.max(needed, this.#bytes.length * 2);
+    const grown = spare !== null && spare.length >= length ? spare : new Uint8Array(length);
+    if (grown === spare) spare = null;
+    this.#hasGrown = true;
     grown.set(this.#bytes);
     this.#bytes = grown;
     this.#view = null;

@@ -9,10 +9,13 @@ import { DecodeError } from "./decode-error.ts";
 /** Below this many characters, calling the decoder costs more than putting the text together. */
 const SHORT_TEXT = 32;
 const ASCII_DECODER = new TextDecoder();
-/** From this many characters on, native code measures and writes ASCII faster than a loop. */
+/** From this many characters on, native code writes ASCII faster than a loop. */
 const LONG_TEXT = 200;
 const ASCII = /^[^\u0080-\uffff]*$/;
 const ASCII_ENCODER = new TextEncoder();
+const SURROGATE = /[\ud800-\udfff]/;
+/** Short texts that were read last, by a hash. Names recur, and a known string is faster to compare and to look up. */
+const RECENT: string[] = new Array<string>(1_024).fill("");
 
 /** Compares strings by code point, which is the order of their UTF-8 bytes. Encodings and tie-breaks use this order. */
 export function compareText(a: string, b: string): number {
@@ -22,6 +25,8 @@ export function compareText(a: string, b: string): number {
     const x = a.charCodeAt(i);
     const y = b.charCodeAt(i);
     if (x !== y) return codePointRank(x) - codePointRank(y);
+    // Native code is faster on a long common prefix, and has the same order for all but surrogates.
+    if (i === SHORT_TEXT && !SURROGATE.test(a) && !SURROGATE.test(b)) return a < b ? -1 : 1;
   }
   return a.length - b.length;
 }
@@ -31,13 +36,9 @@ function codePointRank(unit: number): number {
   return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit;
 }
 
-function isLongAscii(value: string): boolean {
-  return value.length >= LONG_TEXT && ASCII.test(value);
-}
-
 /** The number of bytes that writeText needs. */
 export function utf8Length(value: string): number {
-  if (isLongAscii(value)) return value.length;
+  if (value.length > SHORT_TEXT && ASCII.test(value)) return value.length;
   let size = 0;
   for (let i = 0; i < value.length; i++) {
     const unit = value.charCodeAt(i);
@@ -53,7 +54,8 @@ export function utf8Length(value: string): number {
 
 /** Writes the text at an offset of bytes that have room for it; returns where it ends. */
 export function writeText(bytes: Uint8Array, offset: number, value: string): number {
-  if (isLongAscii(value)) return offset + ASCII_ENCODER.encodeInto(value, bytes.subarray(offset)).written;
+  if (value.length >= LONG_TEXT && ASCII.test(value))
+    return offset + ASCII_ENCODER.encodeInto(value, bytes.subarray(offset)).written;
   let at = offset;
   for (let i = 0; i < value.length; i++) {
     const unit = value.charCodeAt(i);
@@ -115,6 +117,19 @@ export function readText(bytes: Uint8Array, start: number, end: number, what: st
 export function readAscii(bytes: Uint8Array, start: number, end: number): string | null {
   for (let i = start; i < end; i++) if (bytes[i]! >= 0x80) return null;
   if (end - start > SHORT_TEXT) return ASCII_DECODER.decode(bytes.subarray(start, end));
+  let slot = 0;
+  for (let i = start; i < end; i++) slot = (slot * 37 + bytes[i]!) & (RECENT.length - 1);
+  if (!spells(bytes, start, end, RECENT[slot]!)) RECENT[slot] = readShortAscii(bytes, start, end);
+  return RECENT[slot]!;
+}
+
+function spells(bytes: Uint8Array, start: number, end: number, text: string): boolean {
+  if (text.length !== end - start) return false;
+  for (let i = start; i < end; i++) if (bytes[i] !== text.charCodeAt(i - start)) return false;
+  return true;
+}
+
+function readShortAscii(bytes: Uint8Array, start: number, end: number): string {
   let text = "";
   let i = start;
   for (; i + 4 <= end; i += 4) text += String.fromCharCode(bytes[i]!, bytes[i + 1]!, bytes[i + 2]!, bytes[i + 3]!);
