@@ -17,6 +17,8 @@ export type DiskImage = { readonly holds: Contents; readonly states: readonly Di
 export class DiskMonitor {
   readonly violations: Violation[] = [];
   readonly #states: Set<string> = new Set();
+  /** Stored states that were found in #states, which only grows. */
+  readonly #found: WeakSet<DiskState> = new WeakSet();
 
   /**
    * Checks that the disk durably holds what the replica promised or relies on. `how` is the verb, such as
@@ -46,13 +48,18 @@ export class DiskMonitor {
 
   /** Checks that the disk holds a state that some replica had. Every state must have been reported to `reached`. */
   stored(replica: string, disk: DiskImage): void {
-    const strange = disk.states.find((state) => !this.#states.has(nameOfState(state)));
+    const strange = disk.states.find((state) => !this.#wasReached(state));
     if (strange === undefined) return;
     const { key, state } = strange;
     const what = `state ${state}${key === "" ? "" : ` of ${key}`}`;
     this.violations.push({
       message: `The disk of ${replica} holds ${what}, which no replica had when it contained ${keyOfContents(strange.holds)}.`,
     });
+  }
+
+  #wasReached(state: DiskState): boolean {
+    if (!this.#found.has(state) && this.#states.has(nameOfState(state))) this.#found.add(state);
+    return this.#found.has(state);
   }
 }
 

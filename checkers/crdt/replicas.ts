@@ -62,8 +62,10 @@ function findDifference(reads: readonly ReadRecord[]): string[] | null {
     const key = keyOfContents(read.holds);
     const other = values.get(key) ?? read;
     values.set(key, other);
-    const [mine, theirs] = [JSON.stringify(read.value), JSON.stringify(other.value)];
-    if (mine !== theirs) return differ(other, read, `showed ${cut(theirs)} and ${cut(mine)}`);
+    if (other !== read) {
+      const [mine, theirs] = [JSON.stringify(read.value), JSON.stringify(other.value)];
+      if (mine !== theirs) return differ(other, read, `showed ${cut(theirs)} and ${cut(mine)}`);
+    }
     if (read.state === null) continue;
     const stateKey = `${key} | ${read.trimmed}`;
     const twin = states.get(stateKey) ?? read;

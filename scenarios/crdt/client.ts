@@ -86,7 +86,10 @@ function outcomeOf(
   if (answer.kind === "moved") return { type: "info", error: "the store has booted since" };
   if (answer.kind === "refused") return { type: "fail", error: answer.error };
   const { id, told, held, value, state, trimmed } = answer.reply;
-  const fields = { id: id ?? null, told: told ?? null, held: held ?? {}, shown: value, state, trimmed, ...more };
-  const result = Object.fromEntries(Object.entries(fields).filter(([, found]) => found !== undefined));
+  const result: { [name: string]: unknown } = { id: id ?? null, told: told ?? null, held: held ?? {} };
+  if (value !== undefined) result["shown"] = value;
+  if (state !== undefined) result["state"] = state;
+  if (trimmed !== undefined) result["trimmed"] = trimmed;
+  Object.assign(result, more);
   return { type: "ok", result: result as NonNullable<StoreRequest["value"]> };
 }

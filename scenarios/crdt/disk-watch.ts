@@ -3,13 +3,14 @@
  * themselves.
  */
 import { type Contents, nameOf, uniteInto, type UpdateId } from "../../checkers/crdt/contents.ts";
-import { type DiskImage, DiskMonitor } from "../../checkers/crdt/disk-monitor.ts";
+import { type DiskImage, DiskMonitor, type DiskState } from "../../checkers/crdt/disk-monitor.ts";
 import type { Sent } from "../../checkers/crdt/protocol/step.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/index.ts";
-import { DurableImageReader } from "../../systems/crdt/replication/durable-image.ts";
+import { DurableImageReader, type DurableState } from "../../systems/crdt/replication/durable-image.ts";
 import { JOURNAL } from "../../systems/crdt/replication/record.ts";
+import { ActorNames } from "../../systems/crdt-store/actor-names.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { contentsOf, contentsOfCounts } from "./history.ts";
 import type { CrdtRecords } from "./records.ts";
@@ -47,8 +48,13 @@ class DiskWatch {
   /** Updates that were taken and not acknowledged yet. */
   readonly #taken: Map<string, Taken> = new Map();
   readonly #images: Map<string, LastRead> = new Map();
+  readonly #names: ActorNames = new ActorNames();
+  readonly #states: WeakMap<DurableState, DiskState> = new WeakMap();
+  /** Only then is `step` called, which checks the states of an image. */
+  readonly #isClose: boolean;
 
-  constructor(control: Control, { nodes }: CrdtContext) {
+  constructor(control: Control, { nodes, settings }: CrdtContext) {
+    this.#isClose = settings.isWatchedClosely;
     this.#control = control;
     this.#nodes = nodes;
   }
@@ -77,10 +83,13 @@ class DiskWatch {
   /** A keyed replica has no public count of what is durable, so its acknowledgements are compared with its disk. */
   sent(host: string, sent: readonly Sent[]): void {
     for (const { to, message } of sent as readonly Sent<Message>[]) {
-      const disk = "acks" in message ? this.#diskOf(host) : null;
-      if (disk === null || !("acks" in message)) continue;
-      for (const { key, count } of message.acks.filter((ack) => ack.count > 0))
-        this.monitor.claimed(host, `told ${to} of`, contentsOfCounts(key, { [`${to}#${message.of}`]: count }), disk);
+      if (message.type !== "have" || !("acks" in message)) continue;
+      const disk = this.#diskOf(host);
+      if (disk === null) continue;
+      for (const { key, count } of message.acks) {
+        const actor = this.#actorOf(key, `${to}#${message.of}`);
+        if (count > 0) this.monitor.claimed(host, `told ${to} of`, new Map().set(actor, [1, count]), disk);
+      }
     }
   }
 
@@ -108,16 +117,20 @@ class DiskWatch {
       disk.durableView().filter(({ path }) => path.startsWith(`${JOURNAL.folder}/`)),
     );
     const holds = new Map<string, readonly number[]>();
-    for (const [key, clock] of seen) uniteInto(holds, contentsOf(clock, key));
-    const image = {
-      holds,
-      states: states.map((state) => ({
-        key: state.key,
-        holds: contentsOf(state.seen, state.key),
-        state: state.stateHash,
-      })),
-    };
+    for (const [key, clock] of seen)
+      clock.forEach((actor, counter) => void holds.set(this.#actorOf(key, actor), [1, counter]));
+    const image = { holds, states: this.#isClose ? states.map((state) => this.#stateOf(state)) : [] };
     this.#images.set(host, { version, image, reader });
     return image;
+  }
+
+  #stateOf(durable: DurableState): DiskState {
+    const { key, seen, stateHash: state } = durable;
+    if (!this.#states.has(durable)) this.#states.set(durable, { key, holds: contentsOf(seen, key), state });
+    return this.#states.get(durable)!;
+  }
+
+  #actorOf(key: string, actor: string): string {
+    return key === "" ? actor : this.#names.within(key, actor);
   }
 }

@@ -72,11 +72,15 @@ export function historyOfClients(events: readonly HistoryEvent[]): ReplicaHistor
 
 /** Of one object of a store by key: its actors are its own there. */
 export function contentsOf(held: Clock, key = ""): Contents {
-  return new Map(held.dots().map(({ actor, counter }) => [nameWithin(key, actor), [1, counter]]));
+  const contents = new Map<string, readonly number[]>();
+  held.forEach((actor, counter) => void contents.set(nameWithin(key, actor), [1, counter]));
+  return contents;
 }
 
 export function contentsOfCounts(key: string, counts: UpdateCounts): Contents {
-  return new Map(Object.entries(counts).map(([actor, count]) => [nameWithin(key, actor), [1, count]]));
+  const contents = new Map<string, readonly number[]>();
+  for (const actor in counts) contents.set(nameWithin(key, actor), [1, counts[actor]!]);
+  return contents;
 }
 
 function nameWithin(key: string, actor: string): string {

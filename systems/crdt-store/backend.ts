@@ -16,8 +16,10 @@ import {
   violation,
   WHOLE,
 } from "../crdt/index.ts";
+import { countsOf } from "../crdt/replication/observation.ts";
 import { encodeRecord } from "../crdt/replication/record.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
+import { ActorNames } from "./actor-names.ts";
 import type { PreparedOperation, Service, StoreCall } from "./kind.ts";
 
 export type ReplicationOptions = {
@@ -159,12 +161,14 @@ export async function keyedBackend<S, O>(
     journalBytesMax,
     describe,
   });
+  const names = new ActorNames();
+  let objects: ReplicaStatus["objects"] = new Map();
   const named = (key: string, clock: Clock): Clock =>
-    Clock.of(clock.dots().map(({ actor, counter }) => ({ actor: nameWithin(key, actor), counter })));
+    Clock.of(clock.dots().map(({ actor, counter }) => ({ actor: names.within(key, actor), counter })));
   const stateOf = (key: string): S => replica.get(key) ?? type.create();
   return {
     status: () => ({
-      objects: new Map(replica.keys().map((key) => [key, replica.seenOf(key)])),
+      objects: (objects = clocksOf(replica, objects)),
       durable: null,
       trimmedAt: 0,
       unacknowledgedCount: replica.pendingCount,
@@ -179,7 +183,10 @@ export async function keyedBackend<S, O>(
     },
     held: () => {
       const held = new Clock();
-      for (const key of replica.keys()) held.merge(named(key, replica.seenOf(key)));
+      for (const key of replica.keys())
+        replica
+          .seenOf(key)
+          .forEach((actor, counter) => void held.raiseTo({ actor: names.within(key, actor), counter }));
       return held;
     },
     update: async (call, copies, outcomes) => {
@@ -189,7 +196,7 @@ export async function keyedBackend<S, O>(
       const clockOf = (clocks: PlainData): PlainData => (clocks as { readonly [key: string]: PlainData })[key] ?? {};
       const prepare = (state: S, actor: Actor): O | null => {
         const seen = replica.seenOf(key);
-        const by = { actor: nameWithin(key, actor), held: named(key, seen), sequence: seen.get(actor) + 1 };
+        const by = { actor: names.within(key, actor), held: named(key, seen), sequence: seen.get(actor) + 1 };
         return decide(by, outcomes, () => {
           const context = call.context === undefined ? null : contextOf(service, clockOf(call.context.clock));
           const prepared = service.prepare(state, actor, inner, context);
@@ -198,7 +205,7 @@ export async function keyedBackend<S, O>(
         });
       };
       const id = await replica.update(key, prepare, copies);
-      return id === null ? null : { ...id, actor: nameWithin(key, id.actor) };
+      return id === null ? null : { ...id, actor: names.within(key, id.actor) };
     },
     show: () => replica.keys().map((key) => [key, service.show(stateOf(key))]),
     context: () => {
@@ -233,13 +240,8 @@ function decide<O>(
   return prepared?.op ?? null;
 }
 
-/** For each actor its counter in a clock, or how many of its updates are held. */
-export function plainContents(clock: Clock): { readonly [actor: string]: number } {
-  return Object.fromEntries(clock.dots().map(({ actor, counter }) => [actor, counter]));
-}
-
 function plainContext<S, O>({ read }: Service<S, O>, state: S): PlainData | null {
-  return read === undefined ? null : plainContents(read(state).removes);
+  return read === undefined ? null : countsOf(read(state).removes);
 }
 
 /** A context as it comes back from a client. Throws CrdtError "foreign-context" where the type gives none out. */
@@ -256,8 +258,21 @@ function join<S, O>(type: CrdtType<S, O>, a: Uint8Array, b: Uint8Array): Uint8Ar
   return encodeState(type, state);
 }
 
-function nameWithin(key: string, actor: Actor): Actor {
-  return `${key}|${actor}`;
+/** The clocks of all objects. It reads them all, and returns `last` itself if none differs. */
+function clocksOf<S, O>(replica: KeyedReplica<S, O>, last: ReplicaStatus["objects"]): ReplicaStatus["objects"] {
+  const keys = replica.keys();
+  const isSame = (key: string): boolean => last.has(key) && hasSameDots(last.get(key)!, replica.seenOf(key));
+  if (keys.length === last.size && keys.every(isSame)) return last;
+  const clocks = new Map<string, Clock>();
+  for (const key of keys) clocks.set(key, replica.seenOf(key));
+  return clocks;
+}
+
+/** Not `Clock.equals`, whose bugs must not hide a change from monitors. */
+function hasSameDots({ entries }: Clock, { entries: others }: Clock): boolean {
+  if (entries.length !== others.length) return false;
+  for (let i = 0; i < entries.length; i++) if (entries[i] !== others[i]) return false;
+  return true;
 }
 
 /** FNV-1a over the bytes, in two lanes: 16 hex digits. */

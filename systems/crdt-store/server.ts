@@ -6,8 +6,9 @@
  * the boot that it means, and within a boot each client's requests count up.
  */
 import { type Clock, CrdtError, type UpdateId } from "../crdt/index.ts";
+import { countsOf } from "../crdt/replication/observation.ts";
 import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
-import { type Backend, type PreparedUpdate, type Outcomes, plainContents, type ReplicationOptions } from "./backend.ts";
+import { type Backend, type PreparedUpdate, type Outcomes, type ReplicationOptions } from "./backend.ts";
 import { openLarge } from "../kit/large-datagrams.ts";
 import type { StoreCall } from "./kind.ts";
 import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type StoreRequest } from "./protocol.ts";
@@ -100,11 +101,11 @@ class Store {
     const { call, copies = 0 } = request;
     if (call === undefined) return;
     const command = nameOfCommand(request);
-    let made: (PreparedUpdate & { readonly command: string }) | null = null;
+    let made: PreparedUpdate | null = null;
     const observed = call.context?.held ?? null;
     const outcomes: Outcomes = {
       made: (update) => {
-        made = { ...update, command };
+        made = update;
         observe(this.#host, () => ({ kind: "update", ...update, command, call, observed, copies }));
       },
       declined: (declined) => observe(this.#host, () => ({ kind: "declined", ...declined, call, observed })),
@@ -117,19 +118,19 @@ class Store {
       return answer({ type: "refused", command, error: error.code });
     }
     if (id === null) return answer({ type: "nothing", command, id: null });
-    const { told, held, ...rest } = made as unknown as PreparedUpdate & { readonly command: string }; // it has an id, so the update was made
+    const { told, held } = made as unknown as PreparedUpdate; // it has an id, so the update was made
     observe(this.#host, () => ({ kind: "acknowledged", id }));
-    answer({ type: "done", ...rest, id: [id.actor, id.sequence], told, held: plainContents(held) });
+    answer({ type: "done", id: [id.actor, id.sequence], command, told, held: countsOf(held) });
   }
 
   #read(isWhole: boolean): Omit<StoreReply, "request" | "boot" | "client" | "command"> {
     const held = this.#backend.held();
-    if (!isWhole) return { type: "done", held: plainContents(held) };
+    if (!isWhole) return { type: "done", held: countsOf(held) };
     const [value, state, trimmed] = [this.#backend.show(), this.#backend.digest(), this.#backend.trimmed()];
     const { encoded } = this.#backend;
     const context = this.#backend.context();
     observe(this.#host, () => ({ kind: "read", held, value, state, trimmed, encoded }));
-    const found = { held: plainContents(held), value, state, trimmed };
+    const found = { held: countsOf(held), value, state, trimmed };
     return { type: "done", ...found, ...(context === null ? {} : { context }) };
   }
 }

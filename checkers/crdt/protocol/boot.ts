@@ -125,14 +125,14 @@ export class Turn<M extends Header> {
   readonly after: Status;
   readonly unclaimed: Sent<M>[];
   /** The objects that the input changes, with their new contents. */
-  readonly #changed: Map<string, Counts> = new Map();
+  #changed: Map<string, Counts> | null = null;
   trimmedAt: number;
   owed: Owed<M> | null = null;
 
   constructor(step: Effects<M>) {
     this.before = step.before;
     this.after = step.after;
-    this.unclaimed = [...step.sent];
+    this.unclaimed = step.sent.slice();
     this.trimmedAt = step.before.trimmedAt;
   }
 
@@ -144,21 +144,26 @@ export class Turn<M extends Header> {
 
   /** What the object must contain after the inputs so far. */
   seen(key = ""): Counts {
-    return this.#changed.get(key) ?? seenOf(this.before, key);
+    return this.#changed?.get(key) ?? seenOf(this.before, key);
   }
 
   bring(seen: Counts, key = ""): void {
-    this.#changed.set(key, seen);
+    (this.#changed ??= new Map()).set(key, seen);
   }
 
   /** Describes an object that does not contain what its inputs make of it. */
   wrongContents(): string | null {
-    for (const keys of [this.after.objects.keys(), this.#changed.keys()]) {
-      for (const key of keys) {
-        const [found, due] = [seenOf(this.after, key), this.seen(key)];
-        if (isSame(found, due)) continue;
-        return `contains ${textOf(found)}${key === "" ? "" : ` of ${key}`}, but its inputs give ${textOf(due)}`;
-      }
+    const { objects } = this.after;
+    const wrong = objects === this.before.objects ? null : this.#wrongAmong(objects);
+    return wrong ?? (this.#changed === null ? null : this.#wrongAmong(this.#changed));
+  }
+
+  #wrongAmong(objects: Status["objects"]): string | null {
+    for (const key of objects.keys()) {
+      const found = seenOf(this.after, key);
+      const due = this.seen(key);
+      if (isSame(found, due)) continue;
+      return `contains ${textOf(found)}${key === "" ? "" : ` of ${key}`}, but its inputs give ${textOf(due)}`;
     }
     return null;
   }

@@ -31,8 +31,9 @@ export class CodecMonitor {
   sent(codec: FramedCodec, message: Header): void {
     const { isGap, isFirst, isLast, level } = message as { readonly [field: string]: unknown };
     const shape = isGap === true || isFirst === false || isLast === false || level ? `${isFirst}${isLast}${level}` : "";
-    const count = (this.#counts.get(message.type + shape) ?? 0) + 1;
-    this.#counts.set(message.type + shape, count);
+    const name = message.type + shape;
+    const count = (this.#counts.get(name) ?? 0) + 1;
+    this.#counts.set(name, count);
     if ((count & (count - 1)) !== 0) return;
     const isAltered = this.#isAltering && count === ALTERED_ORDINAL;
     const wrong = roundTrip(codec, message) ?? (isAltered ? alter(codec, message) : null);
@@ -116,9 +117,10 @@ function isEqual(a: unknown, b: unknown): boolean {
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;
   if (a instanceof Uint8Array && b instanceof Uint8Array)
     return a.length === b.length && a.every((byte, i) => byte === b[i]);
+  if (Array.isArray(a) && Array.isArray(b)) return a.length === b.length && a.every((item, i) => isEqual(item, b[i]));
   // A clock shows its entries through a getter.
   const fieldsOf = (it: object): { readonly [field: string]: unknown } =>
-    "entries" in it && !Array.isArray(it) ? { ...it, entries: it.entries } : { ...it };
+    "entries" in it && !Array.isArray(it) ? { ...it, entries: it.entries } : (it as never);
   const [mine, theirs] = [fieldsOf(a), fieldsOf(b)];
   const names = Object.keys(mine);
   return names.length === Object.keys(theirs).length && names.every((name) => isEqual(mine[name], theirs[name]));

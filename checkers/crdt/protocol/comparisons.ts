@@ -98,7 +98,8 @@ export class Comparisons {
   /** The objects that differ between this replica and the sender of the message. */
   #differing({ before }: Turn<KeyedMessage>, message: KeyedMessage): string[] {
     const origin = this.#boot.shared.origins.get(message) ?? before;
-    const keys = [...before.objects.keys(), ...origin.objects.keys()];
+    const keys = [...before.objects.keys()];
+    for (const key of origin.objects.keys()) if (!before.objects.has(key)) keys.push(key);
     return keys.filter((key) => !isSame(seenOf(before, key), seenOf(origin, key)));
   }
 

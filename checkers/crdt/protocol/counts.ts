@@ -4,7 +4,7 @@ export type Counts = { readonly entries: readonly { readonly actor: string; read
 export const NONE: Counts = { entries: [] };
 
 export function countOf({ entries }: Counts, actor: string): number {
-  for (const entry of entries) if (entry.actor === actor) return entry.counter;
+  for (let i = 0; i < entries.length; i++) if (entries[i]!.actor === actor) return entries[i]!.counter;
   return 0;
 }
 
@@ -14,7 +14,8 @@ export function covers(whole: Counts, part: Counts): boolean {
 }
 
 export function isSame(a: Counts, b: Counts): boolean {
-  const [mine, theirs] = [a.entries, b.entries];
+  const mine = a.entries;
+  const theirs = b.entries;
   if (mine.length !== theirs.length) return false;
   for (let i = 0; i < mine.length; i++) {
     const entry = mine[i]!;

@@ -49,7 +49,7 @@ export class KeyedRules implements ModeRules<KeyedMessage> {
   }
 
   round(turn: Turn<KeyedMessage>): void {
-    for (const [peer, debts] of this.#debts) this.#demandObjects(turn, peer, debts);
+    for (const [peer, debts] of this.#debts) if (debts.size > 0) this.#demandObjects(turn, peer, debts);
     this.#comparisons.round(turn);
   }
 

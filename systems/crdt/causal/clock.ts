@@ -90,7 +90,12 @@ export class Clock {
 
   /** Raises to the pointwise maximum. */
   merge(other: Clock): void {
-    for (const dot of other.#dots) this.raiseTo(dot);
+    for (let i = 0; i < other.#dots.length; i++) {
+      const dot = other.#dots[i]!;
+      // Most clocks that meet have the same actors.
+      if (i >= this.#dots.length || this.#dots[i]!.actor !== dot.actor) this.raiseTo(dot);
+      else if (this.#dots[i]!.counter < dot.counter) this.#dots[i] = dot;
+    }
   }
 
   /** Keeps only the entries for which `keeps` returns true. */
@@ -150,7 +155,7 @@ export class Clock {
 
   /** True if the predicate is true for any entry. */
   some(holds: (actor: Actor, counter: number) => boolean): boolean {
-    for (const { actor, counter } of this.#dots) if (holds(actor, counter)) return true;
+    for (let i = 0; i < this.#dots.length; i++) if (holds(this.#dots[i]!.actor, this.#dots[i]!.counter)) return true;
     return false;
   }
 
@@ -197,7 +202,7 @@ export class Clock {
 
   write(writer: ByteWriter): void {
     writer.uint(this.#dots.length);
-    for (const dot of this.#dots) writeDot(writer, dot);
+    for (let i = 0; i < this.#dots.length; i++) writeDot(writer, this.#dots[i]!);
   }
 
   static read(reader: ByteReader): Clock {

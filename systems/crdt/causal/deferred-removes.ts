@@ -45,6 +45,10 @@ export function writeRemoves<K>(
   removes: DeferredRemoves<K>,
   seen: DotContext,
 ): void {
+  if (removes.size === 0) {
+    writer.uint(0);
+    return;
+  }
   const rest: [ValueKey, K, Clock][] = [];
   for (const [id, { key, clock }] of removes) {
     const left = unsettled(clock, seen);

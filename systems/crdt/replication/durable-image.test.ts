@@ -67,3 +67,11 @@ it("follows a journal that grows, is torn, is cut and is written over", () => {
   const versions = [file("journal-1", delta(1, 1)), torn, two, two, file("journal-1", delta(1, 3), delta(4, 4)), torn];
   expect(versions.map((version) => reader.read([version]).seen.get("")?.get("a"))).toEqual([1, 1, 2, 2, 4, 1]);
 });
+
+it("starts over when an earlier file changes, grows or disappears", () => {
+  const reader = new DurableImageReader();
+  const journal = file("journal-1", delta(3, 3));
+  const snapshots = [[state(2)], [state(1)], [state(1), state(2)]].map((records) => [file("snapshot-1", ...records)]);
+  const images = [...snapshots, []].map((files) => reader.read([journal, ...files]).seen.get(""));
+  expect(images.map((seen) => seen?.get("a"))).toEqual([3, 1, 3, 0]);
+});

@@ -24,46 +24,61 @@ export type DurableImage = {
   readonly states: readonly DurableState[];
 };
 
-/** The records of a file, and the bytes of the whole frames that they were read from. */
-type DecodedFile = { readonly bytes: Uint8Array; readonly records: readonly StoreRecord[] };
+/** A file as far as it has whole frames. `hasGap`: a boot would give up the rest. */
+type ReadFile = { readonly path: string; bytes: Uint8Array; hasGap: boolean };
 
-/** Reads one disk again and again. A journal grows at its end, so the bytes that are as they were are not decoded again. */
+const NO_BYTES = new Uint8Array(0);
+
+/**
+ * Reads one disk again and again. It compares all bytes with those that it has read before. If only the last file has
+ * grown, it continues there, and otherwise it starts over.
+ */
 export class DurableImageReader {
-  #decoded: ReadonlyMap<string, DecodedFile> = new Map();
-  readonly #states: WeakMap<StoreRecord, DurableState> = new WeakMap();
+  #paths: readonly string[] = [];
+  /** In the order in which a boot loads them. */
+  #files: readonly ReadFile[] = [];
+  #seen: Map<string, Clock> = new Map();
+  #states: DurableState[] = [];
 
-  /** `files`: all durable files of the host. */
+  /** `files`: all durable files of the host. The image is valid until the next call. */
   read(files: readonly DurableFile[]): DurableImage {
-    const byPath = new Map(files.map(({ path, bytes }) => [path, bytes]));
-    const names = namesToLoad(files.map(({ path }) => path.slice(path.lastIndexOf("/") + 1)));
-    const bytesOf = (name: string): Uint8Array => byPath.get(`${JOURNAL.folder}/${name}`) ?? new Uint8Array(0);
-    this.#decoded = new Map(names.map((name) => [name, decodeFile(bytesOf(name), this.#decoded.get(name))]));
-    const seen = new Map<string, Clock>();
-    const states: DurableState[] = [];
-    for (const { records } of this.#decoded.values()) {
-      for (const record of records) {
-        if (!bringIn(seen, record)) break;
-        if (record.kind === "state") states.push(this.#stateOf(record));
-      }
-    }
-    return { seen, states };
+    if (!this.#isContinuedBy(files)) this.#startOver(files.map(({ path }) => path));
+    for (const file of this.#files) this.#readRest(file, bytesOf(files, file.path));
+    return { seen: this.#seen, states: this.#states };
   }
 
-  #stateOf(record: Extract<StoreRecord, { kind: "state" }>): DurableState {
-    const state = this.#states.get(record) ?? { key: record.key, seen: record.seen, stateHash: hash64(record.bytes) };
-    this.#states.set(record, state);
-    return state;
+  #isContinuedBy(files: readonly DurableFile[]): boolean {
+    if (files.length !== this.#paths.length || files.some(({ path }, i) => path !== this.#paths[i])) return false;
+    return this.#files.every(({ path, bytes }, i) => {
+      const now = bytesOf(files, path);
+      return equalBytes(i === this.#files.length - 1 ? now.subarray(0, bytes.length) : now, bytes);
+    });
+  }
+
+  #startOver(paths: readonly string[]): void {
+    const names = namesToLoad(paths.map((path) => path.slice(path.lastIndexOf("/") + 1)));
+    this.#paths = paths;
+    this.#files = names.map((name) => ({ path: `${JOURNAL.folder}/${name}`, bytes: NO_BYTES, hasGap: false }));
+    this.#seen = new Map();
+    this.#states = [];
+  }
+
+  #readRest(file: ReadFile, bytes: Uint8Array): void {
+    let end = file.bytes.length;
+    if (end === bytes.length) return;
+    for (const payload of readFrames(bytes.subarray(end)).payloads) {
+      const record = decodeRecord(payload);
+      end += FRAME_HEADER + payload.length;
+      file.hasGap ||= !bringIn(this.#seen, record);
+      if (!file.hasGap && record.kind === "state")
+        this.#states.push({ key: record.key, seen: record.seen, stateHash: hash64(record.bytes) });
+    }
+    file.bytes = bytes.subarray(0, end);
   }
 }
 
-function decodeFile(bytes: Uint8Array, before: DecodedFile | undefined): DecodedFile {
-  const known =
-    before !== undefined && equalBytes(bytes.subarray(0, before.bytes.length), before.bytes) ? before : null;
-  const start = known?.bytes.length ?? 0;
-  if (known !== null && start === bytes.length) return known;
-  const { payloads } = readFrames(bytes.subarray(start));
-  const end = payloads.reduce((sum, { length }) => sum + FRAME_HEADER + length, start);
-  return { bytes: bytes.subarray(0, end), records: [...(known?.records ?? []), ...payloads.map(decodeRecord)] };
+function bytesOf(files: readonly DurableFile[], path: string): Uint8Array {
+  return files.find((file) => file.path === path)?.bytes ?? NO_BYTES;
 }
 
 /** False: it cannot follow what came before, and a boot gives up the rest of its file. */

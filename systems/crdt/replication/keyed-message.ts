@@ -3,7 +3,8 @@ import type { Codec } from "../../../sim/host.ts";
 import type { ByteReader } from "../../kit/bytes.ts";
 import { U8 } from "../../kit/fixed-shapes.ts";
 import { checked, choice, constant, converted, listOf, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
-import { FANOUT, type KeyDigest, LEVELS, toHex } from "./merkle-tree.ts";
+import { hexByteAt, toHex } from "../types/sha256.ts";
+import { FANOUT, type KeyDigest, LEVELS } from "./merkle-tree.ts";
 import { BOOTS, type Boots, framedCodec } from "./message.ts";
 import { recordsOf, type StoreRecord } from "./record.ts";
 
@@ -44,7 +45,7 @@ export const NODE_BYTES: number = DIGEST_BYTES + 2;
 const DIGEST: Shape<string> = {
   size: () => DIGEST_BYTES,
   write: (writer, digest) => {
-    for (let i = 0; i < DIGEST_BYTES; i++) writer.byte(Number.parseInt(digest.slice(2 * i, 2 * i + 2), 16));
+    for (let i = 0; i < DIGEST_BYTES; i++) writer.byte(hexByteAt(digest, i));
   },
   read: (reader) => toHex(reader.raw(DIGEST_BYTES, "a digest")),
 };

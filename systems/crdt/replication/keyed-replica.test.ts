@@ -225,7 +225,7 @@ describe("the Merkle tree", () => {
         let indices = [0];
         for (let level = 0; level <= LEVELS; level++) {
           indices = indices.filter((index) => a.digestOf(level, index) !== b.digestOf(level, index));
-          if (level < LEVELS) indices = indices.flatMap(childrenOf);
+          if (level < LEVELS) indices = childrenOf(indices);
         }
         const keys = [...ours, ...theirs].map(([key]) => key).filter((key) => a.get(key) !== b.get(key));
         expect(new Set(indices)).toEqual(new Set(keys.map(bucketOf)));

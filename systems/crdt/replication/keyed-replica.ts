@@ -70,6 +70,7 @@ export class KeyedReplica<S, O> {
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #socket: DatagramSocket<KeyedMessage>;
   #waiters: Waiter[] = [];
+  #sortedKeys: readonly string[] = [];
   #refusedCount = 0;
 
   private constructor(host: Host, options: KeyedReplicaOptions<S, O>, store: ObjectStore<S, O>) {
@@ -104,7 +105,9 @@ export class KeyedReplica<S, O> {
 
   /** The keys of all objects, in order. */
   keys(): string[] {
-    return this.#store.keys().sort(compareText);
+    // Objects are never removed.
+    if (this.#sortedKeys.length < this.#store.size) this.#sortedKeys = this.#store.keys().sort(compareText);
+    return this.#sortedKeys.slice();
   }
 
   /** Returns how many of each actor's updates the object contains. */
@@ -210,11 +213,7 @@ export class KeyedReplica<S, O> {
     if (level < LEVELS) {
       const room = Math.max(1, Math.floor(this.#peers.bytesLeft(peer) / (NODE_BYTES * FANOUT)));
       const chosen = order.slice(0, room);
-      this.#sendNodes(
-        peer,
-        level + 1,
-        chosen.flatMap(({ index }) => childrenOf(index)),
-      );
+      this.#sendNodes(peer, level + 1, childrenOf(chosen.map(({ index }) => index)));
     } else for (const { index } of order) this.#sendBucket(peer, index);
   }
 
@@ -349,7 +348,7 @@ export class KeyedReplica<S, O> {
   }
 
   #send(peer: string, body: Body): void {
-    this.#socket.send({ host: peer, port: this.#options.port }, { ...this.#peers.headerFor(peer), ...body });
+    this.#socket.send({ host: peer, port: this.#options.port }, Object.assign(this.#peers.headerFor(peer), body));
   }
 
   // ------------------------------------------------------------------ contents

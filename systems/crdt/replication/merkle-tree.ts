@@ -9,7 +9,7 @@
  */
 import { ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
-import { sha256 } from "../types/sha256.ts";
+import { sha256, toHex } from "../types/sha256.ts";
 
 export const FANOUT = 16;
 /** Level 0 is the root, level `LEVELS` are the buckets. */
@@ -26,10 +26,13 @@ export class MerkleTree {
   readonly #digests: Map<number, string>[] = levels();
   /** Per level, how many objects are below a node; absent for none. */
   readonly #counts: Map<number, number>[] = levels();
+  /** The bucket of each object, so that its key is hashed once. */
+  readonly #places: Map<string, number> = new Map();
 
   /** Sets the digest of an object. */
   set(key: string, digest: string): void {
-    let at = bucketOf(key);
+    let at = this.#places.get(key) ?? bucketOf(key);
+    this.#places.set(key, at);
     const bucket = this.#buckets.get(at) ?? new Map<string, string>();
     const before = bucket.get(key);
     if (before === digest) return;
@@ -44,7 +47,7 @@ export class MerkleTree {
   }
 
   get(key: string): string {
-    return this.#buckets.get(bucketOf(key))?.get(key) ?? EMPTY;
+    return this.#buckets.get(this.#places.get(key) ?? -1)?.get(key) ?? EMPTY;
   }
 
   /** The digest of a node. */
@@ -74,7 +77,7 @@ export class MerkleTree {
 
   #digestNode(level: number, index: number): string {
     const writer = new ByteWriter();
-    for (const child of childrenOf(index)) writer.text(this.digestOf(level + 1, child));
+    for (const child of childrenOf([index])) writer.text(this.digestOf(level + 1, child));
     return digestOf(writer.finish());
   }
 }
@@ -83,9 +86,11 @@ function levels<T>(): Map<number, T>[] {
   return Array.from({ length: LEVELS + 1 }, () => new Map<number, T>());
 }
 
-/** The indices of the children of a node, one level down. */
-export function childrenOf(index: number): number[] {
-  return Array.from({ length: FANOUT }, (_, i) => index * FANOUT + i);
+/** The indices of the children of these nodes, one level down. */
+export function childrenOf(indices: readonly number[]): number[] {
+  const children: number[] = [];
+  for (const index of indices) for (let i = 0; i < FANOUT; i++) children.push(index * FANOUT + i);
+  return children;
 }
 
 export function bucketOf(key: string): number {
@@ -97,11 +102,5 @@ export function bucketOf(key: string): number {
 
 /** The first 64 bits of SHA-256, in hex. */
 export function digestOf(bytes: Uint8Array): string {
-  return toHex(sha256(bytes).subarray(0, DIGEST_BYTES));
-}
-
-export function toHex(bytes: Uint8Array): string {
-  let text = "";
-  for (const byte of bytes) text += byte.toString(16).padStart(2, "0");
-  return text;
+  return toHex(sha256(bytes), DIGEST_BYTES);
 }

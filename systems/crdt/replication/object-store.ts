@@ -58,6 +58,10 @@ export class ObjectStore<S, O> {
     return this.#objects.get(key);
   }
 
+  get size(): number {
+    return this.#objects.size;
+  }
+
   /** The keys of all objects, in no order. */
   keys(): string[] {
     return [...this.#objects.keys()];

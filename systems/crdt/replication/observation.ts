@@ -149,7 +149,8 @@ export function countsOf(clock: Clock): UpdateCounts {
 export function hash64(bytes: Uint8Array): string {
   let high = 0x811c9dc5;
   let low = 0x9747b28c ^ bytes.length;
-  for (const byte of bytes) {
+  for (let i = 0; i < bytes.length; i++) {
+    const byte = bytes[i]!;
     high = Math.imul(high ^ byte, 0x01000193);
     low = Math.imul(low ^ byte ^ (high >>> 24), 0x01000193);
   }

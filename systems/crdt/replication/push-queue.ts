@@ -37,12 +37,14 @@ export class PushQueue {
 
   /** The keys that are due, in order, until `take` says that there is no more room. */
   send(take: (key: string) => boolean): void {
+    if (this.#keys.size === 0) return;
     for (const [key, wanted] of [...this.#keys]) {
       if (wanted.dueRound > this.#round) continue;
       if (!take(key)) return;
       this.#keys.delete(key);
       // To the end: what the peer refuses, or never gets, must not stand in the way of the others.
-      if (wanted.isUnacknowledged) this.#keys.set(key, { ...wanted, dueRound: this.#round + RETRY_ROUNDS });
+      if (wanted.isUnacknowledged)
+        this.#keys.set(key, { isUnacknowledged: true, dueRound: this.#round + RETRY_ROUNDS });
     }
   }
 

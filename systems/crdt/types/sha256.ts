@@ -6,9 +6,9 @@
  */
 import { getU32, setU32 } from "../../kit/bytes.ts";
 
-const FIRST_HASH: readonly number[] = [
+const FIRST_HASH: Int32Array = new Int32Array([
   0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19,
-];
+]);
 
 const ROUND: Int32Array = new Int32Array([
   0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b5dba5, 0x3956c25b, 0x59f111f1, 0x923f82a4, 0xab1c5ed5, 0xd807aa98,
@@ -22,28 +22,30 @@ const ROUND: Int32Array = new Int32Array([
 ]);
 
 const BLOCK = 64;
+/** Working memory of one call. */
+const hash = new Int32Array(8);
+const w = new Int32Array(BLOCK);
+const tail = new Uint8Array(2 * BLOCK);
 
 /** The 32 bytes of the hash. */
 export function sha256(bytes: Uint8Array): Uint8Array {
-  const length = Math.ceil((bytes.length + 9) / BLOCK) * BLOCK;
-  const padded = new Uint8Array(length);
-  padded.set(bytes);
-  padded[bytes.length] = 0x80;
-  setU32(padded, length - 8, Math.floor(bytes.length / 0x20000000));
-  setU32(padded, length - 4, (bytes.length * 8) >>> 0);
-  const hash = new Int32Array(FIRST_HASH);
-  const schedule = new Array<number>(BLOCK).fill(0);
-  for (let offset = 0; offset < length; offset += BLOCK) {
-    fillSchedule(schedule, padded, offset);
-    compress(hash, schedule);
-  }
+  const rest = bytes.length % BLOCK;
+  const whole = bytes.length - rest;
+  const end = rest + 9 > BLOCK ? 2 * BLOCK : BLOCK;
+  for (let i = 0; i < end; i++) tail[i] = i < rest ? bytes[whole + i]! : 0;
+  tail[rest] = 0x80;
+  setU32(tail, end - 8, Math.floor(bytes.length / 0x20000000));
+  setU32(tail, end - 4, (bytes.length * 8) >>> 0);
+  hash.set(FIRST_HASH);
+  for (let offset = 0; offset < whole; offset += BLOCK) compress(bytes, offset);
+  for (let offset = 0; offset < end; offset += BLOCK) compress(tail, offset);
   const result = new Uint8Array(32);
   for (let i = 0; i < 8; i++) setU32(result, i * 4, hash[i]!);
   return result;
 }
 
-function fillSchedule(w: number[], padded: Uint8Array, offset: number): void {
-  for (let i = 0; i < 16; i++) w[i] = getU32(padded, offset + i * 4) | 0;
+function fillSchedule(bytes: Uint8Array, offset: number): void {
+  for (let i = 0; i < 16; i++) w[i] = getU32(bytes, offset + i * 4) | 0;
   for (let i = 16; i < BLOCK; i++) {
     const x = w[i - 15]!;
     const y = w[i - 2]!;
@@ -53,7 +55,8 @@ function fillSchedule(w: number[], padded: Uint8Array, offset: number): void {
   }
 }
 
-function compress(hash: Int32Array, w: readonly number[]): void {
+function compress(bytes: Uint8Array, offset: number): void {
+  fillSchedule(bytes, offset);
   let a = hash[0]!;
   let b = hash[1]!;
   let c = hash[2]!;
@@ -92,15 +95,25 @@ function rotate(word: number, bits: number): number {
 
 const HEX = "0123456789abcdef";
 
-export function toHex(bytes: Uint8Array): string {
-  let text = "";
-  for (const byte of bytes) text += HEX[byte >> 4]! + HEX[byte & 15]!;
-  return text;
+/** Of the first `count` bytes of a hash. */
+export function toHex(bytes: Uint8Array, count: number = bytes.length): string {
+  const codes: number[] = [];
+  for (let i = 0; i < count; i++) codes.push(HEX.charCodeAt(bytes[i]! >> 4), HEX.charCodeAt(bytes[i]! & 15));
+  return String.fromCharCode(...codes);
 }
 
 /** The bytes of lower-case hex digits; the caller has checked that they are. */
 export function fromHex(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length / 2);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = HEX.indexOf(text[i * 2]!) * 16 + HEX.indexOf(text[i * 2 + 1]!);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = hexByteAt(text, i);
   return bytes;
+}
+
+/** One byte of `fromHex(text)`. */
+export function hexByteAt(text: string, index: number): number {
+  return digitOf(text.charCodeAt(2 * index)) * 16 + digitOf(text.charCodeAt(2 * index + 1));
+}
+
+function digitOf(code: number): number {
+  return code < 0x61 ? code - 0x30 : code - 0x61 + 10;
 }
