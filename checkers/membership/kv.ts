@@ -56,8 +56,8 @@ export class KvMonitor implements Monitor<MembershipRecords> {
   readonly #forgivenUs: Map<string, number> = new Map();
   /** Key and clock of what was acknowledged. */
   readonly #acknowledged: Set<string> = new Set();
-  /** By key and clock. */
-  readonly #hashes: Map<string, { readonly hash: number; readonly host: string }> = new Map();
+  /** The first record of each clock, by key and number of operations. */
+  readonly #firsts: Map<string, Map<number, KvRecord[]>> = new Map();
 
   /** The host's disk was wiped or damaged in or after this boot, so it may have lost durable values. */
   forgive(timeUs: number, host: string, incarnation: number): void;
@@ -81,10 +81,9 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     boot.held.set(key, { clock, hash });
     this.taken(record);
     if (!this.#harmed.has(host)) this.#promisesOf(host).set(key, clock);
-    const name = `${JSON.stringify(key)} ${told(clock)}`;
-    const other = this.#hashes.get(name);
-    if (other === undefined) this.#hashes.set(name, { hash, host });
-    else if (other.hash !== hash) {
+    const other = this.#firstLike(record);
+    if (other.hash !== hash) {
+      const name = `${JSON.stringify(key)} ${told(clock)}`;
       this.#violate(
         timeUs,
         host,
@@ -162,6 +161,18 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     return null;
   }
 
+  /** The first record with the same key and clock, which may be this one. */
+  #firstLike(record: KvRecord): KvRecord {
+    const { key, clock } = record;
+    let byCount = this.#firsts.get(key);
+    if (byCount === undefined) this.#firsts.set(key, (byCount = new Map()));
+    const records = byCount.get(countOf(clock)) ?? [];
+    // Of two clocks with as many operations, one covers the other only if they are equal.
+    const first = records.find((other) => covers(other.clock, clock));
+    if (first === undefined) byCount.set(countOf(clock), [...records, record]);
+    return first ?? record;
+  }
+
   #bootOf(host: string, incarnation: number): Boot {
     const known = this.#boots.get(host);
     if (known?.incarnation === incarnation) return known;
@@ -199,8 +210,13 @@ function covers(a: KvClock, b: KvClock): boolean {
 
 /** One operation on exactly that. */
 function isNext(before: KvClock, after: KvClock): boolean {
-  const count = (clock: KvClock): number => Object.values(clock).reduce((sum, operations) => sum + operations, 0);
-  return covers(after, before) && count(after) === count(before) + 1;
+  return covers(after, before) && countOf(after) === countOf(before) + 1;
+}
+
+function countOf(clock: KvClock): number {
+  let count = 0;
+  for (const actor in clock) count += clock[actor]!;
+  return count;
 }
 
 function told(clock: KvClock | undefined): string {

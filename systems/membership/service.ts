@@ -10,6 +10,7 @@ import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
 import { Clock } from "../crdt/causal/clock.ts";
 import { CrdtError } from "../crdt/violation.ts";
 import { jsonCodec } from "../kit/json-codec.ts";
+import { plainClock } from "./kv/entry.ts";
 import type { KvContext, KvReading, KvUpdate, KvValue, Membership } from "./membership.ts";
 
 /** A context on the wire: counters by actor. */
@@ -87,9 +88,7 @@ export function contextOf(plain: PlainContext | null): KvContext | null {
 }
 
 function valueAnswer({ key, value, context }: KvReading): ServiceAnswer {
-  const pairs: [string, number][] = [];
-  for (const { actor, counter } of context.dots()) pairs.push([actor, counter]);
-  return { type: "value", key, value: plainOf(value), context: Object.fromEntries(pairs) };
+  return { type: "value", key, value: plainOf(value), context: plainClock({ clock: context }) };
 }
 
 export function plainOf(value: KvValue): PlainValue {
@@ -105,8 +104,8 @@ function isAnswer(message: Message): message is Message & ServiceAnswer {
   return message.type === "value" || message.type === "sent" || message.type === "refused";
 }
 
-function keyOf(message: Question | ServiceAnswer): { readonly key?: string } {
-  return "key" in message ? { key: message.key } : {};
+function identityOf(command: string, message: Question | ServiceAnswer): { command: string; key?: string } {
+  return "key" in message ? { command, key: message.key } : { command };
 }
 
 export type MembershipClient = {
@@ -152,8 +151,8 @@ export function createMembershipClient(host: Host, options: MembershipClientOpti
       const timer = host.timers.after(options.attemptTimeoutUs, () => settle(null));
       waiting.set(id, (message) => {
         if (!isAnswer(message)) return;
-        const asked = { command, ...keyOf(question) };
-        const answered = { command: message.command, ...(message.type === "value" ? keyOf(message) : keyOf(question)) };
+        const asked = identityOf(command, question);
+        const answered = identityOf(message.command, message.type === "value" ? message : question);
         const isOwn = asked.command === answered.command && asked.key === answered.key;
         host.always(isOwn, "membership-answers-own-command", () => ({ asked, answered }));
         settle(message);

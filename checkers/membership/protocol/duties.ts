@@ -15,21 +15,30 @@ export class Agenda {
   /** No duty is due before this. */
   earliestUs: number = Number.POSITIVE_INFINITY;
   readonly lists: Duties[] = [];
+  /** The same as `earliestUs`, for each list. */
+  readonly boundsUs: number[] = [];
 
   /** Reports and drops the overdue duties. */
   check(): void {
     if (this.nowUs <= this.earliestUs + SLACK_US) return;
     this.earliestUs = Number.POSITIVE_INFINITY;
-    for (const list of this.lists) {
-      if (list.open.size === 0) continue;
-      for (const duty of list.open.values()) {
-        if (this.nowUs <= duty.dueUs + SLACK_US) this.earliestUs = Math.min(this.earliestUs, duty.dueUs);
-        else {
-          list.open.delete(duty.key);
-          list.onMissed(duty.key, duty.withinUs);
-        }
+    for (let i = 0; i < this.lists.length; i++) {
+      if (this.nowUs > this.boundsUs[i]! + SLACK_US) this.boundsUs[i] = this.#checkList(this.lists[i]!);
+      this.earliestUs = Math.min(this.earliestUs, this.boundsUs[i]!);
+    }
+  }
+
+  /** Returns the earliest deadline that is left. */
+  #checkList({ open, onMissed }: Duties): number {
+    let earliestUs = Number.POSITIVE_INFINITY;
+    for (const duty of open.values()) {
+      if (this.nowUs <= duty.dueUs + SLACK_US) earliestUs = Math.min(earliestUs, duty.dueUs);
+      else {
+        open.delete(duty.key);
+        onMissed(duty.key, duty.withinUs);
       }
     }
+    return earliestUs;
   }
 
   resumed(): void {
@@ -43,6 +52,7 @@ export class Agenda {
     for (const { open } of this.lists)
       for (const duty of open.values()) if (duty.needsDisk) duty.dueUs = this.nowUs + duty.withinUs;
     this.earliestUs = Math.min(this.earliestUs, this.nowUs + DISK_US);
+    this.boundsUs.fill(this.earliestUs);
   }
 }
 
@@ -51,11 +61,13 @@ export class Duties {
   readonly open: Map<string, Duty> = new Map();
   readonly onMissed: (key: string, withinUs: number) => void;
   readonly #agenda: Agenda;
+  readonly #index: number;
 
   constructor(agenda: Agenda, onMissed: (key: string, withinUs: number) => void) {
     this.#agenda = agenda;
     this.onMissed = onMissed;
-    agenda.lists.push(this);
+    this.#index = agenda.lists.push(this) - 1;
+    agenda.boundsUs.push(Number.POSITIVE_INFINITY);
   }
 
   /** An earlier deadline for the same key stays. */
@@ -84,6 +96,8 @@ export class Duties {
     const known = this.open.get(duty.key);
     if (known !== undefined && known.dueUs <= duty.dueUs) return;
     this.open.set(duty.key, duty);
+    const { boundsUs } = this.#agenda;
+    boundsUs[this.#index] = Math.min(boundsUs[this.#index]!, duty.dueUs);
     this.#agenda.earliestUs = Math.min(this.#agenda.earliestUs, duty.dueUs);
   }
 }

@@ -74,19 +74,15 @@ function after(writes: Write[], by: Applied, update: Update): Write[] {
 
 /** A value in the form of `linesAt`. */
 export function linesOf({ sets, registers, flags, counters }: Value): string[] {
-  const lines = (kind: string, fields: Value[keyof Value]): string[] =>
-    Object.entries(fields).flatMap(([name, values]) =>
-      [values]
-        .flat()
-        .filter((value) => value !== false && value !== 0)
-        .map((value) => `${kind} ${name}: ${value}`),
-    );
-  return sorted(
-    new Set([
-      ...lines("set", sets),
-      ...lines("register", registers),
-      ...lines("flag", flags),
-      ...lines("counter", counters),
-    ]),
-  );
+  const lines = new Set<string>();
+  const add = (kind: string, fields: Value[keyof Value]): void => {
+    for (const [name, values] of Object.entries(fields))
+      for (const value of Array.isArray(values) ? values : [values])
+        if (value !== false && value !== 0) lines.add(`${kind} ${name}: ${value}`);
+  };
+  add("set", sets);
+  add("register", registers);
+  add("flag", flags);
+  add("counter", counters);
+  return sorted(lines);
 }

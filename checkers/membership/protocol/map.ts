@@ -42,7 +42,7 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
   const offer = ({ key, clock }: KeyClock, from: string | null): void => {
     if (unsynced >= limits.pendingMax) return;
     const isOwed = !mayOverflow() && !covers(node.held.get(key), clock);
-    const name = isOwed ? `${key} at ${shown(clock)}` : "";
+    const name = isOwed ? `${key} at ${JSON.stringify(clock)}` : "";
     if (isOwed) merge.owe(0, name);
     offers.push({ key, clock, from, name });
     offeredUs = node.nowUs;

@@ -10,7 +10,8 @@ export function matches(actual: unknown, expected: unknown): boolean {
     const list = actual as readonly unknown[];
     return list.length === expected.length && expected.every((item, i) => matches(list[i], item));
   }
-  const [has, wanted] = [actual, expected] as [Record<string, unknown>, Record<string, unknown>];
+  const has = actual as Record<string, unknown>;
+  const wanted = expected as Record<string, unknown>;
   for (const name in wanted) if (!matches(has[name], wanted[name])) return false;
   return true;
 }

@@ -53,7 +53,8 @@ export function joinEntries(mine: KvEntry | undefined, theirs: KvEntry): KvEntry
 /** The clock as plain data, for observations. */
 export function plainClock({ clock }: Pick<KvEntry, "clock">): { readonly [actor: string]: number } {
   const plain: { [actor: string]: number } = {};
-  for (const { actor, counter } of clock.dots()) plain[actor] = counter;
+  const { entries } = clock;
+  for (let i = 0; i < entries.length; i++) plain[entries[i]!.actor] = entries[i]!.counter;
   return plain;
 }
 

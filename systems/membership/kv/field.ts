@@ -46,13 +46,13 @@ const PARTS: { readonly [kind in Kind]: AnyStore } = {
   counter: counter.store as AnyStore,
 };
 
-function everyPart<R>(make: (part: AnyStore, kind: Kind) => R): { readonly [kind in Kind]: R } {
-  const [set, register, flag, count] = KINDS.map((kind) => make(PARTS[kind], kind)) as [R, R, R, R];
-  return { set, register, flag, counter: count };
+function everyPart(make: (part: AnyStore) => unknown): Field {
+  const { set, register, flag, counter } = PARTS;
+  return { set: make(set), register: make(register), flag: make(flag), counter: make(counter) } as Field;
 }
 
 function emptyField(): Field {
-  return everyPart((part) => part.create()) as Field;
+  return everyPart((part) => part.create());
 }
 
 export const fieldStore: DotStore<Field, FieldOp> = {
@@ -81,7 +81,7 @@ export const fieldStore: DotStore<Field, FieldOp> = {
   write: (writer: ByteWriter, field: Field, seen: DotContext) => {
     for (const kind of KINDS) PARTS[kind].write(writer, field[kind], seen);
   },
-  read: (reader: ByteReader, seen: DotContext) => everyPart((part) => part.read(reader, seen)) as Field,
+  read: (reader: ByteReader, seen: DotContext) => everyPart((part) => part.read(reader, seen)),
   writeOp: (writer, { of, op }) => {
     writer.byte(KINDS.indexOf(of));
     PARTS[of].writeOp(writer, op);

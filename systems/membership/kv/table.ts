@@ -4,6 +4,7 @@ import type { KvEntry } from "./entry.ts";
 export class EntryTable {
   // Insertion order is the order of `change`.
   readonly #entries: Map<string, { readonly entry: KvEntry; readonly change: number }> = new Map();
+  #sortedKeys: readonly string[] = [];
   #last = 0;
 
   /** The number of the last change; 0 when there was none. Numbers are of this boot. */
@@ -23,7 +24,7 @@ export class EntryTable {
 
   /** Keys that changed after that change, the oldest first. */
   changedAfter(change: number): string[] {
-    return [...this.#entries].filter(([, one]) => one.change > change).map(([key]) => key);
+    return [...this.#entries.values()].filter((one) => one.change > change).map(({ entry }) => entry.key);
   }
 
   /** What has not changed after that change. */
@@ -33,8 +34,10 @@ export class EntryTable {
 
   /** Sorted. */
   keys(prefix: string): string[] {
-    const found = [...this.#entries.keys()].filter((key) => key.startsWith(prefix));
-    return found.sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+    // Keys are never removed.
+    if (this.#sortedKeys.length < this.#entries.size)
+      this.#sortedKeys = [...this.#entries.keys()].sort((a, b) => (a < b ? -1 : 1));
+    return this.#sortedKeys.filter((key) => key.startsWith(prefix));
   }
 
   entries(): KvEntry[] {

@@ -62,7 +62,10 @@ class RouteTable implements Routes {
   }
 
   unreachableNodes(): readonly string[] {
-    return this.#gm.records().flatMap(({ node }) => (this.reachable(node) ? [] : [node]));
+    return this.#gm
+      .records()
+      .map(({ node }) => node)
+      .filter((node) => !this.reachable(node));
   }
 
   pathTo(node: string, root: string = this.self): readonly string[] | null {
@@ -108,7 +111,9 @@ class RouteTable implements Routes {
   }
 
   #names(vertices: Int32Array): string[] {
-    return Array.from(vertices, (vertex) => this.#graph.nameOf(vertex));
+    const names: string[] = [];
+    for (let i = 0; i < vertices.length; i++) names.push(this.#graph.nameOf(vertices[i]!));
+    return names;
   }
 
   #find(node: string, root: string): { readonly tree: Tree; readonly vertex: number } | null {
