@@ -10,9 +10,16 @@
 import { agentOf, splitBackend } from "./backends.ts";
 import type { CandidateRecord, ChoiceRecord } from "./record.ts";
 
+export type Entry = { readonly backend: string; readonly agent: string; readonly weight: number };
+
+export function parseEntry(text: string): Entry {
+  const [backend, weight] = splitBackend(text);
+  return { backend, agent: agentOf(backend), weight };
+}
+
 export type Knowledge = {
-  /** Entries of the service, `backend*weight`. */
-  readonly service: readonly string[];
+  /** Entries of the service that have a weight. */
+  readonly service: readonly Entry[];
   /** Empty: nothing is known, and all count. */
   readonly reachable: ReadonlySet<string>;
   /** Whether the breaker of a backend lets a connection through now. */
@@ -71,9 +78,10 @@ function classFault(record: ChoiceRecord, candidates: readonly string[], knowled
 }
 
 function candidatesOf({ service, reachable }: Knowledge): ReadonlyMap<string, number> {
-  const taking = service.map(splitBackend).filter(([, weight]) => weight > 0);
-  const inReach = taking.filter(([backend]) => isReachable(backend, reachable));
-  return new Map(inReach.length > 0 ? inReach : taking);
+  const inReach = service.filter(({ agent }) => reachable.has(agent));
+  const weights = new Map<string, number>();
+  for (const { backend, weight } of inReach.length > 0 ? inReach : service) weights.set(backend, weight);
+  return weights;
 }
 
 function classOf(backend: string, { reachable, admits }: Knowledge): number {

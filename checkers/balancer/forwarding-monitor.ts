@@ -16,7 +16,9 @@ import {
   dutyOf,
   forget,
   isAnswerTo,
+  isSameStep,
   type Plane,
+  type Step,
   stepText,
   type Tracked,
 } from "./forwarding.ts";
@@ -37,7 +39,7 @@ const PAUSE_US_MIN = 2_000;
 
 type Handling = {
   readonly record: DatagramRecord;
-  readonly steps: string[];
+  readonly steps: Step[];
   readonly sent: DatagramRecord[];
   choice: ChoiceRecord | null;
 };
@@ -62,7 +64,7 @@ export class ForwardingMonitor implements Monitor<BalancerRecords> {
     "balancer.attempt": (record, { timeUs }) => {
       const { handling } = this.#boots.of(record);
       if (handling === null) this.#onTimeout(record, timeUs);
-      else handling.steps.push(stepText(record));
+      else handling.steps.push(record);
     },
     "balancer.sent": (record) => {
       const { handling } = this.#boots.of(record);
@@ -115,7 +117,7 @@ export class ForwardingMonitor implements Monitor<BalancerRecords> {
     state.handling = null;
     const { clockOf, connectionsMax } = this.#options;
     const duty = dutyOf(state, { record, choice, nowUs: clockOf(origin.host), connectionsMax });
-    if (duty.vip === choice?.vip && duty.steps.join() === steps.join() && isSent(duty.sent, sent)) return;
+    if (duty.vip === choice?.vip && areSameSteps(duty.steps, steps) && isSent(duty.sent, sent)) return;
     const done = describe(
       choice?.vip,
       steps,
@@ -130,7 +132,6 @@ export class ForwardingMonitor implements Monitor<BalancerRecords> {
     const state = this.#boots.of(record);
     const tracked = state.byId.get(record.connection);
     const nowUs = this.#options.clockOf(record.host);
-    const step = stepText(record);
     if (tracked !== undefined) {
       this.#checkDeadlines(record, tracked);
       const { attempt, lastUs } = tracked;
@@ -138,11 +139,15 @@ export class ForwardingMonitor implements Monitor<BalancerRecords> {
       const lateUs = attempt === null ? -1 : nowUs - this.#timeoutOf(attempt);
       if (record.kind === "failure" && lateUs >= PAUSE_US_MIN && timeUs === state.resumedTimeUs)
         state.blamed.set(tracked.id, { attempt: attempt!, timeUs });
-      if (record.kind === "forget" && isIdle && forget(state, tracked) === step) return;
+      if (record.kind === "forget" && isIdle && isSameStep(forget(state, tracked), record)) return;
       const isDue = record.kind === "failure" ? lateUs >= 0 : record.kind === "abandoned" && isIdle;
-      if (isDue && conclude(tracked, record.kind, nowUs)[0] === step) return;
+      if (isDue && areSameSteps(conclude(tracked, record.kind, nowUs), [record])) return;
     }
-    this.#boots.violate("balancer.unjustified-end", record, `neither a packet nor a timeout caused the ${step}`);
+    this.#boots.violate(
+      "balancer.unjustified-end",
+      record,
+      `neither a packet nor a timeout caused the ${stepText(record)}`,
+    );
   }
 
   /** The scan for idle connections follows that for timeouts, which must have left none. */
@@ -164,6 +169,10 @@ export class ForwardingMonitor implements Monitor<BalancerRecords> {
   }
 }
 
+function areSameSteps(due: readonly Step[], done: readonly Step[]): boolean {
+  return due.length === done.length && due.every((step, i) => isSameStep(step, done[i]!));
+}
+
 function isSent(due: Duty["sent"], sent: readonly DatagramRecord[]): boolean {
   if (due === undefined || sent.length !== 1) return due === undefined && sent.length === 0;
   const { peer, packet } = sent[0]!;
@@ -172,11 +181,10 @@ function isSent(due: Duty["sent"], sent: readonly DatagramRecord[]): boolean {
   return true;
 }
 
-function describe(
-  vip: string | undefined,
-  steps: readonly string[],
-  sent: readonly NonNullable<Duty["sent"]>[],
-): string {
+function describe(vip: string | undefined, steps: readonly Step[], sent: readonly NonNullable<Duty["sent"]>[]): string {
   const packets = sent.map(({ to, packet }) => `${JSON.stringify(packet)} to ${to.host}`);
-  return [...(vip === undefined ? [] : [`a choice for ${vip}`]), ...steps, ...packets].join(" and ") || "nothing";
+  return (
+    [...(vip === undefined ? [] : [`a choice for ${vip}`]), ...steps.map(stepText), ...packets].join(" and ") ||
+    "nothing"
+  );
 }

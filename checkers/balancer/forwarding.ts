@@ -24,11 +24,12 @@ export type Plane = {
   readonly byId: Map<number, Tracked>;
 };
 
+export type Step = Pick<AttemptRecord, "connection" | "kind" | "waitsFor" | "request" | "tookUs">;
+
 export type Duty = {
   /** The VIP for which a backend must be chosen. */
   readonly vip?: string;
-  /** As `stepText` writes them. */
-  readonly steps: readonly string[];
+  readonly steps: readonly Step[];
   /** The port of a backend's node is not known here. */
   readonly sent?: { readonly to: { readonly host: string; readonly port?: number }; readonly packet: Fields };
 };
@@ -43,8 +44,12 @@ export type Arrival = {
 
 const NOTHING: Duty = { steps: [] };
 
-export function stepText(step: Pick<AttemptRecord, "connection" | "kind" | "waitsFor" | "request" | "tookUs">): string {
-  const { connection, kind, waitsFor, request, tookUs } = step;
+export function isSameStep(a: Step, b: Step): boolean {
+  if (a.connection !== b.connection || a.kind !== b.kind) return false;
+  return a.kind === "forget" || (a.waitsFor === b.waitsFor && a.request === b.request && a.tookUs === b.tookUs);
+}
+
+export function stepText({ connection, kind, waitsFor, request, tookUs }: Step): string {
   const what = kind === "forget" ? "" : ` (${waitsFor} of request ${request}, ${tookUs} us)`;
   return `${kind} of connection ${connection}${what}`;
 }
@@ -71,16 +76,17 @@ export function dutyOf(plane: Plane, arrival: Arrival): Duty {
 }
 
 /** Ends the attempt of a connection, if it has one. */
-export function conclude(tracked: Tracked, kind: AttemptRecord["kind"], nowUs: number): string[] {
+export function conclude(tracked: Tracked, kind: AttemptRecord["kind"], nowUs: number): Step[] {
   const { id: connection, attempt } = tracked;
   tracked.attempt = null;
-  return attempt === null ? [] : [stepText({ connection, kind, ...attempt, tookUs: nowUs - attempt.sinceUs })];
+  if (attempt === null) return [];
+  return [{ connection, kind, waitsFor: attempt.waitsFor, request: attempt.request, tookUs: nowUs - attempt.sinceUs }];
 }
 
-export function forget(plane: Plane, { id, flow }: Tracked): string {
+export function forget(plane: Plane, { id, flow }: Tracked): Step {
   plane.byId.delete(id);
   plane.byFlow.delete(flow);
-  return stepText({ connection: id, kind: "forget", waitsFor: null, request: null, tookUs: 0 });
+  return { connection: id, kind: "forget", waitsFor: null, request: null, tookUs: 0 };
 }
 
 function fromClient(plane: Plane, arrival: Arrival): Duty {
@@ -117,19 +123,21 @@ function forward(plane: Plane, tracked: Tracked, { record, nowUs }: Arrival): Du
   const { id: connection, backend } = tracked;
   tracked.lastUs = nowUs;
   const to = { host: backend.host };
-  const names = { boot, connection, protocol: packet["protocol"]!, port: backend.port };
-  const begin = (waitsFor: Attempt["waitsFor"], request: number): string[] => {
+  const { port } = backend;
+  const protocol = packet["protocol"]!;
+  const begin = (waitsFor: Attempt["waitsFor"], request: number): Step[] => {
     if (tracked.attempt !== null) return [];
     tracked.attempt = { waitsFor, request, sinceUs: nowUs };
-    return [stepText({ connection, kind: "begin", waitsFor, request, tookUs: 0 })];
+    return [{ connection, kind: "begin", waitsFor, request, tookUs: 0 }];
   };
-  if (packet["type"] === "open") return { steps: begin("accept", 0), sent: { to, packet: { type: "syn", ...names } } };
+  if (packet["type"] === "open")
+    return { steps: begin("accept", 0), sent: { to, packet: { type: "syn", boot, connection, protocol, port } } };
   if (packet["type"] === "end") {
     const steps = [...conclude(tracked, "abandoned", nowUs), forget(plane, tracked)];
-    return { steps, sent: { to, packet: { type: "fin", ...names } } };
+    return { steps, sent: { to, packet: { type: "fin", boot, connection, protocol, port } } };
   }
   const request = Number(packet["request"]);
-  const ask = { type: "ask", ...names, request, payload: packet["payload"]! };
+  const ask = { type: "ask", boot, connection, protocol, port, request, payload: packet["payload"]! };
   return { steps: begin("reply", request), sent: { to, packet: ask } };
 }
 
@@ -148,7 +156,7 @@ function fromBackend(plane: Plane, { record, nowUs }: Arrival): Duty {
   const tracked = connectionOf(plane, record);
   if (tracked === null) return NOTHING;
   tracked.lastUs = nowUs;
-  const { type, boot, connection, ...content } = record.packet;
+  const { type, boot, connection } = record.packet;
   const { client: to, source } = tracked;
   if (type === "reset") {
     const steps = [...conclude(tracked, "failure", nowUs), forget(plane, tracked)];
@@ -156,5 +164,7 @@ function fromBackend(plane: Plane, { record, nowUs }: Arrival): Duty {
   }
   const steps = isAnswerTo(tracked.attempt, record.packet) ? conclude(tracked, "success", nowUs) : [];
   const via = `${record.host}/${boot}/${connection}`;
-  return { steps, sent: { to, packet: { type: type === "answer" ? "reply" : "accept", source, ...content, via } } };
+  if (type === "syn-ack") return { steps, sent: { to, packet: { type: "accept", source, via } } };
+  const { request, server, payload } = record.packet;
+  return { steps, sent: { to, packet: { type: "reply", source, request, server, payload, via } as Fields } };
 }

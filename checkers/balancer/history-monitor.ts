@@ -17,7 +17,8 @@ export type HistoryOptions = { readonly clockOf: ClockOf; readonly decayUs: numb
 /** The true cost, in 1/256 us, and how far the balancer's may be from it. */
 type Cost = { readonly valueQ8: number; readonly errorQ8: number; readonly stampUs: number };
 
-type Known = { cost: Cost; connections: number; unusedSinceUs: number | null };
+/** `isUsed`: it was in use at the last check, and neither a step nor the end of a connection has followed. */
+type Known = { cost: Cost; connections: number; unusedSinceUs: number | null; isUsed: boolean };
 
 type State = { readonly tables: Installed; readonly backends: Map<string, Known> };
 
@@ -30,6 +31,7 @@ export class HistoryMonitor implements Monitor<BalancerRecords> {
     "balancer.step": (record) => {
       const { tables, backends } = this.#boots.of(record);
       tables.perform(record);
+      for (const known of backends.values()) known.isUsed = false;
       for (const text of "backends" in record ? record.backends : []) {
         const known = backends.get(splitBackend(text)[0]);
         if (known !== undefined) known.unusedSinceUs = null;
@@ -61,13 +63,14 @@ export class HistoryMonitor implements Monitor<BalancerRecords> {
       this.#boots.violate("balancer.cost", record, message);
     }
     const { cost = NO_COST, connections = 0 } = backends.get(chosen.backend) ?? {};
-    backends.set(chosen.backend, { cost, connections: connections + 1, unusedSinceUs: null });
+    backends.set(chosen.backend, { cost, connections: connections + 1, unusedSinceUs: null, isUsed: false });
   }
 
   #onAttempt(record: AttemptRecord): void {
     const known = this.#boots.of(record).backends.get(record.backend);
     if (known === undefined || record.kind === "begin") return;
     const sampleQ8 = 256 * Math.min(record.tookUs, SAMPLE_US_MAX);
+    known.isUsed = false;
     if (record.kind === "forget") known.connections -= 1;
     else known.cost = averaged(known.cost, sampleQ8, record.atUs, this.#options.decayUs);
   }
@@ -87,7 +90,8 @@ export class HistoryMonitor implements Monitor<BalancerRecords> {
   #checkUnused(origin: Origin): void {
     const state = this.#boots.of(origin);
     for (const [backend, known] of state.backends) {
-      if (useOf(state, backend) !== null) continue;
+      known.isUsed ||= useOf(state, backend) !== null;
+      if (known.isUsed) continue;
       known.unusedSinceUs ??= this.#options.clockOf(origin.host);
       if (!this.#boots.isPast(origin, known.unusedSinceUs + this.#options.reconcileUs)) continue;
       const message = `the statistics of ${backend} are kept, although it has been unused for a reconciliation interval`;

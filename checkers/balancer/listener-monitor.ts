@@ -92,9 +92,10 @@ export class ListenerMonitor implements Monitor<Records> {
 
   #onStep(record: StepRecord): void {
     const state = this.#boots.of(record);
-    const { host: _host, incarnation: _incarnation, ...step } = record;
-    if (isNeedless(state, record))
+    if (isNeedless(state, record)) {
+      const { host: _host, incarnation: _incarnation, ...step } = record;
       this.#boots.violate("balancer.needless-step", record, `no change of a service requires ${JSON.stringify(step)}`);
+    }
     if (record.kind === "remove-service") this.#checkRequested(record, record.vip, []);
     else if ("backends" in record) this.#checkRequested(record, record.vip, record.backends);
     state.tables.perform(record);

@@ -8,7 +8,7 @@ import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
 import { agentOf } from "./backends.ts";
 import { Boots, type ClockOf } from "./boots.ts";
 import type { BalancerRecords, MapWriteRecord, PollRecord } from "./record.ts";
-import { entriesOf, isBackend } from "./texts.ts";
+import { entriesOf, isBackend, memoized } from "./texts.ts";
 import type { BalancerViolation } from "./violation.ts";
 
 export type PublisherOptions = {
@@ -46,6 +46,7 @@ export class PublisherMonitor implements Monitor<BalancerRecords> {
   readonly violations: readonly BalancerViolation[];
   readonly #options: PublisherOptions;
   readonly #boots: Boots<State>;
+  readonly #agentOf: (backend: string) => string = memoized(agentOf);
 
   constructor(options: PublisherOptions) {
     this.#options = options;
@@ -58,14 +59,15 @@ export class PublisherMonitor implements Monitor<BalancerRecords> {
     const state = this.#boots.of(record);
     for (const change of state.due)
       this.#boots.violate("balancer.publish-exact", record, `the publisher did not ${change}, as its tasks require`);
-    state.due.clear();
+    if (state.due.size > 0) state.due.clear();
     this.#checkInterval(state, record);
     state.round = { endUs: this.#options.clockOf(record.host), hasFailed: !record.isAnswered };
     if (!record.isAnswered) return;
-    const missing = new Set([...state.tasks.values()].flat());
+    const missing = new Set<string>();
+    for (const entries of state.tasks.values()) for (const entry of entries) missing.add(entry);
     for (const { vip, backends } of record.map)
       for (const backend of backends) {
-        if (agentOf(backend) !== record.host || missing.delete(`${vip} ${backend}`)) continue;
+        if (this.#agentOf(backend) !== record.host || missing.delete(`${vip} ${backend}`)) continue;
         if (isBackend(backend)) state.due.add(`remove ${vip} ${backend}`);
       }
     for (const entry of missing) state.due.add(`add ${entry}`);

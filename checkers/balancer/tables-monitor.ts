@@ -36,21 +36,21 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
 
   onDiff(record: DiffRecord): void {
     const tables = this.#tablesOf(record);
-    const found = describe(applied(record));
-    if (found !== describe(record.next))
+    const found = applied(record);
+    if (!areSame(found, record.next))
       this.#violate(
         "balancer.diff-exact",
         record,
-        `the diff from ${describe(record.old)} leads to ${found}, not to ${describe(record.next)}`,
+        `the diff from ${describe(record.old)} leads to ${describe(found)}, not to ${describe(record.next)}`,
       );
-    const standing = describe(
-      [...tables.services].map(([vip, backends]) => ({ vip, backends })).sort((x, y) => byText(x.vip, y.vip)),
-    );
-    if (describe(record.old) !== standing)
+    const standing = [...tables.services]
+      .map(([vip, backends]) => ({ vip, backends }))
+      .sort((x, y) => byText(x.vip, y.vip));
+    if (!areSame(record.old, standing))
       this.#violate(
         "balancer.diff-exact",
         record,
-        `the diff starts at ${describe(record.old)} while ${standing} is installed`,
+        `the diff starts at ${describe(record.old)} while ${describe(standing)} is installed`,
       );
     const touched = [...record.added.map(({ vip }) => vip), ...record.removed, ...record.changed.map(({ vip }) => vip)];
     if (new Set(touched).size !== touched.length)
@@ -99,7 +99,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
       if (entries.length > 0 && isVip(vip)) expected.push({ vip, backends: withoutDoubles(entries) });
     }
     expected.sort((x, y) => byText(x.vip, y.vip));
-    if (describe(expected) === describe(record.next)) return;
+    if (areSame(expected, record.next)) return;
     const message = `${describe(record.next)} is being installed, but the entries require ${describe(expected)}`;
     this.#violate("balancer.live-vip-removed", record, message);
   }
@@ -210,6 +210,12 @@ function applied({ old, added, removed, changed }: DiffRecord): readonly Service
   return [...table]
     .map(([vip, backends]) => ({ vip, backends: [...backends].sort(byText) }))
     .sort((x, y) => byText(x.vip, y.vip));
+}
+
+function areSame(a: readonly ServiceRecord[], b: readonly ServiceRecord[]): boolean {
+  const isSame = ({ vip, backends }: ServiceRecord, { vip: otherVip, backends: others }: ServiceRecord): boolean =>
+    vip === otherVip && backends.length === others.length && backends.every((text, i) => text === others[i]);
+  return a.length === b.length && a.every((service, i) => isSame(service, b[i]!));
 }
 
 function describe(services: readonly ServiceRecord[]): string {

@@ -3,6 +3,16 @@ import type { TaskRecord } from "./record.ts";
 
 const UINT16_MAX = 65_535;
 
+/** Parses each text once. It keeps all results, so it must not outlive a run. */
+export function memoized<T>(parse: (text: string) => T): (text: string) => T {
+  const results = new Map<string, T>();
+  return (text) => {
+    let result = results.get(text);
+    if (result === undefined) results.set(text, (result = parse(text)));
+    return result;
+  };
+}
+
 function isNumber(text: string, min: number, max: number): boolean {
   const number = Number(text);
   return Number.isInteger(number) && String(number) === text && number >= min && number <= max;

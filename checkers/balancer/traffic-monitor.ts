@@ -12,9 +12,8 @@
  * Times are those of the host's monotonic clock: a paused or drifting host keeps its promises by its own clock.
  */
 import type { Listeners, Monitor } from "../monitor.ts";
-import { poolFault, scoreFault } from "./candidates.ts";
+import { type Entry, parseEntry, poolFault, scoreFault } from "./candidates.ts";
 import { countMax } from "./load.ts";
-import { agentOf, splitBackend } from "./backends.ts";
 import type {
   BalancerRecords,
   AttemptRecord,
@@ -67,7 +66,8 @@ type Ledger = {
   /** The connection that is tracked for a flow. */
   readonly flows: Map<string, number>;
   readonly backends: Map<string, BackendStats>;
-  readonly services: Map<string, readonly string[]>;
+  /** By VIP, the entries that have a weight. */
+  readonly services: Map<string, readonly Entry[]>;
   /** By backend, then by VIP. */
   readonly shares: Map<string, Map<string, Share>>;
   reachable: ReadonlySet<string>;
@@ -111,7 +111,11 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     const ledger = this.#ledger(record);
     const { services } = ledger;
     ledger.version += 1;
-    if (record.kind === "add-service" || record.kind === "change-service") services.set(record.vip, record.backends);
+    if (record.kind === "add-service" || record.kind === "change-service")
+      services.set(
+        record.vip,
+        record.backends.map(parseEntry).filter(({ weight }) => weight > 0),
+      );
     else if (record.kind === "remove-service") services.delete(record.vip);
   }
 
@@ -265,13 +269,9 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   }
 
   /** Backends of a service that may get connections as this node sees it. */
-  #eligible(ledger: Ledger, vip: string): readonly string[] {
-    const taking: string[] = [];
-    for (const text of ledger.services.get(vip) ?? []) {
-      const [backend, weight] = splitBackend(text);
-      if (weight > 0) taking.push(backend);
-    }
-    return taking.filter((backend) => ledger.reachable.size === 0 || ledger.reachable.has(agentOf(backend)));
+  #eligible({ services, reachable }: Ledger, vip: string): readonly string[] {
+    const inReach = (services.get(vip) ?? []).filter(({ agent }) => reachable.size === 0 || reachable.has(agent));
+    return inReach.map(({ backend }) => backend);
   }
 
   #checkShares(ledger: Ledger, record: ChoiceRecord): void {

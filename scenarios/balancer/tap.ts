@@ -9,8 +9,8 @@ import type {
   Origin,
   PollRecord,
 } from "../../checkers/balancer/record.ts";
-import { hostOf } from "../../checkers/balancer/texts.ts";
-import type { Address, DatagramOptions, DatagramSocket, Host } from "../../sim/host.ts";
+import { hostOf, memoized } from "../../checkers/balancer/texts.ts";
+import type { Address, Codec, DatagramOptions, DatagramSocket, Host } from "../../sim/host.ts";
 import { type Balancer, type BalancerParts, startBalancer } from "../../systems/balancer/balancer.ts";
 import type { KvUpdate, MembershipKv } from "../../systems/membership/membership.ts";
 
@@ -23,6 +23,7 @@ type Fields = DatagramRecord["packet"];
 /** Until `faultyUs` of the first boot, `buggify` makes the map refuse writes and lose notices. */
 export function startTapped(host: Host, parts: BalancerParts, faultyUs: number): void {
   const { kv, routes } = parts.membership;
+  const recordOf = pollRecorder(host, kv);
   const poll: BalancerParts["tasks"]["poll"] = async () => {
     let isAnswered = false;
     try {
@@ -30,7 +31,7 @@ export function startTapped(host: Host, parts: BalancerParts, faultyUs: number):
       isAnswered = true;
       return tasks;
     } finally {
-      host.observe("balancer.poll", (): PollRecord => ({ ...originOf(host), isAnswered, ...stateOf(balancer, kv) }));
+      host.observe("balancer.poll", () => recordOf(balancer, isAnswered));
     }
   };
   const membership = { routes, kv: tapMap(host, kv, faultyUs) };
@@ -57,46 +58,51 @@ export function observeWrite(host: Host, key: string, updates: readonly KvUpdate
  */
 export function withCheckedPackets(host: Host): Host {
   const checked = new Set<unknown>();
-  return withSockets(host, ({ codec }, _peer, packet, pass) => {
-    if (!checked.has(packet["type"])) {
-      checked.add(packet["type"]);
-      const bytes = codec.encode(packet);
-      const decoded = codec.decode(bytes);
-      const isSame = Object.keys({ ...packet, ...decoded }).every((field) => decoded[field] === packet[field]);
-      const isDescribed = codec.sizeOf?.(packet) === bytes.length && codec.typeOf(packet) === packet["type"];
-      host.always(isSame && isDescribed, "balancer-packets-round-trip", () => ({ packet, decoded }));
-    }
-    pass();
-  });
+  const check: PacketListener = (_peer, packet, codec) => {
+    if (checked.has(packet["type"])) return;
+    checked.add(packet["type"]);
+    checkPacket(host, packet, codec);
+  };
+  return withSockets(host, { received: check, sent: check });
+}
+
+function checkPacket(host: Host, packet: Fields, codec: Codec<Fields>): void {
+  const bytes = codec.encode(packet);
+  const decoded = codec.decode(bytes);
+  const isSame = Object.keys({ ...packet, ...decoded }).every((field) => decoded[field] === packet[field]);
+  const isDescribed = codec.sizeOf?.(packet) === bytes.length && codec.typeOf(packet) === packet["type"];
+  host.always(isSame && isDescribed, "balancer-packets-round-trip", () => ({ packet, decoded }));
 }
 
 function withObservedPackets(host: Host): Host {
   const origin = originOf(host);
-  return withSockets(host, ({ isReceived }, peer, packet, pass) => {
-    const record = (): DatagramRecord => ({ host: origin.host, incarnation: origin.incarnation, peer, packet });
-    host.observe(isReceived ? "balancer.received" : "balancer.sent", record);
-    pass();
-    if (isReceived) host.observe("balancer.handled", () => origin);
-  });
+  const observer = (kind: string): PacketListener => {
+    const channel = host.channel<DatagramRecord>(kind);
+    return (peer, packet) => channel.publish({ host: origin.host, incarnation: origin.incarnation, peer, packet });
+  };
+  const handled = host.channel<Origin>("balancer.handled");
+  const [received, sent] = [observer("balancer.received"), observer("balancer.sent")];
+  return withSockets(host, { received, sent, handled: () => handled.publish(origin) });
 }
 
-type Way = { readonly codec: DatagramOptions<Fields>["codec"]; readonly isReceived: boolean };
-type Around = (way: Way, peer: Address, packet: Fields, pass: () => void) => void;
+type PacketListener = (peer: Address, packet: Fields, codec: Codec<Fields>) => void;
+type SocketListeners = { readonly received: PacketListener; readonly sent: PacketListener; handled?(): void };
 
-/** Calls `around` for each packet of the host's sockets, whose handlers must be synchronous. */
-function withSockets(host: Host, around: Around): Host {
+/** Reports each packet of the host's sockets, whose handlers must be synchronous. */
+function withSockets(host: Host, { received, sent, handled }: SocketListeners): Host {
   const open = (options: DatagramOptions<Fields>): DatagramSocket<Fields> => {
-    const inward = { codec: options.codec, isReceived: true };
-    const outward = { codec: options.codec, isReceived: false };
-    const socket = host.net.open<Fields>({
-      ...options,
-      onMessage: (packet, from) => around(inward, from, packet, () => void options.onMessage(packet, from)),
-    });
-    return {
-      address: socket.address,
-      send: (to, packet) => around(outward, to, packet, () => socket.send(to, packet)),
-      close: () => socket.close(),
+    const { codec } = options;
+    const onMessage = (packet: Fields, from: Address): void => {
+      received(from, packet, codec);
+      options.onMessage(packet, from);
+      handled?.();
     };
+    const socket = host.net.open<Fields>({ ...options, onMessage });
+    const send = (to: Address, packet: Fields): void => {
+      sent(to, packet, codec);
+      socket.send(to, packet);
+    };
+    return { address: socket.address, send, close: () => socket.close() };
   };
   return { ...host, net: { ...host.net, open: open as Host["net"]["open"] } };
 }
@@ -124,17 +130,22 @@ function tapMap(host: Host, kv: MembershipKv, faultyUs: number): MembershipKv {
   };
 }
 
-function stateOf(balancer: Balancer, kv: MembershipKv): Pick<PollRecord, "map" | "installed" | "names"> {
-  const map = kv
-    .keys(KEY_PREFIX)
-    .map((key) => ({ vip: key.slice(KEY_PREFIX.length), backends: kv.read(key).value.sets.get(FIELD) ?? [] }));
-  const installed = balancer.services();
-  const names: { [name: string]: string } = {};
-  for (const { vip } of installed) {
-    const address = balancer.resolve(hostOf(vip));
-    if (address !== null) names[hostOf(vip)] = address;
-  }
-  return { map, installed, names };
+function pollRecorder(host: Host, kv: MembershipKv): (balancer: Balancer, isAnswered: boolean) => PollRecord {
+  const vipOf = memoized((key) => key.slice(KEY_PREFIX.length));
+  const nameOf = memoized(hostOf);
+  return (balancer, isAnswered) => {
+    const map = kv
+      .keys(KEY_PREFIX)
+      .map((key) => ({ vip: vipOf(key), backends: kv.read(key).value.sets.get(FIELD) ?? [] }));
+    const installed = balancer.services();
+    const names: { [name: string]: string } = {};
+    for (const { vip } of installed) {
+      const name = nameOf(vip);
+      const address = balancer.resolve(name);
+      if (address !== null) names[name] = address;
+    }
+    return { host: host.name, incarnation: host.boot.incarnation, isAnswered, map, installed, names };
+  };
 }
 
 function originOf(host: Host): Origin {

@@ -18,7 +18,7 @@ import type { BalancerOptions } from "./options.ts";
 import { Publisher } from "./publisher.ts";
 import { Tables } from "./tables.ts";
 import type { TaskSource } from "./tasks.ts";
-import { type Backend, parseVip, VipError } from "./vip.ts";
+import { type Backend, readVip } from "./vip.ts";
 
 export type BalancerParts = {
   readonly membership: Pick<Membership, "kv" | "routes">;
@@ -90,6 +90,8 @@ class Listener {
   readonly #host: Host;
   readonly #parts: ListenerParts;
   readonly #services: Map<string, Service> = new Map();
+  /** By VIP, the entries that #services was computed from. */
+  readonly #entries: Map<string, readonly string[]> = new Map();
   #isDirty = false;
   #isApplying = false;
 
@@ -104,7 +106,9 @@ class Listener {
       const vip = vipOfKey(key);
       const backends = backendsIn(value);
       this.#host.observe("balancer.entries", (): EntriesRecord => ({ ...this.#origin(), vip, backends }));
-      const service = isVip(vip) ? serviceOf(vip, backends) : null;
+      if (this.#entries.get(vip) === backends) continue;
+      this.#entries.set(vip, backends);
+      const service = readVip(vip) === null ? null : serviceOf(vip, backends);
       if (service === null) this.#services.delete(vip);
       else this.#services.set(vip, service);
     }
@@ -146,15 +150,5 @@ class Listener {
 
   #origin(): { readonly host: string; readonly incarnation: number } {
     return { host: this.#host.name, incarnation: this.#host.boot.incarnation };
-  }
-}
-
-function isVip(text: string): boolean {
-  try {
-    parseVip(text);
-    return true;
-  } catch (error) {
-    if (error instanceof VipError) return false;
-    throw error;
   }
 }

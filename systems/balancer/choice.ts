@@ -41,12 +41,7 @@ type Below = (bound: number) => number;
 export function choose(candidates: Candidates, below: Below, options: ChoiceOptions): Choice | null {
   if (candidates.count === 0) return null;
   const pools =
-    candidates.count <= options.wholeScanMax
-      ? classify(
-          candidates,
-          Array.from({ length: candidates.count }, (_, i) => i),
-        )
-      : scan(candidates, below, options.probesMax);
+    candidates.count <= options.wholeScanMax ? classify(candidates) : scan(candidates, below, options.probesMax);
   const candidateClass = pools.findIndex((pool) => pool.length > 0) as CandidateClass;
   const pool = pools[candidateClass]!;
   const first = pool[below(pool.length)]!;
@@ -59,9 +54,9 @@ export function choose(candidates: Candidates, below: Below, options: ChoiceOpti
   return { index, other, candidateClass, pool: pool.length };
 }
 
-function classify(candidates: Candidates, indexes: readonly number[]): number[][] {
+function classify(candidates: Candidates): number[][] {
   const pools: number[][] = [[], [], []];
-  for (const index of indexes) pools[candidates.classOf(index)]!.push(index);
+  for (let index = 0; index < candidates.count; index++) pools[candidates.classOf(index)]!.push(index);
   return pools;
 }
 

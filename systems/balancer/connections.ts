@@ -87,11 +87,22 @@ export class ConnectionTable {
   }
 
   /** Tracks a new connection; it waits for nothing yet. */
-  open(made: Pick<Connection, "flow" | "client" | "vip" | "backend">, nowUs: number): Connection {
-    const connection: MutableConnection = { id: ++this.#lastId, ...made, attempt: null, lastUs: nowUs };
-    this.#byFlow.set(made.flow, connection);
+  open(
+    { flow, client, vip, backend }: Pick<Connection, "flow" | "client" | "vip" | "backend">,
+    nowUs: number,
+  ): Connection {
+    const connection: MutableConnection = {
+      id: ++this.#lastId,
+      flow,
+      client,
+      vip,
+      backend,
+      attempt: null,
+      lastUs: nowUs,
+    };
+    this.#byFlow.set(flow, connection);
     this.#byId.set(connection.id, connection);
-    const history = this.#history(backendKey(made.backend));
+    const history = this.#history(backendKey(backend));
     history.connections += 1;
     history.breaker = onChosen(history.breaker, nowUs, this.#options);
     return connection;
@@ -161,11 +172,14 @@ export class ConnectionTable {
   /** When `overdue` or `idle` can next have something to say; null when nothing is tracked. */
   nextDeadlineUs(): number | null {
     const { connectTimeoutUs, responseTimeoutUs, idleUs } = this.#options;
-    const deadlines: number[] = [];
-    for (const { attempt } of firstOf(this.#waiting.accept)) deadlines.push(attempt!.sinceUs + connectTimeoutUs);
-    for (const { attempt } of firstOf(this.#waiting.reply)) deadlines.push(attempt!.sinceUs + responseTimeoutUs);
-    for (const { lastUs } of firstOf(this.#byId)) deadlines.push(lastUs + idleUs);
-    return deadlines.length === 0 ? null : Math.min(...deadlines);
+    const idlest = firstOf(this.#byId);
+    if (idlest === undefined) return null;
+    let dueUs = idlest.lastUs + idleUs;
+    const opening = firstOf(this.#waiting.accept);
+    if (opening !== undefined) dueUs = Math.min(dueUs, opening.attempt!.sinceUs + connectTimeoutUs);
+    const asking = firstOf(this.#waiting.reply);
+    if (asking !== undefined) dueUs = Math.min(dueUs, asking.attempt!.sinceUs + responseTimeoutUs);
+    return dueUs;
   }
 
   /** Drops what is known of backends that are in no set and have no connection; returns their keys. */
@@ -198,7 +212,6 @@ function headWhile(
   return due;
 }
 
-function firstOf(tracked: ReadonlyMap<number, MutableConnection>): MutableConnection[] {
-  for (const connection of tracked.values()) return [connection];
-  return [];
+function firstOf(tracked: ReadonlyMap<number, MutableConnection>): MutableConnection | undefined {
+  return tracked.values().next().value;
 }

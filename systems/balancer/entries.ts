@@ -7,6 +7,9 @@ import { type Backend, backendKey, backendText, parseBackend, readBackend } from
 export const VIP_PREFIX = "vip/";
 export const BACKENDS_FIELD = "backends";
 
+/** Values are immutable, and every poll reads all of them again. */
+const BACKENDS: WeakMap<KvValue, readonly string[]> = new WeakMap();
+
 export function keyOfVip(vip: string): string {
   return VIP_PREFIX + vip;
 }
@@ -17,7 +20,12 @@ export function vipOfKey(key: string): string {
 
 /** The well-formed members of a VIP's set, sorted. */
 export function backendsIn(value: KvValue): readonly string[] {
-  return (value.sets.get(BACKENDS_FIELD) ?? []).filter((text) => readBackend(text) !== null).sort(compareText);
+  let backends = BACKENDS.get(value);
+  if (backends === undefined) {
+    backends = (value.sets.get(BACKENDS_FIELD) ?? []).filter((text) => readBackend(text) !== null).sort(compareText);
+    BACKENDS.set(value, backends);
+  }
+  return backends;
 }
 
 /**

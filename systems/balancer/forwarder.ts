@@ -106,7 +106,7 @@ export class Forwarder {
       this.#refuse(from, packet.source, "unknown-connection");
       return;
     }
-    const opened = this.#open(flow, endpoint, { ...from, source: packet.source });
+    const opened = this.#open(flow, endpoint, { host: from.host, port: from.port, source: packet.source });
     if (typeof opened === "string") this.#refuse(from, packet.source, opened);
     else this.#forward(opened, packet);
   }
@@ -134,12 +134,14 @@ export class Forwarder {
     this.#host.observe(
       "balancer.choice",
       (): ChoiceRecord => ({
-        ...this.#origin(),
+        host: this.#host.name,
+        incarnation: this.#host.boot.incarnation,
         atUs: nowUs,
         connection: connection.id,
         flow,
         vip,
-        ...seen,
+        chosen: seen.chosen,
+        other: seen.other,
         candidateClass: choice.candidateClass,
         candidates: candidates.length,
         pool: choice.pool,
@@ -187,22 +189,19 @@ export class Forwarder {
     const nowUs = this.#host.clock.monotonicUs();
     this.#connections.touch(connection.id, nowUs);
     const to = this.#parts.addressOf(connection.backend);
-    const names = {
-      boot: this.#host.boot.incarnation,
-      connection: connection.id,
-      protocol: packet.protocol,
-      port: connection.backend.port,
-    };
+    const boot = this.#host.boot.incarnation;
+    const { protocol } = packet;
+    const { port } = connection.backend;
     this.#observePacket(connection, to, nowUs);
     if (packet.type === "open") {
       this.#begin(connection, { waitsFor: "accept", request: 0 }, nowUs);
-      this.#socket.send(to, { type: "syn", ...names });
+      this.#socket.send(to, { type: "syn", boot, connection: connection.id, protocol, port });
     } else if (packet.type === "send") {
       const { request, payload } = packet;
       this.#begin(connection, { waitsFor: "reply", request }, nowUs);
-      this.#socket.send(to, { type: "ask", ...names, request, payload });
+      this.#socket.send(to, { type: "ask", boot, connection: connection.id, protocol, port, request, payload });
     } else {
-      this.#socket.send(to, { type: "fin", ...names });
+      this.#socket.send(to, { type: "fin", boot, connection: connection.id, protocol, port });
       this.#forget(connection, nowUs);
     }
   }
@@ -219,7 +218,8 @@ export class Forwarder {
     const nowUs = this.#host.clock.monotonicUs();
     this.#connections.touch(connection.id, nowUs);
     this.#observePacket(connection, from, nowUs);
-    const { source, ...client } = connection.client;
+    const { host, port, source } = connection.client;
+    const client = { host, port };
     const via = `${this.#host.name}/${packet.boot}/${connection.id}`;
     if (packet.type === "syn-ack") {
       this.#conclude(connection, { waitsFor: "accept", request: 0 }, "success", nowUs);
@@ -239,10 +239,11 @@ export class Forwarder {
     this.#host.observe(
       "balancer.packet",
       (): PacketRecord => ({
-        ...this.#origin(),
+        host: this.#host.name,
+        incarnation: this.#host.boot.incarnation,
         atUs,
         connection: id,
-        backend: `${backend.agent}/${host}:${backend.port}`,
+        backend: host === backend.address ? backendKey(backend) : `${backend.agent}/${host}:${backend.port}`,
       }),
     );
   }
@@ -262,8 +263,9 @@ export class Forwarder {
   }
 
   #begin(connection: Connection, attempt: Omit<Attempt, "sinceUs">, nowUs: number): void {
+    const { waitsFor, request } = attempt;
     if (this.#connections.begin(connection.id, attempt, nowUs))
-      this.#observeAttempt(connection, { kind: "begin", ...attempt, tookUs: 0, atUs: nowUs });
+      this.#observeAttempt(connection, { kind: "begin", waitsFor, request, tookUs: 0, atUs: nowUs });
   }
 
   /** What ended: the attempt under way, or what an answer says that it answers. */
@@ -287,12 +289,13 @@ export class Forwarder {
 
   #observeAttempt(
     connection: Connection,
-    what: Pick<AttemptRecord, "kind" | "waitsFor" | "request" | "tookUs" | "atUs">,
+    { kind, waitsFor, request, tookUs, atUs }: Pick<AttemptRecord, "kind" | "waitsFor" | "request" | "tookUs" | "atUs">,
   ): void {
     this.#host.observe("balancer.attempt", (): AttemptRecord => {
       const backend = backendKey(connection.backend);
       const { pending } = this.#connections.historyOf(backend);
-      return { ...this.#origin(), ...what, connection: connection.id, backend, pending };
+      const { host, incarnation } = this.#origin();
+      return { host, incarnation, kind, waitsFor, request, tookUs, atUs, connection: connection.id, backend, pending };
     });
   }
 

@@ -14,7 +14,6 @@ import { backendsIn, BACKENDS_FIELD, keyOfVip, VIP_PREFIX, vipOfKey } from "./en
 import type { PublishRecord } from "../../checkers/balancer/record.ts";
 import type { BalancerOptions } from "./options.ts";
 import { entriesOf, entryText, splitEntry, type TaskSource } from "./tasks.ts";
-import { parseBackend } from "./vip.ts";
 
 export class Publisher {
   readonly #host: Host;
@@ -64,9 +63,10 @@ export class Publisher {
   /** Entries with this node as agent, sorted. */
   #ownEntries(): readonly string[] {
     const own: string[] = [];
+    const prefix = `${this.#host.name}/`;
     for (const key of this.#kv.keys(VIP_PREFIX)) {
       for (const backend of backendsIn(this.#kv.read(key).value)) {
-        if (parseBackend(backend).agent === this.#host.name) own.push(entryText(vipOfKey(key), backend));
+        if (backend.startsWith(prefix)) own.push(entryText(vipOfKey(key), backend));
       }
     }
     return own.sort(compareText);

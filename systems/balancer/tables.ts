@@ -9,7 +9,7 @@ import { compareText } from "../kit/text.ts";
 import { diffServices, type Services, type ServicesDiff } from "./diff.ts";
 import { type AddressBlock, NameMap } from "./names.ts";
 import type { StepChange } from "../../checkers/balancer/record.ts";
-import { type Backend, isIpv4, parseBackend, parseVip, type Vip } from "./vip.ts";
+import { type Backend, backendKey, isIpv4, parseBackend, parseVip, type Vip } from "./vip.ts";
 
 export type StandingService = { readonly backends: readonly Backend[]; readonly texts: readonly string[] };
 
@@ -20,6 +20,8 @@ export class Tables {
   readonly #names: Map<string, string> = new Map();
   readonly #map: NameMap;
   readonly #block: AddressBlock;
+  /** The result of `services`; null after a step. */
+  #listed: Services | null = null;
 
   constructor(block: AddressBlock) {
     this.#map = new NameMap(block);
@@ -39,9 +41,10 @@ export class Tables {
   }
 
   services(): Services {
-    return [...this.#services]
+    this.#listed ??= [...this.#services]
       .map(([vip, { texts }]) => ({ vip, backends: texts }))
       .sort((x, y) => compareText(x.vip, y.vip));
+    return this.#listed;
   }
 
   /** All backends of all services, by what is known of them. */
@@ -66,10 +69,11 @@ export class Tables {
   }
 
   perform(step: StepChange): void {
+    this.#listed = null;
     switch (step.kind) {
       case "add-service":
       case "change-service":
-        this.#services.set(step.vip, { texts: step.backends, backends: step.backends.map(parseBackend) });
+        this.#services.set(step.vip, { texts: step.backends, backends: step.backends.map(keyedBackend) });
         return;
       case "remove-service":
         this.#services.delete(step.vip);
@@ -130,6 +134,11 @@ export class Tables {
     const { first, count } = this.#block;
     return number >= first && number < first + count ? null : vip.host;
   }
+}
+
+function keyedBackend(text: string): Backend {
+  const backend = parseBackend(text);
+  return { ...backend, key: backendKey(backend) };
 }
 
 /** `tcp/11.0.0.1:80` */

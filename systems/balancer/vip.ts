@@ -22,10 +22,14 @@ export type Backend = {
   readonly port: number;
   /** 0 to 65535; 0 drains: no new connections, those that are open finish. */
   readonly weight: number;
+  /** Its `backendKey`, where packets need it. */
+  readonly key?: string;
 };
 
 export const WEIGHT_MAX = 65_535;
 const PORT_MAX = 65_535;
+const OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+const IPV4 = new RegExp(`^${OCTET}(?:\\.${OCTET}){3}$`);
 
 /** A text that stands for no VIP, backend or label. */
 export class VipError extends Error {
@@ -36,8 +40,7 @@ export class VipError extends Error {
 }
 
 export function isIpv4(host: string): boolean {
-  const parts = host.split(".");
-  return parts.length === 4 && parts.every((part) => /^(0|[1-9]\d{0,2})$/.test(part) && Number(part) <= 255);
+  return IPV4.test(host);
 }
 
 /** `tcp/web.shop:80` */
@@ -45,12 +48,17 @@ export function vipText(vip: Vip): string {
   return `${vip.protocol}/${vip.host}:${vip.port}`;
 }
 
-/** Throws VipError for anything that vipText does not write. */
+/** Null for anything that vipText does not write. */
+export function readVip(text: string): Vip | null {
+  const match = /^(tcp|udp)\/([a-z0-9._-]+):([1-9]\d{0,4})$/.exec(text);
+  if (match === null || Number(match[3]) > PORT_MAX) return null;
+  return { protocol: match[1] as Protocol, host: match[2]!, port: Number(match[3]) };
+}
+
+/** As readVip, throwing VipError. */
 export function parseVip(text: string): Vip {
-  const match = /^(tcp|udp)\/([a-z0-9._-]+):(\d{1,5})$/.exec(text);
-  const port = Number(match?.[3] ?? 0);
-  const vip = match === null ? null : { protocol: match[1] as Protocol, host: match[2]!, port };
-  if (vip === null || port < 1 || port > PORT_MAX || vipText(vip) !== text) {
+  const vip = readVip(text);
+  if (vip === null) {
     throw new VipError(`${JSON.stringify(text)} is not a VIP: expected tcp/ or udp/, a host, ":" and a port.`);
   }
   return vip;
@@ -58,7 +66,7 @@ export function parseVip(text: string): Vip {
 
 /** What names a backend whatever its weight: `n1/10.0.0.7:9001`. History and connections are kept under it. */
 export function backendKey(backend: Backend): string {
-  return `${backend.agent}/${backend.address}:${backend.port}`;
+  return backend.key ?? `${backend.agent}/${backend.address}:${backend.port}`;
 }
 
 /** `n1/10.0.0.7:9001*1` */

@@ -92,7 +92,9 @@ export class TaskAgent implements TaskSource {
   }
 
   #reportOf({ id, spec, state, weight }: Running): Task {
-    return { id, framework: spec.framework, state, address: this.#host.name, ports: [{ ...spec.port, weight }] };
+    const { protocol, port, labels } = spec.port;
+    const ports = [{ protocol, port, labels, weight }];
+    return { id, framework: spec.framework, state, address: this.#host.name, ports };
   }
 
   #take(packet: Packet, from: Address): void {

@@ -81,9 +81,10 @@ export class BalancerClient {
       return [{ kind: "failed", reason: "no-answer" }];
     }
     if (address === "") return [{ kind: "failed", reason: "no-name" }];
-    const started = Array.from({ length: size.threads }, () =>
-      this.#exchange(home, { source: ++this.#lastSource, protocol: vip.protocol, address, port: vip.port }, size),
-    );
+    const started: Promise<Exchange>[] = [];
+    const { protocol, port } = vip;
+    for (let i = 0; i < size.threads; i++)
+      started.push(this.#exchange(home, { source: ++this.#lastSource, protocol, address, port }, size));
     const exchanges = await Promise.all(started);
     // Without a name to resolve, only the connections show that the balancer does not answer.
     const isUnanswered = exchanges.every((exchange) => exchange.kind === "failed" && exchange.reason === "timeout");
@@ -122,17 +123,21 @@ export class BalancerClient {
 
   async #exchange(
     home: Address,
-    target: Target,
+    { source, protocol, address, port }: Target,
     { requests, isSilent, stallUs, isConfused }: Burst,
   ): Promise<Exchange> {
     const answers: Answer[] = [];
     let accepted: string | null = null;
     const failed = (answer: Packet | null): Exchange => {
-      this.#socket.send(home, { type: "end", ...target });
+      this.#socket.send(home, { type: "end", source, protocol, address, port });
       return { kind: "failed", reason: answer?.type === "refuse" ? answer.reason : "timeout" };
     };
-    if (target.protocol === "tcp") {
-      const answer = await this.#ask(home, { type: "open", ...target }, ({ type }) => type === "accept");
+    if (protocol === "tcp") {
+      const answer = await this.#ask(
+        home,
+        { type: "open", source, protocol, address, port },
+        ({ type }) => type === "accept",
+      );
       if (answer?.type !== "accept") return failed(answer);
       accepted = answer.via;
       if (isConfused === true) this.#confuse(home, accepted);
@@ -140,20 +145,20 @@ export class BalancerClient {
     for (let request = 1; request <= requests; request += 1) {
       const hasStalled = request === requests && stallUs !== undefined;
       if (hasStalled) await this.#host.timers.sleep(stallUs);
-      const payload = `${this.#host.name}/${target.source}/${request}`;
+      const payload = `${this.#host.name}/${source}/${request}`;
       const answer = await this.#ask(
         home,
-        { type: "send", ...target, request, payload },
+        { type: "send", source, protocol, address, port, request, payload },
         (packet) => packet.type === "reply" && packet.request === request,
       );
       if (answer?.type !== "reply") return failed(answer);
       this.#isOwn(payload, answer.payload);
       // The connection expired, and a late copy of the open made another: TCP's sequence numbers would not match.
       if (hasStalled && accepted !== null && answer.via !== accepted)
-        return failed({ type: "refuse", source: target.source, reason: "reset" });
+        return failed({ type: "refuse", source, reason: "reset" });
       answers.push({ server: answer.server, via: answer.via });
     }
-    if (isSilent !== true) this.#socket.send(home, { type: "end", ...target });
+    if (isSilent !== true) this.#socket.send(home, { type: "end", source, protocol, address, port });
     return { kind: "ok", accepted, answers };
   }
 
