@@ -7,6 +7,7 @@ import { mappingNatives } from "./mappings.ts";
 import { graphNatives, setNatives } from "./sets.ts";
 import { collectionModules, collectionNatives } from "./collections.ts";
 import type { BuiltinModule, Native } from "./native.ts";
+import { structureTexts } from "./structures.ts";
 import { libraryTexts } from "./texts.ts";
 import { tlcModules } from "./tlc.ts";
 
@@ -52,5 +53,7 @@ export const builtinModules: ReadonlyMap<string, BuiltinModule> = new Map([
   ...Object.entries(arithmeticModules),
   ...Object.entries(collectionModules),
   ...Object.entries(tlcModules),
-  ...Object.entries(libraryTexts).map(([name, text]) => [name, { natives: nativesOf[name] ?? {}, text }] as const),
+  ...Object.entries({ ...libraryTexts, ...structureTexts }).map(
+    ([name, text]) => [name, { natives: nativesOf[name] ?? {}, text }] as const,
+  ),
 ]);

@@ -29,6 +29,8 @@ Joined(a, b, G) == \E w \in Walks(G) : w[1] = a /\ w[Len(w)] = b /\ \A i \in 1..
 RECURSIVE Total(_, _)
 Total(f, D) == IF D = {} THEN 0 ELSE LET d == CHOOSE d \in D : TRUE IN f[d] + Total(f, D \ {d})`;
 
+const DIGRAPHS = String.raw`G \in Graphs(1..2) \cup {[node |-> 1..3, edge |-> E] : E \in SUBSET {<<1, 2>>, <<2, 3>>, <<3, 1>>, <<1, 3>>}}`;
+
 type Claim = readonly [operators: string, bounds: string, claim: string];
 const claims: Readonly<Record<string, readonly Claim[]>> = {
   Functions: [
@@ -297,6 +299,87 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
       String.raw`BagCardinality(B) = CopiesIn("a", B) + CopiesIn("b", B) /\ BagOfAll(LAMBDA x : 5, B) = (IF DOMAIN B = {} THEN EmptyBag ELSE 5 :> BagCardinality(B)) /\ BagOfAll(LAMBDA x : x, B) = B`,
     ],
   ],
+  BagsExt: [
+    [
+      "BagAdd BagRemove BagRemoveAll",
+      "TRUE",
+      String.raw`BagAdd(<<2>>, 1) = <<3>> /\ BagAdd(<<2>>, 2) = <<2, 1>> /\ BagRemove(<<2, 1>>, 2) = <<2>> /\ BagRemove(<<2>>, 1) = <<1>> /\ BagRemoveAll(<<1, 3>>, 2) = <<1>> /\ BagRemoveAll(<<1>>, 5) = <<1>>`,
+    ],
+    [
+      "SumBag ProductBag FoldBag MapThenFoldBag",
+      "TRUE",
+      String.raw`LET B == <<2, 1, 3>> IN SumBag(B) = 13 /\ ProductBag(B) = 54 /\ FoldBag(+, 0, B) = 13 /\ MapThenFoldBag(\o, <<>>, LAMBDA x : <<x>>, Min, B) = <<1, 1, 2, 3, 3, 3>>`,
+    ],
+  ],
+  Relation: [
+    // The known numbers of such relations on three elements.
+    ...Object.entries({
+      IsReflexive: 64,
+      IsIrreflexive: 64,
+      IsSymmetric: 64,
+      IsAntiSymmetric: 216,
+      IsAsymmetric: 27,
+      IsTransitive: 171,
+      IsStrictlyPartiallyOrdered: 19,
+      IsPartiallyOrdered: 19,
+      IsStrictlyTotallyOrdered: 6,
+      IsTotallyOrdered: 6,
+    }).map(
+      ([name, count]): Claim => [
+        `${name} ${name}Under`,
+        "TRUE",
+        String.raw`Cardinality({E \in SUBSET ((1..3) \X (1..3)) : ${name}Under(LAMBDA a, b : <<a, b>> \in E, 1..3)}) = ${count}`,
+      ],
+    ),
+    [
+      "TransitiveClosure ReflexiveTransitiveClosure IsConnected",
+      "TRUE",
+      String.raw`LET S == 1..4 R == [a, b \in S |-> b = a + 1] IN TransitiveClosure(R, S) = [a, b \in S |-> a < b] /\ ReflexiveTransitiveClosure(R, S) = [a, b \in S |-> a <= b] /\ ~IsConnected(R, S) /\ IsConnected([R EXCEPT ![4, 1] = TRUE], S)`,
+    ],
+  ],
+  Graphs: [
+    [
+      "Graphs Path SimplePath AreConnectedIn ConnectionsIn IsStronglyConnected",
+      DIGRAPHS,
+      String.raw`SimplePath(G) = {w \in Walks(G) : w \in Path(G) /\ IsInjective(w)} /\ (IsStronglyConnected(G) <=> FALSE \notin Range(ConnectionsIn(G))) /\ \A a, b \in G.node : {AreConnectedIn(a, b, G), ConnectionsIn(G)[a, b]} = {\E w \in SimplePath(G) : w[1] = a /\ Last(w) = b}`,
+    ],
+    [
+      "Successors Predecessors AllSuccessors AllPredecessors InDegree OutDegree Roots Leaves Transpose",
+      DIGRAPHS,
+      String.raw`\A a \in G.node : Successors(G, a) = {b \in G.node : <<a, b>> \in G.edge} /\ Predecessors(G, a) = Successors(Transpose(G), a) /\ (a \in Roots(G) <=> InDegree(G, a) = 0) /\ (a \in Leaves(G) <=> OutDegree(G, a) = 0)`,
+    ],
+    [
+      "Ancestors Descendants HasCycle IsDag IsTreeWithRoot",
+      DIGRAPHS,
+      String.raw`(IsDag(G) <=> \E f \in Permutations(G.node) : \A e \in G.edge : f[e[1]] < f[e[2]]) /\ \A a \in G.node : Ancestors(G, a) = {b \in G.node : a \in Descendants(G, b)} /\ (IsTreeWithRoot(G, a) <=> ~HasCycle(G) /\ \A b \in G.node \ {a} : OutDegree(G, b) = 1)`,
+    ],
+    [
+      "IsDirectedGraph IsUndirectedGraph DirectedSubgraph UndirectedSubgraph GraphUnion EmptyGraph IsBipartiteWithPartitions",
+      DIGRAPHS,
+      String.raw`DirectedSubgraph(G) = {H \in [node : SUBSET G.node, edge : SUBSET G.edge] : IsDirectedGraph(H)} /\ GraphUnion(G, EmptyGraph) = G /\ (G \in UndirectedSubgraph(G) <=> IsUndirectedGraph(G)) /\ (IsBipartiteWithPartitions(G, {1, 3}, {2}) <=> \A e \in G.edge : (e[1] + e[2]) % 2 = 1)`,
+    ],
+  ],
+  Combinatorics: [
+    [
+      "factorial choose",
+      String.raw`n, k \in 0..4`,
+      String.raw`factorial[n] = Cardinality(Permutations(1..n)) /\ choose(n, k) = Cardinality({S \in SUBSET (1..n) : Cardinality(S) = k}) /\ choose(40, 20) = 137846528820`,
+    ],
+  ],
+  DyadicRationals: [
+    [
+      "Zero One Half Add PrettyPrint IsDyadicRational",
+      "TRUE",
+      String.raw`LET h == Half(One) IN Add(h, h) = One /\ Add(h, Zero) = h /\ PrettyPrint(Add(h, Half(h))) = "3/4" /\ PrettyPrint(Zero) = "0" /\ IsDyadicRational(h) /\ ~IsDyadicRational([num |-> 1, den |-> 6])`,
+    ],
+  ],
+  VectorClocks: [
+    [
+      "IsCausalOrder CausalOrder",
+      String.raw`log \in SetToSeqs({<<1>>, <<0, 1>>, <<2, 1>>})`,
+      String.raw`LET id(c) == c s == CausalOrder(log, id, Len, Indices) IN (IsCausalOrder(log, id) <=> log[3] = <<2, 1>>) /\ IsCausalOrder(s, id) /\ ToSet(s) = ToSet(log)`,
+    ],
+  ],
   Bitwise: [
     [
       "& | ^^ shiftR shiftL",
@@ -311,7 +394,7 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
 /** A claim for all arguments; bounds are `TRUE` where there are none. */
 function textOf(module: string, [, bounds, claim]: Claim): string {
   const body = bounds === "TRUE" ? claim : `\\A ${bounds} : (${claim})`;
-  return `---- MODULE M ----\nEXTENDS Integers, Sequences, FiniteSets, TLC, Functions, FiniteSetsExt, SequencesExt, ${module}\n${domains.replace("Graphs ==", module === "Bags" ? "Graphs_ ==" : "Graphs ==")}\nASSUME ${body}\n====`;
+  return `---- MODULE M ----\nEXTENDS Integers, Sequences, FiniteSets, TLC, Functions, FiniteSetsExt, SequencesExt, ${module}\n${domains.replace("Graphs ==", module === "Graphs" ? "Graphs_ ==" : "Graphs ==")}\nASSUME ${body}\n====`;
 }
 
 function only(text: string): (name: string) => string | undefined {

@@ -42,25 +42,21 @@ export const missingOperators: Readonly<Record<string, readonly string[]>> = {
 
 /** Modules of the community that are missing as a whole. */
 export const missingModules: readonly string[] = [
-  "BagsExt",
   "CBOR",
   "CSV",
-  "Combinatorics",
   "DifferentialEquations",
-  "DyadicRationals",
   "GraphViz",
-  "Graphs",
   "HTML",
   "Quorum",
-  "Relation",
   "ShiViz",
   "Statistics",
   "Toolbox",
-  "VectorClocks",
 ];
 
 /** Where a missing operator belongs, as the end of a message; "" for a name that no library knows. */
 export function whereMissing(name: string): string {
+  if (name === "Assert" || name === "PrintT") return ": add TLC to EXTENDS (PlusCal's assert and print need it)";
+  if (["Head", "Tail", "\\o"].includes(name)) return ": add Sequences to EXTENDS (PlusCal's procedures need it)";
   const module = Object.keys(missingOperators).find((key) => missingOperators[key]!.includes(name));
   if (module === undefined) return "";
   return `: this operator of ${module} is not built in (docs/simulation/tla.md lists those that are); define it in the specification`;
