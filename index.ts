@@ -71,6 +71,7 @@ export {
   type Watch,
   type WatchOptions,
 } from "./run/scenario.ts";
+export type { EventMapping, Observation, ObservedChange, PlainValue, TraceMapping } from "./tla/index.ts";
 export type { Sentence, Sentences, Wording } from "./run/sentences.ts";
 export { type Setting, SettingError, type Settings, type SettingsSpec, type SettingValue } from "./run/settings.ts";
 export type { Control } from "./sim/control.ts";

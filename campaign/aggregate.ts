@@ -96,6 +96,8 @@ export type SpecificationReport = {
   readonly matched: { readonly [action: string]: number };
   /** Actions that no step matched, and that are therefore untested. */
   readonly neverMatched: readonly string[];
+  /** Caveats, such as an outdated PlusCal translation; absent if there are none. */
+  readonly warnings?: readonly string[];
 };
 
 /** How much work the runs of one scenario did, as medians and percentages. */
@@ -138,6 +140,7 @@ type Sum = {
     mismatches: number;
     steps: number;
     matched: Map<string, number>;
+    warnings?: readonly string[];
   } | null;
   counts: Map<string, Tally>;
   effective: Tally;
@@ -341,6 +344,7 @@ function addSpecification(sum: Sum, line: RunLine): void {
   sum.specification ??= { module: found.module, runs: 0, mismatches: 0, steps: 0, matched: new Map() };
   const all = sum.specification;
   all.runs++;
+  if (found.warnings !== undefined) all.warnings = [...new Set([...(all.warnings ?? []), ...found.warnings])].sort();
   if (found.verdict === "invalid") all.mismatches++;
   all.steps += found.steps;
   for (const [action, count] of Object.entries(found.matched))

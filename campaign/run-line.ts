@@ -103,6 +103,7 @@ const lineSchema = z.looseObject({
       verdict: z.enum(["valid", "invalid", "unknown"]),
       steps: count,
       matched: counts,
+      warnings: z.array(z.string()).optional(),
     })
     .optional(),
   node: z.string().optional(),

@@ -23,7 +23,7 @@ export function writeOut(file: string, text: string): void {
   try {
     // A pipe, a device or a link is written where it is.
     if (old?.isFile() !== true || fs.lstatSync(file).isSymbolicLink()) fs.writeFileSync(file, text);
-    else replace(file, text, old.mode);
+    else replaceFile(file, text, old.mode);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const reason = code === "EISDIR" ? "it is a folder" : (code ?? String(error));
@@ -36,10 +36,12 @@ function isRecord(file: string): boolean {
   return RECORDS.has(path.basename(file)) && (isBeside(CAMPAIGN_FILES.config) || isBeside(FAILURE_FILES.repro));
 }
 
-function replace(file: string, text: string, mode: number): void {
+/** Replaces a file atomically. */
+export function replaceFile(file: string, text: string | Uint8Array, mode: number): void {
   const part = `${file}.${process.pid}.part`;
   try {
-    fs.writeFileSync(part, text, { mode });
+    fs.writeFileSync(part, text, { mode, flush: true });
+    fs.chmodSync(part, mode); // the umask applies to a new file
     fs.renameSync(part, file);
   } catch (error) {
     fs.rmSync(part, { force: true });

@@ -23,6 +23,8 @@ import {
   TlaError,
   type TraceMismatch,
   type TraceModel,
+  type TranslationStatus,
+  translationWarnings,
   type Validation,
 } from "../tla/index.ts";
 import {
@@ -70,22 +72,27 @@ export function specificationModel(specification: Specification, context: Scenar
   const load = (name: string): string | undefined => moduleText(folder, name);
   const { module, mapping } = specification;
   const config = specification.config(context);
+  const algorithms: TranslationStatus[] = [];
   try {
     if (!isIncluded(specification)) demandModelInput({ mapping, config });
-    const trace = createTraceModel({ load, spec: module, config }, mapping);
+    const trace = createTraceModel(
+      { load, spec: module, config, onAlgorithm: (status) => algorithms.push(status) },
+      mapping,
+    );
     if (trace.model.config.properties.length > 0)
       throw new UsageError(
         "its configuration has a PROPERTY, but runs are validated only against actions and invariants. Remove it here, and check it with seedbed tla check.",
       );
     return trace;
   } catch (error) {
-    throw asSpecificationError(specification, error);
+    throw asSpecificationError(specification, error, translationWarnings(algorithms));
   }
 }
 
 /** Any other error is a bug in Seedbed, and stays as it is. */
-function asSpecificationError(specification: Specification, error: unknown): unknown {
-  if (error instanceof TlaError) return new SpecificationError(specification, describeError(error));
+function asSpecificationError(specification: Specification, error: unknown, warnings: readonly string[]): unknown {
+  if (error instanceof TlaError)
+    return new SpecificationError(specification, [describeError(error), ...warnings].join("\nwarning: "));
   return error instanceof UsageError ? new SpecificationError(specification, error.message) : error;
 }
 
@@ -104,6 +111,7 @@ export function validateRun(
   const hash = hashSpecification({ specification });
   const isOwn = hash !== undefined;
   const behaviours: Behaviour[] = [];
+  const warnings: string[] = [];
   let stop: (Moment & { readonly behaviour: Behaviour }) | null = null;
   // An error of ours must not be thrown into the system, which would be blamed for it.
   let failure: unknown;
@@ -111,6 +119,7 @@ export function validateRun(
   const flushes: (() => void)[] = [];
   for (const part of specifications) {
     const model = specificationModel(part, context);
+    if (isOwn) warnings.push(...model.model.warnings);
     const byLabel = new Map<string | undefined, Behaviour>();
     const start = (label: string | undefined): Behaviour => {
       const behaviour = { specification: part, label, validation: startValidation(model) };
@@ -127,7 +136,7 @@ export function validateRun(
         if (isOwn) demandObservation(observation);
         if (behaviour.validation.observe(observation)) return;
       } catch (error) {
-        failure = asSpecificationError(part, error);
+        failure = asSpecificationError(part, error, warnings);
       }
       const { world } = control;
       stop = { timeUs: control.nowUs, event: world.eventCount, behaviour };
@@ -152,7 +161,14 @@ export function validateRun(
     const module = specifications.map((part) => part.module).join(" + ");
     const counts = countSteps(behaviours, specification);
     const verdict = last?.verdict ?? (isOwn && counts.steps === 0 ? "unknown" : "valid");
-    return { module, verdict, ...counts, mismatch, ...(isOwn ? { hash } : {}) };
+    return {
+      module,
+      verdict,
+      ...counts,
+      mismatch,
+      ...(isOwn ? { hash } : {}),
+      ...(warnings.length > 0 ? { warnings } : {}),
+    };
   };
   return {
     result,

@@ -32,6 +32,8 @@ export type ValidationResult = {
   readonly mismatch: ValidationMismatch | null;
   /** A hash of the project's own modules; absent for an included specification. */
   readonly hash?: string;
+  /** Caveats about the project's own modules, such as an outdated PlusCal translation; absent if there are none. */
+  readonly warnings?: readonly string[];
 };
 
 export type ValidationMismatch = {

@@ -23,7 +23,7 @@ export type DecodeOptions = {
   readonly escapesInvalidBytes?: boolean;
 };
 
-type Encoding = "utf-8" | "utf-16le" | "utf-16be";
+export type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 
 const MARK_BYTES_MAX = 4;
 const LONE_SURROGATE = /[\uD800-\uDFFF]/u;
@@ -76,7 +76,7 @@ function* wholeCharacters(
   if (rest.length > 0) yield { bytes: rest, encoding };
 }
 
-function encodingOf(head: Buffer): Encoding {
+export function encodingOf(head: Buffer): Encoding {
   const mark = head.toString("hex", 0, MARK_BYTES_MAX);
   if (mark === "fffe0000" || mark === "0000feff") throw new EncodingError(1, "UTF-32");
   if (mark.startsWith("fffe")) return "utf-16le";

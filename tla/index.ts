@@ -1,4 +1,5 @@
 /** The TLA+ engine: checks specifications with TLC's semantics, and recorded runs against them. */
+export type { AlgorithmStep } from "./checker/algorithm-steps.ts";
 export {
   type ActionCoverage,
   type CheckOptions,
@@ -11,6 +12,7 @@ export {
   type Counterexample,
   counterexampleToItf,
   showCounterexample,
+  showSteps,
   type TraceState,
 } from "./checker/counterexample.ts";
 export type { Budget, Progress, ViolationKind } from "./checker/explore.ts";
@@ -28,6 +30,8 @@ export {
 } from "./errors.ts";
 export type { Surroundings } from "./eval/machine.ts";
 export type { ModelSource } from "./eval/model.ts";
+export { type TranslationStatus, translationWarnings } from "./pluscal/read.ts";
+export { type TranslatedModule, translatePlusCal } from "./pluscal/write.ts";
 export { type Config, parseConfig } from "./syntax/config.ts";
 export { parseModules } from "./syntax/parse-module.ts";
 export { type Behaviour, behaviourOf } from "./trace/behaviour.ts";

@@ -124,7 +124,15 @@ const summary = z
     states: z.array(z.tuple([count, count, count])).optional(),
     aimed: aimedCoverageSchema.optional(),
     counts,
-    specification: z.looseObject({ module: z.string(), verdict, steps: count, matched: counts }).optional(),
+    specification: z
+      .looseObject({
+        module: z.string(),
+        verdict,
+        steps: count,
+        matched: counts,
+        warnings: z.array(z.string()).optional(),
+      })
+      .optional(),
     programs: hashes.optional(),
   })
   .refine((run) => run.verdict !== "held" || run.properties.every((property) => property.verdict !== "invalid"));

@@ -26,6 +26,9 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
     return ours.told.stopped === INTERRUPTED ? EXIT.interrupted : EXIT.unknown;
   }
   if (!fs.existsSync(jar)) throw new UsageError(`TLA2TOOLS_JAR: there is no file ${quoted(jar)}.`);
+  const untranslated = ours.told.pluscal?.find(({ translation }) => translation === "missing");
+  if (untranslated !== undefined)
+    throw new UsageError(`TLC does not read PlusCal. Run "seedbed tla translate" on ${untranslated.module}.tla first.`);
   if (ours.told.stopped !== undefined) {
     for (const line of reportLines(reported, terminal.style)) terminal.err(`${line}\n`);
     terminal.err("seedbed: TLC was not run: Seedbed's own check did not finish.\n");

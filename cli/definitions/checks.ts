@@ -33,6 +33,13 @@ const TLA_COMMANDS = [
     run: async (args) => (await import("../commands/tla-check.ts")).tlaCheckCommand(args),
   }),
   command({
+    name: "translate",
+    summary: "write the TLA+ translation of a PlusCal algorithm into its module",
+    positionals: SPEC,
+    flags: { check: toggle("write nothing; exit with 1 if the translation is missing or out of date"), ...OUTPUT },
+    run: async (args) => (await import("../commands/tla-translate.ts")).tlaTranslateCommand(args),
+  }),
+  command({
     name: "coverage",
     summary: "count how often model checking takes each action",
     positionals: SPEC,

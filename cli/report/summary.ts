@@ -55,8 +55,8 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
 export function concerns(report: CampaignReport, style: ChalkInstance, isVerbose: boolean): string[] {
   return [
     ...untestedLines(report.scenarios).map((line) => style.yellow(line)),
-    ...report.scenarios.flatMap(({ name, marks }) =>
-      limitWarnings(marks).map((line) => style.yellow(`${name}: ${line}`)),
+    ...report.scenarios.flatMap(({ name, marks, specification }) =>
+      [...limitWarnings(marks), ...(specification?.warnings ?? [])].map((line) => style.yellow(`${name}: ${line}`)),
     ),
     ...(isVerbose ? unreachedLines(report) : unreachedCount(report)).map((line) => style.yellow(line)),
     ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style)),

@@ -1,12 +1,14 @@
 import { linearizable, listenTo, scenario } from "seedbed";
 import { backup, client, primary } from "./register.js";
 
+/** @type {import("seedbed").Specification} */
 const specification = {
   folder: "./specs",
   module: "Backup",
-  config: () => "CONSTANT Max = 1000 INIT Init NEXT Next INVARIANT AcknowledgedIsCopied",
+  config: () => "CONSTANT Max = 1000 SPECIFICATION Spec INVARIANT AcknowledgedIsCopied",
   mapping: {
     unobserved: "unchanged",
+    ghosts: ["pc"],
     events: {
       write: { kind: "action", action: "Write" },
       copy: { kind: "action", action: "Copy" },
@@ -16,11 +18,12 @@ const specification = {
   observe: (control, _context, report) => {
     const variables = ["written", "copied", "acknowledged"];
     report({ event: "init", changes: variables.map((variable) => ({ variable, value: 0 })) });
-    const step = (event, variable, value) => report({ event, args: [value], changes: [{ variable, value }] });
+    const step = (event, variable, { version, latest }) =>
+      report({ event, args: [version], changes: [{ variable, value: latest }] });
     listenTo(control, {
-      write: ({ version }) => step("write", "written", version),
-      copy: ({ version }) => step("copy", "copied", version),
-      acknowledge: ({ version }) => step("acknowledge", "acknowledged", version),
+      write: (record) => step("write", "written", record),
+      copy: (record) => step("copy", "copied", record),
+      acknowledge: (record) => step("acknowledge", "acknowledged", record),
     });
   },
 };

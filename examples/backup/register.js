@@ -11,14 +11,12 @@ export function primary(host) {
     if (type === "read") socket.send(from, { type: "done", value: acknowledged.value });
     if (type === "write") {
       written++;
-      host.observe("write", () => ({ version: written }));
+      host.observe("write", () => ({ version: written, latest: written }));
       socket.send(BACKUP, { type: "copy", value, version: written, client: from });
     }
     if (type === "copied") {
-      if (version > acknowledged.version) {
-        acknowledged = { version, value };
-        host.observe("acknowledge", () => ({ version }));
-      }
+      if (version > acknowledged.version) acknowledged = { version, value };
+      host.observe("acknowledge", () => ({ version, latest: acknowledged.version }));
       socket.send(client, { type: "done", value });
     }
   };
@@ -28,10 +26,8 @@ export function primary(host) {
 export function backup(host) {
   let stored = { version: 0, value: null };
   const onMessage = ({ value, version, client }, from) => {
-    if (version !== stored.version) {
-      stored = { version, value };
-      host.observe("copy", () => ({ version }));
-    }
+    if (version !== stored.version) stored = { version, value };
+    host.observe("copy", () => ({ version, latest: stored.version }));
     socket.send(from, { type: "copied", value, version, client });
   };
   const socket = host.net.open({ port: BACKUP.port, codec: jsonCodec(), onMessage });

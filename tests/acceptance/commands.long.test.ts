@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { blocksOf, commandsOf, pageNames, readPage, repository } from "../docs/pages.ts";
+import { blocksOf, commandsOf, exampleFiles, pageNames, readPage, repository } from "../docs/pages.ts";
 import { Project } from "./project.ts";
 
 const project = Project.create();
@@ -14,6 +14,8 @@ function workingFolder(name: string, page: string): Project {
   const folder = project.at(path.basename(name, ".md"));
   for (const shipped of ["docs", "tla"])
     fs.symlinkSync(path.join(project.folder, "node_modules/seedbed", shipped), path.join(folder.folder, shipped));
+  const example = /^cp -r node_modules\/seedbed\/examples\/(\w+) \. && cd \1$/m.exec(page)?.[1];
+  if (example !== undefined) folder.write(exampleFiles(example));
   for (const { info, text } of blocksOf(page)) {
     const file = /^(?:ts|json) (\S+)$/.exec(info)?.[1];
     if (file !== undefined) folder.write({ [file]: text });

@@ -61,10 +61,7 @@ test("the specification of examples/backup finds its bug, and the fix holds", as
   expect(output).toMatch(/\(event (\d+)\) the step "copy".*\n\s+event \1 /);
   const module = folder.read("specs/Backup.tla");
   folder.write({
-    "specs/Backup.tla": module
-      .replace("v > copied", "v # copied")
-      .replace("acknowledged <= copied", "TRUE")
-      .replace("v <= copied", "TRUE"),
+    "specs/Backup.tla": module.replace("self > copied", "self # copied").replace("acknowledged <= copied", "TRUE"),
   });
   expect(await folder.expect(/seedbed replay .*/.exec(output)![0])).toContain("the specification has changed");
   folder.write({
@@ -73,6 +70,10 @@ test("the specification of examples/backup finds its bug, and the fix holds", as
   });
   const { stdout } = await project.run("seedbed campaign fixed/backup.scenario.js --seeds 1..3 -j 1 --json");
   expect(JSON.parse(stdout)).toMatchObject({ verdict: "held", scenarios: [{ specification: { runs: 3 } }] });
+  await folder.expect("seedbed tla translate specs/Backup");
+  folder.write({ "specs/Backup.tla": folder.read("specs/Backup.tla").replace("copied := self", "copied := 0") });
+  for (const command of ["campaign", "run", "tla validate"])
+    expect(await seedbed(`${command} fixed/backup.scenario.js --seed 1`)).toContain("Backup is out of date");
   await folder.expect("rm -r specs");
   expect(await seedbed("campaign fixed/backup.scenario.js --seeds 50", 64)).toContain("there is no folder");
 });

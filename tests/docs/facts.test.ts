@@ -11,7 +11,7 @@ import { kv } from "../../scenarios/kv/kv.ts";
 import { main } from "../../cli/program.ts";
 import { COMMANDS, FLAGS } from "../../cli/words.ts";
 import { OPERATIONS } from "../../sim/disk/service-queue.ts";
-import { pageNames, readPage, repository } from "./pages.ts";
+import { blocksOf, pageNames, readPage, repository } from "./pages.ts";
 
 test("every link of every page leads to a file", () => {
   const broken = pageNames().flatMap((name) =>
@@ -91,6 +91,12 @@ test("each message of troubleshooting.md has all its fixed parts in one source f
 
 test("the tutorial lists the server of examples/bank", () => {
   expect(readPage("docs/start/tutorial-service.md")).toContain(readPage("examples/bank/server.js"));
+});
+
+test("the PlusCal tutorial quotes the files of examples/backup", () => {
+  const quotes = blocksOf(readPage("docs/start/tutorial-pluscal.md")).filter(({ info }) => info.includes("."));
+  expect(quotes).toHaveLength(4);
+  for (const { info, text } of quotes) expect(readPage(`examples/backup/${info.split(" ")[1]}`)).toContain(text);
 });
 
 test("cli.md has a row for every exit code", () => {

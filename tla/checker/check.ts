@@ -36,6 +36,7 @@ export type CheckOptions = {
   /** Keep searching after a violation, to count all states and violations. */
   readonly continueAfterViolation?: boolean | undefined;
   readonly surroundings?: Partial<Surroundings> | undefined;
+  readonly onAlgorithm?: ModelSource["onAlgorithm"];
 };
 
 export type CheckVerdict = "held" | "failed" | "unknown";

@@ -4,6 +4,7 @@ import type { ActionLabel } from "../eval/compiler.ts";
 import type { Formula, Model } from "../eval/model.ts";
 import { showValue } from "../values/print.ts";
 import type { Value } from "../values/types.ts";
+import { type AlgorithmStep, algorithmSteps } from "./algorithm-steps.ts";
 import { inStep } from "./checks.ts";
 import { asTlaError, type Exploration, type Violation } from "./explore.ts";
 import type { Lasso } from "./liveness.ts";
@@ -20,6 +21,8 @@ export type Counterexample = {
   readonly aliases: readonly (readonly (readonly [string, Value])[])[] | undefined;
   /** A caveat, such as why ALIAS could not be evaluated. */
   readonly note?: string | undefined;
+  /** The steps in the terms of a PlusCal algorithm, if it took them. Absent with an ALIAS. */
+  readonly steps?: readonly AlgorithmStep[] | undefined;
 };
 
 export function counterexampleOf(exploration: Exploration, violation: Violation): Counterexample {
@@ -28,7 +31,7 @@ export function counterexampleOf(exploration: Exploration, violation: Violation)
   for (let index = violation.at; index !== -1; index = store.parents[index]!) path.unshift(stateAt(exploration, index));
   if (violation.last !== undefined)
     path.push(traceState(model, violation.last!.codes, path.length === 0 ? -1 : violation.last!.label));
-  return finish(exploration, path, undefined);
+  return finish(exploration, path, undefined, violation.error?.message);
 }
 
 export function counterexampleOfLasso(exploration: Exploration, lasso: Lasso): Counterexample {
@@ -75,11 +78,16 @@ function labelBetween(exploration: Exploration, from: number, to: number): Actio
   return found < 0 ? undefined : model.labels[found];
 }
 
-function finish(exploration: Exploration, states: readonly TraceState[], loopsTo: number | undefined): Counterexample {
+function finish(
+  exploration: Exploration,
+  states: readonly TraceState[],
+  loopsTo: number | undefined,
+  failure?: string,
+): Counterexample {
   const { model, checks } = exploration;
   const { alias } = checks;
   const plain = { variables: model.variables, states, loopsTo, aliases: undefined };
-  if (alias === undefined) return plain;
+  if (alias === undefined) return { ...plain, steps: algorithmSteps(model, states, failure) };
   try {
     return { ...plain, aliases: states.map((_state, i) => aliasOf(model, alias, states, i, loopsTo)) };
   } catch (error) {
@@ -109,7 +117,7 @@ function aliasOf(
 
 /** Formats a counterexample as TLC does. */
 export function showCounterexample(counterexample: Counterexample): string {
-  const { states, variables, aliases, loopsTo } = counterexample;
+  const { states, variables, aliases } = counterexample;
   const blocks = states.map((state, i) => {
     const title =
       state.action === undefined
@@ -121,13 +129,28 @@ export function showCounterexample(counterexample: Counterexample): string {
     const lines = pairs.map(([name, value]) => `${pairs.length > 1 ? "/\\ " : ""}${name} = ${showValue(value)}`);
     return [`State ${i + 1}: ${title}`, ...lines].join("\n");
   });
-  if (loopsTo !== undefined) {
-    blocks.push(
-      loopsTo === states.length - 1 ? `State ${states.length + 1}: Stuttering` : `Back to state ${loopsTo + 1}`,
-    );
-  }
+  blocks.push(...loopLines(counterexample));
   if (counterexample.note !== undefined) blocks.push(counterexample.note);
   return blocks.join("\n\n");
+}
+
+function loopLines({ states, loopsTo }: Counterexample): string[] {
+  if (loopsTo === undefined) return [];
+  return [loopsTo === states.length - 1 ? `State ${states.length + 1}: Stuttering` : `Back to state ${loopsTo + 1}`];
+}
+
+/** Formats the first state and the steps of a PlusCal algorithm; undefined if the counterexample has none. */
+export function showSteps(counterexample: Counterexample): string | undefined {
+  const { states, variables, steps } = counterexample;
+  if (steps === undefined) return undefined;
+  const initial = variables.map((name, at) => `    ${name} = ${showValue(states[0]!.values[at]!)}`);
+  const lines = steps.flatMap(({ process, self, procedure, label, module, line, changes }, i) => {
+    const actor = process === null ? "" : `process ${process} = ${self} at `;
+    const title = `${actor}${label}${procedure === null ? "" : ` in ${procedure}`}, line ${line} of module ${module}`;
+    if (changes === null) return `Failed step: ${title}`;
+    return [`State ${i + 2}: ${title}`, ...Object.entries(changes).map((change) => `    ${change.join(" := ")}`)];
+  });
+  return ["State 1: initial", ...initial, ...lines, ...loopLines(counterexample)].join("\n");
 }
 
 /** A value in Apalache's Informal Trace Format, which allows no JSON numbers and reserves keys that begin with "#". */

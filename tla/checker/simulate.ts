@@ -8,6 +8,7 @@ import { drawBelow, undo } from "../eval/machine.ts";
 import { createModel, type Generator, type Model, type ModelSource } from "../eval/model.ts";
 import type { Value } from "../values/types.ts";
 import { type Checks, createChecks, demandBehaviour, failedAssumption, inState, inStep } from "./checks.ts";
+import { algorithmSteps } from "./algorithm-steps.ts";
 import type { Counterexample, TraceState } from "./counterexample.ts";
 import { asTlaError, EXIT_REQUESTED, type ViolationKind } from "./explore.ts";
 
@@ -61,7 +62,10 @@ export function simulateSpecification(options: SimulationOptions): SimulationRes
       return {
         verdict: "failed",
         ...progress,
-        violation: { ...problem, counterexample: toCounterexample(model, walk) },
+        violation: {
+          ...problem,
+          counterexample: toCounterexample(model, walk, problem.kind === "evaluation" ? problem.name : undefined),
+        },
         notChecked,
         warnings,
       };
@@ -74,8 +78,14 @@ export function simulateSpecification(options: SimulationOptions): SimulationRes
   return { verdict: "unknown", ...progress, violation: undefined, notChecked, warnings };
 }
 
-function toCounterexample(model: Model, states: readonly TraceState[]): Counterexample {
-  return { variables: model.variables, states, loopsTo: undefined, aliases: undefined };
+function toCounterexample(model: Model, states: readonly TraceState[], failure?: string): Counterexample {
+  return {
+    variables: model.variables,
+    states,
+    loopsTo: undefined,
+    aliases: undefined,
+    steps: algorithmSteps(model, states, failure),
+  };
 }
 
 function brokenAssumption(model: Model): Problem | undefined {

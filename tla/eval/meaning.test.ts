@@ -126,20 +126,6 @@ describe("the configuration", () => {
       "everything: no state satisfies the initial predicate, so there is no state, step or behaviour to check",
     ]);
   });
-
-  it("PlusCal without its translation is named as that", () => {
-    const text = "(* --algorithm Foo\nvariables x = 0;\nbegin A: x := x + 1;\nend algorithm; *)";
-    expect(refusal(text, "SPECIFICATION Spec", "")).toMatch(
-      /Spec is not defined: module M holds a PlusCal algorithm without its translation/,
-    );
-    expect(
-      refusal(
-        `${text}\n\\* BEGIN TRANSLATION\n${counter}\nSpec == Init /\\ [][Next]_x\n\\* END TRANSLATION`,
-        "SPECIFICATION Spec",
-        "",
-      ),
-    ).toBe("held");
-  });
 });
 
 describe("values of different kinds", () => {

@@ -8,7 +8,7 @@
  */
 import { describeSpan, type Span, TlaError } from "../errors.ts";
 import type { Bound, Module, Node, Pattern, Unit } from "../syntax/ast.ts";
-import { childrenOf } from "../syntax/walk.ts";
+import { childrenOf, namesOf } from "../syntax/walk.ts";
 
 /** What the module gets from elsewhere. */
 export type Surrounding = {
@@ -46,23 +46,6 @@ export function demandMeaning(module: Module, surrounding: Surrounding): void {
 function demandDefined({ recursive }: Names, outer: ReadonlyMap<string, Span> = new Map()): void {
   for (const [name, span] of recursive)
     if (!outer.has(name)) throw new TlaError("resolve", `${name} is declared RECURSIVE, but is not defined`, span);
-}
-
-function namesOf(unit: Unit): readonly string[] {
-  switch (unit.kind) {
-    case "constants":
-      return unit.params.map(({ name }) => name);
-    case "variables":
-      return unit.names;
-    case "assume":
-    case "instance":
-      return unit.name === undefined ? [] : [unit.name];
-    case "operator":
-    case "function":
-      return [unit.name];
-    default:
-      return [];
-  }
 }
 
 function visitUnit(names: Names, unit: Unit): void {

@@ -2,6 +2,8 @@
  * A model: a specification with a configuration, resolved and compiled, ready to be checked or to validate traces.
  */
 import { type Span, TlaError } from "../errors.ts";
+import { DEFAULT_VALUE } from "../pluscal/actions.ts";
+import { type TranslationStatus, translationWarnings } from "../pluscal/read.ts";
 import { type Config, type ConfigValue, type NamedSetting, parseConfig } from "../syntax/config.ts";
 import type { Node } from "../syntax/ast.ts";
 import type { Value } from "../values/types.ts";
@@ -41,6 +43,8 @@ export type ModelSource = {
   readonly config: string;
   readonly configName?: string | undefined;
   readonly surroundings?: Partial<Surroundings> | undefined;
+  /** Called for each module with a PlusCal algorithm, as soon as it is read. */
+  readonly onAlgorithm?: ((status: TranslationStatus) => void) | undefined;
 };
 
 /** Loads, resolves and configures. Throws TlaError (syntax, resolve or config). */
@@ -52,7 +56,7 @@ export function createModel(source: ModelSource): Model {
     environment: {},
     ...source.surroundings,
   });
-  const library = createLibrary(source.load);
+  const library = createLibrary(source.load, source.onAlgorithm);
   const scope = loadRoot(library, source.spec);
   internStrings(machine, config, library);
   const compiler: Compiler = { m: machine, library, labels: [] };
@@ -80,7 +84,7 @@ function internStrings({ u }: Machine, config: Config, library: Library): void {
 }
 
 function configure(config: Config, library: Library, scope: Scope, m: Machine): string[] {
-  const warnings: string[] = [];
+  const warnings = translationWarnings(library.algorithms.map(({ status }) => status));
   for (const setting of config.constants) {
     const targets = findTargets(library, scope, setting.name, setting.inModule);
     if (targets.length === 0) {
@@ -101,10 +105,13 @@ function configure(config: Config, library: Library, scope: Scope, m: Machine): 
   }
   for (const entity of scope.names.values()) {
     if (entity.kind === "constant" && entity.value === undefined && entity.override === undefined) {
-      throw new TlaError(
-        "config",
-        `the constant ${entity.name} of module ${entity.module} has no value: the configuration must give it one`,
-      );
+      // The official translator writes this model value into the configuration.
+      if (entity.name === DEFAULT_VALUE) entity.value = m.u.model(DEFAULT_VALUE);
+      else
+        throw new TlaError(
+          "config",
+          `the constant ${entity.name} of module ${entity.module} has no value: the configuration must give it one`,
+        );
     }
   }
   return warnings;
@@ -147,20 +154,9 @@ function requireEntity(scope: Scope, setting: NamedSetting): Entity {
   return entity;
 }
 
-function requireNamed(model: Model, setting: NamedSetting): Entity {
-  if (lookup(model.scope, setting.name) === undefined && model.compiler.library.untranslated.has(model.name))
-    throw new TlaError(
-      "config",
-      `${setting.name} is not defined: module ${model.name} holds a PlusCal algorithm without its translation, and only the ` +
-        "translation is checked. Translate it with the TLA+ tools (pcal.trans, or Parse Module in their editors)",
-      setting.span,
-    );
-  return requireEntity(model.scope, setting);
-}
-
 /** The definition a setting of the configuration names. */
 export function requireDefinition(model: Model, setting: NamedSetting): DefinitionEntity {
-  const entity = requireNamed(model, setting);
+  const entity = requireEntity(model.scope, setting);
   if (entity.kind !== "definition") throw new TlaError("config", `${setting.name} is not a definition`, setting.span);
   if (entity.params.length > 0)
     throw new TlaError("config", `${setting.name} takes arguments, so it cannot be used here`, setting.span);
@@ -189,7 +185,7 @@ export function predicateOf(formula: Formula): Predicate {
 }
 
 export function settingPredicate(model: Model, setting: NamedSetting): Predicate {
-  const entity = requireNamed(model, setting);
+  const entity = requireEntity(model.scope, setting);
   if (entity.kind === "definition" && entity.params.length === 0 && entity.value === undefined)
     return predicateOf(definedFormula(model, entity));
   const node: Node = { kind: "apply", prefix: [], name: setting.name, args: [], span: setting.span };

@@ -8,8 +8,8 @@
 import { type Span, TlaError } from "../errors.ts";
 import { builtinModules, standardModules } from "../modules/builtin.ts";
 import { missingModules } from "../modules/missing.ts";
+import { type LoadedAlgorithm, readSource, type SourceFile, type TranslationStatus } from "../pluscal/read.ts";
 import type { InstanceUnit, Module, Node, Param, Unit } from "../syntax/ast.ts";
-import { type ParsedFile, parseFile } from "../syntax/parse-module.ts";
 import { demandLevels } from "./level-rules.ts";
 import { demandMeaning, type Surrounding } from "./meaning.ts";
 import {
@@ -59,15 +59,18 @@ export type Library = {
   readonly strings: string[];
   /** The modules being loaded, outermost first. */
   readonly loading: string[];
-  /** Modules that hold a PlusCal algorithm without its translation. */
-  readonly untranslated: Set<string>;
+  readonly algorithms: LoadedAlgorithm[];
+  readonly onAlgorithm: ((status: TranslationStatus) => void) | undefined;
   /**
    * Library modules declare nothing, so all modules share their definitions (and what the configuration makes of them).
    */
   readonly shared: Context;
 };
 
-export function createLibrary(load: (name: string) => string | undefined): Library {
+export function createLibrary(
+  load: (name: string) => string | undefined,
+  onAlgorithm?: Library["onAlgorithm"],
+): Library {
   return {
     load,
     modules: new Map(),
@@ -79,7 +82,8 @@ export function createLibrary(load: (name: string) => string | undefined): Libra
     stringsOf: new Map(),
     strings: [],
     loading: [],
-    untranslated: new Set(),
+    algorithms: [],
+    onAlgorithm,
     virtualCount: 0,
     shared: rootContext(),
   };
@@ -117,7 +121,10 @@ function findModule(
     throw new TlaError("resolve", `module ${name} cannot be found${hint}`, at);
   }
   const file = parsed(text, name);
-  if (hasUntranslated(text)) library.untranslated.add(name);
+  if (file.algorithm !== undefined) {
+    library.algorithms.push(file.algorithm);
+    library.onAlgorithm?.(file.algorithm.status);
+  }
   if (own !== undefined) for (const word of file.words) library.words.push(word);
   for (const module of file.modules) if (!library.modules.has(module.name)) library.modules.set(module.name, module);
   library.stringsOf.set(name, own === undefined ? [] : file.strings);
@@ -128,15 +135,11 @@ function findModule(
 }
 
 /** The latest text of each module name and its syntax tree, which nothing changes. Every validated run loads the same. */
-const files = new Map<string, { readonly text: string; readonly file: ParsedFile }>();
+const files = new Map<string, { readonly text: string; readonly file: SourceFile }>();
 
-function parsed(text: string, name: string): ParsedFile {
-  if (files.get(name)?.text !== text) files.set(name, { text, file: parseFile(text, name) });
+function parsed(text: string, name: string): SourceFile {
+  if (files.get(name)?.text !== text) files.set(name, { text, file: readSource(text, name) });
   return files.get(name)!.file;
-}
-
-function hasUntranslated(text: string): boolean {
-  return /--(?:fair\s+)?algorithm\b/.test(text) && !/\\\*+\s*BEGIN TRANSLATION/.test(text);
 }
 
 function moduleScope(

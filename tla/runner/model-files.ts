@@ -32,12 +32,19 @@ export type ModelArguments = {
   readonly library: readonly string[];
 };
 
+/** Reads the module at a path, whose extension is optional. Throws UsageError. */
+export function findModule(
+  given: string,
+): Pick<ModelFiles, "spec" | "specFile"> & { readonly stem: string; readonly text: string } {
+  const hasExtension = extensionOf(given) === ".tla";
+  const stem = hasExtension ? given.slice(0, -".tla".length) : given;
+  const specFile = hasExtension ? given : (findWithExtension(stem, ".tla") ?? `${stem}.tla`);
+  return { spec: path.basename(stem), specFile, stem, text: readSource(specFile, MODULE_BYTES_MAX) };
+}
+
 /** Throws UsageError for what is missing or cannot be read. */
 export function findModel(args: ModelArguments): ModelFiles {
-  const hasExtension = extensionOf(args.spec) === ".tla";
-  const stem = hasExtension ? args.spec.slice(0, -".tla".length) : args.spec;
-  const specFile = hasExtension ? args.spec : (findWithExtension(stem, ".tla") ?? `${stem}.tla`);
-  readSource(specFile, MODULE_BYTES_MAX);
+  const { spec, specFile, stem } = findModule(args.spec);
   const configFile = args.config ?? findWithExtension(stem, ".cfg") ?? `${stem}.cfg`;
   if (args.config === undefined && !fs.existsSync(configFile))
     throw new UsageError(
@@ -49,7 +56,7 @@ export function findModel(args: ModelArguments): ModelFiles {
   return {
     specFile,
     configFile,
-    spec: path.basename(stem),
+    spec,
     config: readSource(configFile, CONFIG_BYTES_MAX),
     folders: [path.dirname(specFile), ...args.library],
   };

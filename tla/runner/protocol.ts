@@ -1,6 +1,6 @@
 /** What the command and the thread that runs the engine say to each other: plain data only. */
 import { MIB } from "../../runtime/text-file.ts";
-import type { ActionCoverage, Progress, ViolationKind } from "../index.ts";
+import type { ActionCoverage, AlgorithmStep, Progress, TranslationStatus, ViolationKind } from "../index.ts";
 
 export type CheckMode = {
   readonly kind: "check";
@@ -45,6 +45,9 @@ export type ViolationReport = {
   /** Its number of states. */
   readonly states: number | undefined;
   readonly itf: unknown;
+  /** The behaviour in the terms of a PlusCal algorithm, as data and as text. */
+  readonly steps?: readonly AlgorithmStep[] | undefined;
+  readonly stepsText?: string | undefined;
 };
 /** What is checked under which constants: a verdict means nothing without them. */
 export type Scope = {
@@ -64,6 +67,7 @@ export type EngineReport = {
   readonly violations: readonly ViolationReport[];
   readonly coverage: readonly ActionCoverage[];
   readonly scope: Scope;
+  readonly pluscal?: readonly TranslationStatus[];
 };
 
 export type FromEngine =

@@ -17,8 +17,11 @@ import {
   type FoundViolation,
   isStackOverflow,
   showCounterexample,
+  showSteps,
   simulateSpecification,
   TlaError,
+  type TranslationStatus,
+  translationWarnings,
 } from "../index.ts";
 import { readDataFile } from "./data-file.ts";
 import { moduleLoader } from "./model-files.ts";
@@ -42,7 +45,9 @@ const PRINT_BACKLOG_MAX = 1_000_000;
 const say = (message: FromEngine): void => parentPort!.postMessage(message);
 const job = workerData as Job;
 const startedMs = performance.now();
+const algorithms = new Map<string, TranslationStatus>();
 const source = {
+  onAlgorithm: (status: TranslationStatus) => void algorithms.set(status.module, status),
   load: moduleLoader(job),
   spec: job.spec,
   config: job.config,
@@ -62,14 +67,18 @@ say({ type: "started" });
 try {
   checkNames(source);
   const told = job.mode.kind === "check" ? check(job.mode) : simulate(job.mode);
-  say({ type: "done", told });
+  say({ type: "done", told: { ...told, pluscal: [...algorithms.values()] } });
 } catch (error) {
   if (isStackOverflow(error))
     say({
       type: "unusable",
       message: `${job.spec}: a definition, or an expression in it, is nested or recurses too deep`,
     });
-  else if (error instanceof TlaError) say({ type: "unusable", message: describeError(error) });
+  else if (error instanceof TlaError)
+    say({
+      type: "unusable",
+      message: [describeError(error), ...translationWarnings(algorithms.values())].join("\nwarning: "),
+    });
   else if (error instanceof UsageError) say({ type: "unusable", message: error.message });
   else throw error;
 }
@@ -115,13 +124,17 @@ function plain({ kind, name, message, count, span, counterexample }: FoundViolat
   return { kind, name, message, place, count, ...behaviour(counterexample) };
 }
 
-function behaviour(counterexample: Counterexample | undefined): Pick<ViolationReport, "trace" | "states" | "itf"> {
+function behaviour(
+  counterexample: Counterexample | undefined,
+): Pick<ViolationReport, "trace" | "states" | "itf" | "steps" | "stepsText"> {
   if (counterexample === undefined || counterexample.states.length === 0)
     return { trace: undefined, states: undefined, itf: undefined };
   return {
     trace: showCounterexample(counterexample),
     states: counterexample.states.length,
     itf: counterexampleToItf(counterexample),
+    steps: counterexample.steps,
+    stepsText: showSteps(counterexample),
   };
 }
 

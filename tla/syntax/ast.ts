@@ -45,6 +45,7 @@ type Shape =
   | { readonly kind: "forall" | "exists"; readonly bounds: readonly Bound[]; readonly body: Node }
   | {
       readonly kind: "unboundedQuantifier" | "temporalQuantifier";
+      readonly symbol?: string;
       readonly names: readonly string[];
       readonly body: Node;
     }

@@ -97,18 +97,27 @@ export function tokenize(text: string, module: string, kind: "module" | "config"
     tokens.push(token);
     if (token.kind === "end" && --depth === 0) skipToModule(cursor);
   }
-  const { line, column, offset } = cursor;
-  tokens.push({
-    kind: "eof",
-    text: "end of file",
-    line,
-    column,
-    endLine: line,
-    endColumn: column,
-    start: offset,
-    end: offset,
-  });
+  tokens.push(endOfFile(cursor));
   return tokens;
+}
+
+/** The tokens from an offset on, read on demand: for a language inside a comment, which any text may follow. */
+export function* tokensFrom(text: string, module: string, offset: number): Generator<Token> {
+  const cursor: Cursor = { text, module, offset: 0, line: 1, column: 1 };
+  advance(cursor, offset);
+  while (skipBlank(cursor)) yield readToken(cursor);
+  yield endOfFile(cursor);
+}
+
+/** The place of an offset in a text. */
+export function spanAt(text: string, module: string, offset: number): Span {
+  const cursor: Cursor = { text, module, offset: 0, line: 1, column: 1 };
+  advance(cursor, offset);
+  return here(cursor, 1);
+}
+
+function endOfFile(cursor: Cursor): Token {
+  return { ...take(cursor, "eof", 0, "end of file"), endColumn: cursor.column };
 }
 
 /**

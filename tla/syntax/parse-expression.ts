@@ -276,7 +276,7 @@ function parseQuantifier(stream: Stream, token: Token): Node {
     const body = parseExpression(stream);
     const names = patterns.flatMap((pattern) => pattern.names);
     const kind = isTemporal ? "temporalQuantifier" : "unboundedQuantifier";
-    return { kind, names, body, span: spanFrom(stream, token) };
+    return { kind, symbol: token.text, names, body, span: spanFrom(stream, token) };
   }
   stream.position = save;
   const bounds = parseBounds(stream);

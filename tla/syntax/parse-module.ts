@@ -2,7 +2,7 @@
  * Modules: header, EXTENDS, declarations, assumptions, theorems; proofs are skipped token by token.
  *
  * Text before the first module header and after its end is ignored, as the language says. PlusCal stands in comments;
- * its translation is ordinary TLA+.
+ * tla/pluscal reads it.
  */
 import type { Module, Node, Unit } from "./ast.ts";
 import { type Token, tokenize } from "./lexer.ts";
@@ -12,6 +12,7 @@ import { parseExpression } from "./parse-expression.ts";
 import {
   accept,
   advance,
+  createStream,
   expect,
   expected,
   expectIdentifier,
@@ -58,21 +59,17 @@ export type ParsedFile = {
 
 /** The modules of a file, and the words in it. Throws as parseModules does. */
 export function parseFile(text: string, file: string): ParsedFile {
-  const stream: Stream = {
-    module: { name: file },
-    tokens: tokenize(text, file),
-    position: 0,
-    bound: 0,
-    parenthesised: new Set(),
-    depth: 0,
-    failedAttempts: new Set(),
-  };
+  const stream = createStream(tokenize(text, file), file);
   if (!isModuleStart(stream)) return expected(stream, '"---- MODULE"', "at the start of a module");
   const modules = [parseModuleBody(stream)];
   while (isModuleStart(stream)) modules.push(parseModuleBody(stream));
+  return { modules, ...wordsOf(stream.tokens) };
+}
+
+export function wordsOf(tokens: readonly Token[]): Pick<ParsedFile, "words" | "strings"> {
   const textsOf = (kind: Token["kind"]): string[] =>
-    stream.tokens.filter((token) => token.kind === kind).map((token) => token.text);
-  return { modules, words: textsOf("word"), strings: textsOf("string") };
+    tokens.filter((token) => token.kind === kind).map((token) => token.text);
+  return { words: textsOf("word"), strings: textsOf("string") };
 }
 
 function isModuleStart(stream: Stream): boolean {
@@ -106,7 +103,7 @@ function parseModuleBody(stream: Stream): Module {
   return { name, extends: extended, units, span: spanFrom(stream, first) };
 }
 
-function parseUnit(stream: Stream, token: Token): Unit[] {
+export function parseUnit(stream: Stream, token: Token): Unit[] {
   if (isModuleStart(stream)) {
     const module = parseModuleBody(stream);
     return [{ kind: "module", module, span: module.span }];

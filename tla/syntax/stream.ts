@@ -34,6 +34,19 @@ export const reservedWords: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
+/** The last token must be of the kind "eof". */
+export function createStream(tokens: readonly Token[], name: string): Stream {
+  return {
+    module: { name },
+    tokens,
+    position: 0,
+    bound: 0,
+    parenthesised: new Set(),
+    depth: 0,
+    failedAttempts: new Set(),
+  };
+}
+
 /** The next token, or undefined where the junction bound (or the file) ends the expression. */
 export function peek(stream: Stream): Token | undefined {
   const token = stream.tokens[stream.position]!;
@@ -82,7 +95,7 @@ export function isIdentifier(token: Token): boolean {
 export function expected(stream: Stream, what: string, where: string): never {
   const token = stream.tokens[stream.position]!;
   const { line, column, endLine, endColumn } = token;
-  const found = token.kind === "eof" ? "end of file" : JSON.stringify(token.text);
+  const found = token.kind === "eof" ? token.text : JSON.stringify(token.text);
   const cut = token.kind !== "eof" && token.column <= stream.bound;
   const hint = cut
     ? ` (column ${column} is not right of the bullet in column ${stream.bound}, so it ends that item)`

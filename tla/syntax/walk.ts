@@ -69,6 +69,24 @@ export function unitNodes(unit: Unit): Node[] {
   return [];
 }
 
+/** The names that a unit declares or defines. */
+export function namesOf(unit: Unit): readonly string[] {
+  switch (unit.kind) {
+    case "constants":
+      return unit.params.map(({ name }) => name);
+    case "variables":
+      return unit.names;
+    case "assume":
+    case "instance":
+      return unit.name === undefined ? [] : [unit.name];
+    case "operator":
+    case "function":
+      return [unit.name];
+    default:
+      return [];
+  }
+}
+
 /** Whether a name occurs as an operator anywhere inside. */
 export function mentions(node: Node, name: string): boolean {
   if (node.kind === "apply" && node.name === name && node.prefix.length === 0) return true;

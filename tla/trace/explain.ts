@@ -85,7 +85,7 @@ function detailOf(c: Compiler, node: Node, place: Place, frame: Frame): string {
     if (node.kind === "unchanged") {
       const before = shown(compile(c, node.body, place), frame);
       const after = shown(compile(c, { kind: "prime", body: node.body, span: node.span }, place), frame);
-      return `changed from ${before} to ${after}`;
+      return `${node.body.kind === "apply" ? `${node.body.name} ` : ""}changed from ${before} to ${after}`;
     }
     const value = compile(c, node, place)(frame);
     return typeof value === "boolean" ? "is false" : `is ${showValue(value)}, neither TRUE nor FALSE`;

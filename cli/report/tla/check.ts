@@ -19,10 +19,11 @@ export function toJson({ files, told, wallMs }: ModelReport): { readonly [name: 
     wallMs,
     notChecked,
     warnings,
+    ...(told.pluscal?.length ? { pluscal: told.pluscal } : {}),
     stopped: stopped ?? null,
     constants: scope.constants,
     checks: scope.checks,
-    violations: violations.map(({ itf: _itf, place, trace, states, ...rest }) => ({
+    violations: violations.map(({ itf: _itf, stepsText: _stepsText, place, trace, states, ...rest }) => ({
       ...rest,
       place: place ?? null,
       states: states ?? null,
@@ -31,18 +32,25 @@ export function toJson({ files, told, wallMs }: ModelReport): { readonly [name: 
   };
 }
 
-export function reportLines({ files, told, wallMs }: ModelReport, style: ChalkInstance): string[] {
+/** With `isVerbose`, the counterexample of a PlusCal algorithm also has TLC's form, with whole states. */
+export function reportLines(
+  { files, told, wallMs }: ModelReport,
+  style: ChalkInstance,
+  isVerbose: boolean = false,
+): string[] {
   const word = {
     held: style.green.bold("held"),
     failed: style.red.bold("failed"),
     unknown: style.yellow.bold("unknown"),
   }[told.verdict];
   const { constants, checks } = told.scope;
-  const lines = told.violations.flatMap((violation) => [...violationLines(violation, style), ""]);
+  const lines = told.violations.flatMap((violation) => [...violationLines(violation, style, isVerbose), ""]);
   lines.push(`${word}  ${files.specFile}  (${files.configFile})`);
   if (checks.length > 0) lines.push(`    checks: ${checks.join("; ")}`);
   if (constants.length > 0) lines.push(`    with ${constants.join(", ")}`);
   lines.push(`    ${countsOf(told, wallMs)}`);
+  for (const { translation, message } of told.pluscal ?? [])
+    if (translation === "missing") lines.push(`    ${message}`);
   for (const what of told.notChecked) lines.push(`    ${style.yellow("not checked")}: ${what}`);
   for (const what of told.warnings) lines.push(`    ${style.yellow("warning")}: ${what}`);
   return lines;
@@ -56,12 +64,16 @@ function countsOf({ total, distinct, depth, walks }: EngineReport, wallMs: numbe
   return `${counted(total, "state")} generated, ${grouped(distinct ?? 0)} distinct, depth ${depth}; ${speed}`;
 }
 
-function violationLines({ kind, message, trace, count }: ViolationReport, style: ChalkInstance): string[] {
+function violationLines(
+  { kind, message, trace, stepsText, count }: ViolationReport,
+  style: ChalkInstance,
+  isVerbose: boolean,
+): string[] {
   const times = count > 1 ? ` (${grouped(count)} times; the first is shown)` : "";
   const lines = [`${style.red("Error")}: ${message}${times}`];
   if (trace === undefined) return lines;
   lines.push(kind === "liveness" ? "A behaviour that shows it:" : "The behaviour up to this point:");
-  return [...lines, "", trace];
+  return [...lines, "", isVerbose ? trace : (stepsText ?? trace)];
 }
 
 export function coverageLines({ told }: ModelReport): string[] {

@@ -6,7 +6,7 @@ import { counted, grouped, table } from "../style.ts";
 
 /** `replay` is the command that does it again. */
 export function validationLines(
-  { module, verdict, steps, matched, mismatch }: ValidationResult,
+  { module, verdict, steps, matched, mismatch, warnings = [] }: ValidationResult,
   result: RunResult,
   replay: string,
   isVerbose: boolean,
@@ -16,6 +16,7 @@ export function validationLines(
   const word = { valid: style.green.bold, invalid: style.red.bold, unknown: style.yellow.bold }[verdict](verdict);
   const never = Object.keys(matched).filter((action) => matched[action] === 0);
   const lines = [`${word}  ${run}: ${counted(steps, "protocol step")} that ${module} allows`];
+  for (const warning of warnings) lines.push(`    ${style.yellow("warning")}: ${warning}`);
   if (mismatch !== null) {
     const { timeUs, event, step, action, message } = mismatch;
     lines.push(

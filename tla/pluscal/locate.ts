@@ -1,0 +1,72 @@
+/** Finds the algorithm and the markers of its translation in the text of a file. */
+import { spanAt } from "../syntax/lexer.ts";
+import { refuse } from "./ast.ts";
+
+/** Offsets in the text; the end is exclusive. */
+export type Range = { readonly start: number; readonly end: number };
+export type Layout = {
+  /** From `--algorithm` to the end of its comment. */
+  readonly algorithm: Range;
+  /** The comments BEGIN TRANSLATION and END TRANSLATION. */
+  readonly begin: Range | undefined;
+  readonly end: Range | undefined;
+};
+
+const KEYWORD = String.raw`--(?:fair\s+)?algorithm\b`;
+const FIRST_SECTION = String.raw`\s+\w+\s*(?:\{|(?:variables?|define|macro|procedure|process|fair|begin)\b)`;
+/** Prose may mention the keyword, so it must start its line or comment, or be followed by the start of an algorithm. */
+const START = new RegExp(
+  String.raw`(?=--)(?:(?<=(?:^|\(\*)[ \t*-]{0,200})${KEYWORD}|${KEYWORD}(?=${FIRST_SECTION})(?<!\\\*.{0,200}))`,
+  "m",
+);
+
+export function locate(text: string): Layout | undefined {
+  if (!new RegExp(KEYWORD).test(text)) return undefined;
+  const comments = [...commentsOf(text)];
+  const [begin, end] = ["BEGIN", "END"].map((word) => {
+    const marker = new RegExp(String.raw`^[\\(][* \t]+${word} +TRANSLATION`);
+    return comments.find((comment) => marker.test(text.slice(comment.start, comment.end)));
+  });
+  const places = comments.filter(({ start }) => text[start] === "(");
+  // With markers, the algorithm may also be outside the module.
+  if (begin !== undefined) places.push({ start: 0, end: text.length });
+  for (const place of places) {
+    const at = text.slice(place.start, place.end).search(START);
+    if (at >= 0) return { algorithm: { start: place.start + at, end: place.end }, begin, end };
+  }
+  return undefined;
+}
+
+/** The text between the markers; undefined if there are none. Throws TlaError if they are not a pair. */
+export function translationRange(text: string, module: string, { algorithm, begin, end }: Layout): Range | undefined {
+  const marker = begin ?? end;
+  if (marker === undefined) return undefined;
+  const span = spanAt(text, module, marker.start);
+  if (begin === undefined || end === undefined || end.start < begin.start)
+    return refuse({ span }, String.raw`expected a line "\* BEGIN TRANSLATION" and a later line "\* END TRANSLATION"`);
+  if (begin.start < algorithm.start && algorithm.start < end.start)
+    refuse({ span }, "the algorithm is between the markers of its translation; move them below it");
+  return { start: begin.end, end: end.start };
+}
+
+/** The outermost comments inside modules. The rest of the text need not be valid: it may be a damaged translation. */
+function* commentsOf(text: string): Generator<Range> {
+  const next = /\(\*|\\\*.*|"(?:[^"\\\n]|\\.)*"?|(?<!-)-{4,}[ \t]*MODULE\s|={4,}/g;
+  const bracket = /\(\*|\*\)/g;
+  let modules = 0;
+  for (let found = next.exec(text); found !== null; found = next.exec(text)) {
+    const first = found[0][0];
+    if (first === "-") modules++;
+    if (modules === 0) continue;
+    if (first === "=") modules--;
+    if (first === "(") {
+      bracket.lastIndex = next.lastIndex;
+      for (let depth = 1; depth > 0; ) {
+        const inner = bracket.exec(text);
+        depth = inner === null ? 0 : depth + (inner[0] === "(*" ? 1 : -1);
+        next.lastIndex = inner === null ? text.length : bracket.lastIndex;
+      }
+    }
+    if (first === "(" || first === "\\") yield { start: found.index, end: next.lastIndex };
+  }
+}
