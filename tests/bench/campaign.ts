@@ -3,7 +3,8 @@
  * the store. All parts but `start` run the built package.
  *
  * SEEDBED_BENCH_PARTS selects parts, separated by commas. SEEDBED_BENCH_SECONDS is the length of a timed campaign
- * (default 60), and SEEDBED_BENCH_SEEDS the number of seeds of `first` and of each scenario (default 5).
+ * (default 60), and SEEDBED_BENCH_SEEDS the number of seeds of `first` and of each scenario (default 5); `core` takes
+ * eight times as many.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -25,7 +26,7 @@ type Bench = {
   readonly seeds: number;
 };
 
-const PARTS: { readonly [name: string]: (bench: Bench) => void } = { first, timed, scenarios, start };
+const PARTS: { readonly [name: string]: (bench: Bench) => void } = { first, core, timed, scenarios, start };
 
 /** `against`: another checkout, installed and built. It is measured in turns with this one. */
 export async function benchCampaign(against?: string): Promise<void> {
@@ -69,6 +70,17 @@ function first({ sides, folder, seeds }: Bench): void {
       sums[i]! += timeOf([process.execPath, main, "run", "txn", "--seed", `${seed}`], folder).processor;
     });
   compare(`first run of txn, mean of ${seeds} seeds`, "processor s", sums, (sum) => sum / seeds, headline);
+}
+
+/** One short campaign of the KV store, the CRDTs, membership and the balancer. */
+function core({ sides, folder, seeds }: Bench): void {
+  const words = ["kv", "crdt-maps", "membership", "balancer", "--seeds", `1..${8 * seeds}`];
+  const done = sides.map((side) => campaign(side, words, folder));
+  compare(`\`campaign ${words.join(" ")} --workers 1\``, "processor s", done, (each) => each.processor, headline);
+  compare("  per event", "processor us", done, (each) => (1e6 * each.processor) / each.events, headline);
+  compare("  per operation", "processor us", done, (each) => (1e6 * each.processor) / each.operations, headline);
+  compare("  completed operations", "in all", done, (each) => each.operations);
+  compare("  effective faults", "in all", done, (each) => each.faults);
 }
 
 function timed({ sides, folder, seconds }: Bench): void {
@@ -131,9 +143,10 @@ function campaign({ main }: Side, words: readonly string[], folder: string) {
     [process.execPath, main, "campaign", ...words, "--workers", "1", "--out", store],
     folder,
   );
-  const done = { processor, runs: 0, operations: 0, faults: 0 };
+  const done = { processor, runs: 0, events: 0, operations: 0, faults: 0 };
   for (const { line } of new StoredCampaign(store).results()) {
     done.runs++;
+    done.events += line.events;
     done.operations += line.operations.ok;
     for (const { effective } of Object.values(line.faults)) done.faults += effective;
   }
