@@ -19,14 +19,14 @@ type Watcher = {
 
 type WatchedPoint = {
   watchers: Watcher[];
+  isReached: boolean;
   /** How many points of this name each incarnation has had. */
   readonly ordinals: Map<Incarnation, number>;
 };
 
 export class Triggers {
+  /** By sort and name. For each sort that a trigger waits for, it also has every point that was reached. */
   readonly #watched: Map<string, Map<string, WatchedPoint>> = new Map();
-  /** The names that were reached, by what they are points of; only of the sorts that a trigger waits for. */
-  readonly #reached: Map<string, Set<string>> = new Map();
   // A fault that strikes at a point makes points of its own (a power loss marks what it tore): they count for nobody.
   #isFiring = false;
 
@@ -42,9 +42,7 @@ export class Triggers {
   add(when: When, at: TriggerPoint | null, matches: (host: string) => boolean, fire: Watcher["fire"]): () => number {
     const byName = this.#watched.get(when.on) ?? new Map<string, WatchedPoint>();
     this.#watched.set(when.on, byName);
-    if (!this.#reached.has(when.on)) this.#reached.set(when.on, new Set());
-    const watched: WatchedPoint = byName.get(when.name) ?? { watchers: [], ordinals: new Map() };
-    byName.set(when.name, watched);
+    const watched = byName.get(when.name) ?? addPoint(byName, when.name);
     const watcher: Watcher = { when, at, matches, fire, seen: 0 };
     watched.watchers.push(watcher);
     return () => watcher.seen;
@@ -52,14 +50,19 @@ export class Triggers {
 
   /** The names of the points of this sort that were reached since the triggers were set. */
   reached(on: When["on"]): readonly string[] {
-    return [...(this.#reached.get(on) ?? [])].sort();
+    return [...(this.#watched.get(on) ?? [])].flatMap(([name, { isReached }]) => (isReached ? [name] : [])).sort();
   }
 
   offer(on: string, name: string, incarnation: Incarnation | null, nowUs: number, sender: string | null = null): void {
-    this.#reached.get(on)?.add(name);
-    const watched = this.#watched.get(on)?.get(name);
-    if (watched === undefined || incarnation === null || this.#isFiring) return;
-    if (watched.watchers.length === 0) return;
+    const byName = this.#watched.get(on);
+    if (byName === undefined) return;
+    const watched = byName.get(name) ?? addPoint(byName, name);
+    watched.isReached = true;
+    if (watched.watchers.length > 0 && incarnation !== null && !this.#isFiring)
+      this.#count(watched, incarnation, nowUs, sender);
+  }
+
+  #count(watched: WatchedPoint, incarnation: Incarnation, nowUs: number, sender: string | null): void {
     const ordinal = (watched.ordinals.get(incarnation) ?? 0) + 1;
     watched.ordinals.set(incarnation, ordinal);
     const at = { host: incarnation.hostName, incarnation: incarnation.number, ordinal };
@@ -73,6 +76,12 @@ export class Triggers {
       this.#isFiring = false;
     }
   }
+}
+
+function addPoint(byName: Map<string, WatchedPoint>, name: string): WatchedPoint {
+  const point: WatchedPoint = { watchers: [], isReached: false, ordinals: new Map() };
+  byName.set(name, point);
+  return point;
 }
 
 function isHit(watcher: Watcher, at: TriggerPoint, nowUs: number): boolean {

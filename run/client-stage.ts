@@ -42,7 +42,7 @@ export function simulatedClients(control: Control): ClientStage {
   };
 }
 
-/** Most values are absent, and JSON.stringify is a call out of compiled code. */
+/** Most values are absent or numbers, and JSON.stringify is a call out of compiled code. */
 function jsonOf(value: PlainJson | undefined): string {
-  return value === null || value === undefined ? `${value}` : JSON.stringify(value);
+  return value === null || value === undefined || Number.isFinite(value) ? `${value}` : JSON.stringify(value);
 }

@@ -8,15 +8,9 @@ import { hashText, scale } from "./hash.ts";
 import type { Boot, Clock, Disk, Host, HostRandom, Net, PlainData, Timer, TimerOptions, Timers } from "./host.ts";
 import { type EventKind, type Incarnation, PURPOSE } from "./kernel.ts";
 import type { MachineParts } from "./machine.ts";
+import { type PendingTimer, PendingTimers } from "./pending-timers.ts";
 import { Random } from "./random.ts";
 import type { World } from "./world.ts";
-
-type PendingTimer = {
-  eventId: number;
-  timeUs: number;
-  readonly dueUs: number;
-  readonly callback: () => void | Promise<void>;
-};
 
 const SITES_ACTIVE_PER_MILLION = 250_000;
 const VISITS_TRUE_PER_MILLION = 250_000;
@@ -31,7 +25,7 @@ export class SimulatedHost {
   readonly #boot: Boot;
   readonly #world: World;
   readonly #parts: MachineParts;
-  readonly #timers: Set<PendingTimer> = new Set();
+  readonly #timers: PendingTimers = new PendingTimers();
   readonly #random: Random;
   readonly #buggifyVisits: Map<string, number> = new Map();
 
@@ -54,8 +48,7 @@ export class SimulatedHost {
   }
 
   end(): void {
-    for (const timer of this.#timers) this.#world.cancel(timer.eventId);
-    this.#timers.clear();
+    for (const timer of this.#timers.list()) this.#cancel(timer);
   }
 
   /**
@@ -65,7 +58,7 @@ export class SimulatedHost {
   moveTimers(onMoved: () => void): void {
     const { clock } = this.#parts;
     const nowUs = this.#world.nowUs;
-    for (const timer of this.#timers) {
+    for (const timer of this.#timers.list()) {
       const timeUs = nowUs + clock.trueDelayUs(nowUs, Math.max(0, timer.dueUs - clock.monotonicUs(nowUs)));
       if (timeUs === timer.timeUs) continue;
       this.#world.move(timer.eventId, timeUs);
@@ -161,16 +154,15 @@ export class SimulatedHost {
     const fault = clock.driftFaultOf(nowUs, delayUs, trueDelayUs);
     if (fault !== null) world.effect(fault);
     const timeUs = nowUs + trueDelayUs;
-    const bound = world.bindContext(callback);
-    const pending: PendingTimer = { eventId: 0, timeUs, dueUs: clock.monotonicUs(nowUs) + delayUs, callback: bound };
+    const pending = this.#timers.add(timeUs, clock.monotonicUs(nowUs) + delayUs, world.bindContext(callback));
+    const owner = this.incarnation;
     const isSync = options?.sync === true;
-    pending.eventId = world.at(timeUs, { owner: this.incarnation, kind: TIMER, a: pending, b: this.#timers, isSync });
-    this.#timers.add(pending);
-    return {
-      cancel: () => {
-        if (this.#timers.delete(pending)) world.cancel(pending.eventId);
-      },
-    };
+    pending.eventId = world.at(timeUs, { owner, kind: TIMER, a: pending, b: this.#timers, isSync, tieKey: 0 });
+    return { cancel: () => this.#cancel(pending) };
+  }
+
+  #cancel(timer: PendingTimer): void {
+    if (this.#timers.delete(timer)) this.#world.cancel(timer.eventId);
   }
 
   #sleep(delayUs: number): Promise<void> {
@@ -237,7 +229,7 @@ const TIMER: EventKind = {
   name: "timer",
   sync: null,
   // One that waited for a paused host is not in the queue, and may be cancelled all the same.
-  run: (timer: PendingTimer, timers: Set<PendingTimer>) => (timers.delete(timer) ? timer.callback() : undefined),
+  run: (timer: PendingTimer, timers: PendingTimers) => (timers.delete(timer) ? timer.callback() : undefined),
 };
 
 function asRecord(data: PlainData | undefined): { readonly [key: string]: PlainData | undefined } {

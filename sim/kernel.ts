@@ -61,7 +61,7 @@ export type ActiveFault = {
   effects: number;
 };
 
-/** An event to schedule. */
+/** An event to schedule. The simulator uses four sets of these fields: a fifth would make `at` megamorphic. */
 export type Schedule = {
   /** Null: the world itself, or the test side. */
   readonly owner: Incarnation | null;

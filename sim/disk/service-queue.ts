@@ -129,7 +129,7 @@ export class ServiceQueue {
     const { incarnation: owner } = operation;
     const servedUs = nowUs + this.#hooks.latencyUs(operation);
     const isSync = operation.linkedSync !== null;
-    this.#kernel.at(servedUs, { owner, kind: ServiceQueue.#SERVED, a: this, b: operation, isSync });
+    this.#kernel.at(servedUs, { owner, kind: ServiceQueue.#SERVED, a: this, b: operation, isSync, tieKey: 0 });
   }
 
   #served(operation: Operation): void {

@@ -155,11 +155,12 @@ export function makePacket(
   payload: unknown,
   sender: DatagramPort | null,
   port: number,
+  ordinal: number = flow.nextOrdinal++,
 ): Packet {
   return {
     protocol,
     flow,
-    ordinal: flow.nextOrdinal++,
+    ordinal,
     sizeBytes,
     isCopy: false,
     payload,
@@ -178,6 +179,13 @@ export function makePacket(
     reorderFault: null,
     holdFault: null,
   };
+}
+
+/** A spread would give the copy another hidden class, which slows down every function that reads packets. */
+export function copyPacket(packet: Packet): Packet {
+  const { protocol, flow, sizeBytes, payload, sender, port, ordinal, credits } = packet;
+  const copy = makePacket(protocol, flow, sizeBytes, payload, sender, port, ordinal);
+  return Object.assign(copy, packet, { isCopy: true, credits: credits === null ? null : [...credits] });
 }
 
 export function addToFlight(link: Link, packet: Packet): void {

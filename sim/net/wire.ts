@@ -12,7 +12,7 @@ import { FATE_LOST } from "../fates.ts";
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Kernel, PURPOSE } from "../kernel.ts";
 import { drawLatencyUs, type LatencyPurposes } from "./latency.ts";
-import { addToFlight, credit, type Link, type Packet, removeFromFlight } from "./link.ts";
+import { addToFlight, copyPacket, credit, type Link, type Packet, removeFromFlight } from "./link.ts";
 import type { NetHost } from "./net-host.ts";
 import { type CompiledOdds, type Effective, hits, type Rule } from "./rule.ts";
 import type { Topology } from "./topology.ts";
@@ -286,7 +286,7 @@ export class Wire {
     const by = this.#judge(packet, effective, "duplicate", PURPOSE.netDuplicate, effective.duplicateBelow);
     // A connection discards what it has received before: a copy of a segment could not be observed.
     if (by === null || packet.flow.isOrdered) return null;
-    const copy: Packet = { ...packet, isCopy: true, credits: packet.credits === null ? null : [...packet.credits] };
+    const copy = copyPacket(packet);
     if (by !== "own") credit(copy, by.fault);
     return copy;
   }
