@@ -37,6 +37,7 @@ export function startRunner({ execPath, entry, measurement, isLongLived = false 
   return spawnRunner({
     entry: entry ?? new URL(`${own}.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
     heapMbMax: HEAP_MB_MAX,
+    isMemoryWatched: true,
     isLongLived,
     ...(execPath === undefined ? {} : { execPath }),
   });

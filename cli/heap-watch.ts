@@ -13,19 +13,23 @@ const MIB = 1 << 20;
 const YOUNG_GENERATION_BYTES = 48 * MIB;
 /** V8 may give up from 80% on, when collections free too little. */
 const USED_SHARE_MAX = 0.78;
-const POLL_MS = 20;
+const POLL_MS_MIN = 20;
+/** No heap grows faster, so the watcher can sleep for as long as the free memory would last at this rate. */
+const GROWTH_BYTES_PER_MS = 4 * MIB;
 const CHECK = "seedbed.checkHeap";
 
 /** The resident size is cheap to read and is never below the used heap, so the main thread is rarely interrupted. */
 const WATCHER = `
-const { workerData: { bytesMax, pollMs, expression } } = process.getBuiltinModule("node:worker_threads");
-setInterval(() => {
-  if (process.memoryUsage.rss() < bytesMax) return;
+const { workerData: { bytesMax, expression } } = process.getBuiltinModule("node:worker_threads");
+(function poll() {
+  const freeBytes = bytesMax - process.memoryUsage.rss();
+  setTimeout(poll, Math.max(${POLL_MS_MIN}, freeBytes / ${GROWTH_BYTES_PER_MS}));
+  if (freeBytes > 0) return;
   const session = new (process.getBuiltinModule("node:inspector").Session)();
   session.connectToMainThread();
   session.post("Runtime.evaluate", { expression });
   session.disconnect();
-}, pollMs);`;
+})();`;
 
 export function watchHeap(): void {
   const limitBytes = getHeapStatistics().heap_size_limit;
@@ -47,7 +51,7 @@ export function watchHeap(): void {
     real.exit(EXIT.unknown);
   };
   Object.defineProperty(process, Symbol.for(CHECK), { value: check });
-  const workerData = { bytesMax, pollMs: POLL_MS, expression: `process[Symbol.for("${CHECK}")]()` };
+  const workerData = { bytesMax, expression: `process[Symbol.for("${CHECK}")]()` };
   // Without threads or an inspector (Node's permission model, some builds) the command still works, unwatched.
   try {
     new Worker(WATCHER, { eval: true, execArgv: [], env: {}, workerData }).on("error", () => {}).unref();

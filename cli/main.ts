@@ -117,7 +117,7 @@ try {
   // Scripts ask for it often, and it needs no parser.
   if (words.length === 1 && words[0] === "--version") await printVersion();
   else {
-    // The organizer stays open all day, and the watcher's thread wakes every 20 ms.
+    // The organizer stays open all day, and the watcher's thread keeps waking up.
     if (!isServing && words[0] !== "organize" && !words.includes("--help"))
       (await import("./heap-watch.ts")).watchHeap();
     const { main } = await import("./program.ts");

@@ -18,3 +18,8 @@ test("a runner inlines more only if it has a hundred runs of each scenario ahead
 test("another binary gets no flag that it may not know", () => {
   expect(engineFlags({ heapMbMax: 512, execPath: "node", isLongLived: true }).join()).not.toContain("inlined");
 });
+
+test("the heap keeps its limit unless resident memory is watched instead", () => {
+  for (const options of [{}, { isMemoryWatched: true, execPath: "node" }])
+    expect(engineFlags({ heapMbMax: 512, ...options })).toContain("--max-old-space-size=512");
+});

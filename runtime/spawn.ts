@@ -12,6 +12,8 @@ export type SpawnOptions = {
   readonly entry: URL;
   /** Old-space limit of the child's heap, in MiB; reaching it aborts the child. */
   readonly heapMbMax: number;
+  /** The caller limits the child's `residentBytes`, so the heap may get a higher limit where that is faster. */
+  readonly isMemoryWatched?: boolean;
   /** Another node binary, to compare majors. */
   readonly execPath?: string;
   /** It will run the same code for long: see `isLongLived`. Default false. */
@@ -60,11 +62,12 @@ export function isHeapFull({ exitCode, signalCode }: ChildProcess): boolean {
 
 /** For a process that simulates, next to others on all cores. */
 export function engineFlags(options: Omit<SpawnOptions, "entry">): readonly string[] {
-  const { heapMbMax, execPath, isLongLived = false } = options;
+  const { heapMbMax, execPath, isLongLived = false, isMemoryWatched = false } = options;
+  const isLinuxNode20 = execPath === undefined && process.platform === "linux" && process.version.startsWith("v20.");
   return [
-    `--max-old-space-size=${heapMbMax}`,
+    ...(isMemoryWatched && isLinuxNode20 ? SHORT_CALL_FLAGS : [`--max-old-space-size=${heapMbMax}`]),
     `--initial-old-space-size=${Math.min(OLD_SPACE_MB_FIRST, heapMbMax >> 1)}`,
-    `--min-semi-space-size=${SEMI_SPACE_MB}`,
+    `--min-semi-space-size=${SEMI_SPACE_MB_FIRST}`,
     `--max-semi-space-size=${SEMI_SPACE_MB}`,
     // The version of another binary is not known.
     ...(execPath === undefined ? tierFlags(process.versions.node, isLongLived) : []),
@@ -89,6 +92,12 @@ export function ownProgram(name: string, from: string): readonly string[] {
   if (!from.endsWith(".ts")) return [fileURLToPath(new URL(`${name}.js`, from))];
   return [fileURLToPath(new URL("./boot.mjs", import.meta.url)), new URL(`${name}.ts`, from).href];
 }
+
+/**
+ * V8 calls its builtins directly only if the heap may reach 2 GiB, and otherwise through a table. The second flag makes
+ * that heap grow as slowly as a small one.
+ */
+const SHORT_CALL_FLAGS: readonly string[] = ["--max-old-space-size=2048", "--heap-growing-percent=30"];
 
 const FEEDBACK_FLAGS: readonly string[] = [
   // Learn from the first call, so that what happens once in a run does not throw optimized code away.
@@ -126,6 +135,8 @@ export function tierFlags(node: string, isLongLived: boolean = false): readonly 
 
 /** About what a run allocates: most of it is dead before it is copied. */
 const SEMI_SPACE_MB = 64;
+/** A process with few runs would spend more on the page faults of a larger one than it saves. */
+const SEMI_SPACE_MB_FIRST = 16;
 /** Little outlives a run, so V8 would keep the old space small, and mark all code and data every few runs. */
 const OLD_SPACE_MB_FIRST = 160;
 

@@ -136,6 +136,8 @@ async function build(folder, root, entries) {
   const startMs = Date.now();
   const outputs = `${startMs.toString(36)}-${process.pid}`;
   const sources = await bundle({ root, entries, outdir: path.join(folder, outputs), isShipped: false });
+  // Without it, Node would first try to parse each file as CommonJS.
+  fs.writeFileSync(path.join(folder, outputs, "package.json"), '{ "type": "module" }');
   keep(folder, root, { outputs, startMs, sources });
   return path.join(folder, outputs);
 }
