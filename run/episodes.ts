@@ -18,6 +18,8 @@ export type Finding = {
   /** Findings with the same check and cause need the same fix. */
   readonly cause: string;
   readonly title: string;
+  /** The requests that reach its state, if that is no state of the flow. */
+  readonly before?: readonly string[];
   /** A, and B if there are two. */
   readonly requests: readonly { readonly text: string; readonly response: string }[];
   readonly steps: readonly FindingStep[];
@@ -105,7 +107,7 @@ export function episodeNumber(seed: string): number | null {
   return /^episodes\/(?:exhaustive\/)?[1-9]\d*$/.test(seed) ? Number(seed.slice(seed.lastIndexOf("/") + 1)) : null;
 }
 
-export function findingLines({ check, title, requests, steps, rows, remedy, accept }: Finding): string[] {
+export function findingLines({ check, title, before = [], requests, steps, rows, remedy, accept }: Finding): string[] {
   const stepLines = ({ who, text, reply, site = "" }: FindingStep): string[] => {
     if (who === undefined) return [cut(`     (${text})`, WIDTH_MAX)];
     if (site.length <= SITE_MAX) return exchangeLines(`  ${who}: ${site === "" ? "" : `${site}  `}${text}`, reply);
@@ -113,6 +115,7 @@ export function findingLines({ check, title, requests, steps, rows, remedy, acce
   };
   return [
     `${check}: ${title}`,
+    ...before.map((line, i) => cut(`  ${i === 0 ? "after" : "     "} ${line}`, WIDTH_MAX)),
     ...requests.flatMap(({ text, response }, i) => exchangeLines(`  ${"AB"[i]} = ${text}`, response)),
     ...(steps.length === 0 ? [] : ["", ...steps.flatMap(stepLines)]),
     ...(rows.length === 0 ? [] : [""]),

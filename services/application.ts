@@ -148,6 +148,7 @@ export function application(definition: Application): Scenario {
       ...routes.all.flatMap(({ isAccepted, inEpisodes }) => (isAccepted || routes.mustCover ? inEpisodes : [])),
     ],
     flows: whole.flows === undefined ? [flowOfRequests(whole)] : flows,
+    searchesStates: whole.searchesStates === true,
     makeSupervisor: () => new Supervisor(layout, setup, {}, templateOf(layout, setup)),
   };
   const walks = whole.flows && {

@@ -123,6 +123,7 @@ const application = z.strictObject({
   flows: text.optional(),
   generatedFlows: text.optional(),
   episodes: z.boolean().optional(),
+  searchesStates: z.boolean().optional(),
   ignore: texts.optional(),
   compare: texts.optional(),
   accept: texts.optional(),
@@ -256,11 +257,22 @@ function requireRequests(
 }
 
 function requireEpisodes(
-  { hosts, flows, generatedFlows, episodes, ignore, compare, accept, requests = {}, client }: Application,
+  {
+    hosts,
+    flows,
+    generatedFlows,
+    episodes,
+    searchesStates,
+    ignore,
+    compare,
+    accept,
+    requests = {},
+    client,
+  }: Application,
   complain: Complain,
 ): void {
   const finding = accept?.find((entry) => !entry.startsWith(UNTESTED));
-  for (const [field, given] of Object.entries({ ignore, compare, accept: finding }))
+  for (const [field, given] of Object.entries({ ignore, compare, searchesStates, accept: finding }))
     if (given !== undefined && episodes !== true) complain(field, "has no effect without episodes: true.");
   for (const [i, entry] of (accept ?? []).entries())
     if (!entry.startsWith(UNTESTED) && !CHECKS.some((check) => entry.startsWith(`${check}: `)))

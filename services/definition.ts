@@ -134,6 +134,8 @@ export type Application = {
    * (docs/services/episodes.md).
    */
   readonly episodes?: boolean;
+  /** With `episodes`: also races from states that variations of the flows reach (docs/services/states.md). */
+  readonly searchesStates?: boolean;
   /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
   readonly ignore?: readonly string[];
   /** With `episodes`: the data in which a difference fails a check even if it would only be a warning. */

@@ -40,7 +40,7 @@ test.each([
 
 test("an overdraft is named as a stale check, and its cause accepts it too", async () => {
   const [{ title, cause }] = (await episodesOf("POST /withdrawals", {})).findings;
-  expect(title).toBe("POST /withdrawals twice at once: a check in accounts that both requests passed");
+  expect(title).toBe("POST /withdrawals twice at once: a stale check in accounts");
   expect(cause).toBe("a lost update of POST /withdrawals in accounts");
   expect((await episodesOf("POST /withdrawals", {}, { accept: [`as-if-serial: ${cause}`] })).findings).toEqual([]);
 });

@@ -61,7 +61,7 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
           : clientOperations(looked.operations),
       ...(flows === null ? {} : { flows: relative(folder, flows) }),
       ...(flows && generatedFlows && { generatedFlows: relative(folder, generatedFlows) }),
-      ...(coverage.reached.size === 0 ? {} : { episodes: true, mustWrite: true }),
+      ...(coverage.reached.size === 0 ? {} : { episodes: true, searchesStates: true, mustWrite: true }),
       ...(setup.length === 0 ? {} : { setup: setup.map((step) => withFile(step, (file) => relative(folder, file))) }),
       ...(client === null ? {} : { client: relative(folder, client) }),
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),

@@ -1,14 +1,7 @@
 /** The usual remedies for a race, in the terms of one kind of server. */
 
-/** `staleCheck`: both requests passed a check of one row. `staleTotal`: the same for a count or a sum. */
-export type Anomaly =
-  | "duplicate"
-  | "staleCheck"
-  | "staleTotal"
-  | "strayRows"
-  | "revival"
-  | "lostUpdate"
-  | "repeatedEffect";
+/** docs/services/episodes.md defines them. */
+export type Anomaly = "lostUpdate" | "staleCheck" | "writeSkew" | "duplicate" | "repeatedEffect" | "revival";
 
 export type Advice = {
   readonly anomalies: { readonly any: string } & { readonly [anomaly in Anomaly]?: string };
@@ -25,10 +18,11 @@ export type Advice = {
 export const SQL_ADVICE: Required<Omit<Advice, "isKeyValue">> = {
   anomalies: {
     any: "check and write in one transaction that locks the checked row (FOR UPDATE), or add a constraint.",
-    duplicate: "add a unique constraint and handle its violation, or lock the row that the check reads (FOR UPDATE).",
-    staleCheck: "repeat the check in the WHERE of the UPDATE, read the row FOR UPDATE, or add a CHECK constraint.",
-    staleTotal:
-      "the check reads many rows: first lock a parent row (FOR UPDATE) or take an advisory lock, or use SERIALIZABLE with retries.",
+    duplicate: "add a unique constraint and handle its violation, or lock a parent row (FOR UPDATE) before the check.",
+    staleCheck:
+      "repeat the check in the WHERE of the UPDATE and refuse if no row changes, or read the row FOR UPDATE in a transaction.",
+    writeSkew:
+      "begin both transactions by locking one common row, such as the parent (FOR UPDATE), or use SERIALIZABLE with retries.",
     repeatedEffect:
       "claim the row first, with the check in the WHERE of its UPDATE or DELETE, and go on only if that changed a row.",
     revival: "write with an UPDATE, not an upsert such as save(), or read the row FOR UPDATE.",

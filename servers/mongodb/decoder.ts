@@ -27,6 +27,10 @@ const ADVICE: Advice = {
   anomalies: {
     any: "put the check into the filter of the update, or update the checked document in the same transaction.",
     duplicate: "add a unique index and handle its error 11000.",
+    writeSkew:
+      "in withTransaction, first update one common document, such as the parent. A transaction alone does not help.",
+    repeatedEffect:
+      "claim the document first, with the check in the filter of findOneAndUpdate, and go on only if it matched.",
     revival: "update without upsert.",
     lostUpdate: "change the document with one update ($inc, $push), or put the version that was read into its filter.",
   },

@@ -9,7 +9,10 @@ export const PUSHED = "(pushed)";
 
 const DEPTH_MAX = 32;
 const ADVICE: Advice = {
-  anomalies: { any: "change the key with one atomic command or a script, or under WATCH." },
+  anomalies: {
+    any: "change the key with one atomic command or a script, or under WATCH.",
+    repeatedEffect: "claim the key first (GETDEL, or SET with NX), and go on only if that succeeded.",
+  },
   isKeyValue: true,
 };
 

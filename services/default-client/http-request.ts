@@ -35,7 +35,9 @@ export function filled(template: PlainJson, number: number): PlainJson {
     return Object.hasOwn(values, template) ? values[template]! : filledText(template, (name) => String(values[name]));
   if (Array.isArray(template)) return template.map((item) => filled(item, number));
   if (typeof template !== "object" || template === null) return template;
-  return Object.fromEntries(Object.entries(template).map(([name, item]) => [name, filled(item, number)]));
+  // The key "$id" belongs to JSON Schema.
+  const keyOf = (name: string): string => name.replace(/(?<=\w)\$id$/, wordOf(number));
+  return Object.fromEntries(Object.entries(template).map(([name, item]) => [keyOf(name), filled(item, number)]));
 }
 
 /** A variable that a GraphQL document declares is no placeholder, except in the document's strings. */

@@ -16,7 +16,7 @@ import { nameOf, type Route, resourceOf } from "./routes.ts";
 import { type Attempt, type Encoding, isAccepted, isDenied, search, type Target } from "./search.ts";
 import type { Sources } from "./sources.ts";
 import { isWrapperIn, knownValues, type Situation } from "./supply.ts";
-import { type Supply, valuesOf } from "./values.ts";
+import { enlarged, type Supply, valuesOf } from "./values.ts";
 import { distinct, plain, wordsOf } from "./words.ts";
 
 export type Visit = {
@@ -29,6 +29,8 @@ export type Visit = {
   readonly owner?: string;
   /** Only paths that name this resource are tried. */
   readonly about?: Entity;
+  /** It sends large amounts. */
+  readonly isLarge?: boolean;
 };
 
 export type Visited = Attempt & { readonly created: Entity | undefined };
@@ -106,7 +108,11 @@ export class Explorer {
       deadEnds: this.#deadEnds,
       encodings: this.#encodingsOf(route, hasBody),
       send: (target, body, encoding) =>
-        this.journal.send(route, this.#stepOf({ name, route, query }, target, body, encoding), target),
+        this.journal.send(
+          route,
+          this.#stepOf({ name, route, query }, target, visit.isLarge && body ? enlarged(body) : body, encoding),
+          target,
+        ),
       sentAs: (template) => String(filled(template, this.journal.number)),
       renew,
     });
@@ -116,7 +122,9 @@ export class Explorer {
     if (guess !== null && !guess.isEmpty) this.#fields.set(route, guess.fields);
     if (guess !== null && !guess.isEmpty && (role === "create" || role === "sign-up"))
       this.#fields.set(kind, guess.fields);
-    return this.#adopt(attempt, { ...visit, role }, kind);
+    const choices = guess?.choices ?? [];
+    const step = choices.length === 0 ? attempt.step : { ...attempt.step, choices: Object.fromEntries(choices) };
+    return this.#adopt({ ...attempt, step }, { ...visit, role }, kind);
   }
 
   /** Appends the step, and learns from its response. */

@@ -3,7 +3,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import type { Complaint } from "./complaints.ts";
 import type { Field, Hint } from "./hints.ts";
 import type { Reads } from "./reads.ts";
-import { isVague, REFERRING, type Supply, valuesOf } from "./values.ts";
+import { isLimit, isReference, isVague, REFERRING, type Supply, valuesOf } from "./values.ts";
 import { plain, wordsOf } from "./words.ts";
 
 /** `skipped` counts the values that have failed. A field without any value left is not sent. */
@@ -11,6 +11,7 @@ type Slot = Field & { readonly skipped: number; readonly isRequired?: boolean };
 
 const FIELDS_MAX = 60;
 const DEPTH_MAX = 5;
+const CHOICES_MAX = 6;
 const OMITTED = 1_000;
 /** How many values of a field are tried when no message points at it. */
 const BLIND_VALUES_MAX = 3;
@@ -48,6 +49,32 @@ export class Guess {
   /** The number of values that are sent. */
   get size(): number {
     return this.#sent().filter((slot) => typeof this.#valueOf(slot) !== "object").length;
+  }
+
+  /** The other members of the enumerations that it sends, by path. */
+  get choices(): [string, PlainJson[]][] {
+    return this.#sent().flatMap((slot): [string, PlainJson[]][] => {
+      const [name, value] = [slot.path.findLast((part) => part !== "0") ?? "", this.#valueOf(slot)!];
+      if (typeof value !== "string" || !/^[\w -]+$/.test(value)) return [];
+      const all = slot.hint.choices ?? this.#likely(name).choices ?? this.#supply.choicesOf(name, false);
+      const others = all.filter((each) => each !== value).slice(0, CHOICES_MAX);
+      return all.includes(value) && others.length > 0 ? [[slot.path.join("."), others]] : [];
+    });
+  }
+
+  /** The body with the optional references and limits that the service looked for, and a key in each free-form object. */
+  completed({ paths }: Reads): PlainJson {
+    const base = this.#slots;
+    this.#slots = new Map(base);
+    for (const path of paths.filter((each) => !this.has(each)))
+      if (isLimit(path.at(-1)!) || isReference(this.#valueOf({ path, hint: {}, skipped: 0 }) ?? null))
+        this.#put(path, {});
+    for (const slot of this.#sent())
+      if (JSON.stringify(this.#valueOf(slot)) === "{}" && !this.#hasChildren(slot))
+        this.#put([...slot.path, "key$id"], { choices: ["value"] });
+    const { body } = this;
+    this.#slots = base;
+    return body;
   }
 
   has(path: readonly string[]): boolean {

@@ -97,7 +97,18 @@ class Search {
       if (next === null) break;
       best = next;
     }
-    return isAccepted(best.outcome) ? this.#enriched(best) : best;
+    return isAccepted(best.outcome) ? this.#completed(await this.#enriched(best)) : best;
+  }
+
+  /** Checks often depend on an optional field, such as a coupon or a limit. */
+  async #completed(accepted: Attempt): Promise<Attempt> {
+    const { guess, role, renew, send } = this.#task;
+    const { reads } = accepted.outcome;
+    if (guess === null || this.#encoding !== "json" || !["create", "update", "action"].includes(role)) return accepted;
+    if (JSON.stringify(guess.completed(reads)) === JSON.stringify(guess.body)) return accepted;
+    renew();
+    const attempt = await send(accepted.target, guess.completed(reads), this.#encoding);
+    return isAccepted(attempt.outcome) ? attempt : accepted;
   }
 
   /** A denial rules out a way to log in. Any other failure shows that it works, and rules out the resource. */

@@ -4,7 +4,7 @@ import { type Account, identityOf, MAIN, OTHER } from "./accounts.ts";
 import type { Role } from "./order.ts";
 import { PERSON, type Pool } from "./pool.ts";
 import { type Route, resourceOf } from "./routes.ts";
-import { REFERRING, type Supply } from "./values.ts";
+import { PEER, REFERRING, type Supply } from "./values.ts";
 import { kindOf, plain } from "./words.ts";
 
 export type Situation = {
@@ -63,6 +63,15 @@ export function isWrapperIn({ route, role }: Situation, name: string): boolean {
 
 function referencesFor({ route, account, pool }: Situation, field: string, path: readonly string[]): PlainJson[] {
   const name = plain(field);
+  if (PEER.test(field) && route.path.includes(":") && !pool.has(name.slice(0, -2)))
+    return pool.valuesOf(
+      "id",
+      route.path
+        .split("/")
+        .map(kindOf)
+        .findLast((each) => pool.has(each)) ?? "",
+      [MAIN],
+    );
   const side = TAKER.exec(name)?.[0] ?? GIVER.exec(name)?.[0] ?? "";
   const rest = /^to(?:account|user|wallet)/.test(side) ? name.slice(2) : name.slice(side.length);
   const isReferring = REFERRING.test(field) || /.(?:slug|sku|code|number)$/.test(name);

@@ -7,8 +7,11 @@ import type { Entity } from "./pool.ts";
 import { type Route, resourceOf } from "./routes.ts";
 import { isAccepted, isDenied } from "./search.ts";
 import type { Seeded } from "./sources.ts";
+import { enlarged, PEER } from "./values.ts";
 
 const ROUNDS_MAX = 3;
+const SOURCES_MAX = 5;
+const SHORTAGE = /insufficient|enough|exceed|balance|funds|credits|too low|higher|minimum|stock|\bfull\b|limit/i;
 const READS_MAX = 40;
 /** They show no data of the application. */
 const TECHNICAL = /health|ready|live(?:ness)?z?$|metrics|swagger|openapi|docs?\b|documentation|\.\w{2,4}$|^\/$|ping$/;
@@ -56,6 +59,8 @@ export class Tour {
       if (!TECHNICAL.test(route.path) || route.path.includes(":") || !this.open.has(route) || this.#isWritten(route))
         await this.#visit(route, { isOptional: i >= READS_MAX });
     await this.#inRounds([...this.#with("create"), ...this.#with("update"), ...this.#with("action")]);
+    for (const role of ["create", "update", "action"] as const)
+      for (const route of this.#with(role)) if (!this.#works(route)) await this.#fund(route);
     // The writes may have created what a read did not find before.
     for (const route of this.#with("read"))
       if (this.results.get(route)?.outcome.response.status === 404) await this.#visit(route);
@@ -162,9 +167,37 @@ export class Tour {
     }
     // An earlier step may have left the resource in a state that rules this one out, as paying does for cancelling.
     const creator = this.#creators.get(target.filled.entities.at(-1)!);
-    if (isAccepted(outcome) || isDenied(outcome) || outcome.isCrash || creator === undefined) return;
-    const spare = await this.#visit(creator, { owner: `spare ${this.#creators.size}`, isOptional: true });
-    if (spare.created !== undefined) await this.#visit(route, { about: spare.created });
+    const needsPeer = outcome.reads.paths.some((path) => PEER.test(path.at(-1)!));
+    if ((isAccepted(outcome) && !needsPeer) || isDenied(outcome) || outcome.isCrash) return;
+    const spare = creator && (await this.#visit(creator, { owner: `spare ${this.#creators.size}`, isOptional: true }));
+    if (spare?.created !== undefined) await this.#visit(route, { about: spare.created });
+    // It may be meant for the other party, as accepting an invitation is.
+    const [account, about] = [accounts.find(({ name }) => name === OTHER), target.filled.entities.at(-1)];
+    if (!this.#works(route) && account !== undefined && (outcome.response.status ?? 500) < 500)
+      await this.#visit(route, { account, ...(about ? { about } : {}) });
+  }
+
+  /** If a route is refused for an amount, tries a large one: in the request itself, or in one that may pay for it. */
+  async #fund(route: Route): Promise<void> {
+    const failure = this.results.get(route)?.outcome.response;
+    if (!failure?.status || failure.status >= 500 || !(failure.status === 402 || SHORTAGE.test(failure.text))) return;
+    const hasAmount = (each: Route, body = this.results.get(each)!.step.body ?? null): boolean =>
+      JSON.stringify(enlarged(body)) !== JSON.stringify(body);
+    await this.#visit(route, { isLarge: true });
+    const sources = [...this.#with("action"), ...this.#with("create").toReversed()].filter(
+      (each) => this.#works(each) && hasAmount(each),
+    );
+    for (const source of sources.slice(0, SOURCES_MAX)) {
+      if (this.#works(route)) return;
+      const { step, outcome, created } = await this.#visit(source, {
+        isLarge: true,
+        isOptional: true,
+        owner: `spare ${this.#creators.size}`,
+      });
+      const isNamed = created !== undefined && route.path.startsWith(`${source.path}/:`);
+      if (isAccepted(outcome)) await this.#visit(route, isNamed ? { about: created } : {});
+      if (this.#works(route)) this.#explorer.optional.delete(step);
+    }
   }
 
   async #visit(route: Route, visit: Visit = {}): Promise<Visited> {

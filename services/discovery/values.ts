@@ -21,14 +21,17 @@ export type Supply = {
 /** Made up, and strong enough for the usual rules. */
 export const PASSWORDS: readonly string[] = ["Example-pass1!", "Example1pass", "Example-pass1!@Longer#2"];
 export const REFERRING: RegExp = /(?:^|[_-])ids?$|[a-z](?:Ids?|ID|Uuid)$/;
+/** A reference to another object of the same kind. */
+export const PEER: RegExp = /^(?:new_?)?(?:parent|manager|supervisor|depends|dependency|blocked_?by|blocker)\w*id$/i;
 export const ANY_UUID = "00000000-0000-4000-8000-000000000001";
 
+const LARGE = 10_000;
 const TEXT_CHARS_MAX = 500;
 /** The shortest word that `$id` stands for, and a long one. */
 const WORD_CHARS = { min: 3, max: 8 };
 const LATER = ["2031-01-01T10:00:00.000Z", "2031-01-01"];
 const LATEST = ["2031-01-02T10:00:00.000Z", "2031-01-02"];
-const STOCK = /\b(?:stock|balance|capacity|seats|inventory|available|limit|credits?|max|total)\b/;
+const STOCK = /\b(?:stock|balance|capacity|seats|inventory|available|limit|credits?|max|total|quota|budget)\b/;
 const NUMERIC =
   /\b(?:amount|price|cost|qty|quantity|count|cents|version|rating|score|points|position|duration|weight|delta|lat|lng|latitude|longitude|size|stars)\b/;
 const FLAG =
@@ -46,7 +49,7 @@ const BY_NAME: readonly (readonly [RegExp, readonly PlainJson[]])[] = [
   [/\b(?:zip|postal|postcode)\b/, ["10001"]],
   [/\bcolou?r$/, ["#336699"]],
   [/\btime ?zone$/, ["UTC"]],
-  [/^age$/, [30]],
+  [/^age$|\b(?:duration|minutes)$/, [30]],
   [/\byear$/, [2020]],
 ];
 
@@ -93,6 +96,17 @@ export function isVague(name: string, hint: Hint): boolean {
   const words = wordsOf(name);
   const isText = /name|title|mail|pass|description|body|content|text|message/.test(words);
   return Object.keys(hint).length === 0 && !isText && !NUMERIC.test(words) && !STOCK.test(words);
+}
+
+export function isLimit(name: string): boolean {
+  return STOCK.test(wordsOf(name));
+}
+
+/** The body with a large amount in place of each 1 or 100 that is no key. */
+export function enlarged(body: PlainJson): PlainJson {
+  const replace = (name: string, value: PlainJson): PlainJson =>
+    (value === 1 || value === 100) && !REFERRING.test(name) ? LARGE : value;
+  return JSON.parse(JSON.stringify(body), replace) as PlainJson;
 }
 
 export function isReference(value: PlainJson): boolean {

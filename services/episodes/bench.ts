@@ -48,7 +48,7 @@ export type BenchParts = {
 };
 
 /** Tokens expire, often after 5 or 15 minutes. */
-const POINT_US_MAX = 200_000_000;
+export const POINT_US_MAX = 200_000_000;
 const SHORT_US = 20_000_000;
 /** So that times which are rounded to seconds differ. */
 const APART_US = 1_100_000;
@@ -134,7 +134,8 @@ export class Bench {
     const startUs = this.lab.nowUs;
     let execution = await this.#executeOnce(script);
     // A rate limiter counts in memory.
-    if (execution.sent.some(({ response }) => response?.status === TOO_MANY_REQUESTS) && !this.alwaysBoots) {
+    const isLimited = execution.sent.some(({ response }) => response?.status === TOO_MANY_REQUESTS);
+    if (isLimited && !this.alwaysBoots && !this.lab.hasStoredLimit) {
       this.reboot();
       execution = await this.#executeOnce(script);
     }

@@ -1,69 +1,12 @@
-/** Names the cause of a race, and its usual remedy. */
+/** Names the cause of an error in a race, and picks remedies in the terms of the store. */
 import type { Finding } from "../../run/episodes.ts";
 import { type Advice, type Anomaly, SQL_ADVICE } from "../../servers/kit/advice.ts";
 import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
-import { type Execution, type Mismatch, messagesOf } from "./bench.ts";
+import { type Execution, messagesOf } from "./bench.ts";
 import { halfDoneCause } from "./episode.ts";
-import { counterpartOf, namesOf, nearestOf, placesOf } from "./evidence.ts";
 import { FILE_ADVICE } from "./file-store.ts";
-import { isFiles, isWriting, uses } from "./footprints.ts";
-import { CALL_REMEDY } from "./repeated-calls.ts";
+import { isWriting } from "./footprints.ts";
 import type { Message } from "./tap.ts";
-
-/** `isOneRefused`: both requests have succeeded, and each serial order refuses one. */
-type Circumstances = { readonly route: string; readonly isSelf: boolean; readonly isOneRefused: boolean };
-
-/** `name` is printed. `cause` depends on the rows alone, since repros and scenarios store it. */
-export function anomalyOf(
-  execution: Execution,
-  mismatch: Mismatch,
-  { route, isSelf, isOneRefused }: Circumstances,
-): Pick<Finding, "cause" | "remedy"> & { readonly name: string } {
-  const { effect, difference } = nearestOf(mismatch);
-  const { extra, missing } = difference;
-  const places = placesOf(mismatch);
-  const differing = [...extra, ...missing].map(({ collection }) => collection);
-  const messages = messagesOf(execution).filter((each) => differing.some((collection) => uses(each, collection)));
-  const { anomalies, isKeyValue } = differing.every(isFiles)
-    ? FILE_ADVICE
-    : adviceOf(messages.length > 0 ? messages : messagesOf(execution));
-  const as = (anomaly: Anomaly, cause: string): ReturnType<typeof anomalyOf> => {
-    const isStale = anomaly === "staleCheck" || anomaly === "staleTotal";
-    const name = isStale ? `a check of ${route} in ${places} that both requests passed` : cause;
-    return { cause, name, remedy: anomalies[anomaly] ?? anomalies.any };
-  };
-  const inserted = extra.filter((each) => each.isAdded && counterpartOf(each, mismatch.found) === undefined);
-  const call = inserted.find(({ collection }) => collection.isOutside)?.collection.name;
-  if (call !== undefined && isSelf && !missing.some(({ collection }) => collection.name === call))
-    return { ...as("duplicate", `a second call of ${call}`), remedy: CALL_REMEDY };
-  const isDuplicate = inserted.some(({ collection }) =>
-    effect.some((each) => each.isAdded && each.collection.name === collection.name),
-  );
-  const isOfTotal = isOneRefused && messages.slice(0, messages.findIndex(isWriting)).some(isTotal);
-  if (inserted.length > missing.filter(({ isAdded }) => isAdded).length && isDuplicate && isSelf)
-    return as(isOfTotal ? "staleTotal" : "duplicate", `duplicate rows in ${namesOf(inserted)}`);
-  const isLost = missing.some((each) => each.isAdded && (isKeyValue || counterpartOf(each, effect) !== undefined));
-  if (inserted.length > 0 && !isLost) {
-    const cause = `rows in ${places} that no serial order leaves`;
-    // The requests create the row and then update it.
-    const isUpdated = !isOneRefused && inserted.every((each) => counterpartOf({ ...each, isAdded: false }, missing));
-    return isUpdated
-      ? { ...as("lostUpdate", `a lost update of ${route} in ${places}`), cause }
-      : as(isOfTotal ? "staleTotal" : "strayRows", cause);
-  }
-  const isDeleted = (each: (typeof missing)[number]): boolean =>
-    !each.isAdded && counterpartOf(each, effect) === undefined;
-  if (effect.some(isDeleted) && !missing.some(({ isAdded }) => isAdded) && extra.some(({ isAdded }) => isAdded))
-    return as("revival", `a deleted row that comes back in ${places}`);
-  // If nothing is missing, the requests have changed different rows: write skew.
-  const stale = isOfTotal || missing.length === 0 ? "staleTotal" : "staleCheck";
-  return as(isOneRefused ? stale : "lostUpdate", `a lost update of ${route} in ${places}`);
-}
-
-/** A count of zero checks that a row is absent, for which a unique constraint is the remedy. */
-function isTotal({ statement: { names = [] }, reply = "" }: Message): boolean {
-  return names.includes("sum") || (names.includes("count") && /: [1-9]\d*\}/.test(reply));
-}
 
 export function remedyOf(anomaly: Anomaly, messages: readonly Message[]): string {
   const { anomalies } = adviceOf(messages.some(isWriting) ? messages.filter(isWriting) : messages);
@@ -71,7 +14,7 @@ export function remedyOf(anomaly: Anomaly, messages: readonly Message[]): string
 }
 
 /** A database comes before its cache. */
-function adviceOf(messages: readonly Message[]): Advice {
+export function adviceOf(messages: readonly Message[]): Advice {
   const all = messages.flatMap(({ advice }) => advice ?? []);
   return all.find(({ isKeyValue }) => !isKeyValue) ?? all[0] ?? SQL_ADVICE;
 }

@@ -10,6 +10,8 @@ export type Context = {
   readonly solo: Execution;
   /** No schedule is skipped, and none is beyond a limit. */
   readonly isExhaustive: boolean;
+  /** Present if the search has found this state. */
+  readonly searched?: { readonly isAtLimit: boolean };
   /** As in the scenario. */
   readonly ignore: readonly string[];
   readonly compare: readonly string[];

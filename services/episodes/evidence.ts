@@ -53,6 +53,24 @@ export function withSetup<F extends Pick<Finding, "steps">>(finding: F, { flow, 
   return { ...finding, steps: [...texts.map((text) => ({ text: cut(text, PAGE_MAX) })), ...finding.steps] };
 }
 
+/** Adds the requests before A, and who sends each. Of many in a row to one route, it lists the first two. */
+export function withHistory<F extends Pick<Finding, "requests">>(
+  finding: F,
+  { flow }: Bench,
+  history: readonly Sent[],
+): F {
+  const index = history.length;
+  const senderOf = (i: number): string => (flow.steps[i]!.as ? `(as ${flow.steps[i]!.as}) ` : "");
+  let run = 0;
+  const before = history.flatMap((sent, i) => {
+    run = sent.route === history[i - 1]?.route ? run + 1 : 1;
+    if (run > 2) return sent.route === history[i + 1]?.route ? [] : `and ${run - 2} more of ${sent.route}`;
+    return sent.request === null ? [] : `${senderOf(i)}${requestOf(sent).text} -> ${responseText(sent)}`;
+  });
+  const requests = finding.requests.map((each, i) => ({ ...each, text: senderOf(index + i) + each.text }));
+  return { ...finding, before, requests };
+}
+
 /** The reference that differs least. */
 export function nearestOf({ references }: Mismatch): Compared {
   const size = ({ difference }: Compared): number => difference.extra.length + difference.missing.length;

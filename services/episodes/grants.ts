@@ -12,6 +12,7 @@ import type { Sent } from "./lab.ts";
 const TOKEN = /(?<![\w.-])(?=[\w.-]*\d)(?=[\w.-]*[a-z])[\w.-]{16,}/gi;
 /** These values grant nothing. */
 const INCIDENTAL = /(?:request|trace|correlation)[_-]?id|[cx]srf|etag/i;
+const FETCHING = /^GET |\b(?:reveal|consume|claim|redeem|open|view|pop|dequeue)\b/;
 const SECRET_LENGTH_MIN = 8;
 
 /** What both have obtained; null if nothing shows. Both requests of `race` have succeeded. */
@@ -35,7 +36,8 @@ export function doubleGrant({ bench }: Context, race: Execution, serial: readonl
   const isSecretShared = changed
     .flatMap(({ removed }) => removed.flatMap((row) => leavesOf(row).map(({ value }) => String(value))))
     .some((value) => value.length >= SECRET_LENGTH_MIN && isRevealed(value) && !textOf(after).includes(value));
-  if (isSecretShared) return "both get a value that is erased on use";
+  // Any other route may echo the row that it deletes.
+  if (isSecretShared && FETCHING.test(bench.route)) return "both get a value that is erased on use";
   const isOverwritten = changed.some((each) =>
     updatesOf(each).some(([was, is]) =>
       Object.keys(is).some(

@@ -57,6 +57,9 @@ export class Lab {
   readonly recoveryUs: number;
   /** Counts the ends of programs, which lose what they had in memory. */
   boots = 0;
+  requests = 0;
+  /** A 429 has outlasted a boot, so it does not come from a rate limiter in memory. */
+  hasStoredLimit = false;
   /** Why programs have ended by themselves. */
   readonly crashes: string[] = [];
   readonly #parts: LabParts;
@@ -183,6 +186,7 @@ export class Lab {
       : exchange({ ...this.#parts, timeoutUs: timeoutUs + this.settleUs }, { host: name, port: port! }, request);
     const sent: Sent = { route: routeOfStep(step), request, response: undefined, abort };
     this.tap.activity++;
+    this.requests++;
     void response.then((result) => {
       sent.response = result;
     });

@@ -33,7 +33,7 @@ const FORMS_MAX = 3;
 /** Of the other steps with that route in its flow, a run tests the last ones, which are nearest to any limit. */
 const REPEATS_MAX = 2;
 
-export function planEpisodes(flows: readonly Flow[], isExhaustive = false): PlannedOperation[][] {
+export function planEpisodes(flows: readonly Flow[], isExhaustive = false, searches = false): PlannedOperation[][] {
   const forms = new Map<string, Set<string>>();
   const isNew = (step: Step): boolean => {
     const route = namesOf(step).join();
@@ -69,6 +69,12 @@ export function planEpisodes(flows: readonly Flow[], isExhaustive = false): Plan
     const omitted = flows.flatMap(({ steps }) => steps).filter((step) => isLeft(step, run[0]!.key)).length;
     if (omitted > 0) run[0] = extended(run[0]!, { omitted });
   }
+  // Searches come last, so that they leave the other episodes of a run as they are.
+  for (const run of searches ? [...writes!, ...others!] : [])
+    for (const each of run.filter(({ f }, i) => i === 0 || f === "other")) {
+      const { flow, step } = each.value as EpisodeValue;
+      run.push({ ...each, f: "search", value: { flow, step } });
+    }
   return [...writes!, ...others!];
 }
 

@@ -12,10 +12,13 @@ export type Point = {
   readonly session: Session;
   readonly boots: number;
   readonly madeUs: number;
+  /** The requests that have led here, if they were replayed. */
+  readonly history?: readonly Sent[];
 };
 
 export type Profile = {
   readonly point: Point;
+  readonly sent: Sent;
   readonly status: number | null;
   /** It got the response that its step expects. */
   readonly works: boolean;
@@ -49,11 +52,13 @@ export async function replayed(
 ): Promise<Point | null> {
   const madeUs = lab.nowUs;
   let session = new Session(NUMBER);
+  const history: Sent[] = [];
   for (const [i, step] of steps.entries()) {
     const { isHarmful, isLate, status } = profiles[i]!;
     // It would end the program again, and the rest of the flow does not need it.
     if (isHarmful && status === null) continue;
-    const response = await lab.responseOf(lab.send(step, session));
+    history.push(lab.send(step, session));
+    const response = await lab.responseOf(history.at(-1)!);
     if (response.status === TOO_MANY_REQUESTS && status !== TOO_MANY_REQUESTS && mindsLimits) return null;
     session = session.after(step, response);
     await lab.untilQuiet();
@@ -61,7 +66,7 @@ export async function replayed(
     if (!(await lab.untilClosed())) await lab.kill(lab.programs);
     await lab.untilUp();
   }
-  return { snapshots: await lab.read(), session, boots: lab.boots, madeUs };
+  return { snapshots: await lab.read(), session, boots: lab.boots, madeUs, history };
 }
 
 /** The data must be `initial`. */
@@ -107,6 +112,7 @@ export async function profilesOf(
     const change = changeOf(stateOf(point.snapshots), stateOf(snapshots));
     profiles.push({
       point,
+      sent,
       status: response.status,
       works: isExpected(step, response),
       change,

@@ -1,10 +1,11 @@
 /** Holds A at each of its messages while B runs, and compares with the serial orders: `as-if-serial` and `no-new-errors`. */
 import { methodOf, namesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./bench.ts";
-import { anomalyOf, errorOf, remedyOf } from "./causes.ts";
+import { anomalyOf } from "./anomalies.ts";
+import { errorOf, remedyOf } from "./causes.ts";
 import { comparisonAfter } from "./comparison.ts";
 import { type Context, holdsOf } from "./episode.ts";
-import { evidenceOf, isTimeSensitive } from "./evidence.ts";
+import { evidenceOf, isTimeSensitive, withHistory } from "./evidence.ts";
 import { footprintOf, isWriting } from "./footprints.ts";
 import { doubleGrant } from "./grants.ts";
 import { NUMBER } from "./profile.ts";
@@ -58,6 +59,11 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   Object.assign(bench, { isLate, alwaysBoots });
 }
 
+/** The same for both orders. */
+export function routesOf(...steps: readonly Step[]): string {
+  return [...new Set(steps.flatMap(namesOf))].sort((x, y) => (x < y ? -1 : 1)).join(" and ");
+}
+
 /** With `sharesMemory`, the requests are known to affect each other without any message. */
 async function raceAll(
   context: Context,
@@ -77,7 +83,9 @@ async function raceAll(
     const outcome = await interleave(context, pair, hold);
     if (outcome.execution.sent.length === 2) {
       counts.raced++;
-      await judge(context, pair, outcome.execution);
+      const { history = [] } = outcome.execution.point;
+      const onFinding: Context["onFinding"] = (finding) => context.onFinding(withHistory(finding, bench, history));
+      await judge(context.searched ? { ...context, onFinding } : context, pair, outcome.execution);
     }
     // Otherwise A has done its work with fewer messages, or a timer had sent this one.
     else if (!bench.isAsUsual(outcome.execution)) counts.unreached++;
@@ -181,23 +189,35 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
   const { bench } = context;
   const [hasA, hasB] = execution.sent.map(hasSucceeded);
   // A request that failed may also have had no effect.
+  // That is no excuse if the refusal is what A does alone: a wrong password has to be counted.
+  const [countsA, countsB] = execution.sent.map(
+    (each) =>
+      hasSucceeded(each) ||
+      (context.searched && !bench.profile.works && each.response!.status === bench.profile.status),
+  );
   const references = [
     ...pair.serial,
-    ...(hasA ? [] : [pair.alone]),
-    ...(hasB ? [] : [bench.once]),
-    ...(hasA || hasB ? [] : [NOTHING]),
+    ...(countsA ? [] : [pair.alone]),
+    ...(countsB ? [] : [bench.once]),
+    ...(countsA || countsB ? [] : [NOTHING]),
   ];
   const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a race", context));
   const isSelf = pair.other.request === bench.step.request;
-  const again = pair.other.as === bench.step.as ? "twice" : "from two accounts";
+  const again = (pair.other.as ?? "") === (bench.step.as ?? "") ? "twice" : "from two accounts";
   const [own, other] = [bench.step, pair.other].map((step) => namesOf(step).join(", "));
-  const routes = isSelf && own === other ? `${own} ${again}` : `${own} and ${other}`;
+  const routes = own === other ? `${own} ${again}` : `${own} and ${other}`;
   if (mismatch !== null) {
     // An earlier episode may have emptied the pool, for example. `race` then repeats them with a boot for each.
     if (!bench.alwaysBoots && !bench.isAsUsual(await bench.execute(bench.once.script))) return;
-    let isOneRefused = hasA === true && hasB === true;
-    for (const each of pair.serial) isOneRefused &&= !(await bench.reference(each)).sent.every(hasSucceeded);
-    const { cause, name, remedy } = anomalyOf(execution, mismatch, { route: bench.route, isSelf, isOneRefused });
+    const serial: Execution[] = [];
+    for (const each of pair.serial) serial.push(await bench.reference(each));
+    const { cause, name, remedy } = anomalyOf(execution, mismatch, {
+      route: bench.route,
+      isSelf,
+      isAtLimit: context.searched?.isAtLimit === true,
+      serial,
+      alone: [context.solo, await bench.reference(pair.alone)],
+    });
     if (isTimeSensitive(mismatch)) bench.timeSensitive.add(`as-if-serial: ${name}`);
     context.onFinding({
       check: "as-if-serial",
@@ -209,9 +229,10 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     });
     return;
   }
-  const report = (anomaly: NonNullable<ReturnType<typeof overwrittenValue>>): void => {
-    const title = `${routes} at once: ${anomaly.cause.replace(` of ${bench.route}`, "")}`;
-    context.onFinding({ check: "as-if-serial", title, ...anomaly });
+  const report = (anomaly: NonNullable<ReturnType<typeof overwrittenValue>>, prefix = ""): void => {
+    const title = `${routes} at once: ${prefix}${anomaly.cause.replace(` of ${bench.route}`, "")}`;
+    const accept = `as-if-serial: ${anomaly.cause.replace(bench.route, () => routesOf(bench.step, pair.other))}`;
+    context.onFinding({ check: "as-if-serial", title, accept, ...anomaly });
   };
   if (pair.isSame && hasA && hasB) {
     const inTurn = await bench.reference(pair.serial[0]!);
@@ -227,7 +248,7 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     if (statusesOf(serial.at(-1)!) === statusesOf(execution) && execution.crashes.length === 0 && !grant()) return;
   }
   const anomaly = hasA && hasB ? await overwrittenWinner(context, execution, serial, pair.alone) : null;
-  if (anomaly !== null) return report(anomaly);
+  if (anomaly !== null) return report(anomaly, "a stale check with ");
   if (grant() !== null)
     return report({
       cause: `a repeated effect of ${bench.route}: ${grant()}`,

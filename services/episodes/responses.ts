@@ -1,6 +1,7 @@
 /** Races that leave the data of a serial order, and show only in what the two clients are told. */
 import type { Finding } from "../../run/episodes.ts";
-import { type Execution, hasSucceeded, type Reference } from "./bench.ts";
+import { type Execution, hasSucceeded, messagesOf, type Reference } from "./bench.ts";
+import { remedyOf } from "./causes.ts";
 import { comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
 import { evidenceOf, placesOf } from "./evidence.ts";
@@ -31,7 +32,7 @@ export async function overwrittenWinner(
     if (mismatch === null) continue;
     return {
       cause: `two winners of ${bench.route} in ${placesOf(mismatch)}`,
-      remedy: "repeat the check in the write itself, and refuse the request if that changes nothing.",
+      remedy: remedyOf("staleCheck", messagesOf(execution)),
       ...evidenceOf(execution, mismatch),
     };
   }

@@ -1,8 +1,8 @@
 /** The client of a run of episodes. It carries out each operation, and repeats it in a fresh boot if it finds something. */
 import { type Change, changeOf } from "../../checkers/states/change.ts";
-import type { EpisodeReport, Finding, RouteGap } from "../../run/episodes.ts";
+import type { EpisodeReport, Finding } from "../../run/episodes.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
-import { type Flow, isExpected, isWriteStep, namesOf, type Step } from "../flows/flow.ts";
+import { type Flow, isExpected, namesOf } from "../flows/flow.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Bench, type Execution } from "./bench.ts";
 import { leftOutBy } from "./comparison.ts";
@@ -14,11 +14,13 @@ import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
 import { loseReplies } from "./lost-replies.ts";
 import { outage } from "./outages.ts";
-import { asOtherAccount, type EpisodeValue, partnersOf } from "./plan.ts";
+import { asOtherAccount, type EpisodeValue, isTested, partnersOf } from "./plan.ts";
 import { type Profile, profilesOf } from "./profile.ts";
-import { race } from "./races.ts";
+import { race, routesOf } from "./races.ts";
 import { repeatsTestedStep } from "./reduction.ts";
 import { repeat } from "./repeats.ts";
+import { type Conflict, searchStates } from "./states/search.ts";
+import { Tally, whyIneffective } from "./tally.ts";
 
 export type Rules = {
   readonly flows: readonly Flow[];
@@ -28,6 +30,7 @@ export type Rules = {
   /** The routes that are known not to work. */
   readonly skipped: readonly string[];
   readonly isExhaustive?: boolean;
+  readonly searchesStates?: boolean;
 };
 
 /** A bench, and where its findings go. */
@@ -63,21 +66,13 @@ export class Runner {
   /** Why its write was not tested. */
   untested: string | null = null;
   readonly #rules: Rules;
-  readonly #report = {
-    routes: new Set<string>(),
-    gaps: new Set<string>(),
-    notes: new Set<string>(),
-    leftOut: new Set<string>(),
-    effective: new Set<string>(),
-    ineffective: new Map<string, string>(),
-    untested: new Map<string, string>(),
-    episodes: 0,
-    schedules: 0,
-  };
+  readonly #report: Tally = new Tally();
   readonly #findings: Finding[] = [];
   readonly #missed: string[] = [];
   /** What has been through a confirmation. */
   readonly #judged: Set<string> = new Set();
+  /** The pairs of routes with a race. */
+  readonly #racing: Set<string> = new Set();
   readonly #profiles: Map<Flow, readonly Profile[]> = new Map();
   #start: { readonly initial: Snapshots; readonly idle: Change } | null = null;
   #station: Station | null = null;
@@ -87,20 +82,7 @@ export class Runner {
   }
 
   get report(): EpisodeReport {
-    const { routes, gaps, notes, leftOut, effective, ineffective, untested, episodes, schedules } = this.#report;
-    return {
-      routes: [...routes],
-      missed: [...new Set(this.#missed)],
-      effective: [...effective],
-      ineffective: gapsOf(ineffective),
-      untested: gapsOf(untested),
-      leftOut: [...leftOut],
-      episodes,
-      schedules,
-      gaps: [...gaps],
-      findings: this.#findings,
-      notes: [...notes],
-    };
+    return this.#report.reportOf(this.#findings, this.#missed);
   }
 
   onGap(reason: string): void {
@@ -118,7 +100,11 @@ export class Runner {
     const flow = this.#rules.flows.find(({ name }) => name === given.flow);
     const steps = f === "race" ? [given.step, given.with] : [given.step];
     try {
-      if (flow === undefined || !Object.hasOwn(EPISODES, f) || steps.some((i) => flow.steps[i!] === undefined))
+      if (
+        flow === undefined ||
+        !(f === "search" || Object.hasOwn(EPISODES, f)) ||
+        steps.some((i) => flow.steps[i!] === undefined)
+      )
         throw new StoreError(`The flows have no episode ${f} ${JSON.stringify(value)}.`);
       await this.#perform(lab, operation, flow, given);
       return this.untested === null ? { type: "ok" } : { type: "fail", error: this.untested };
@@ -126,7 +112,7 @@ export class Runner {
       this.trouble =
         error instanceof StoreError ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
       const step = flow?.steps[given.step];
-      if (step !== undefined) this.#onUntested(step, "its episodes did not finish");
+      if (step !== undefined) this.#report.onUntested(step, "its episodes did not finish");
       return { type: "fail", error: this.trouble.split("\n")[0]! };
     }
   }
@@ -134,8 +120,13 @@ export class Runner {
   async #perform(lab: Lab, operation: PlannedOperation, flow: Flow, value: EpisodeValue): Promise<void> {
     const { f } = operation;
     const { change, isHarmful, status, works } = (await this.#profilesOf(lab, flow))[value.step]!;
+    if (f === "search" && (!works || isHarmful || (change.changed.length === 0 && !isTested(flow.steps[value.step]!))))
+      return;
     if (f === "other")
-      this.#record(flow.steps[value.step]!, works ? null : `it gets ${status ?? "no response"} without any fault`);
+      this.#report.record(
+        flow.steps[value.step]!,
+        works ? null : `it gets ${status ?? "no response"} without any fault`,
+      );
     if (f === "other" && change.changed.length === 0 && !isHarmful && !this.#rules.isExhaustive) return;
     if (value.omitted !== undefined)
       this.onGap(`${value.omitted} more of the steps with ${operation.key}: use --exhaustive`);
@@ -145,20 +136,58 @@ export class Runner {
     if (this.#station?.bench.step !== flow.steps[value.step])
       this.#station = await this.#open(lab, flow, value.step, false);
     const station = this.#station!;
-    const { bench, solo, found } = station;
+    const { bench, solo } = station;
+    if (f === "search")
+      return searchStates(this.#contextOf(station, null), {
+        initial: this.#start!.initial,
+        flows: this.#rules.flows,
+        isRacing: (a, b) => this.#racing.has(routesOf(a, b)),
+        race: (conflict) => this.#raceFrom(lab, conflict, operation),
+      });
     const isTestable = solo.crashes.length === 0 && (f === "other" || isExpected(bench.step, solo.sent[0]!.response!));
     if (!isTestable && solo.crashes.length === 0) {
       this.untested = `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
       if (![bench.route, ...namesOf(bench.step)].some((name) => this.#rules.skipped.includes(name)))
         this.#missed.push(bench.route);
-      this.#record(bench.step, `it gets ${responseText(solo.sent[0]!)} without any fault`);
+      this.#report.record(bench.step, `it gets ${responseText(solo.sent[0]!)} without any fault`);
       return this.onGap(this.untested);
     }
     if (f !== "other") {
       this.#report.routes.add(bench.route);
-      this.#record(bench.step, whyIneffective(station, this.#rules));
+      this.#report.record(bench.step, whyIneffective(station, this.#rules.ignore));
     }
-    if (isTestable) await EPISODES[f]!(this.#contextOf(station, null), value);
+    await this.#check(station, value, operation, async (context) => {
+      if (isTestable) await EPISODES[f]!(context, value);
+    });
+  }
+
+  async #raceFrom(
+    lab: Lab,
+    { flow, profiles, index, isAtLimit }: Conflict,
+    operation: PlannedOperation,
+  ): Promise<void> {
+    const value = { flow: flow.name, step: index, with: index + 1 };
+    this.#profiles.set(flow, profiles);
+    const onUntested = (reason: string): void => this.onGap(`a state of ${operation.key}: ${reason}`);
+    await this.#check(await this.#open(lab, flow, index, false), value, operation, async (context) => {
+      if (!context.bench.isAsUsual(context.solo)) return onUntested("it could not be reached again");
+      await race({ ...context, onUntested, searched: { isAtLimit } }, { index: value.with, hasOtherValues: false });
+    });
+    this.#profiles.delete(flow);
+  }
+
+  /** Runs the episode, and confirms what it finds. */
+  async #check(
+    station: Station,
+    value: EpisodeValue,
+    operation: PlannedOperation,
+    episode: (context: Context) => Promise<void>,
+  ): Promise<void> {
+    const { bench, found } = station;
+    const { lab, flow } = bench;
+    await episode(this.#contextOf(station, null));
+    if (value.with !== undefined && [...found.values()].some(({ check }) => check === "as-if-serial"))
+      this.#racing.add(routesOf(bench.step, flow.steps[value.with]!));
     for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.onLeftOut(what);
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
     const accepted = acceptedIn(found, this.#rules.accept);
@@ -171,7 +200,7 @@ export class Runner {
     if (open.length === 0) return;
     lab.tap.wantsSites = true;
     const fresh = await this.#open(lab, flow, value.step, true);
-    if (isTestable) await EPISODES[f]!(this.#contextOf(fresh, open), value);
+    await episode(this.#contextOf(fresh, open));
     lab.tap.wantsSites = false;
     // What it leaves in memory must not show in later episodes.
     if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
@@ -182,20 +211,9 @@ export class Runner {
         this.#judged.add(again);
         this.#findings.push({ ...withSetup(fresh.found.get(again)!, fresh.bench), operation });
       } else if (bench.timeSensitive.has(key))
-        this.#onUntested(bench.step, `a race that depends on the clock could not be confirmed (${key})`);
+        this.#report.onUntested(bench.step, `a race that depends on the clock could not be confirmed (${key})`);
       else this.#report.notes.add(`did not recur in a fresh boot: ${key}`);
     }
-  }
-
-  /** `reason`: why the step does not test its route; null if it does. One that expects a refusal never does. */
-  #record(step: Step, reason: string | null): void {
-    for (const name of (step.status ?? 200) < 400 ? namesOf(step) : [])
-      if (reason === null) this.#report.effective.add(name);
-      else this.#report.ineffective.set(name, reason);
-  }
-
-  #onUntested(step: Step, reason: string): void {
-    for (const name of namesOf(step)) this.#report.untested.set(name, reason);
   }
 
   async #profilesOf(lab: Lab, flow: Flow): Promise<readonly Profile[]> {
@@ -263,24 +281,8 @@ export class Runner {
       onFinding: adding(found),
       onNote: (note) => void this.#report.notes.add(note),
       onGap: (reason) => this.onGap(reason),
-      onUntested: (reason) => this.#onUntested(bench.step, reason),
+      onUntested: (reason) => this.#report.onUntested(bench.step, reason),
       onLeftOut: (what) => this.onLeftOut(what),
     };
   }
 }
-
-function whyIneffective({ bench, solo }: Station, { ignore }: Rules): string | null {
-  if (solo.crashes.length > 0) return "it ends the program";
-  const changed = solo.change.changed.map(({ collection }) => collection.name);
-  const isCompared = (name: string): boolean => !ignore.includes(name) && !bench.noise.collections.has(name);
-  if (!isWriteStep(bench.step) || changed.some(isCompared)) return null;
-  return changed.length === 0
-    ? "it changed no data that Seedbed can see"
-    : `it changed only ${changed.join(", ")}, which is not compared`;
-}
-
-function gapsOf(reasons: ReadonlyMap<string, string>): RouteGap[] {
-  return [...reasons].map(([route, reason]) => ({ route, reason }));
-}
-
-/** Keeps the first finding of each cause. */

@@ -42,7 +42,10 @@ export function walkOf(parts: EpisodeParts, names: readonly string[]): Scenario 
   return runsOf(parts, [names.map((key) => ({ process: 0, afterUs: 1_000, f: WALK, key, value: null }))]).scenarioOf(1);
 }
 
-function runsOf(parts: EpisodeParts, runs = planEpisodes(parts.flows, parts.isExhaustive)): EpisodeRuns {
+function runsOf(
+  parts: EpisodeParts,
+  runs = planEpisodes(parts.flows, parts.isExhaustive, parts.searchesStates),
+): EpisodeRuns {
   const { random, layout, settleUs, timeoutUs, compare } = parts;
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {

@@ -23,6 +23,7 @@ const step = z.strictObject({
   as: text.optional(),
   headers: z.record(z.string(), matching(/^[^\r\n\0]*$/, "expected one line")).optional(),
   body: z.json().optional(),
+  choices: z.record(z.string(), z.array(z.json())).optional(),
   status: z.int().min(100).max(599).optional(),
   sign: z
     .strictObject({

@@ -23,6 +23,8 @@ export type Step = {
   readonly headers?: { readonly [name: string]: string };
   /** A string is sent as it is. Anything else is sent as JSON, or as a form if the content type says so. */
   readonly body?: PlainJson;
+  /** Other values for the search for states, by the path of a field in the body, such as "member.role". */
+  readonly choices?: { readonly [path: string]: readonly PlainJson[] };
   /** The status without faults. Default: any below 400. */
   readonly status?: number;
   /** The statement of a setup step. Its `request` is "SQL /", and its `body` lists the parameters. */

@@ -20,6 +20,7 @@ test.each([
   ["simple", "duplicate rows in claims"],
   ["extended", "duplicate rows in claims"],
   ["seat", "two winners of POST /seat in seats"],
+  ["link", "a repeated effect of POST /link: both get a new token"],
   ["key", "a response of POST /key with a value that seats.owner does not hold"],
 ])("POST /%s has %s, and its twin has no race", async (path, cause) => {
   expect((await episodesOf(path, {})).findings).toMatchObject([{ cause }]);

@@ -210,6 +210,7 @@ export type PageEpisodes = {
   readonly findings: readonly {
     readonly check: string;
     readonly title: string;
+    readonly before?: readonly string[];
     readonly requests: readonly { readonly text: string; readonly response: string }[];
     readonly steps: readonly {
       readonly who?: string;

@@ -14,6 +14,7 @@ const routes = {
   "/simple": () => one(claim("1")),
   "/extended": () => one(claim("$1::int"), 1),
   "/seat": async (body) => !(await owner()) && take(body),
+  "/link": async () => !(await owner()) && (await take("used")) && { session: randomUUID() },
   "/extend": async () => {
     const deadline = Number((await owner()) ?? Date.now());
     return one("UPDATE seats SET owner = $1 RETURNING id", String(deadline + 10_000));

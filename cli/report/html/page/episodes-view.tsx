@@ -32,7 +32,7 @@ function anchorOf(accept: string): string {
 }
 
 function FindingView({ finding }: { readonly finding: Finding }): JSX.Element {
-  const { check, title, requests, steps, rows, remedy, accept, replay } = finding;
+  const { check, title, before, requests, steps, rows, remedy, accept, replay } = finding;
   const columnOf = (who: string | undefined): string =>
     who === undefined ? "remark" : requests.length === 1 ? "wide" : who === "A" ? "a" : "b";
   return (
@@ -40,6 +40,7 @@ function FindingView({ finding }: { readonly finding: Finding }): JSX.Element {
       <h2>
         {title} <small>{check}</small>
       </h2>
+      {before !== undefined && <pre>{["After these requests:", ...before].join("\n")}</pre>}
       <div class="lanes">
         {requests.map(({ text, response }, i) => (
           <div key={"AB"[i]} class={`request ${columnOf("AB"[i])}`}>

@@ -1,0 +1,257 @@
+/**
+ * Searches for states in which A and another request conflict: each has an effect alone, and one acts differently after
+ * the other. Every state is reached by requests. The search only proposes; races.ts checks (docs/services/states.md).
+ */
+import { type Flow, isWriteStep, namesOf, referencesOf, routeOfStep } from "../../flows/flow.ts";
+import type { Context } from "../episode.ts";
+import { mayRead } from "../footprints.ts";
+import type { Snapshots } from "../lab.ts";
+import type { Profile } from "../profile.ts";
+import { accumulates, behaviourOf, checksOf, isDivisible, outcomeOf, overwrittenBy } from "./behaviour.ts";
+import { areAlike, Lineage, newCookiesOf } from "./lineage.ts";
+import { formOf, type Move, numbersOf, renewed } from "./moves.ts";
+import { acts, editableOf, edited, extremesOf, type Position } from "./positions.ts";
+import {
+  choicesOf,
+  forksOf,
+  mistakesOf,
+  othersOf,
+  type Rival,
+  repetitionsOf,
+  type Series,
+  variantsOf,
+} from "./rivals.ts";
+import { BudgetError, Tree } from "./tree.ts";
+
+/** A flow in which A has this index, and B the next. The original flow follows, to show which data requests read. */
+export type Conflict = {
+  readonly flow: Flow;
+  readonly profiles: readonly Profile[];
+  readonly index: number;
+  /** Other numbers or repetitions have led here. */
+  readonly isAtLimit: boolean;
+};
+
+type Parts = {
+  readonly initial: Snapshots;
+  readonly flows: readonly Flow[];
+  /** These routes have a finding, which another state would only show again. */
+  readonly isRacing: (a: Move, b: Move) => boolean;
+  readonly race: (conflict: Conflict) => Promise<void>;
+};
+
+/** The write routes share `total`. Races count too. */
+const REQUESTS = { total: 2_000, min: 100, max: 500, exhaustive: 5_000 };
+const REPEATS = { few: 11, many: 101 };
+/** A toggle changes its behaviour forever. */
+const TURNS_MAX = 3;
+
+export async function searchStates(context: Context, parts: Parts): Promise<void> {
+  const { bench, isExhaustive, onGap } = context;
+  const route = namesOf(bench.step).join(", ");
+  if (bench.alwaysBoots) return onGap(`other states of ${route}, which depends on the program's memory`);
+  const routes = new Set(parts.flows.flatMap(({ steps }) => steps.filter(isWriteStep).flatMap(namesOf)));
+  const share = Math.min(REQUESTS.max, Math.max(REQUESTS.min, Math.floor(REQUESTS.total / routes.size)));
+  const requestsMax = isExhaustive ? REQUESTS.exhaustive : share;
+  try {
+    await new Search(context, parts, new Tree(bench.lab, parts.initial, bench.profiles, requestsMax)).run();
+  } catch (error) {
+    if (!(error instanceof BudgetError)) throw error;
+    onGap(
+      `the states of ${route} beyond a search of ${requestsMax} requests${isExhaustive ? "" : ": use --exhaustive"}`,
+    );
+  }
+  bench.lab.hasStoredLimit = false;
+}
+
+class Search {
+  readonly #context: Context;
+  readonly #parts: Parts;
+  readonly #tree: Tree;
+  readonly #flow: readonly Move[];
+  readonly #start: Position;
+  /** The pairs that were probed, and the ways of conflicting that were seen. */
+  readonly #seen: Set<string> = new Set();
+  /** Races of pairs that merely write the same rows, or that conflict as an earlier pair did. */
+  readonly #deferred: (() => Promise<void>)[] = [];
+  /** The series in which A has seen its own effects pile up. */
+  readonly #growing: [Position, Series][] = [];
+  #hasFoundLimit = false;
+
+  constructor(context: Context, parts: Parts, tree: Tree) {
+    const { flow, step, profiles } = context.bench;
+    this.#context = context;
+    this.#parts = parts;
+    this.#tree = tree;
+    this.#flow = flow.steps.map((each, origin) => ({ name: `--${origin}`, ...each, route: routeOfStep(each), origin }));
+    const [index, names] = [flow.steps.indexOf(step), flow.steps.flatMap(referencesOf)];
+    const matters = (move: Move, profile = profiles[move.origin]!): boolean =>
+      !profile.isHarmful &&
+      (isWriteStep(move) ||
+        names.includes(move.name) ||
+        profile.change.changed.length + newCookiesOf(profile).length > 0);
+    this.#start = { steps: this.#flow.slice(0, index).filter((each) => matters(each)), a: this.#flow[index]! };
+  }
+
+  /** The likeliest conflicts come first, since the budget may end the search. */
+  async run(): Promise<void> {
+    const { profile, route } = this.#context.bench;
+    const start = await this.#shortened(this.#start);
+    const lineage = this.#lineageOf(start);
+    for (const a of [start.a, ...mistakesOf(lineage)])
+      await this.#repeatAll({ ...start, a, isMistake: true }, (each) => repetitionsOf(each).slice(0, 1));
+    if (!isDivisible(profile)) return;
+    const [repetitions, forks] = [firstOf(repetitionsOf), firstOf(forksOf)];
+    const variants = (each: Lineage): Rival[] => variantsOf(each, this.#flow);
+    const others = (each: Lineage): Rival[] => othersOf(each, this.#flow);
+    await this.#probeAll([start], repetitions);
+    const scaled: Position[] = [];
+    for (const move of editableOf(lineage))
+      for (const field of numbersOf(move)) {
+        scaled.push(...(await extremesOf(this.#tree, start, move, field)));
+        await this.#probeAll(scaled, (each) => repetitions(each).slice(0, 2));
+      }
+    await this.#repeatAll(start, repetitionsOf);
+    const limits = scaled.filter(({ isAtLimit }) => isAtLimit);
+    const chosen = this.#choicesAt(start);
+    // The flow may have prepared another object better than the one that A names.
+    const moved = this.#lineageOf(this.#start)
+      .exchanged(start.a)
+      .slice(0, 1)
+      .flatMap((a) => this.#choicesAt({ steps: this.#start.steps, a }));
+    await this.#probeAll([this.#start, ...limits, ...chosen, ...moved], variants);
+    await this.#probeAll([...limits, start], forks);
+    await this.#probeAll([this.#start], others);
+    // One more of what A may take from a pool.
+    const supplied = editableOf(lineage)
+      .filter((move) => !lineage.ancestorsOf(start.a).has(move))
+      .map((move) => ({ a: start.a, steps: [...start.steps, renewed(move, "zz", lineage.ownWords(move))] }));
+    await this.#probeAll([...chosen, ...supplied], repetitions);
+    await this.#repeatAll(start, forksOf);
+    for (const race of this.#deferred.splice(0)) await race();
+    for (const rivals of [others, forks, variants]) await this.#probeAll([...chosen, ...scaled], rivals);
+    for (const position of [...limits, ...chosen])
+      if (!this.#hasFoundLimit) await this.#repeatAll(position, repetitionsOf);
+    for (const race of this.#deferred.splice(0)) await race();
+    for (const [position, series] of this.#hasFoundLimit ? [] : this.#growing.slice(0, 1))
+      if (await this.#repeat(position, series, REPEATS.many))
+        this.#context.onGap(`the states of ${route} after more than ${REPEATS.many} repetitions`);
+  }
+
+  #lineageOf({ steps, a }: Position): Lineage {
+    return new Lineage(steps, a, this.#flow, this.#context.bench.profiles);
+  }
+
+  /** Without the steps that make no difference to A, since each variation sends them again. */
+  async #shortened(position: Position): Promise<Position> {
+    const { relevant, accounts } = this.#lineageOf(position);
+    const steps = position.steps.filter((each) => relevant.includes(each) || accounts.flat().includes(each));
+    const isSame = outcomeOf(await this.#tree.last(...steps, position.a)) === outcomeOf(this.#context.bench.profile);
+    return isSame ? { ...position, steps } : position;
+  }
+
+  #choicesAt(position: Position): Position[] {
+    const lineage = this.#lineageOf(position);
+    return editableOf(lineage).flatMap((move) =>
+      choicesOf(move, lineage.profiles).map((each) => edited(position, move, each)),
+    );
+  }
+
+  /** Once a series has met no limit, those of its kind are left out. */
+  async #repeatAll(position: Position, seriesOf: (lineage: Lineage) => Series[]): Promise<void> {
+    if (!(await acts(this.#tree, position, position.a))) return;
+    const alone = await this.#tree.last(...position.steps, position.a);
+    if (!accumulates(alone) || !alone.change.changed.some(({ collection }) => mayRead(alone.messages, collection)))
+      return;
+    const unlimited = new Set<string>();
+    for (const series of seriesOf(this.#lineageOf(position))) {
+      const { kind, moves } = series(1);
+      if (unlimited.has(kind) || !(await this.#repeat(position, series, REPEATS.few))) continue;
+      if (moves.length === 1) return;
+      unlimited.add(kind);
+    }
+  }
+
+  /** Probes the last two requests wherever the behaviour changes. Returns whether all had an effect. */
+  async #repeat(first: Position, series: Series, countMax: number): Promise<boolean> {
+    let position = first;
+    for (let count = 1, turns = 0; count <= countMax; count++) {
+      const [{ steps, a }, rival] = [position, series(count)];
+      if (this.#parts.isRacing(a, a)) return false;
+      const before = await this.#tree.last(...steps, a);
+      const after = await this.#tree.last(...steps, a, ...rival.moves);
+      const hasTurned = behaviourOf(before) !== behaviourOf(after);
+      if (hasTurned || count <= 2) await this.#probe(position, rival);
+      if (!(await acts(this.#tree, position, a, ...rival.moves)) || (hasTurned && ++turns > TURNS_MAX)) return false;
+      if (count === countMax && rival.moves.length === 1 && checksOf(before) !== checksOf(after))
+        this.#growing.push([first, series]);
+      position = {
+        ...first,
+        steps: [...steps, a, ...rival.moves.slice(0, -1)],
+        a: rival.moves.at(-1)!,
+        isAtLimit: true,
+      };
+    }
+    return true;
+  }
+
+  async #probeAll(positions: readonly Position[], rivalsOf: (lineage: Lineage) => Rival[]): Promise<void> {
+    for (const position of positions)
+      for (const rival of rivalsOf(this.#lineageOf(position))) await this.#probe(position, rival);
+  }
+
+  /** Executes both serial orders, and races the pair if it conflicts in a new way. */
+  async #probe(from: Position, { kind, moves, a = from.a }: Rival): Promise<void> {
+    const [steps, b] = [[...from.steps, ...moves.slice(0, -1)], moves.at(-1)!];
+    const position = { ...from, steps, a };
+    if (this.#parts.isRacing(a, b) || !this.#isNew([...steps, a, b].map(formOf))) return;
+    if (!(await acts(this.#tree, from, a))) return;
+    if (!(await acts(this.#tree, position, b)) || !(await acts(this.#tree, position, a))) return;
+    const all: Profile[] = [];
+    for (const order of [[a], [b, a], [b], [a, b]]) all.push(await this.#tree.last(...steps, ...order));
+    const differs = (summary: (profile: Profile) => string): boolean =>
+      [0, 2].some((i) => summary(all[i]!) !== summary(all[i + 1]!));
+    const [outcomes, isGuarded] = [all.map(outcomeOf), differs(outcomeOf)];
+    if (!differs(behaviourOf) && !differs(overwrittenBy)) return;
+    if (!this.#isNew([kind, formOf(a) === formOf(b), namesOf(b), outcomes, differs(behaviourOf)])) return;
+    this.#hasFoundLimit ||= from.isAtLimit === true && all.some(({ works }) => !works);
+    // The plan has raced A with each step of the flow.
+    const isPlanned =
+      from.a === this.#start.a &&
+      !from.isMistake &&
+      from.steps.every((each) => this.#start.steps.includes(each)) &&
+      moves.length === 1 &&
+      a === from.a &&
+      this.#flow.some((each) => formOf(each) === formOf(b));
+    const isSymmetric = areAlike(a, b) && outcomes[0] === outcomes[2] && outcomes[1] === outcomes[3];
+    const race = async (): Promise<void> => {
+      if (!isPlanned) await this.#raceFrom(position, b);
+      if (!isSymmetric && (isGuarded || !isPlanned)) await this.#raceFrom({ ...position, a: b }, a);
+    };
+    // Whether the flow's own pair is safe says little about another with the same outcomes.
+    const isUrgent = isGuarded || from.isMistake || (from.isAtLimit && differs(behaviourOf));
+    if (isUrgent && this.#isNew([namesOf(b), outcomes, isPlanned, moves.length > 1, a.as === b.as])) await race();
+    else if (isUrgent) this.#deferred.unshift(race);
+    else this.#deferred.push(race);
+  }
+
+  async #raceFrom({ steps, a, isAtLimit = false }: Position, b: Move): Promise<void> {
+    if (this.#parts.isRacing(a, b)) return;
+    const { bench } = this.#context;
+    const own = [...(await this.#tree.walk([...steps, a])), await this.#tree.last(...steps, b)];
+    if (!isDivisible(own[steps.length]!)) return;
+    const moves = [...steps, a, b].map((move, i) => ({ ...move, status: own[i]!.status ?? 500 }));
+    if (formOf(a) === formOf(b)) moves[steps.length + 1] = moves[steps.length]!;
+    const flow = { name: bench.flow.name, steps: [...moves, ...bench.flow.steps] };
+    await this.#parts.race({ flow, profiles: [...own, ...bench.profiles], index: steps.length, isAtLimit });
+  }
+
+  #isNew(facts: readonly unknown[]): boolean {
+    const { size } = this.#seen;
+    return this.#seen.add(JSON.stringify(facts)).size > size;
+  }
+}
+
+function firstOf(seriesOf: (lineage: Lineage) => Series[]): (lineage: Lineage) => Rival[] {
+  return (lineage) => seriesOf(lineage).map((series) => series(1));
+}

@@ -1,0 +1,83 @@
+/** Executes sequences of steps without faults. Sequences with a common beginning share its execution. */
+import { changeOf } from "../../../checkers/states/change.ts";
+import { Session } from "../../flows/session.ts";
+import { hasSucceeded, POINT_US_MAX } from "../bench.ts";
+import { type Lab, type Snapshots, stateOf } from "../lab.ts";
+import { NUMBER, type Point, type Profile, TOO_MANY_REQUESTS } from "../profile.ts";
+import { formOf, type Move } from "./moves.ts";
+
+/** The state after a step, and the steps that were sent from there. */
+type Node = { readonly snapshots: Snapshots; readonly next: Map<string, Node & { readonly profile: Profile }> };
+
+export class BudgetError extends Error {}
+
+/** A boot takes about as long as this many requests. */
+const BOOT_COST = 20;
+
+export class Tree {
+  readonly #lab: Lab;
+  readonly #origins: readonly Profile[];
+  readonly #root: Node;
+  readonly #costMax: number;
+  #since: Pick<Point, "boots" | "madeUs">;
+
+  /** All that the lab sends from now on counts against `requestsMax`. */
+  constructor(lab: Lab, initial: Snapshots, origins: readonly Profile[], requestsMax: number) {
+    this.#lab = lab;
+    this.#origins = origins;
+    this.#root = { snapshots: initial, next: new Map() };
+    this.#costMax = this.#cost + requestsMax;
+    this.#since = { boots: lab.boots, madeUs: lab.nowUs };
+  }
+
+  /** One profile for each step. Throws BudgetError once the budget is spent. */
+  async walk(moves: readonly Move[]): Promise<Profile[]> {
+    const lab = this.#lab;
+    if (this.#cost > this.#costMax) throw new BudgetError();
+    if (lab.boots !== this.#since.boots || lab.nowUs - this.#since.madeUs > POINT_US_MAX) {
+      this.#root.next.clear();
+      this.#since = { boots: lab.boots, madeUs: lab.nowUs };
+    }
+    const profiles: Profile[] = [];
+    let [node, session] = [this.#root, new Session(NUMBER)];
+    for (const move of moves) {
+      const point = { snapshots: node.snapshots, session, ...this.#since };
+      const key = formOf(move);
+      if (!node.next.has(key)) node.next.set(key, await this.#send(move, point));
+      const next = node.next.get(key)!;
+      profiles.push({ ...next.profile, point });
+      [node, session] = [next, session.after(move, next.profile.sent.response!)];
+    }
+    return profiles;
+  }
+
+  async last(...moves: readonly Move[]): Promise<Profile> {
+    return (await this.walk(moves)).at(-1)!;
+  }
+
+  get #cost(): number {
+    return this.#lab.requests + BOOT_COST * this.#lab.boots;
+  }
+
+  async #send(move: Move, point: Point, mustBoot = false): Promise<Node & { readonly profile: Profile }> {
+    const lab = this.#lab;
+    await lab.restore(point.snapshots, mustBoot || (await lab.needsBoot(point.snapshots)));
+    const [{ boots, tap }, { isLate }] = [lab, this.#origins[move.origin]!];
+    tap.begin();
+    const sent = lab.send(move, point.session);
+    const { status } = await lab.responseOf(sent);
+    await lab.untilQuiet();
+    if (isLate) await lab.sleep(lab.settleUs);
+    const { messages } = tap;
+    if (!(await lab.untilClosed())) await lab.kill(lab.programs);
+    await lab.untilUp();
+    if (status === TOO_MANY_REQUESTS && !lab.hasStoredLimit) {
+      if (!mustBoot) return this.#send(move, point, true);
+      lab.hasStoredLimit = true;
+    }
+    const snapshots = sent.request === null ? point.snapshots : await lab.read();
+    const change = changeOf(stateOf(point.snapshots), stateOf(snapshots));
+    const facts = { works: hasSucceeded(sent), isLate, isHarmful: lab.boots > boots };
+    return { snapshots, next: new Map(), profile: { point, sent, status, change, messages, requested: [], ...facts } };
+  }
+}

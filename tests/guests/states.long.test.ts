@@ -1,0 +1,66 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { EngineChoice } from "../../cli/try/engine.ts";
+import { prepare } from "../../cli/try/prepare.ts";
+import { run } from "../../run/execute.ts";
+import { application } from "../../services/application.ts";
+import { folderWith } from "../../services/project/project.fixture.ts";
+import { readPage, repository } from "../docs/pages.ts";
+import { install } from "./install.fixture.ts";
+
+const PARTS = "attempts,funds,quota,seats,owners,cycle,machine";
+
+beforeAll(() => {
+  install("scenarios/guests/programs");
+  const files = {
+    "package.json": { name: "club", main: "club.cjs" },
+    "club.cjs": readPage("tests/guests/programs/club.cjs"),
+  };
+  process.chdir(folderWith(files));
+  fs.symlinkSync(path.join(repository, "scenarios/guests/programs/node_modules"), "node_modules");
+  const args = { programs: [], replicas: [], env: [`PARTS=${PARTS}`], setup: [], files: [], durable: false };
+  prepare(args, { out: () => {}, err: () => {}, command: String }, new EngineChoice("seedbed"), false);
+}, 300_000);
+afterAll(() => process.chdir(repository));
+
+/** Runs only the search of one route of the discovered flow. */
+async function searched(key, env = {}) {
+  const flows = path.resolve("club.flows.json");
+  const step = JSON.parse(fs.readFileSync(flows, "utf8")).flows[0].steps.findIndex(({ route }) => route === key);
+  const api = { entry: path.resolve("club.cjs"), port: 80, env: { PARTS, ...env } };
+  const hosts = { db: { server: "postgres", engine: "seedbed" }, api };
+  const scenario = application({ name: "club", hosts, flows, episodes: true, searchesStates: true });
+  const workload = [{ process: 0, afterUs: 1, f: "search", key, value: { flow: "discovered", step } }];
+  const result = await run(scenario, { seed: "episodes/1", workload });
+  expect(result.properties.filter(({ verdict }) => verdict === "unknown")).toEqual([]);
+  return result;
+}
+
+test.each([
+  ["POST /auth/login", "a stale check in users", "-> 401"],
+  ["POST /purchases", "a stale check in users", '"amount":313'],
+  ["POST /teams", "write skew in members, teams", "2 more of POST /teams"],
+  ["POST /teams/:id/join", "write skew in members", '"seats":2'],
+  ["POST /teams/:id/leave", "write skew in members", '"role":"owner"'],
+  ["POST /teams/:id/move", "write skew in teams", "(as bob) POST /teams"],
+  ["POST /teams/:id/approve", "two winners in teams", "POST /teams"],
+])(
+  "the search finds the state in which %s has %s",
+  async (route, anomaly, request) => {
+    const [{ title, before }] = (await searched(route)).episodes.findings;
+    expect(title).toContain(anomaly);
+    expect(before.join("\n")).toContain(request);
+  },
+  120_000,
+);
+
+test("with the lock that the remedy names, the same states have no finding, and a cut search is reported", async () => {
+  const { episodes } = await searched("POST /teams/:id/join", { FIXED: "1" });
+  expect(episodes).toMatchObject({ findings: [], gaps: [expect.stringContaining("beyond a search of")] });
+  expect(episodes.schedules).toBeGreaterThan(0);
+}, 120_000);
+
+test("a search has the same digest each time", async () => {
+  expect((await searched("POST /auth/login")).digest).toBe((await searched("POST /auth/login")).digest);
+}, 120_000);
