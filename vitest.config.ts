@@ -25,28 +25,23 @@ const guests = runsGuests(process.versions.node)
     ];
 
 /**
- * These change nothing in their process, so it keeps for the next file what it has loaded and compiled: that is most of
- * the time of a short test.
+ * These change their process or need an untouched one. All other quick tests share a process, which keeps what it has
+ * loaded and compiled: that is most of the time of a short test.
  */
-const sharing = [
-  // machine.test.ts needs the real timers, and a campaign in an earlier file leaves the guards installed.
-  "sim/!(machine).test.ts",
-  "sim/*/**/*.test.ts",
-  "{checkers,systems,nemesis,scenarios,tla/!(runner)}/**/*.test.ts",
-  "{run,tla}/*.test.ts",
-  "{campaign/*,cli/report/!(dashboard),tests/{conformance,etcd,golden,majors}}/**/*.test.ts",
-  "{campaign,cli/report}/!(catalog).test.ts",
-  "tests/{neutrality,senders,text-order}.test.ts",
-  "cli/{arguments,mutate-arguments,report/dashboard/series,targets/etcd/{adapted,waiters}}.test.ts",
-  "cli/{try/found,vitest/{failure-text,flags}}.test.ts",
-  "run/fast-check/parts.test.ts",
-  "servers/{mongodb/wire,mysql/{query,real/statement},postgres/real/rewrite}.test.ts",
-  "services/{queries,discovery/{complaints,fit,routes},importers/recorded,outside/responses}.test.ts",
-  "services/project/{environment,migrations,project-files,secrets}.test.ts",
-  "runtime/{caller,histogram/histogram,imports-lexer,text-file}.test.ts",
-  "runtime/guests/{addresses,packages/typeorm-globs}.test.ts",
-  "tests/{compatibility/stored-libraries,engines/lost-files,lint/long-files,mysql/model,serve/arguments}.test.ts",
+const isolated = [
+  "cli/{commands/!(init),library/*,program,report/dashboard/board,vitest/hold}.test.ts",
+  "runtime/{barrier,packages,real/**/*}.test.ts",
+  "sim/machine.test.ts",
+  "tests/{engines/invariants,guards/*}.test.ts",
+  "tla/runner/*.test.ts",
 ];
+
+/** These share processes of their own: guests set promise hooks and engine flags, which slow down other code. */
+const hosting = [
+  "{runtime,servers,services}/**/*.test.ts",
+  "{campaign/{load-file,mutation/*},cli/report/story/service,scenarios/guests/*,tests/guests/*}.test.ts",
+];
+const sharing = { testTimeout: 120_000, isolate: false, execArgv: [...engineFlags({ heapMbMax: HEAP_MB })] };
 
 /** Parts of a regular expression: the repository, and a file that is neither a test nor a fixture. */
 const root = import.meta.dirname.replaceAll("\\", "/").replace(/[^\w/]/g, "\\$&");
@@ -65,6 +60,7 @@ const native = {
 
 const config: ViteUserConfig = defineConfig({
   test: {
+    ...native,
     pool: "forks",
     maxWorkers: "100%",
     sequence: { sequencer: SlowestFirst },
@@ -74,21 +70,21 @@ const config: ViteUserConfig = defineConfig({
         extends: true,
         test: {
           name: "shared",
-          ...native,
-          include: sharing,
-          exclude: [foreign, long, ...guests],
-          testTimeout: 60_000,
-          isolate: false,
-          execArgv: [...engineFlags({ heapMbMax: HEAP_MB })],
+          include: [`${folders}/**/*.test.ts`],
+          exclude: [foreign, long, ...isolated, ...hosting, ...guests],
+          ...sharing,
         },
+      },
+      {
+        extends: true,
+        test: { name: "hosting", include: hosting, exclude: [foreign, long, ...isolated, ...guests], ...sharing },
       },
       {
         extends: true,
         test: {
           name: "isolated",
-          ...native,
-          include: [`${folders}/**/*.test.ts`],
-          exclude: [foreign, long, ...sharing, ...guests],
+          include: isolated,
+          exclude: [foreign, long, ...guests],
           testTimeout: 120_000,
         },
       },

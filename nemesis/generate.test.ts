@@ -6,6 +6,7 @@ import { type GenerateOptions, generatePlan } from "./generate.ts";
 import { FAULT_KINDS } from "./kinds/registry.ts";
 import { type PlanContext, parsePlan } from "./parse-plan.ts";
 import type { Plan } from "./plan.ts";
+import { sweep } from "../tests/sweep.ts";
 
 const OPTIONS: GenerateOptions = {
   kinds: FAULT_KINDS,
@@ -55,7 +56,7 @@ test("every plan that is drawn can be parsed, stays in the chaos phase and names
         if (fault.atUs !== undefined) expect(startUs + fault.forUs).toBeLessThanOrEqual(options.endUs + 2);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: sweep(75, 300) },
   );
 });
 
@@ -69,7 +70,7 @@ test("adding a kind to a scenario moves no fault of another kind", () => {
       const left = after.faults.map((fault) => JSON.stringify(fault));
       for (const fault of before.faults) expect(left).toContain(JSON.stringify(fault));
     }),
-    { numRuns: 200 },
+    { numRuns: sweep(50, 200) },
   );
 });
 

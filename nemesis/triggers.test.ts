@@ -8,6 +8,7 @@ import { Nemesis, type NemesisOptions } from "./nemesis.ts";
 import { parsePlan } from "./parse-plan.ts";
 import type { Fault, Plan } from "./plan.ts";
 import { Random } from "../sim/random.ts";
+import { sweep } from "../tests/sweep.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 
@@ -150,7 +151,7 @@ test("a resolved plan run again as input strikes at the same points and gives th
       leader: () => [NAMES[Math.floor(control.nowUs / 70_000) % 3]!].filter(() => control.nowUs % 40_000 > 9_000),
     },
   });
-  for (let i = 0; i < 16; i++) {
+  for (let i = 0; i < sweep(4, 16); i++) {
     const seed = `resolved/${i}`;
     const plan = generatePlan(new Random(seed, "plan"), {
       kinds: FAULT_KINDS.filter((kind) => kind !== "group-crash"),

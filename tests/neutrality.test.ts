@@ -8,38 +8,39 @@ import { PURPOSE } from "../sim/kernel.ts";
 import { scenarioOf, testNeutrality } from "./neutrality.ts";
 
 // Short runs: neutrality.long.test.ts has whole ones.
+const SHORT = { chaosUs: 1_000_000, nodes: 3 };
 testNeutrality(
   [
     ["kv", "neutral/1"],
     ["lesson-stale-read", "neutral/1"],
   ],
-  { chaosUs: 1_000_000, nodes: 3 },
+  SHORT,
 );
 
 test("an error while one run is under way leaves the next one as it would have been", async () => {
   const scenario = await scenarioOf("kv");
-  const before = await run(scenario, { seed: "a" });
+  const before = await run(scenario, { seed: "a", settings: SHORT });
   await expect(run(scenario, { seed: "b", settings: { nodes: -1 } })).rejects.toThrow("setting nodes");
-  await run(scenario, { seed: "c" });
-  expect((await run(scenario, { seed: "a" })).digest).toBe(before.digest);
+  await run(scenario, { seed: "c", settings: SHORT });
+  expect((await run(scenario, { seed: "a", settings: SHORT })).digest).toBe(before.digest);
 });
 
 test("a reseed changes what comes after its event and nothing before", async () => {
   const scenario = await scenarioOf("kv");
-  const whole = await execute(scenario, { seed: "r" }, { isTracing: true });
+  const whole = await execute(scenario, { seed: "r", settings: SHORT }, { isTracing: true });
   const turned = await execute(
     scenario,
-    { ...whole.result.input, reseeds: [{ atEvent: 3000, seed: "other" }] },
+    { ...whole.result.input, reseeds: [{ atEvent: 1000, seed: "other" }] },
     { isTracing: true },
   );
-  const upTo = (outcome: typeof whole) => JSON.stringify(outcome.trace.filter(({ event }) => event < 2990));
+  const upTo = (outcome: typeof whole) => JSON.stringify(outcome.trace.filter(({ event }) => event < 990));
   expect(upTo(turned)).toBe(upTo(whole));
   expect(turned.result.digest).not.toBe(whole.result.digest);
 });
 
 test("a held choice fixes one outcome by its address and moves nothing before it", async () => {
   const scenario = await scenarioOf("kv-calm");
-  const settings = { nodes: 3, transport: "datagrams" };
+  const settings = { ...SHORT, transport: "datagrams" };
   const plain = await execute(scenario, { seed: "choice", settings }, { isTracing: true });
   const delivery = (outcome: typeof plain, ordinal: unknown) =>
     outcome.trace.find(

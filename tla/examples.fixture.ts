@@ -17,7 +17,8 @@ export type ModelEntry = {
 type PublishedEntry = ModelEntry & { readonly tlcHere?: { readonly depth: number | null } | null };
 type Manifest = { readonly small: readonly PublishedEntry[]; readonly expectedFailures: readonly PublishedEntry[] };
 
-/** Up to two seconds each: `npm run test:long`. */
+const QUICK_STATES_MAX = 2_000;
+/** Up to two seconds each, like those with more states: `npm run test:long`. */
 const MEDIUM: readonly string[] = [
   "Disruptor/Disruptor_MPMC.cfg",
   "Disruptor/Disruptor_SPMC.cfg",
@@ -68,7 +69,8 @@ export function publishedModels(speed: "quick" | "medium" | "all"): readonly Mod
   ]);
   const all = entries.map((entry) => ({ ...entry, depth: entry.depth ?? animatedDepths.get(entry.cfg) ?? null }));
   if (speed === "all") return all;
-  return all.filter(({ cfg }) => !SLOW.includes(cfg) && MEDIUM.includes(cfg) === (speed === "medium"));
+  const isMedium = ({ cfg, total }: ModelEntry): boolean => MEDIUM.includes(cfg) || (total ?? 0) > QUICK_STATES_MAX;
+  return all.filter((entry) => !SLOW.includes(entry.cfg) && isMedium(entry) === (speed === "medium"));
 }
 
 export function publishedSource({ spec, cfg }: Pick<ModelEntry, "spec" | "cfg">): ModelSource {

@@ -7,6 +7,7 @@ import { EdgeList } from "./edges.ts";
 import { boundaryOf } from "./lattice.ts";
 import type { Hop } from "./path-search.ts";
 import { PROCESS, REALTIME, RW, RW_PREDICATE, WR, WW } from "./types.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 /** Every simple cycle, in every choice of labels: the slow and certain way. */
 function allCycles(nodes: number, edges: readonly Edge[]): Hop[][] {
@@ -53,7 +54,7 @@ describe("cycle search against every simple cycle", () => {
         for (const type of found) expect(all).toContain(type);
         expect(boundaryOf(found)).toEqual(boundaryOf(all));
       }),
-      { numRuns: 1500 },
+      { numRuns: sweep(375, 1500) },
     );
   });
 

@@ -8,8 +8,9 @@ import { describe, expect, it } from "vitest";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import { build, drawnTxn, isPossible, MODELS } from "./register-orders.fixture.ts";
 import { transactionCheckers } from "./registry.ts";
+import { sweep } from "../../tests/sweep.ts";
 
-const RUNS = Number(process.env["SEEDBED_DECISION_RUNS"] ?? 150);
+const RUNS = Number(process.env["SEEDBED_DECISION_RUNS"] ?? sweep(50, 150));
 
 describe("rw-register against the definitions", () => {
   it.each(MODELS)("%s", (model, isSnapshot, kind) => {

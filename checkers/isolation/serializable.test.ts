@@ -9,6 +9,7 @@ import { DEFAULT_BUDGET } from "../budget.ts";
 import type { EventType, HistoryEvent, PlainJson } from "../history.ts";
 import { transactionCheckers } from "./registry.ts";
 import { asked } from "./shorthand.fixture.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 type Op = ["append", string, number] | ["r", string, number[] | null];
 type Txn = { readonly operations: Op[]; readonly type: EventType; readonly overlaps: boolean };
@@ -138,9 +139,9 @@ describe("list-append with every element read", () => {
         if (expected) valid += 1;
         else invalid += 1;
       }),
-      { numRuns: 1000 },
+      { numRuns: sweep(300, 1000), seed: 1 },
     );
-    expect(valid).toBeGreaterThan(100);
-    expect(invalid).toBeGreaterThan(100);
+    expect(valid).toBeGreaterThan(sweep(30, 100));
+    expect(invalid).toBeGreaterThan(sweep(30, 100));
   });
 });

@@ -5,13 +5,14 @@ import type { Operation } from "../history.ts";
 import { prepareProblem } from "./problem.ts";
 import { CASES, type Case } from "./random-cases.fixture.ts";
 import { randomHistory } from "./random-history.fixture.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
 fc.configureGlobal({ seed: 20_260_101 });
 
 type AnyModel = Case["model"];
 
-const RUNS = 80;
+const RUNS = sweep(20, 80);
 const meter = (): Meter => new Meter({ stepsMax: 1e9, bytesMax: 1e9 });
 
 /** States that a few of the operations lead to, in any order, each maybe more than once. */

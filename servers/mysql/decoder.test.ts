@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { COMMAND, command, errorPayload, framed, loginPayload, Packets } from "./wire.ts";
 import { mysqlDatabaseIn } from "./decoder.ts";
 import { trafficDecoder } from "../traffic.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 const [CLIENT, SERVER] = [
   { host: "api", port: 50_000 },
@@ -81,7 +82,7 @@ test("damaged packets do not throw", () => {
       ]),
     ]);
   });
-  fc.assert(damaged, { seed: 1, numRuns: 2_000 });
+  fc.assert(damaged, { seed: 1, numRuns: sweep(500, 2_000) });
 });
 
 test("a payload of 16 MiB or more is split and joined", () => {

@@ -12,6 +12,7 @@ import { harFlows } from "./har.ts";
 import { httpRequests } from "./http-file.ts";
 import { postmanFlows } from "./postman.ts";
 import { assignmentsIn } from "./scripts.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 const SHOP = fs.readFileSync(new URL("./fixtures/shop.http", import.meta.url), "utf8");
 const PASSWORD = "Placeholder!7q10";
@@ -366,7 +367,7 @@ const PIECES = [
 const edit = fc.tuple(fc.nat(), fc.nat(6), fc.oneof(fc.constantFrom(...PIECES), fc.string({ maxLength: 4 })));
 const edited = (text, [at, length, piece]) =>
   text.slice(0, at % (text.length + 1)) + piece + text.slice((at % (text.length + 1)) + length);
-const RUNS = { seed: 1, numRuns: Number(process.env.FLOWS_RUNS ?? 300) };
+const RUNS = { seed: 1, numRuns: Number(process.env.FLOWS_RUNS ?? sweep(40, 300)) };
 
 test("a damaged .http file is refused or read", () => {
   const read = (edits) =>

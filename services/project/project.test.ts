@@ -8,6 +8,7 @@ import { writeGenerated } from "../../cli/try/generated-files.ts";
 import { pm2ApplicationsIn } from "./pm2.ts";
 import { folderWith } from "./project.fixture.ts";
 import { projectOf } from "./project.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 const SOURCES = ["api.js", "jobs.js", "hook.js", "bin/www", "src/main.ts", "code/app.ts", "back/index.js"];
 const FILES = {
@@ -75,7 +76,7 @@ test.each([
 test("quoted arguments reach the program unchanged", () => {
   const words = fc.array(fc.stringMatching(/^[ -#%-~]{1,8}$/), { maxLength: 4 });
   const holds = (argv) => void expect(started(`node api.js ${quote(argv)}`)).toEqual([["api.js", ...argv].join(" ")]);
-  fc.assert(fc.property(words, holds), { seed: 1, numRuns: 40 });
+  fc.assert(fc.property(words, holds), { seed: 1, numRuns: sweep(10, 40) });
 });
 
 test("any script yields programs or an error of usage", () => {
@@ -93,7 +94,7 @@ test("any script yields programs or an error of usage", () => {
       expect(error.message).toContain("is no shell command");
     }
   };
-  fc.assert(fc.property(fc.array(word), holds), { seed: 1, numRuns: 60 });
+  fc.assert(fc.property(fc.array(word), holds), { seed: 1, numRuns: sweep(15, 60) });
 });
 
 test("the reader of pm2 files returns the strings of JSON, and ends on any text", () => {

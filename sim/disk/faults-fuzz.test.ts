@@ -4,6 +4,7 @@ import { DiskRig } from "../../tests/conformance/disk-rig.ts";
 import type { Disk } from "../host.ts";
 import { DiskError } from "../host.ts";
 import type { DiskFaultSpec } from "./faults.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 const perMillion = fc.constantFrom(50_000, 300_000, 1_000_000);
 const few = fc.integer({ min: 1, max: 4 });
@@ -114,7 +115,7 @@ describe("all faults together", () => {
       fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), fc.nat(10_000), async (steps, seed) => {
         expect(await outcome(steps, seed)).toEqual(await outcome(steps, seed));
       }),
-      { numRuns: 150 },
+      { numRuns: sweep(37, 150) },
     );
   });
 });

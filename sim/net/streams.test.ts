@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import { makeFault, makeNetWorld, type NetWorld } from "../../tests/conformance/net-world.ts";
 import type { Connection, ConnectionHandlers, Net, NetError } from "../host.ts";
 import type { RuleProperties } from "./properties.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 /** One end of a connection. */
 type End = {
@@ -197,7 +198,7 @@ describe("a connection under faults", () => {
           }
         },
       ),
-      { numRuns: 60 },
+      { numRuns: sweep(15, 60) },
     );
   });
 

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftStateRecord } from "../../checkers/raft/record.ts";
 import { runSchedule } from "./schedule.fixture.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 type Totals = { readonly marks: Map<string, number>; committed: number; reads: number };
 
@@ -30,10 +31,12 @@ function expectMarks({ marks }: Totals, names: readonly string[]): void {
   for (const mark of names) expect({ mark, count: marks.get(mark) ?? 0 }).not.toEqual({ mark, count: 0 });
 }
 
-test("3,000 random schedules keep every property of the paper's figure 3, and reads fresh", () => {
-  const totals = runSeeds(3_000, false);
-  expect(totals.committed).toBeGreaterThan(3_000 * 5);
-  expect(totals.reads).toBeGreaterThan(3_000);
+const SEEDS = sweep(600, 3_000);
+
+test("random schedules keep every property of the paper's figure 3, and reads fresh", () => {
+  const totals = runSeeds(SEEDS, false);
+  expect(totals.committed).toBeGreaterThan(SEEDS * 5);
+  expect(totals.reads).toBeGreaterThan(SEEDS);
   expectMarks(totals, [
     "raft.snapshot-sent",
     "raft.snapshot-installed",
@@ -49,10 +52,10 @@ test("3,000 random schedules keep every property of the paper's figure 3, and re
   ]);
 });
 
-test("3,000 random schedules keep them while members come and go", () => {
-  const totals = runSeeds(3_000, true);
-  expect(totals.committed).toBeGreaterThan(3_000 * 4);
-  expect(totals.reads).toBeGreaterThan(3_000);
+test("random schedules keep them while members come and go", () => {
+  const totals = runSeeds(SEEDS, true);
+  expect(totals.committed).toBeGreaterThan(SEEDS * 4);
+  expect(totals.reads).toBeGreaterThan(SEEDS);
   const rare = ["raft.joint-left", "raft.leader-removed", "raft.snapshot-installed", "raft.conflict-truncated"];
   expectMarks(totals, [...rare, "raft.lease-read"]);
 });

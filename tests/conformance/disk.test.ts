@@ -8,6 +8,7 @@ import type { Disk } from "../../sim/host.ts";
 import { DiskError } from "../../sim/host.ts";
 import { DISK_CASES } from "./disk-cases.ts";
 import { DiskRig } from "./disk-rig.ts";
+import { sweep } from "../sweep.ts";
 
 async function onNode<T>(body: (disk: Disk) => Promise<T>): Promise<T> {
   const directory = mkdtempSync(join(tmpdir(), "seedbed-disk-"));
@@ -113,7 +114,7 @@ describe("the simulated disk and the production host", () => {
         const simulated = await new DiskRig({ sectorBytes: 64 }).run((disk) => outcomes(disk, all));
         expect(simulated).toEqual(await onNode((disk) => outcomes(disk, all)));
       }),
-      { numRuns: 60 },
+      { numRuns: sweep(15, 60) },
     );
   });
 });

@@ -18,7 +18,7 @@ import type { Host } from "../../sim/host.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { outcomeOf, simulated } from "./rig.ts";
 
-const boot = path.join(import.meta.dirname, "..", "..", "runtime", "boot.mjs");
+const loader = new URL("../setup/strip-types.mjs", import.meta.url).href;
 
 /** A scenario whose clients answer at once; what matters is what the node does. */
 function around(node: (host: Host) => void | Promise<void>, parts: Partial<Scenario> = {}): Scenario {
@@ -323,7 +323,9 @@ test("the size of the process is forbidden in all its forms, and works outside",
 
 test("a stream of the web is read to its end in the first run of a process", () => {
   const file = path.join(import.meta.dirname, "first-run.fixture.ts");
-  const { stdout, stderr, status } = spawnSync(process.execPath, ["--no-warnings", boot, file], { encoding: "utf8" });
+  const { stdout, stderr, status } = spawnSync(process.execPath, ["--no-warnings", "--import", loader, file], {
+    encoding: "utf8",
+  });
   expect([status, stderr, stdout]).toEqual([
     0,
     "",

@@ -1,7 +1,7 @@
-import { execFileSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { LAYERS, layerOf, runLayerOf, SOURCE_FOLDERS } from "../../runtime/layers.ts";
 import { SERVER_NAMES } from "../../servers/kinds.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
@@ -10,32 +10,6 @@ import { DERIVED } from "./derived.ts";
 import { LISTS } from "./lists.ts";
 
 const read = (name: string): string => fs.readFileSync(path.join(repository, name), "utf8");
-const planted: string[] = [];
-
-afterEach(() => {
-  for (const file of planted.splice(0)) fs.rmSync(file, { force: true });
-});
-
-/** What the linter says of a file that is written for this. One rule only: others would read the whole project. */
-function lint(name: string, text: string): string {
-  const file = path.join(repository, name);
-  planted.push(file);
-  fs.writeFileSync(file, text);
-  try {
-    return execFileSync(
-      path.join(repository, "node_modules/.bin/biome"),
-      ["lint", "--only=style/noRestrictedImports", name],
-      {
-        cwd: repository,
-        encoding: "utf8",
-        stdio: "pipe",
-      },
-    );
-  } catch (error) {
-    const { stdout, stderr } = error as { stdout: string; stderr: string };
-    return stdout + stderr;
-  }
-}
 
 test.each(Object.entries({ ...LISTS, ...DERIVED }))("%s is as npm run layers writes it", (name, update) => {
   expect(read(name)).toBe(update(read(name)));
@@ -61,7 +35,7 @@ test("no layer may import one above it", () => {
     for (const name of layer.imports) expect(LAYERS.slice(0, at)).toContain(layerOf(name));
 });
 
-test.each([
+const IMPORTS = [
   ["sim", "../runtime/errors.ts", "sim/ imports no other layer"],
   ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts, checkers/*/record.ts"],
   ["checkers/kv", "../../systems/kv/store.ts", "checkers/ imports no other layer"],
@@ -73,8 +47,33 @@ test.each([
   ["run", "../runtime/guests/guest.ts", "run/ imports only"],
   ["runtime/guests/files", "../../../run/execute.ts", "runtime/guests/ imports only"],
   ["cli/report/html", "../../terminal.ts", "cli/report/ imports only"],
-])("the linter refuses an import in %s of %s", (folder, imported, message) => {
-  expect(lint(`${folder}/planted-import.ts`, `export * from "${imported}";\n`)).toContain(message);
+];
+const UNSEEDED = [
+  "Math.random()",
+  "Math.pow(2, 3)",
+  "Math.log(2)",
+  "Promise.race([])",
+  '"a".localeCompare("b")',
+  "2 ** 3",
+];
+
+test("the linter refuses imports across layers, and nondeterminism in simulated code", () => {
+  const planted = [
+    ...IMPORTS.map(([folder, imported, message]) => [folder, `export * from "${imported}";`, message]),
+    ...UNSEEDED.map((code) => [
+      "sim",
+      `export const value = ${code};`,
+      code.includes("**") ? "** differs" : "RestrictedProperties",
+    ]),
+  ].map(([folder, text, message], i) => ({ file: `${folder}/planted-import-${i}.ts`, text, message }));
+  for (const { file, text } of planted) {
+    onTestFinished(() => fs.rmSync(path.join(repository, file)));
+    fs.writeFileSync(path.join(repository, file), text);
+  }
+  const words = ["lint", "--reporter=github", ...planted.map(({ file }) => file)];
+  const lines = spawnSync("node_modules/.bin/biome", words, { cwd: repository, encoding: "utf8" }).stdout.split("\n");
+  for (const { file, message } of planted)
+    expect(lines.filter((line) => line.includes(file)).join(), file).toContain(message);
 });
 
 test("systems import only types from checkers", () => {

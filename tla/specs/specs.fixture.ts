@@ -95,8 +95,8 @@ export function testMutants(some: readonly SpecMutant[]): void {
   });
 }
 
-/** A search that generates more states takes a second or longer. */
-const QUICK_STATES_MAX = 7_000;
+/** A search that generates more states is a long test. */
+const QUICK_STATES_MAX = 3_000;
 
 /** A test for each specification at tiny bounds, of the quick ones or of the others. */
 export function testTinyBounds({ isLong }: { readonly isLong: boolean }): void {

@@ -8,11 +8,12 @@ import { dequeModel } from "../models/containers.ts";
 import { type Call, randomHistory } from "../random-history.fixture.ts";
 import { dequeByValues } from "./deque.ts";
 import { findMisplaced, type SearchRest } from "./special.ts";
+import { sweep } from "../../../tests/sweep.ts";
 
 fc.configureGlobal({ seed: 20_260_101 });
 
 /** More cases on demand: 25,000 of each mix were run once. */
-const RUNS = Number(process.env["SEEDBED_CASES"] || 0) || 1000;
+const RUNS = Number(process.env["SEEDBED_CASES"] || 0) || sweep(250, 1000);
 
 function mixOf(...names: readonly string[]): fc.Arbitrary<Call> {
   return fc.constantFrom(...names).map((f) => ({ f, input: f.startsWith("push") ? "fresh" : null }));

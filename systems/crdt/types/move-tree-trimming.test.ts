@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { copyState, decodeState, encodeState, equalStates, mergeValidated } from "../crdt.ts";
 import { type MoveOp, type MoveTree, moveTree, TREE_ROOT, TREE_TRASH } from "./move-tree.ts";
 import { integerCodec } from "../value-codec.ts";
+import { sweep } from "../../../tests/sweep.ts";
 
 const tree = moveTree(integerCodec);
 const NODES = ["a", "b", "c", "d", "e"];
@@ -131,9 +132,9 @@ describe("trimming the movable tree", () => {
         for (const other of others) expect(equalStates(tree, first!.trimmed, other.trimmed)).toBe(true);
         expect(read(first!.trimmed)).toEqual(read(first!.whole));
       }),
-      { numRuns: 600, seed: 4 },
+      { numRuns: sweep(200, 600), seed: 4 },
     );
-    expect(trims).toBeGreaterThan(300);
+    expect(trims).toBeGreaterThan(sweep(100, 300));
   });
 
   it("merges trimmed states commutatively, associatively and idempotently", () => {
