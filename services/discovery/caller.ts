@@ -7,6 +7,7 @@ import type { Step } from "../flows/flow.ts";
 import { runSql } from "../flows/sql.ts";
 import type { Probe } from "../probe/probe.ts";
 import { type Reads, watchingReads } from "./reads.ts";
+import { type Computed, watchHmacs } from "./signatures.ts";
 
 export type Outcome = {
   readonly request: HttpRequest;
@@ -18,6 +19,10 @@ export type Outcome = {
   readonly errors: readonly string[];
   /** A program has exited, or has had an uncaught error. */
   readonly isCrash: boolean;
+  readonly headersRead?: readonly string[];
+  readonly hmacs?: readonly Computed[];
+  /** Waits for what follows the response, and measures all work. Call it before the next request. */
+  readonly work?: () => Promise<number>;
 };
 
 /** `isWatched`: find out what the service reads of the body. */
@@ -26,6 +31,7 @@ export type Call = (request: HttpRequest, isWatched?: boolean) => Promise<Outcom
 const TIMEOUT_US = 5_000_000;
 /** For what a request leaves running, so that a crash is put down to the right one. */
 const AFTERMATH_US = 20_000;
+const WORK_US = 300_000;
 const RESTART = { waitUs: 500_000, triesMax: 60 };
 /** The usual window of a rate limiter. */
 const LIMITED_US = 61_000_000;
@@ -58,17 +64,22 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     probe.takeEnds();
     probe.takePrints();
     probe.tables.takeErrors();
+    const [headersRead, hmacs, measure] = [[] as string[], [] as Computed[], probe.measureWork()];
+    probe.headersRead = isWatched ? headersRead : undefined;
+    const unwatch = isWatched && request.sign !== undefined ? watchHmacs(hmacs) : undefined;
     const [response, reads] = await watchingReads(
       isWatched ? request.body : undefined,
       () =>
         exchange({ host, layout: probe.layout, supervisor: probe.supervisor, timeoutUs: TIMEOUT_US }, to, request)
           .response,
     );
+    unwatch?.();
+    probe.headersRead = undefined;
     await host.timers.sleep(AFTERMATH_US);
     const ends = probe.takeEnds();
     const log = [...ends, ...probe.takePrints()].map(({ host, text }) => `${host}: ${stripVTControlCharacters(text)}`);
     const outcome = { request, response, reads, log, errors: probe.tables.takeErrors(), isCrash: ends.length > 0 };
-    return outcome;
+    return { ...outcome, headersRead, hmacs, work: () => host.timers.sleep(WORK_US).then(measure) };
   };
   let hasAnswered = false;
   return async (request, isWatched) => {

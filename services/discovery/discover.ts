@@ -22,6 +22,8 @@ export type Service = {
   readonly declared: readonly DeclaredRoute[];
   /** The program has loaded a package for GraphQL. */
   readonly hasGraphql?: boolean;
+  /** Its schema, for a server that refuses introspection. */
+  readonly ownSchema?: () => Foreign;
   /** The OpenAPI documents among the project's files. */
   readonly documents: readonly Foreign[];
 };
@@ -41,7 +43,7 @@ export async function speaksOf(host: Host, to: Address, call: Call, service: Ser
 
 export async function discover(
   call: Call,
-  { sources, declared, documents: files, hasGraphql }: Service,
+  { sources, declared, documents: files, hasGraphql, ownSchema }: Service,
 ): Promise<Spoken> {
   const nowhere = {
     GET: await call({ method: "GET", path: NOWHERE, headers: {} }),
@@ -57,7 +59,13 @@ export async function discover(
     sources.text,
   );
   const explorer = new Explorer(call, sources, schemes);
-  const tour = new Tour(explorer, routes);
+  const posts = routes.filter(({ method }) => method === "POST").map(({ path }) => path);
+  const stems = declared.filter(isWildcard).map((each) => encodeURI(stemOf(each)));
+  const { endpoints, operations } = hasGraphql
+    ? await graphqlEndpoints(call, ["/graphql", ...stems, ...posts].filter(Boolean), ownSchema)
+    : { endpoints: new Map<string, Gaps>(), operations: [] };
+  const rest = routes.filter(({ method, path }) => method !== "POST" || !endpoints.has(path));
+  const tour = new Tour(explorer, [...rest, ...operations.slice(0, ROUTES_MAX)]);
   await tour.build(sources.seeded());
   const hasAccounts = explorer.accounts.some(
     ({ tokens, values }) => tokens.access !== undefined || values.has("password"),
@@ -65,6 +73,8 @@ export async function discover(
   const standsAlone = (route: Route, { step, outcome }: Attempt): boolean =>
     isAccepted(outcome) &&
     referencesOf(step).length === 0 &&
+    step.sign === undefined &&
+    route.graphql === undefined &&
     outcome.request.headers["cookie"] === undefined &&
     step.headers?.["content-type"] === undefined &&
     (!hasAccounts || tour.open.has(route) || roleOf(route) === "sign-up");
@@ -81,17 +91,14 @@ export async function discover(
   )
     gaps["ALL /*"] = "no known framework or OpenAPI document lists the routes, so they are guessed";
   for (const route of all.slice(0, -ROUTES_MAX)) gaps[nameOf(route)] = `discovery tries only ${ROUTES_MAX} routes`;
-  const posts = routes.filter(({ method }) => method === "POST").map(({ path }) => path);
-  const stems = declared.filter(isWildcard).map((each) => encodeURI(stemOf(each)));
-  const endpoints = hasGraphql
-    ? await graphqlEndpoints(call, ["/graphql", ...stems, ...posts].filter(Boolean))
-    : new Map<string, Gaps>();
   for (const [path, mutations] of endpoints) {
     delete gaps[`ALL ${path}/*`];
     Object.assign(gaps, mutations);
   }
-  const requests = routes.flatMap((route): Known[] => {
-    if (route.method === "POST" && endpoints.has(route.path)) return [];
+  for (const [{ graphql }, { outcome }] of tour.results)
+    if (graphql !== undefined && graphql.name in gaps && !isAccepted(outcome))
+      gaps[graphql.name] = textOf(outcome.response).slice(0, TEXT_MAX);
+  const requests = rest.flatMap((route): Known[] => {
     const attempt = tour.results.get(route);
     if (attempt === undefined && route.isGuessed !== true) return [spared(route)];
     if (attempt === undefined || !exists(route, attempt.outcome, nowhere[route.method === "GET" ? "GET" : "other"]))
@@ -110,7 +117,9 @@ export async function discover(
   if (served !== undefined) gaps["ALL /*"] = `middleware serves ${served}, and may hide more routes`;
   const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt, sources));
   const isHttp = nowhere.GET.response.status !== null || requests.some(({ status }) => status !== null);
-  const steps = tour.steps.filter((step) => requests.some(({ route }) => route === step.route));
+  const steps = tour.steps.filter(
+    (step) => endpoints.has(pathOf(step)) || requests.some(({ route }) => route === step.route),
+  );
   return isHttp ? { speaks: "http", requests, crashes, steps, gaps } : { speaks: "tcp" };
 }
 

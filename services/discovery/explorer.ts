@@ -18,6 +18,7 @@ import type { Sources } from "./sources.ts";
 import { isWrapperIn, knownValues, type Situation } from "./supply.ts";
 import { enlarged, type Supply, valuesOf } from "./values.ts";
 import { distinct, plain, wordsOf } from "./words.ts";
+import { asOperation } from "./graphql.ts";
 
 export type Visit = {
   /** The only account to use. Default: the main one, and the others if it is refused. */
@@ -31,6 +32,9 @@ export type Visit = {
   readonly about?: Entity;
   /** It sends large amounts. */
   readonly isLarge?: boolean;
+  /** The only value for a field of this name, if there is one. */
+  readonly given?: (name: string) => string | undefined;
+  readonly edit?: (step: Step) => Step;
 };
 
 export type Visited = Attempt & { readonly created: Entity | undefined };
@@ -44,7 +48,9 @@ export class Explorer {
   readonly optional: Set<Step> = new Set();
   readonly pool: Pool = new Pool();
   readonly accounts: Account[] = [];
-  readonly #sources: Sources;
+  /** References to the ids that outside services have issued. */
+  readonly outsideIds: string[] = [];
+  readonly sources: Sources;
   #schemes: readonly Scheme[];
   readonly #secrets: Map<string, string> = new Map();
   /** Of the requests that have worked, by route and by kind of resource. */
@@ -57,7 +63,7 @@ export class Explorer {
 
   constructor(call: Call, sources: Sources, schemes: readonly Scheme[]) {
     this.journal = new Journal(call);
-    this.#sources = sources;
+    this.sources = sources;
     this.#schemes = schemes;
     this.#keyHeader = sources.headers(/^(?:x-)?idempotency-key$/)[0];
     this.#csrfHeader = sources.headers(/^(?:x-)?[cx]srf-token$/)[0] ?? "x-csrf-token";
@@ -68,7 +74,7 @@ export class Explorer {
     const role = visit.role ?? roleOf(route);
     const account = visit.account === undefined ? (this.accounts[0] ?? null) : visit.account;
     const other = this.accounts.find((each) => each !== account) ?? null;
-    const situation = { route, role, account, other, pool: this.pool, secrets: this.#secrets };
+    const situation = { route, role, account, other, pool: this.pool, secrets: this.#secrets, given: visit.given };
     const kind =
       role === "sign-up" || role === "login" || PERSON.test(resourceOf(route.path)) ? "user" : resourceOf(route.path);
     let tag = "";
@@ -90,27 +96,33 @@ export class Explorer {
       },
       resource: kind,
       known: (path) => knownValues(situation, path),
-      idsOf: (name) => this.#sources.idsOf(name),
-      choicesOf: (name, isSure) => this.#sources.choicesOf(name, isSure),
+      idsOf: (name) => this.sources.idsOf(name),
+      choicesOf: (name, isSure) => this.sources.choicesOf(name, isSure),
       isWrapper: (name) => isWrapperIn(situation, name),
     };
     const fields = this.#fields.get(route) ?? route.fields;
-    const guess = route.method === "GET" ? null : new Guess(fields, supply, (name) => this.#sources.hintOf(name));
+    const guess = route.method === "GET" ? null : new Guess(fields, supply, (name) => this.sources.hintOf(name));
     const query = (route.query ?? []).map(
       ({ path, hint }) => `${encodeURIComponent(path[0]!)}=${valuesOf(path, hint, {}, supply)[0]}`,
     );
     const name = this.#nameFor(route, role, account);
+    const { edit = (step: Step) => step } = visit;
     const attempt = await search({
       targets: this.#targetsOf(situation, visit),
       guess,
-      otherFields: hasBody ? this.#otherFields(route, role, kind) : [],
+      otherFields: hasBody && route.graphql === undefined ? this.#otherFields(route, role, kind) : [],
       role,
       deadEnds: this.#deadEnds,
       encodings: this.#encodingsOf(route, hasBody),
       send: (target, body, encoding) =>
         this.journal.send(
           route,
-          this.#stepOf({ name, route, query }, target, visit.isLarge && body ? enlarged(body) : body, encoding),
+          edit(
+            asOperation(
+              route,
+              this.#stepOf({ name, route, query }, target, visit.isLarge && body ? enlarged(body) : body, encoding),
+            ),
+          ),
           target,
         ),
       sentAs: (template) => String(filled(template, this.journal.number)),
@@ -138,7 +150,9 @@ export class Explorer {
     // It begins with its own prefix.
     if (tokens.access !== undefined && /(?:"|^)(?:Bearer|Token|JWT) [\w.-]{8,}(?:"|$)/.test(response.text))
       this.#schemes = distinct([["authorization", ""], ...this.#schemes]);
-    if (isOptional === true) this.optional.add(step);
+    if (isOptional === true || (role === "read" && step.body !== undefined)) this.optional.add(step);
+    for (const [i, call] of (response.outgoing?.calls() ?? []).entries())
+      if ("id" in Object(call)) this.outsideIds.push(`{{${step.name}.calls.${i}.id}}`);
     if (csrf !== undefined && account === null) this.#anonymousCsrf = csrf;
     if (csrf !== undefined && account !== null) account.tokens.csrf = csrf;
     const isAboutAccount = ["sign-up", "login", "refresh", "credentials"].includes(role!);
@@ -147,7 +161,8 @@ export class Explorer {
       for (const { path, value } of leavesOf(step.body ?? {})) {
         const name = plain(path.at(-1) ?? "").replace(/^new/, "");
         const isOld = account.values.get(name) === NEW_PASSWORD && value !== NEW_PASSWORD;
-        if (!isOld) account.values.set(/^(?:pass|pwd|passwd)$/.test(name) ? "password" : name, value);
+        if (!isOld && !String(value).includes(".mail."))
+          account.values.set(/^(?:pass|pwd|passwd)$/.test(name) ? "password" : name, value);
       }
     const body = jsonOrText(response.text);
     for (const { path, value } of leavesOf(body))
@@ -178,7 +193,7 @@ export class Explorer {
     const all = this.pool.pathsOf(
       route,
       (kind) => (about === undefined ? owners(kind) : [about.owner ?? ""]),
-      (kind) => this.#sources.idsOf(kind),
+      (kind) => this.sources.idsOf(kind),
     );
     const paths = about === undefined ? all : [all.find(({ entities }) => entities.includes(about)) ?? all[0]!];
     const rank = ({ name }: Account): number => [MAIN, SEEDED, OTHER].indexOf(name as typeof MAIN);
@@ -231,7 +246,7 @@ export class Explorer {
 
   #encodingsOf(route: Route, hasBody: boolean): Encoding[] {
     if (!hasBody) return ["json"];
-    const hasForms = /urlencoded|formbody|parseBody|formData\(|URLSearchParams/.test(this.#sources.text);
+    const hasForms = /urlencoded|formbody|parseBody|formData\(|URLSearchParams/.test(this.sources.text);
     if (route.isForm === true) return ["form", "json"];
     return [
       "json",
@@ -248,7 +263,7 @@ export class Explorer {
       ({ path }) => role !== "update" || !/pass|mail|username|role/i.test(path.at(-1)!),
     );
     if (similar.length > 0 && (role === "update" || role === "create")) return similar;
-    const everywhere = route.isGuessed === true ? this.#sources.fieldsOf(this.#sources.text) : [];
+    const everywhere = route.isGuessed === true ? this.sources.fieldsOf(this.sources.text) : [];
     return everywhere.length > 0
       ? everywhere
       : role === "action"

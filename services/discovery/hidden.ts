@@ -3,16 +3,14 @@ import { isWrite } from "../definition.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { type Call, type Outcome, textOf } from "./caller.ts";
 import type { DeclaredRoute, Foreign } from "./frameworks/framework.ts";
-import { isBehind, isWildcard, METHODS, matches, patternOf, stemOf } from "./routes.ts";
+import { isBehind, isWildcard, METHODS, matches, patternOf, type Route, stemOf } from "./routes.ts";
 import { isDenied } from "./search.ts";
+import { graphqlRoutes, INTROSPECTION } from "./graphql.ts";
 
 /** Why each route is not tested. */
 export type Gaps = { [route: string]: string };
 
 export const NOWHERE = "/seedbed-asks-for-what-is-not-there";
-const INTROSPECTION = JSON.stringify({
-  query: "{ __schema { mutationType { fields(includeDeprecated: true) { name } } } }",
-});
 
 export function post(call: Call, path: string, body = "{}"): Promise<Outcome> {
   return call({ method: "POST", path, headers: { "content-type": "application/json" }, body });
@@ -84,24 +82,32 @@ export async function undeclaredWrite(
   return undefined;
 }
 
-/** The paths that speak GraphQL, each with its mutations. Without introspection, the endpoint itself is the gap. */
-export async function graphqlEndpoints(call: Call, paths: readonly string[]): Promise<Map<string, Gaps>> {
+/** The paths that speak GraphQL, each with its mutations. Without a schema, the endpoint itself is the gap. */
+export async function graphqlEndpoints(
+  call: Call,
+  paths: readonly string[],
+  ownSchema?: () => Foreign,
+): Promise<{ readonly endpoints: Map<string, Gaps>; readonly operations: Route[] }> {
+  const operations: Route[] = [];
   const endpoints = new Map<string, Gaps>();
   for (const path of new Set([NOWHERE, ...paths])) {
     const ask = async (body: string): Promise<Foreign> =>
       Object(jsonOrText(textOf((await post(call, path, body)).response))).data;
     if (typeof (await ask('{"query":"{ __typename }"}'))?.__typename !== "string") continue;
-    const type = (await ask(INTROSPECTION))?.__schema?.mutationType;
+    const schema = (await ask(JSON.stringify({ query: INTROSPECTION })))?.__schema ?? ownSchema?.();
+    const type = schema?.mutationType;
+    operations.push(...graphqlRoutes(path === NOWHERE ? paths[0]! : path, schema));
     const fields: Foreign[] | undefined = type === null ? [] : type?.fields;
     const name = `POST ${path === NOWHERE ? "/*" : path}`;
     const gaps = Array.isArray(fields)
       ? fields.map((each) => [`${name} mutation ${each?.name}`, "no flow sends it"])
       : [[name, "a GraphQL endpoint without introspection hides its mutations"]];
     // A server may speak it at every path.
-    if (path === NOWHERE) return new Map(["", ...paths].map((each) => [each, Object.fromEntries(gaps)]));
+    if (path === NOWHERE)
+      return { endpoints: new Map(["", ...paths].map((each) => [each, Object.fromEntries(gaps)])), operations };
     endpoints.set(path, Object.fromEntries(gaps));
   }
-  return endpoints;
+  return { endpoints, operations };
 }
 
 /** It sends a 404 or a file, and has no branch or lookup by which it could do anything else. */

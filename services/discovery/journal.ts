@@ -5,6 +5,7 @@ import { Session } from "../flows/session.ts";
 import type { Call, Outcome } from "./caller.ts";
 import type { Route } from "./routes.ts";
 import { type Attempt, isDenied, type Target } from "./search.ts";
+import { asRestOutcome } from "./graphql.ts";
 
 /** Sessions after the first are numbered from here, above the numbers that other parts of discovery use. */
 const LATER_SESSIONS = 2_000;
@@ -33,16 +34,23 @@ export class Journal {
     this.#session = this.#session.after(step, response);
   }
 
-  async send(route: Route, step: Step, target: Target): Promise<Attempt> {
-    let outcome = await this.#once(step);
-    if (this.#isStale && (isDenied(outcome) || outcome.response.status === 404) && (await this.#recover()))
-      outcome = await this.#once(step);
-    this.#isStale ||= outcome.isCrash;
-    if (outcome.isCrash && !this.crashes.has(route)) this.crashes.set(route, { target, step, outcome });
-    return { target, step, outcome };
+  /** Keeps a step even if it was refused: it may succeed in a race with an earlier one. */
+  appendRival(step: Step, { response, isCrash }: Outcome): void {
+    if (response.status === null || response.status >= 500 || response.hasOnlyErrors || isCrash) return;
+    this.append({ ...step, name: `rival${this.steps.length}`, status: response.status }, response);
   }
 
-  async #once(step: Step): Promise<Outcome> {
+  async send(route: Route, step: Step, target: Target): Promise<Attempt> {
+    let outcome = await this.attempt(step);
+    if (this.#isStale && (isDenied(outcome) || outcome.response.status === 404) && (await this.#recover()))
+      outcome = await this.attempt(step);
+    this.#isStale ||= outcome.isCrash;
+    if (outcome.isCrash && !this.crashes.has(route)) this.crashes.set(route, { target, step, outcome });
+    return { target, step, outcome: route.graphql === undefined ? outcome : asRestOutcome(outcome) };
+  }
+
+  /** Unlike `send`, it does not record a crash. */
+  async attempt(step: Step): Promise<Outcome> {
     const request = this.#session.requestOf(step);
     if (!("missing" in request)) return this.#call(withNewKey(request, ++this.#attempts), true);
     // Only the responses of a later session can lack something.

@@ -22,7 +22,7 @@ const ACCOUNT = /^(?:user|me|profile|account|self|auth)$/;
 const ACTION =
   /(?:^|[/_-])(?:un\w+|cancel|refund|close|archive|block|reject|revoke|complete|finish|checkout|withdraw\w*|transfers?|forgot|reset|verify|confirm|resend|clear|release|return)(?:$|[/_-])/;
 /** These undo or end something, and so follow the other actions. */
-const ENDING =
+export const ENDING: RegExp =
   /(?:^|[/_-])(?:un[a-z]+|cancel|refund|close|archive|block|reject|revoke|clear|release|return)(?:$|[/_-])/;
 const ROLES: readonly Role[] = [
   ...(["sign-up", "login", "create", "read", "update", "action", "delete"] as const),

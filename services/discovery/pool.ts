@@ -92,6 +92,12 @@ export class Pool {
     this.#entities = this.#entities.filter((other) => other !== entity);
   }
 
+  /** References to the fields with such a plain name. Accounts come last. */
+  templatesOf(isWanted: (key: string) => boolean): PlainJson[] {
+    const all = this.#entities.toSorted((x, y) => Number(x.kinds.includes("user")) - Number(y.kinds.includes("user")));
+    return all.flatMap(({ keys }) => [...keys].flatMap(([key, { template }]) => (isWanted(key) ? [template] : [])));
+  }
+
   has(kind: string): boolean {
     return this.#entities.some(({ kinds }) => kinds.includes(kind));
   }

@@ -24,6 +24,8 @@ export type Route = {
   readonly isDoubtful?: boolean;
   /** Its handler may read the body as text. */
   readonly mayTakeText?: boolean;
+  /** For an operation of GraphQL, whose `method` and `path` only describe it. */
+  readonly graphql?: { readonly endpoint: string; readonly name: string; readonly query: string };
 };
 
 /** `handler` is the source from the route to the next one. */

@@ -23,7 +23,7 @@ export class Sources {
   readonly files: readonly string[];
   readonly text: string;
   readonly #seeds: readonly string[];
-  readonly #env: { readonly [name: string]: string };
+  readonly env: { readonly [name: string]: string };
   /** With the migrations and seeds. */
   readonly #whole: string;
   readonly #hints: Map<string, Hint> = new Map();
@@ -31,7 +31,7 @@ export class Sources {
   /** `files` are the texts of the program, and `seeds` those of its migrations and seeds. */
   constructor(files: readonly string[], seeds: readonly string[] = [], env: { readonly [name: string]: string } = {}) {
     this.#seeds = seeds;
-    this.#env = env;
+    this.env = env;
     this.#whole = [...files, ...seeds].join("\n");
     this.files = files;
     this.text = files.join("\n");
@@ -95,8 +95,8 @@ export class Sources {
 
   /** The accounts that seeds seem to create: each address with the nearest password. Administrators come first. */
   seeded(): Seeded[] {
-    const configured = Object.entries(this.#env).flatMap(([name, email]) => {
-      const password = this.#env[name.replace(/E?MAIL$|USER(?:NAME)?$/, "PASSWORD")];
+    const configured = Object.entries(this.env).flatMap(([name, email]) => {
+      const password = this.env[name.replace(/E?MAIL$|USER(?:NAME)?$/, "PASSWORD")];
       return /(?:ADMIN|SEED|ROOT|DEFAULT).*(?:MAIL|USER(?:NAME)?)$/.test(name) && password ? [{ email, password }] : [];
     });
     const written = [

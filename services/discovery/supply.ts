@@ -14,6 +14,7 @@ export type Situation = {
   readonly account: Account | null;
   readonly other: Account | null;
   readonly pool: Pool;
+  readonly given?: ((name: string) => string | undefined) | undefined;
   /** References to the tokens and codes that responses have held, by their plain names. */
   readonly secrets: ReadonlyMap<string, string>;
 };
@@ -28,6 +29,8 @@ export function knownValues(situation: Situation, path: readonly string[]): Retu
   const { route, role, account, other, secrets } = situation;
   const field = path.findLast((part) => part !== "0") ?? "";
   const name = plain(field);
+  const given = situation.given?.(field);
+  if (given !== undefined) return { values: [given], isFinal: true };
   const own = account === null ? [] : identityOf(account, field);
   if (role === "login" && own.length > 0 && name !== "user") return { values: own, isFinal: true };
   if (/token$|^(?:hash|otp|refresh)$|(?:verification|reset|invite)code$/.test(name)) {

@@ -2,12 +2,14 @@
 import { referencesOf, type Step } from "../flows/flow.ts";
 import { type Account, accountNamed, CSRF, MAIN, OTHER, SEEDED } from "./accounts.ts";
 import type { Explorer, Visit, Visited } from "./explorer.ts";
-import { ordered, type Role, roleOf } from "./order.ts";
+import { ENDING, ordered, type Role, roleOf } from "./order.ts";
 import type { Entity } from "./pool.ts";
 import { type Route, resourceOf } from "./routes.ts";
 import { isAccepted, isDenied } from "./search.ts";
 import type { Seeded } from "./sources.ts";
 import { enlarged, PEER } from "./values.ts";
+import { redeemMail } from "./mails.ts";
+import { deliverEvents, isWebhook } from "./webhooks.ts";
 
 const ROUNDS_MAX = 3;
 const SOURCES_MAX = 5;
@@ -25,6 +27,9 @@ export class Tour {
   readonly #routes: readonly Route[];
   readonly #creators: Map<Entity, Route> = new Map();
   #login: Route | undefined;
+  /** For a route that sends a link or a code, the one that takes it. */
+  readonly #redeemers: Map<Route, Route> = new Map();
+  #hasEvents = false;
 
   constructor(explorer: Explorer, routes: readonly Route[]) {
     this.#explorer = explorer;
@@ -55,12 +60,22 @@ export class Tour {
     if (this.#explorer.accounts.length > 0)
       for (const route of lists.filter((each) => !this.open.has(each))) await this.#visit(route, { isOptional: true });
     await this.#inRounds(this.#with("create"));
-    for (const [i, route] of this.#with("read").entries())
+    for (const [i, route] of this.#with("read")
+      .filter((each) => ![...this.#redeemers.values()].includes(each))
+      .entries())
       if (!TECHNICAL.test(route.path) || route.path.includes(":") || !this.open.has(route) || this.#isWritten(route))
         await this.#visit(route, { isOptional: i >= READS_MAX });
-    await this.#inRounds([...this.#with("create"), ...this.#with("update"), ...this.#with("action")]);
-    for (const role of ["create", "update", "action"] as const)
-      for (const route of this.#with(role)) if (!this.#works(route)) await this.#fund(route);
+    const writes = [...this.#with("create"), ...this.#with("update"), ...this.#with("action")];
+    const hooks = writes.filter((route) => isWebhook(route, this.results.get(route)));
+    // An event needs its object to be ready, and not yet cancelled.
+    if (hooks.length > 0) await this.#inRounds(writes.filter(({ path }) => !ENDING.test(path)));
+    for (const route of hooks.filter((each) => this.results.has(each))) {
+      const delivered = await deliverEvents(this.#explorer, route, this.results.get(route)!);
+      if (delivered !== undefined) this.results.set(route, delivered);
+      this.#hasEvents ||= delivered !== undefined;
+    }
+    await this.#inRounds(writes);
+    for (const route of writes) if (!this.#works(route)) await this.#fund(route);
     // The writes may have created what a read did not find before.
     for (const route of this.#with("read"))
       if (this.results.get(route)?.outcome.response.status === 404) await this.#visit(route);
@@ -99,13 +114,18 @@ export class Tour {
       !path.includes(":") &&
       (resourceOf(path) === "user" || (hasLogin && /^(?:account|member|customer)$/.test(resourceOf(path))));
     const signUps = [...this.#with("sign-up"), ...this.#with("create").filter(isUsers)];
+    // Without passwords, an account begins with a mailed link or code.
+    const byMail =
+      signUps.length > 0 || !/mail/i.test(this.#explorer.sources.text) ? [] : this.#routes.filter(isPasswordless);
+    signUps.push(...byMail);
     for (const name of [MAIN, OTHER]) {
       const account = accountNamed(name);
       if (name !== MAIN) await this.#fetchCsrf(account);
       for (const route of signUps.toSorted((x, y) => Number(this.#works(y)) - Number(this.#works(x)))) {
         if (!isAccepted((await this.#visit(route, { account, role: "sign-up" })).outcome)) continue;
+        if (byMail.includes(route) && !this.#redeemers.has(route)) continue;
         await this.#fetchCsrf(account);
-        await this.#logIn(account);
+        if (!byMail.includes(route)) await this.#logIn(account);
         accounts.push(account);
         break;
       }
@@ -147,7 +167,7 @@ export class Tour {
   async #inRounds(routes: readonly Route[]): Promise<void> {
     for (let round = 0, left = routes; round < ROUNDS_MAX; round++) {
       const open = left.filter((route) => !this.#works(route));
-      for (const route of open) await this.#write(route);
+      for (const route of open) if (!this.#works(route)) await this.#write(route);
       const lastSuccess = open.findLastIndex((route) => this.#works(route));
       left = open.slice(0, Math.max(0, lastSuccess)).filter((route) => !this.#explorer.journal.crashes.has(route));
     }
@@ -155,7 +175,7 @@ export class Tour {
 
   async #write(route: Route): Promise<void> {
     const { accounts, pool } = this.#explorer;
-    const { outcome, created, target } = await this.#visit(route);
+    const { outcome, created, target, step } = await this.#visit(route);
     if (isAccepted(outcome) && roleOf(route) === "create") {
       const list = this.#with("read").find(({ path }) => path === route.path);
       if (list !== undefined && created?.keys.has("id") !== true) await this.#visit(list, { isOptional: true });
@@ -169,6 +189,7 @@ export class Tour {
     const creator = this.#creators.get(target.filled.entities.at(-1)!);
     const needsPeer = outcome.reads.paths.some((path) => PEER.test(path.at(-1)!));
     if ((isAccepted(outcome) && !needsPeer) || isDenied(outcome) || outcome.isCrash) return;
+    if (this.#hasEvents && creator && !isAccepted(outcome)) this.#explorer.journal.appendRival(step, outcome);
     const spare = creator && (await this.#visit(creator, { owner: `spare ${this.#creators.size}`, isOptional: true }));
     if (spare?.created !== undefined) await this.#visit(route, { about: spare.created });
     // It may be meant for the other party, as accepting an invitation is.
@@ -204,7 +225,22 @@ export class Tour {
     const visited = await this.#explorer.visit(route, visit);
     if (!this.#works(route)) this.results.set(route, visited);
     if (visited.created !== undefined && roleOf(route) === "create") this.#creators.set(visited.created, route);
+    if (isAccepted(visited.outcome) && route.method !== "GET" && visit.given === undefined && visit.isOptional !== true)
+      await this.#redeem(route, visited);
     return visited;
+  }
+
+  async #redeem(origin: Route, visited: Visited): Promise<void> {
+    const open = this.#routes.filter(
+      (each) => !this.#works(each) || each.method === "GET" || this.#redeemers.get(origin) === each,
+    );
+    const route = await redeemMail(this.#explorer, open, visited, (each, visit) => this.#visit(each, visit));
+    if (route === undefined) return;
+    this.#redeemers.set(origin, route);
+    // A new password may end the sessions.
+    const { account } = visited.target;
+    if (/reset|password\b/i.test(route.path) && roleOf(origin) !== "login" && account !== null)
+      await this.#logIn(account);
   }
 
   #works(route: Route): boolean {
@@ -218,4 +254,13 @@ export class Tour {
   #with(role: Role): Route[] {
     return this.#routes.filter((route) => roleOf(route) === role);
   }
+}
+
+function isPasswordless({ method, path, fields }: Route): boolean {
+  return (
+    method === "POST" &&
+    /magic|otp|passwordless|(?:auth|log-?in|sign-?in).*(?:link|code|request|start|email)|log-?in$/i.test(path) &&
+    !/:|verif/.test(path) &&
+    !fields.some((field) => /pass/i.test(field.path.join()))
+  );
 }

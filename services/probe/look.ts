@@ -135,6 +135,7 @@ async function ask(probe: Probe, group: string, port: number, request: LookReque
     sources: new Sources(texts.slice(0, sources.length), texts.slice(sources.length), env),
     declared: census.routes(),
     hasGraphql: census.hasGraphql,
+    ownSchema: () => census.ownSchema(),
     documents: request.documents ?? [],
   };
   return onClient(probe, (client) =>

@@ -16,13 +16,14 @@ import { templateOf } from "../simulated/template.ts";
 import { Census } from "./census.ts";
 import { FASTIFY_CHANNEL } from "../discovery/frameworks/fastify.ts";
 import { sniff } from "./sniffer.ts";
-import { TableCensus } from "./tables.ts";
+import { TableCensus, WRITE } from "./tables.ts";
 
 /** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
 export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
 
 type Line = { readonly host: string | null; readonly text: string };
 
+const REQUEST_CHANNEL = "http.server.request.start";
 const EVENTS_MAX = 2_000_000;
 const SUPERVISOR_US = 100_000;
 const STEP_US = 100_000;
@@ -49,6 +50,8 @@ export class Probe {
   readonly tables: TableCensus = new TableCensus();
   /** When the last program started, or first listened. */
   readyUs = 0;
+  /** If set, it receives the names of the headers that programs look for. */
+  headersRead: string[] | undefined;
   /** Why a server could not serve the application. The world stops then. */
   refusal: Undecided | null = null;
   readonly #supervisor: Supervisor;
@@ -64,7 +67,7 @@ export class Probe {
     this.#supervisor = new Supervisor(
       this.layout,
       setup,
-      { programs: [MODULE_LOADED, FASTIFY_CHANNEL] },
+      { programs: [MODULE_LOADED, FASTIFY_CHANNEL, REQUEST_CHANNEL] },
       templateOf(this.layout, setup),
     );
     this.#missing = missing;
@@ -82,6 +85,11 @@ export class Probe {
     this.control.world.onObservation(FASTIFY_CHANNEL, (host, _incarnation, message) =>
       this.censuses.get(host)?.onFastify(message),
     );
+    this.control.world.onObservation(REQUEST_CHANNEL, (_host, _incarnation, message) => {
+      const [{ request }, names] = [message as { readonly request: { headers: object } }, this.headersRead];
+      const get = (all: object, name: string | symbol): unknown => names!.push(String(name)) && Reflect.get(all, name);
+      if (names !== undefined) request.headers = new Proxy(request.headers, { get });
+    });
     const isMissing = (name: string): boolean => [...missing].some((address) => address.startsWith(`${name}:`));
     const dns = new Proxy(this.layout.dns, {
       get: (known, name: string) =>
@@ -154,6 +162,14 @@ export class Probe {
         .flatMap(({ host, error }) => `Uncaught ${error}`.split("\n").map((text) => ({ host, text }))),
       ...violations.splice(0).map(({ host, details }) => ({ host, text: String(details) })),
     ];
+  }
+
+  /** Returns the function that measures what the programs do from now on. */
+  measureWork(): () => number {
+    const { mails } = this.#supervisor.outbox;
+    const { length } = mails;
+    this.tables.exchanges = [];
+    return () => this.tables.work + WRITE * (mails.length - length);
   }
 
   async start(): Promise<void> {

@@ -1,7 +1,7 @@
 /** Replays the flows of an application in new boots. Discovered flows count only if the others miss a write route. */
 import type { Address } from "../../sim/host.ts";
 import { isWrite, type ProgramHost } from "../definition.ts";
-import { type Flow, isSetup, methodOf, routeOfStep } from "../flows/flow.ts";
+import { type Flow, isSetup, methodOf, namesOf } from "../flows/flow.ts";
 import { callerOf, onClient, setupCallOf } from "../discovery/caller.ts";
 import { withFittingPaths } from "../discovery/fit.ts";
 import { replay } from "../discovery/replay.ts";
@@ -81,5 +81,5 @@ export async function replayAll(
 }
 
 function writesOf({ steps }: Flow): string[] {
-  return steps.filter((step) => isWrite(methodOf(step))).map(routeOfStep);
+  return steps.filter((step) => isWrite(methodOf(step))).flatMap(namesOf);
 }

@@ -10,7 +10,8 @@ import type { Context } from "./scripts.ts";
 import { withoutPasswords, withoutSecrets } from "./secrets.ts";
 
 /** An example leaves these empty for the user to fill in, and programs do not start without them. */
-const OWN_SECRET = /(?:JWT|COOKIE|SESSION|TOKEN)_(?:\w+_)?SECRET$|^(?:APP_|AUTH_|BETTER_AUTH_)?SECRET(?:_KEY)?$/;
+const OWN_SECRET =
+  /(?:JWT|COOKIE|SESSION|TOKEN|WEBHOOK|SIGNING)_(?:\w+_)?SECRET$|^(?:APP_|AUTH_|BETTER_AUTH_)?SECRET(?:_KEY)?$/;
 const OWN_KEY = /JWT_(?:\w+_)?(PUBLIC|PRIVATE)_KEY(_BASE64)?$/;
 const OWN_SECRET_LENGTH = 64;
 /** Configurations of knex and Sequelize, which have a section for each value of NODE_ENV. */

@@ -1,0 +1,99 @@
+/** Finds the request that uses the link or the code in a mail: the link itself, or a route that takes its token. */
+import { filled } from "../default-client/http-request.ts";
+import type { Step } from "../flows/flow.ts";
+import type { Answered } from "../flows/http.ts";
+import type { MailValues } from "../flows/mail.ts";
+import { WRITE } from "../probe/tables.ts";
+import type { Explorer, Visit, Visited } from "./explorer.ts";
+import { roleOf } from "./order.ts";
+import { matches, nameOf, type Route } from "./routes.ts";
+import { isAccepted } from "./search.ts";
+import { plain, wordsOf } from "./words.ts";
+
+type Visitor = (route: Route, visit: Visit) => Promise<Visited>;
+
+const SECRET = /token|code|otp|^(?:pin|hash|key|secret)$/i;
+const REDEEMING = /verif|confirm|accept|reset|redeem|activat|callback|consume|claim|join|magic|otp/i;
+const CANDIDATES_MAX = 5;
+
+/** Undefined if the step has caused no such mail, or no route takes it. */
+export async function redeemMail(
+  explorer: Explorer,
+  routes: readonly Route[],
+  origin: Visited,
+  visit: Visitor,
+): Promise<Route | undefined> {
+  const { journal, accounts } = explorer;
+  const { outgoing } = origin.outcome.response as Answered;
+  await outgoing?.untilMail();
+  const mail = outgoing?.mail();
+  if (!mail || (mail.token ?? mail.code) === undefined) return;
+  const reference = (part: string): string => `{{${origin.step.name}.mail.${part}}}`;
+  const given = (name: string): string | undefined => {
+    if (/^(?:e-?mail|phone\w*|identifier)$/i.test(name)) return reference("to");
+    if (Object.hasOwn(mail.query, name)) return reference(`query.${name}`);
+    const isCode = mail.token === undefined || (mail.code !== undefined && /code|otp|pin/i.test(name));
+    return SECRET.test(name) ? reference(isCode ? "code" : "token") : undefined;
+  };
+  const account =
+    accounts.find(({ values }) => filled(values.get("email") ?? "", journal.number) === mail.to) ??
+    origin.target.account;
+  for (const route of candidatesFor(mail, origin.step, routes)) {
+    const pattern = nameOf(route).split("/");
+    const edit = (step: Step): Step => {
+      if (route.graphql !== undefined) return step;
+      if (isLinked(route, mail)) return { ...step, request: `GET ${reference("link")}` };
+      const parts = step.request
+        .split("/")
+        .map((part, i) => (pattern[i]?.[0] === ":" && given(pattern[i].slice(1))) || part);
+      const query = queryNamesOf(mail).map((name) => `${name}=${given(name)}`);
+      return {
+        ...step,
+        request: parts.join("/") + (route.method === "GET" && !step.request.includes("?") ? `?${query.join("&")}` : ""),
+      };
+    };
+    const isEntry = account?.tokens.access === undefined || /pass|reset/i.test(route.path);
+    const { step, outcome } = await visit(route, { account, given, edit, role: isEntry ? "credentials" : "action" });
+    if (!isAccepted(outcome) || !/\.mail\.(?!to\})/.test(JSON.stringify(step))) continue;
+    // A page may only show the form that posts the token.
+    if (route.method === "GET" && (await outcome.work!()) < WRITE) continue;
+    const wrong = JSON.parse(
+      JSON.stringify(step).replace(reference("code"), "0".repeat(mail.code?.length ?? 0)),
+    ) as Step;
+    if (JSON.stringify(wrong) !== JSON.stringify(step) && step.as === undefined)
+      // Wrong guesses at a new code race for its count of attempts.
+      for (const each of [origin.step, wrong]) journal.appendRival(each, await journal.attempt(each));
+    return route;
+  }
+}
+
+function queryNamesOf({ query, token }: MailValues): string[] {
+  return [...new Set([...Object.keys(query), token === undefined ? "code" : "token"])];
+}
+
+function isLinked(route: Route, { link = "" }: MailValues): boolean {
+  return link !== "" && route.isGuessed !== true && matches(nameOf(route), `GET ${link.replace(/^\w+:\/\/[^/]*/, "")}`);
+}
+
+/** Those first that share the most words with the mail and with the request that caused it. */
+function candidatesFor(mail: MailValues, origin: Step, routes: readonly Route[]): Route[] {
+  const context = plain(`${origin.route} ${mail.link?.split("?")[0]} ${mail.subject}`);
+  const takesSecret = ({ path, fields }: Route): boolean =>
+    /:\w*(?:token|code)/i.test(path) || fields.some((field) => SECRET.test(field.path.at(-1) ?? ""));
+  const rank = (route: Route): number =>
+    100 * Number(isLinked(route, mail)) +
+    2 * Number(takesSecret(route)) +
+    wordsOf(route.path)
+      .split(" ")
+      .filter((word) => context.includes(word.slice(0, 5))).length;
+  return routes
+    .filter(
+      (route) =>
+        nameOf(route) !== origin.route &&
+        !/refresh|logout|delete/.test(roleOf(route)) &&
+        !/declin|reject|resend/i.test(route.path),
+    )
+    .filter((route) => isLinked(route, mail) || takesSecret(route) || REDEEMING.test(route.path))
+    .sort((x, y) => rank(y) - rank(x))
+    .slice(0, CANDIDATES_MAX);
+}

@@ -1,0 +1,136 @@
+/** Adds a step for each type of event that a route handles, signed if it wants that. */
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Step } from "../flows/flow.ts";
+import type { Outcome } from "./caller.ts";
+import { bestEvent, bodyOf, type Delivery, type Fields } from "./event.ts";
+import type { Explorer, Visited } from "./explorer.ts";
+import { nameOf, type Route } from "./routes.ts";
+import { isAccepted } from "./search.ts";
+import { COMPANION, SIGNATURE, type Signing, signingOf } from "./signatures.ts";
+import { valuesOf } from "./values.ts";
+import { distinct, escaped, plain } from "./words.ts";
+
+const TYPE = /(?:^|\.)(?:type|event|event_?(?:type|name)|topic)$|-(?:event|event-type|topic)$/i;
+const KEY =
+  /(?:id|ref|reference|intent|customer|subscription|charge|invoice|order|session|sku|number|code|name|email|user)$/;
+const FORM = { "content-type": "application/x-www-form-urlencoded" };
+/** Stands for a word that differs in each delivery, since handlers remember the ids that they have seen. */
+const FRESH = "$fresh";
+const TYPES_MAX = 24;
+
+export function isWebhook({ method, path, graphql }: Route, first: Visited | undefined): boolean {
+  const readsSignature = first?.outcome.headersRead?.some((name) => SIGNATURE.test(name)) === true;
+  return (
+    method === "POST" && graphql === undefined && (readsSignature || /hook|callback|\bipn\b|slack|stripe/i.test(path))
+  );
+}
+
+/** `first` is the result of an ordinary visit. Undefined if the route accepts no event. */
+export async function deliverEvents(explorer: Explorer, route: Route, first: Visited): Promise<Visited | undefined> {
+  const { journal, sources } = explorer;
+  const read = first.outcome.headersRead ?? [];
+  const readsSignature = read.some((name) => SIGNATURE.test(name));
+  const isWanted = (name: string): boolean => SIGNATURE.test(name) || COMPANION.test(name);
+  const names = distinct([...read, ...sources.headers(readsSignature ? COMPANION : /./)]).filter(isWanted);
+  const head = { request: first.step.request, route: nameOf(route) };
+  const probe =
+    (type: object) =>
+    (each: Signing): Promise<Outcome> =>
+      journal.attempt({ ...head, ...each, headers: { ...each.headers, ...type }, body: { id: "$id" } });
+  const signing = await signingOf(sources, names, probe({}));
+  const asRequest = async (given: Signing | null): Promise<Visited | undefined> =>
+    given === null
+      ? undefined
+      : explorer.visit(route, {
+          edit: (step) => ({ ...step, ...given, headers: { ...step.headers, ...given.headers }, redelivered: false }),
+        });
+  if (signing === null && readsSignature && !isAccepted(first.outcome))
+    return asRequest(await signingOf(sources, names, probe(FORM)));
+  const given = signing?.headers ?? Object.fromEntries(names.map((name) => [name, "msg_$id"]));
+  let count = 0;
+  const stepOf = (fields: Fields, type: string): Step => {
+    const headers = Object.entries(given).map(([name, value]) => [
+      name,
+      TYPE.test(name) ? type : value.replace("$id", FRESH),
+    ]);
+    const step = {
+      ...head,
+      headers: Object.fromEntries(headers),
+      body: bodyOf(fields),
+      ...(signing ? { sign: signing.sign } : { redelivered: true }),
+    };
+    return JSON.parse(JSON.stringify(step).replaceAll(FRESH, `${journal.steps.length}x${++count}$id`)) as Step;
+  };
+  const search = (type: string): Promise<Delivery> =>
+    bestEvent({
+      source: sources.text,
+      valuesOf: (path) =>
+        distinct([...(TYPE.test(path.join(".")) && path.length < 3 ? [type] : []), ...choicesOf(explorer, path)]),
+      send: (fields) => journal.attempt(stepOf(fields, type)),
+    });
+  const ignored = await search("other");
+  const keys = [...ignored.fields.keys(), ...Object.keys(given)].filter((key) => TYPE.test(key));
+  const events: [Delivery, string][] = [];
+  for (const type of keys.length === 0 ? [] : typesIn(sources.text)) {
+    const event = await search(type);
+    if (event.score > ignored.score && isAccepted(event.outcome)) events.push([event, type]);
+  }
+  const hasId = [...ignored.fields.keys(), ...Object.keys(given)].some((key) =>
+    /(?:id|delivery|reference)$/i.test(key),
+  );
+  if (events.length === 0 && (signing !== null || !isAccepted(first.outcome)) && hasId && isAccepted(ignored.outcome))
+    events.push([ignored, "other"]);
+  let visited: Visited | undefined;
+  for (const [{ fields, outcome }, type] of events) {
+    const step = { name: `event${journal.steps.length}`, ...stepOf(fields, type), status: outcome.response.status! };
+    journal.append(step, outcome.response);
+    visited ??= { ...first, step, outcome };
+    // Other steps have used up the first object of its kind. An event about that one is their rival.
+    const text = JSON.stringify(stepOf(fields, type));
+    const rival = JSON.parse(text.replace(/(\{\{\w+)-\d+\./g, "$1.")) as Step;
+    if (JSON.stringify(rival) !== text) journal.appendRival(rival, await journal.attempt(rival));
+  }
+  return visited ?? asRequest(signing);
+}
+
+/** What the source compares with a type, its cases, and its texts such as "invoice.paid" or "orders/create". */
+function typesIn(source: string): string[] {
+  const compared = /(?:(?:type|event|topic|event_?name)["'\])]*\s*[!=]==?|\bcase)\s*["'`]([\w./:-]+)["'`]/gi;
+  const dotted = /(?<!require\(|from |import )["'](?!application|text)([a-z_]+(?:[./][a-z_]{4,})+)["']/g;
+  return distinct([compared, dotted].flatMap((each) => [...source.matchAll(each)].map(([, type]) => type!))).slice(
+    0,
+    TYPES_MAX,
+  );
+}
+
+function choicesOf({ pool, sources, outsideIds }: Explorer, path: readonly string[]): PlainJson[] {
+  const name = path.findLast((part) => part !== "0")!;
+  const word = plain(name);
+  if (TYPE.test(name) && path.length === 1) return [];
+  const compared = new RegExp(`\\b${escaped(name)}(?:\\s*[!=]==?|\\)\\s*\\{\\s*case)\\s*["']([\\w./-]+)["']`, "g");
+  const literals = [...sources.text.matchAll(compared)].map(([, each]) => each!);
+  if (TYPE.test(name) && path.length === 2) return literals.filter((each) => /event/.test(each));
+  const supply = {
+    tag: "",
+    resource: "",
+    known: () => ({ values: [] }),
+    idsOf: () => [],
+    choicesOf: () => sources.choicesOf(name, true),
+    isWrapper: () => false,
+  };
+  const usual = valuesOf(path, {}, sources.hintOf(name), supply).filter((each) => typeof each !== "object");
+  if (/^(?:created|timestamp)$|period(?:end|start)$/.test(word)) return [1_900_000_000, ...usual.slice(0, 1)];
+  const same = pool.templatesOf((key) => key === word && key !== "id");
+  if (/amount|total|price/.test(word))
+    return [...same.slice(0, 1), ...pool.templatesOf((key) => /amount|total|price/.test(key)).slice(0, 2), 100];
+  if (!KEY.test(word)) return [...literals, ...usual.slice(0, 1), ...same.slice(0, 1), 1, true];
+  const named = word === "id" ? [] : [...pool.valuesOf(name, "", []), ...same].slice(0, 3);
+  const own = /mail/.test(word) ? usual[0]! : `${word}_${FRESH}`;
+  if (named.length > 0) return [...named, own];
+  const foreign = [
+    ...outsideIds.slice(-2),
+    ...pool.templatesOf((key) => KEY.test(key) && !/^(?:user)?(?:id|name|email)$/.test(key)),
+  ];
+  const seeded = sources.idsOf(word.replace(/id$/, "")).slice(0, 1);
+  return [own, "$n", ...seeded, ...foreign.slice(0, 5), ...pool.templatesOf((key) => key === "id")];
+}
