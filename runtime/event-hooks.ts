@@ -22,6 +22,9 @@ export type EventHooks = {
   /** Names the work that the present event begins, such as a request. `tag` returns that name in all that follows from it. */
   tagOfEvent?: () => string | undefined;
   tag?: () => string | undefined;
+  /** Set before a guest boots. They get node:timers, node:timers/promises and each module before the program can use it. */
+  onTimers?: (timers: object, promises: object) => void;
+  onModule?: (file: string, exports: unknown) => void;
 };
 
 /** How a run is examined beyond its verdict (runtime/guests/scrutiny.ts). None of it changes a digest. */

@@ -84,6 +84,13 @@ export function application(definition: Application): Scenario {
     return states.get(context)!;
   };
   const flows = flowsOf(whole, layout);
+  const { jobs = [], spareReplica: hasSpare = false } = whole;
+  for (const [i, { flow, on }] of jobs.entries()) {
+    if (flow !== undefined && !flows.some(({ name }) => name === flow))
+      throw new TypeError(`jobs[${i}].flow: there is no flow ${JSON.stringify(flow)}.`);
+    if (on !== undefined && !layout.programs.some(({ group }) => group === on))
+      throw new TypeError(`jobs[${i}].on: there is no program ${JSON.stringify(on)}.`);
+  }
   const routes = knownRoutesOf(whole, flows);
   const client = clientOf(whole, layout, flows, { startupUs, settleUs });
   const hasSqlite = Object.values(whole.hosts).some((host) => "sqlite" in host);
@@ -143,6 +150,8 @@ export function application(definition: Application): Scenario {
   const { ignore = [], compare = [], accept = [] } = whole;
   const parts: EpisodeParts = {
     ...{ random, layout, ignore, compare, accept, settleUs, timeoutUs: Math.max(EPISODE_TIMEOUT_US, ...timeoutsUs) },
+    jobs: jobs.filter(({ gap }) => gap === undefined),
+    hasSpare,
     skipped: [
       ...Object.keys(whole.skipped ?? {}),
       ...routes.all.flatMap(({ isAccepted, inEpisodes }) => (isAccepted || routes.mustCover ? inEpisodes : [])),

@@ -141,6 +141,22 @@ const application = z.strictObject({
   skipped: strings.optional(),
   routes: z.record(z.string(), z.strictObject({ gap: text.optional() })).optional(),
   mustCover: z.boolean().optional(),
+  jobs: z
+    .array(
+      z
+        .strictObject({
+          name: text,
+          on: text,
+          flow: text,
+          after: z.int().min(0),
+          clock: z.union([duration, z.iso.datetime()]),
+          gap: text,
+        })
+        .partial()
+        .required({ name: true }),
+    )
+    .optional(),
+  spareReplica: z.boolean().optional(),
   startup: duration.optional(),
   settle: duration.optional(),
 });

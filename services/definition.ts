@@ -111,6 +111,21 @@ export type ApplicationUpgrade = {
   readonly allowsRollbacks?: boolean;
 };
 
+/** A timer or a cron task that episodes race (docs/services/jobs.md). */
+export type Job = {
+  /** As `try` lists it. */
+  readonly name: string;
+  /** Its program. Default: the first one with a port. */
+  readonly on?: string;
+  /** It has work after so many steps of this flow. Default: all steps of the first flow. */
+  readonly flow?: string;
+  readonly after?: number;
+  /** When that work is due: after a duration, or at a time in ISO 8601. Default: at once. */
+  readonly clock?: string;
+  /** Why it is not tested. */
+  readonly gap?: string;
+};
+
 export type Application = {
   readonly name: string;
   readonly title?: string;
@@ -136,6 +151,9 @@ export type Application = {
   readonly episodes?: boolean;
   /** With `episodes`: also races from states that variations of the flows reach (docs/services/states.md). */
   readonly searchesStates?: boolean;
+  readonly jobs?: readonly Job[];
+  /** With `episodes`: warns of the races that a program with one replica would have with two. */
+  readonly spareReplica?: boolean;
   /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
   readonly ignore?: readonly string[];
   /** With `episodes`: the data in which a difference fails a check even if it would only be a warning. */

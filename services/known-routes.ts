@@ -4,6 +4,7 @@ import { type Application, isWrite } from "./definition.ts";
 import { isBehind, routeAmong } from "./discovery/routes.ts";
 import { type Flow, isWriteStep, namesOf, type Step } from "./flows/flow.ts";
 import { flowOfRequests } from "./flows/of-application.ts";
+import { routeOfJob } from "./jobs/job-steps.ts";
 
 export function knownRoutesOf(application: Application, flows: readonly Flow[]): KnownRoutes {
   const { skipped = {}, routes = {}, accept = [], mustCover = false, client } = application;
@@ -32,5 +33,10 @@ export function knownRoutesOf(application: Application, flows: readonly Flow[]):
       isAccepted: accept.includes(UNTESTED + route),
     };
   });
+  for (const job of application.jobs ?? []) {
+    const route = routeOfJob(job);
+    const gap = job.gap ?? (application.episodes === true ? null : "the scenario has no episodes");
+    all.push({ route, isWrite: false, hidesRoutes: false, inEpisodes: [route], gap, isAccepted: false });
+  }
   return { mustCover, all };
 }

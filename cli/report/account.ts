@@ -11,13 +11,15 @@ export function accountLines(account: Account | undefined, shownMax: number = RO
   return [...routes, ...remarkLines(account)].map(escapeControls);
 }
 
-/** The write routes, and the read routes. */
+/** The write routes, the read routes, and the scheduled jobs. */
 export function sectionsOf(account: Account): { title: string; routes: RouteCoverage[] }[] {
-  return ["write", "read"].flatMap((kind) => {
-    const routes = account.routes.filter(({ isWrite }) => isWrite === (kind === "write"));
+  const kindOf = ({ route, isWrite }: RouteCoverage): string =>
+    route.startsWith("JOB ") ? "jobs" : isWrite ? "write routes" : "read routes";
+  return ["write routes", "read routes", "jobs"].flatMap((kind) => {
+    const routes = account.routes.filter((each) => kindOf(each) === kind);
     const count = (wanted: string): number => routes.filter(({ status }) => status === wanted).length;
     const others = ["untested", "skipped"].map((status) => (count(status) === 0 ? "" : `, ${count(status)} ${status}`));
-    const title = `${kind} routes: ${count("tested")} of ${routes.length} tested${others.join("")}`;
+    const title = `${kind}: ${count("tested")} of ${routes.length} tested${others.join("")}`;
     return routes.length === 0 ? [] : [{ title, routes }];
   });
 }

@@ -12,7 +12,7 @@ import {
 } from "../../services/probe/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 import type { Coverage } from "./coverage.ts";
-import { relative } from "../../services/project/programs.ts";
+import { hasSharedData, relative } from "../../services/project/programs.ts";
 import { wordsOf } from "../../services/project/project.ts";
 import type { Draft } from "./scenario-text.ts";
 
@@ -65,6 +65,8 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
       ...(setup.length === 0 ? {} : { setup: setup.map((step) => withFile(step, (file) => relative(folder, file))) }),
       ...(client === null ? {} : { client: relative(folder, client) }),
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
+      ...(looked.jobs?.length ? { jobs: looked.jobs } : {}),
+      ...(coverage.reached.size > 0 && hasSharedData(looked.hosts) ? { spareReplica: true } : {}),
       longOutages: true,
       aimsFaults: true,
       ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),

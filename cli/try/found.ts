@@ -4,6 +4,7 @@ import type { Looked, Missing, Spoken } from "../../services/probe/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 import { guessAdvice, outsideLines } from "./outside.ts";
 import { type Coverage, routeLines } from "./coverage.ts";
+import { escapeControls } from "../../runtime/printable.ts";
 
 /** A name in capitals, but not an error code such as ENOENT or ERR_INVALID_URL. */
 const VARIABLE = "\\b(?!ERR_|E[A-Z]{3,}\\b)[A-Z][A-Z\\d_]{2,}\\b";
@@ -25,7 +26,7 @@ const HINTS: readonly (readonly [patterns: readonly RegExp[], hint: string])[] =
 ];
 
 export function foundLines(
-  { hosts, spoken, missing, timeoutsMs, outside }: Looked,
+  { hosts, spoken, missing, timeoutsMs, outside, jobs = [] }: Looked,
   coverage: Coverage,
 ): readonly string[] {
   const lines = Object.entries(hosts).flatMap(([name, host]) => {
@@ -41,6 +42,10 @@ export function foundLines(
     ...Object.entries(hosts).flatMap(([name, host]) =>
       "sqlite" in host ? [`${name}: SQLite at ${host.sqlite}, on its simulated disk`] : [],
     ),
+    ...Object.entries(hosts).flatMap(([name, host]) =>
+      "replicas" in host ? `${name}: ${host.replicas} replicas` : [],
+    ),
+    ...jobs.map(({ name }) => escapeControls(`scheduled job: ${name}`)),
     ...missing.map(missingLine),
     ...(timeouts === "" ? [] : [`timeouts and expiry times: ${timeouts}`]),
   ];

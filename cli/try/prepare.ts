@@ -21,7 +21,7 @@ import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { guessAdvice, outsideFilesOf } from "./outside.ts";
 import { projectFilesOf } from "../../services/project/project-files.ts";
-import { programsOf, relative } from "../../services/project/programs.ts";
+import { programsOf, relative, withDeclaredReplicas } from "../../services/project/programs.ts";
 import { existingFile, projectOf } from "../../services/project/project.ts";
 import { scenarioText } from "./scenario-text.ts";
 import { migrated, postgresLines, type Setup } from "../../services/project/setup.ts";
@@ -116,6 +116,7 @@ export function prepare(
   const lacksReplay =
     steps.length + last.setup.length === 0 && first.tables.missing.length > 0 && first.trouble === null;
   const { setup, ...looked } = lacksReplay ? { ...look({ setup: [] }), setup: [] } : last;
+  if (args.replicas.length === 0) looked.hosts = withDeclaredReplicas(project, Object.keys(programs), looked.hosts);
   const advice = postgresLines(looked);
   const engine = choice.lines(looked);
   if (looked.trouble !== null && looked.missing.length === 0) {
@@ -128,6 +129,11 @@ export function prepare(
   const record = tests === null ? null : terminal.command(`record ${out}-- ${tests}`);
   say([...foundLines(looked, coverage), ...flowLines(looked), ...engine]);
   const flows = flowsFile.flowsAfter(looked.replayed);
+  // The file may give the flow of a job another name.
+  const saved = (name: string): string =>
+    flows.find(({ steps }) => steps === looked.replayed.findLast(({ flow }) => flow.name === name)!.flow.steps)?.name ??
+    name;
+  looked.jobs = looked.jobs?.map((job) => (job.flow === undefined ? job : { ...job, flow: saved(job.flow) }));
   const hasWrites = coverage.reached.size > 0;
 
   const generated = given === null ? generatedClient(looked) : null;

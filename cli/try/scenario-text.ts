@@ -17,7 +17,7 @@ export type Draft = {
 };
 
 export function scenarioText({ application, env, failing, missing, remembers }: Draft): string {
-  const { name, hosts, requests = {}, routes = {}, setup = [], ...others } = application;
+  const { name, hosts, requests = {}, routes = {}, setup = [], jobs = [], ...others } = application;
   const hasEnv = Object.keys(env).length > 0;
   const hostLines = Object.entries(hosts).map(([host, fields]) => {
     if ("server" in fields) return member(host, literal(fields));
@@ -42,6 +42,11 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     ...block(
       "setup: [",
       setup.map((step) => `${literal(step)},`),
+      "],",
+    ),
+    ...block(
+      "jobs: [",
+      jobs.map((job) => `${literal(job)},`),
       "],",
     ),
     ...Object.entries(others).map(([field, value]) => member(field, literal(value))),

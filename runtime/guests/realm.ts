@@ -102,6 +102,7 @@ export function bootGuest(
   const { runNextTicks } = library.load("internal/process/task_queues")["setupTaskQueue"]();
   timers.connect(library.load("internal/timers")["getTimerCallbacks"](runNextTicks) as TimerCallbacks);
   startCensus(boot, library.load("internal/timers"));
+  eventHooks().onTimers?.(library.load("timers"), library.load("timers/promises"));
   completeGlobals(globals, library);
   const isFollowing = scrutiny().isTracingContents ? () => true : eventHooks().followsCallSites;
   if (isFollowing !== undefined) followCallSites(process, globals, isFollowing);

@@ -134,7 +134,7 @@ export class Explorer {
     if (guess !== null && !guess.isEmpty) this.#fields.set(route, guess.fields);
     if (guess !== null && !guess.isEmpty && (role === "create" || role === "sign-up"))
       this.#fields.set(kind, guess.fields);
-    const choices = guess?.choices ?? [];
+    const choices = (guess?.choices ?? []).map(([path, all]) => [route.graphql ? `variables.${path}` : path, all]);
     const step = choices.length === 0 ? attempt.step : { ...attempt.step, choices: Object.fromEntries(choices) };
     return this.#adopt({ ...attempt, step }, { ...visit, role }, kind);
   }

@@ -65,6 +65,7 @@ export async function redeemMail(
       for (const each of [origin.step, wrong]) journal.appendRival(each, await journal.attempt(each));
     return route;
   }
+  return undefined;
 }
 
 function queryNamesOf({ query, token }: MailValues): string[] {

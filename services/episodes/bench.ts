@@ -249,6 +249,7 @@ export class Bench {
     for (const each of sent) await lab.responseOf(each);
     await this.settle();
     const [log, undecoded] = [lab.tap.end(), new Map(lab.tap.undecoded)];
+    if (await lab.jobSteps.catchUp(sent)) await this.settle();
     const leak = (await lab.untilClosed()) ? undefined : lab.tap.transactions.find((each) => log.includes(each));
     if (leak !== undefined) await lab.kill(lab.programs);
     if (!(await lab.untilUp())) this.reboot();

@@ -166,7 +166,10 @@ export function responseText({ response }: Sent): string {
 
 function requestOf(sent: Sent): Finding["requests"][number] {
   const { method = "", path = "", body = "" } = sent.request ?? {};
-  return { text: cut(`${method} ${path} ${body}`, TEXT_MAX), response: responseText(sent) };
+  return {
+    text: method === "JOB" ? sent.route : cut(`${method} ${path} ${body}`, TEXT_MAX),
+    response: responseText(sent),
+  };
 }
 
 function rowsOf({ found, references }: Mismatch): Finding["rows"] {

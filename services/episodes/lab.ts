@@ -3,18 +3,20 @@ import type { State } from "../../checkers/states/state.ts";
 import type { Span } from "../../checkers/states/times.ts";
 import { type CatalogEntry, resolverOf } from "../../servers/kit/statement.ts";
 import type { Control } from "../../sim/control.ts";
-import type { Host } from "../../sim/host.ts";
+import type { Host, Program } from "../../sim/host.ts";
 import { isServer } from "../definition.ts";
 import { isSetup, routeOfStep, type Step } from "../flows/flow.ts";
 import { exchange } from "../flows/exchange.ts";
 import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Session } from "../flows/session.ts";
 import { runSql } from "../flows/sql.ts";
-import type { Layout } from "../layout.ts";
+import type { Layout, Node } from "../layout.ts";
 import { type Snapshot, type Store, StoreError } from "../../servers/store.ts";
 import { storesOf } from "./stores.ts";
 import type { Supervisor } from "../simulated/supervisor.ts";
 import type { Tap } from "./tap.ts";
+import { isJob, JobSteps } from "../jobs/job-steps.ts";
+import type { Jobs } from "../jobs/jobs.ts";
 
 /** One for each store. */
 export type Snapshots = readonly Snapshot[];
@@ -32,6 +34,10 @@ export type LabParts = {
   readonly control: Control;
   readonly layout: Layout;
   readonly supervisor: Supervisor;
+  readonly jobs: Jobs;
+  readonly jobNames: readonly string[];
+  /** The program of a spare replica, if the scenario allows one. */
+  readonly spareOf: ((node: Node) => Program) | null;
   readonly tap: Tap;
   /** How long the application may work after a response. */
   readonly settleUs: number;
@@ -62,7 +68,11 @@ export class Lab {
   hasStoredLimit = false;
   /** Why programs have ended by themselves. */
   readonly crashes: string[] = [];
+  readonly jobSteps: JobSteps;
+  readonly hasSpare: boolean;
   readonly #parts: LabParts;
+  /** The programs, with the spare replica while it runs. */
+  #nodes: readonly Node[];
   #stores: readonly Store[] = [];
   #catalog: readonly CatalogEntry[] = [];
   #last: { readonly snapshots: Snapshots; readonly activity: number } | null = null;
@@ -71,6 +81,9 @@ export class Lab {
     const { control, layout, supervisor, tap } = parts;
     this.#parts = parts;
     this.tap = tap;
+    this.jobSteps = new JobSteps(parts);
+    this.hasSpare = parts.spareOf !== null;
+    this.#nodes = layout.programs;
     this.onGap = parts.onGap;
     tap.eventUs = () => control.nowUs;
     this.settleUs = parts.settleUs;
@@ -80,7 +93,7 @@ export class Lab {
       tap.log.push(this.crashes.at(-1)!);
     };
     control.onLifecycle((name) => {
-      if (control.stateOf(name) !== "down" || !layout.programs.some((node) => node.name === name)) return;
+      if (control.stateOf(name) !== "down" || !this.programs.includes(name)) return;
       this.boots++;
       tap.forget(name);
     });
@@ -96,11 +109,35 @@ export class Lab {
 
   /** Of an execution that ends now. `madeUs` is an earlier `nowUs`. */
   spanOf({ madeUs }: { readonly madeUs: number }, startMs: number): Span {
-    return { sinceMs: (this.#parts.host.clock.wallUs() - this.nowUs + madeUs) / 1000, startMs, endMs: this.nowMs };
+    return {
+      sinceMs: (this.#parts.host.clock.wallUs() - this.nowUs + madeUs) / 1000,
+      startMs,
+      endMs: this.nowMs + this.jobSteps.aheadMs,
+    };
   }
 
   get programs(): string[] {
-    return this.#parts.layout.programs.map(({ name }) => name);
+    return this.#nodes.map(({ name }) => name);
+  }
+
+  nodesOf({ to = this.#parts.layout.front.group }: Step): Node[] {
+    return this.#nodes.filter(({ group }) => group === to);
+  }
+
+  /** Starts a second replica of the step's program, or with null ends it. False if it does not come up. */
+  async setSpare(step: Step | null): Promise<boolean> {
+    const { control, layout, spareOf } = this.#parts;
+    const node = step === null ? this.#nodes.at(-1)! : this.nodesOf(step)[0]!;
+    const name = `${node.group}-spare`;
+    control.after(0, () => {
+      if (!control.hosts.some((each) => each.name === name))
+        control.addHost({ name, program: spareOf!({ ...node, name }) });
+      if (step === null) control.kill(name);
+      else control.boot(name);
+      this.#nodes = [...layout.programs, ...(step === null ? [] : [{ ...node, name }])];
+    });
+    await this.sleep(this.settleUs);
+    return this.untilUp();
   }
 
   get outside(): Supervisor["outside"] {
@@ -121,6 +158,7 @@ export class Lab {
   }
 
   sleep(durationUs: number): Promise<void> {
+    this.jobSteps.isRecovering = durationUs >= this.recoveryUs;
     return this.#parts.host.timers.sleep(durationUs);
   }
 
@@ -155,12 +193,10 @@ export class Lab {
 
   /** False if a program does not come up. */
   async untilUp(): Promise<boolean> {
-    const { control, layout, supervisor, tap } = this.#parts;
+    const { control, supervisor, tap } = this.#parts;
     const isUp = (): boolean =>
       supervisor.isReady &&
-      layout.programs.every(({ name, port }) =>
-        port === null ? control.stateOf(name) === "up" : tap.listening.has(name),
-      );
+      this.#nodes.every(({ name, port }) => (port === null ? control.stateOf(name) === "up" : tap.listening.has(name)));
     if (isUp()) return true;
     if (!(await this.until(isUp, START_US_MAX))) return false;
     await this.untilQuiet();
@@ -179,11 +215,14 @@ export class Lab {
       const response = { status: null, error: `${request.missing} has no value: ${request.why}`, isSent: false };
       return { route: routeOfStep(step), request: null, response, abort: () => {} };
     }
-    const nodes = layout.replicasOf(step.to ?? layout.front.group);
-    const { name, port } = nodes[replica % nodes.length]!;
+    const nodes = isSetup(step) ? layout.nodes : this.nodesOf(step);
+    const { name, port } = nodes[this.jobSteps.isOverlap ? 0 : replica % nodes.length]!;
     const { response, abort } = isSetup(step)
       ? { response: runSql(this.#parts, step, request), abort: () => {} }
-      : exchange({ ...this.#parts, timeoutUs: timeoutUs + this.settleUs }, { host: name, port: port! }, request);
+      : isJob(step)
+        ? this.jobSteps.send(name)
+        : exchange({ ...this.#parts, timeoutUs: timeoutUs + this.settleUs }, { host: name, port: port! }, request);
+    if (!isJob(step)) this.jobSteps.during({ response });
     const sent: Sent = { route: routeOfStep(step), request, response: undefined, abort };
     this.tap.activity++;
     this.requests++;
@@ -241,6 +280,7 @@ export class Lab {
 
   /** With `boots`, the programs start afresh on that data. Throws StoreError if they do not. */
   async restore(wanted: Snapshots, boots: boolean): Promise<void> {
+    this.jobSteps.setClock(undefined);
     const write = async (): Promise<void> => {
       const now = await this.#current();
       for (const [i, store] of this.#stores.entries()) await store.restore(wanted[i]!, now[i]!);

@@ -12,6 +12,7 @@ import { NUMBER } from "./profile.ts";
 import { areIndependent, areTransparent, equalsPreviousHold, isAwaited, rivalsIn } from "./reduction.ts";
 import { isResponseShared, overwrittenValue, overwrittenWinner } from "./responses.ts";
 import type { Held, Message } from "./tap.ts";
+import { isJob } from "../jobs/job-steps.ts";
 
 /** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. `asOther` is A from another account. */
 export type Partner = { readonly index: number; readonly hasOtherValues: boolean; readonly asOther?: Step | undefined };
@@ -196,7 +197,7 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
       (context.searched && !bench.profile.works && each.response!.status === bench.profile.status),
   );
   const references = [
-    ...pair.serial,
+    ...(execution.sent.some(isJob) ? await ordersWithJob(context, pair, execution) : pair.serial),
     ...(countsA ? [] : [pair.alone]),
     ...(countsB ? [] : [bench.once]),
     ...(countsA || countsB ? [] : [NOTHING]),
@@ -269,4 +270,12 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     context.onNote(
       `${routes} at once get ${statusesOf(execution)}, which no serial order gives; the compared data does not differ`,
     );
+}
+
+/** A run that finds a lock taken may do nothing. A request that has succeeded must not end up as if a job had ruled it out. */
+async function ordersWithJob({ bench }: Context, { serial }: Pair, { sent }: Execution): Promise<readonly Reference[]> {
+  if (sent.every(isJob)) return [...serial, bench.once];
+  const fitting: Reference[] = [];
+  for (const each of serial) if ((await bench.reference(each)).sent.every(hasSucceeded)) fitting.push(each);
+  return sent.every(hasSucceeded) && fitting.length > 0 ? fitting : serial;
 }

@@ -21,6 +21,8 @@ import { repeatsTestedStep } from "./reduction.ts";
 import { repeat } from "./repeats.ts";
 import { type Conflict, searchStates } from "./states/search.ts";
 import { Tally, whyIneffective } from "./tally.ts";
+import { raceJob, raceOnReplicas } from "./replicas.ts";
+import { isJob } from "../jobs/job-steps.ts";
 
 export type Rules = {
   readonly flows: readonly Flow[];
@@ -37,8 +39,10 @@ export type Rules = {
 type Station = { readonly bench: Bench; readonly solo: Execution; readonly found: Found };
 
 const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) => Promise<void> } = {
+  job: (context, { step }) => raceJob(context, step),
+  during: (context, value) => race(context, { index: value.with!, hasOtherValues: false }),
   race: (context, value) =>
-    race(context, {
+    raceOnReplicas(context, {
       index: value.with!,
       hasOtherValues: value.hasOtherValues === true,
       asOther: value.hasOtherAccount && asOtherAccount(context.bench.flow, value.step),
@@ -128,6 +132,7 @@ export class Runner {
         works ? null : `it gets ${status ?? "no response"} without any fault`,
       );
     if (f === "other" && change.changed.length === 0 && !isHarmful && !this.#rules.isExhaustive) return;
+    if (f === "during" && !works) return this.onGap(`races of ${operation.key} with a job that has to run before it`);
     if (value.omitted !== undefined)
       this.onGap(`${value.omitted} more of the steps with ${operation.key}: use --exhaustive`);
     if (value.like !== undefined && !works)
@@ -153,7 +158,7 @@ export class Runner {
       return this.onGap(this.untested);
     }
     if (f !== "other") {
-      this.#report.routes.add(bench.route);
+      if (!isJob(bench.step)) this.#report.routes.add(bench.route);
       this.#report.record(bench.step, whyIneffective(station, this.#rules.ignore));
     }
     await this.#check(station, value, operation, async (context) => {

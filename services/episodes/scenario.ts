@@ -5,9 +5,9 @@ import { unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { CHECKS, type EpisodeRuns, findingLines } from "../../run/episodes.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
-import { isServer } from "../definition.ts";
+import { isServer, type Job } from "../definition.ts";
 import { identifyFlows } from "../flows/of-application.ts";
-import type { Layout } from "../layout.ts";
+import type { Layout, Node } from "../layout.ts";
 import type { Supervisor } from "../simulated/supervisor.ts";
 import type { CheckName } from "./episode.ts";
 import { Lab, type LabParts } from "./lab.ts";
@@ -15,16 +15,27 @@ import { planEpisodes } from "./plan.ts";
 import { type Rules, Runner } from "./runner.ts";
 import { Tap } from "./tap.ts";
 import { walker } from "./walk.ts";
+import { jobRunsOf } from "../jobs/job-steps.ts";
+import { Jobs } from "../jobs/jobs.ts";
+import type { Program } from "../../sim/host.ts";
 
 export type EpisodeParts = Rules &
   Pick<LabParts, "settleUs" | "timeoutUs"> & {
     /** The scenario with random faults. */
     readonly random: Scenario;
     readonly layout: Layout;
+    readonly jobs?: readonly Job[];
+    readonly hasSpare?: boolean;
     readonly makeSupervisor: () => Supervisor;
   };
 
-type RunState = { readonly supervisor: Supervisor; readonly tap: Tap; readonly runner: Runner; control?: Control };
+type RunState = {
+  readonly supervisor: Supervisor;
+  readonly tap: Tap;
+  readonly jobs: Jobs;
+  readonly runner: Runner;
+  control?: Control;
+};
 
 /** A run ends with its last episode, long before this. */
 const RUN_US_MAX = 500_000_000_000;
@@ -47,11 +58,28 @@ function runsOf(
   runs = planEpisodes(parts.flows, parts.isExhaustive, parts.searchesStates),
 ): EpisodeRuns {
   const { random, layout, settleUs, timeoutUs, compare } = parts;
+  const jobRuns = (parts.jobs ?? []).flatMap((job) => jobRunsOf(job, parts.flows));
+  runs.push(...jobRuns.map(({ operations }) => operations));
+  const flows = [...parts.flows, ...jobRuns.map(({ flow }) => flow)];
   const states = new WeakMap<ScenarioContext, RunState>();
   const stateOf = (context: ScenarioContext): RunState => {
     if (!states.has(context))
-      states.set(context, { supervisor: parts.makeSupervisor(), tap: new Tap(), runner: new Runner(parts) });
+      states.set(context, {
+        supervisor: parts.makeSupervisor(),
+        tap: new Tap(),
+        runner: new Runner({ ...parts, flows }),
+        jobs: new Jobs(layout),
+      });
     return states.get(context)!;
+  };
+  const programOf = (node: Node, context: ScenarioContext): Program => {
+    const { supervisor, tap, jobs } = stateOf(context);
+    const program = supervisor.programOf(node);
+    if (isServer(node.definition)) return program;
+    return (host) => {
+      if (jobRuns.length > 0) jobs.watch(host);
+      return program(tap.watched(host, node.port));
+    };
   };
   const shared: Omit<Scenario, "operations"> = {
     name: random.name,
@@ -64,20 +92,18 @@ function runsOf(
     },
     network: () => ({ link: { latency: { shape: "constant", minUs: LATENCY_US, meanUs: LATENCY_US } } }),
     nodeNames: random.nodeNames!,
-    node: (name, context) => {
-      const { supervisor, tap } = stateOf(context);
-      const node = layout.nodes.find((each) => each.name === name)!;
-      const program = supervisor.programOf(node);
-      return isServer(node.definition) ? program : (host) => program(tap.watched(host, node.port));
-    },
+    node: (name, context) => programOf(layout.nodes.find((each) => each.name === name)!, context),
     client: (host, context) => {
-      const { supervisor, tap, runner, control } = stateOf(context);
+      const { supervisor, tap, runner, control, jobs } = stateOf(context);
       identifyFlows(host, parts.flows);
       const onGap = (reason: string): void => runner.onGap(reason);
       const onLeftOut = (what: string): void => runner.onLeftOut(what);
       const lab = new Lab({
         host,
         control: control!,
+        jobs,
+        jobNames: jobRuns.map(({ job }) => job.name),
+        spareOf: parts.hasSpare ? (node) => programOf(node, context) : null,
         layout,
         supervisor,
         tap,
@@ -89,7 +115,12 @@ function runsOf(
       });
       const takeLog = (): string[] => control!.world.prints.splice(0).map(({ host, text }) => `${host}: ${text}`);
       if (runs[0]?.[0]?.f === WALK) return walker(lab, parts, takeLog);
-      return { invoke: (operation) => runner.perform(lab, operation) };
+      return {
+        invoke: (operation) => {
+          lab.jobSteps.active = jobRuns.find(({ flow }) => flow.name === Object(operation.value).flow)?.job;
+          return runner.perform(lab, operation);
+        },
+      };
     },
     faults: { kinds: [] },
     watch: (control, context) => {

@@ -19,6 +19,8 @@ import type { Looked, LookRequest, Refused, Spoken } from "./looked.ts";
 import { measureRetention } from "./memory.ts";
 import { Probe } from "./probe.ts";
 import { type Booted, replayAll } from "./replays.ts";
+import { jobsIn, placeJobs } from "./jobs.ts";
+import { distinct } from "../discovery/words.ts";
 
 const ROUNDS_MAX = 12;
 /** Workers get this long for what the requests have queued. */
@@ -62,7 +64,8 @@ async function withFlows(looked: Looked | null, request: LookRequest, booted: Bo
   if (looked?.trouble !== null || flows === undefined) return looked;
   if (request.mayMigrate === true && looked.tables.missing.length > 0) return looked;
   const replayed = await replayAll(flows, drafts, looked, booted);
-  return replayed === null ? null : { ...looked, replayed };
+  const jobs = replayed && (await placeJobs({ ...looked, replayed }, booted));
+  return replayed && jobs && { ...looked, replayed, jobs };
 }
 
 async function lookOnce(probe: Probe, findings: Findings, request: LookRequest): Promise<Looked> {
@@ -73,6 +76,7 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     .filter(({ host }) => isProgram(host))
     .map(({ text }) => stripVTControlCharacters(text));
   const operations = client === null ? null : await operationsOf(probe, client);
+  const early = jobsIn(probe);
   const spoken: { [program: string]: Spoken } = {};
   for (const [group, ports] of probe.ports) {
     const best = client === null && trouble === null ? await askPorts(probe, group, ports, request) : null;
@@ -85,6 +89,8 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     hosts: findings.hosts(),
     spoken,
     replayed: [],
+    // Later timeouts belong to requests.
+    jobs: request.flows && distinct([...early, ...jobsIn(probe).filter(({ name }) => !/^timeout|#/.test(name))]),
     missing: findings.missing,
     tables: probe.tables.found,
     stepsDone: probe.stepsDone,

@@ -125,6 +125,7 @@ export type Looked = {
   readonly spoken: { readonly [program: string]: Spoken };
   /** The flows of the request, in order, and then the discovered ones. Empty if no program speaks HTTP. */
   readonly replayed: readonly Replayed[];
+  readonly jobs?: Application["jobs"];
   readonly missing: readonly Missing[];
   /** The calls to outside services, each with the source of its response. */
   readonly outside?: { readonly [call: string]: Source };

@@ -17,6 +17,7 @@ import { Census } from "./census.ts";
 import { FASTIFY_CHANNEL } from "../discovery/frameworks/fastify.ts";
 import { sniff } from "./sniffer.ts";
 import { TableCensus, WRITE } from "./tables.ts";
+import { Jobs } from "../jobs/jobs.ts";
 
 /** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
 export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
@@ -38,6 +39,7 @@ const SNIFFER: Address = { host: "any address", port: 1 };
 export class Probe {
   readonly control: Control;
   readonly layout: Layout;
+  readonly jobs: Jobs;
   /** By address, such as "localhost:5432". */
   readonly strays: Map<string, Stray> = new Map();
   /** The ports that each program listens on. */
@@ -64,6 +66,7 @@ export class Probe {
   constructor(engine: Engine, hosts: Application["hosts"], setup: readonly SetupStep[], missing: ReadonlySet<string>) {
     this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
     this.layout = new Layout(hosts);
+    this.jobs = new Jobs(this.layout);
     this.#supervisor = new Supervisor(
       this.layout,
       setup,
@@ -100,6 +103,7 @@ export class Probe {
       const program = this.#supervisor.programOf(node, dns);
       const watched: Program = (host) => {
         this.censuses.set(node.name, new Census());
+        this.jobs.watch(host);
         return program(hostWith(host, { net: this.tables.watched(this.#watched(host, node)) }));
       };
       this.control.addHost({ name: node.name, program: isServer(node.definition) ? program : watched });

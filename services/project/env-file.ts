@@ -50,19 +50,28 @@ export function exampleIn(folder: string): string | null {
 
 /** The `environment` of the first service that Docker Compose builds from the project; null if there is none. */
 export function composeVariablesIn(folder: string): { readonly file: string; readonly variables: Variables } | null {
-  const file = COMPOSE_FILES.map((name) => path.join(folder, name)).find(isFile);
-  if (file === undefined) return null;
-  let services: { readonly build?: unknown; readonly environment?: unknown }[];
-  try {
-    services = Object.values(parse(textOf(file), { merge: true, logLevel: "error" }).services);
-  } catch {
-    return null; // it is only a last resort
-  }
-  const given = services.find((each) => each?.build !== undefined && each.environment)?.environment;
+  const { file = "", services = [] } = composeIn(folder) ?? {};
+  const given = services.find(([, each]) => each.build !== undefined && each.environment)?.[1].environment;
   if (given === undefined) return null;
   const lines = Array.isArray(given)
     ? given.map(String)
     : Object.entries(given!).flatMap(([name, value]) => (value === null ? [] : [`${name}=${value}`]));
   const pairs = lines.filter((line) => line.includes("=")).map((line) => line.split(/=(.*)/s, 2));
   return { file, variables: Object.fromEntries(pairs) };
+}
+
+type ComposeService = Partial<Record<"build" | "image" | "command" | "environment" | "scale", unknown>> & {
+  readonly deploy?: { readonly replicas?: unknown };
+};
+
+/** Null without a file that can be read: the programs do not depend on it. */
+export function composeIn(folder: string): { file: string; services: [name: string, ComposeService][] } | null {
+  const file = COMPOSE_FILES.map((name) => path.join(folder, name)).find(isFile);
+  if (file === undefined) return null;
+  try {
+    const { services } = parse(textOf(file), { merge: true, logLevel: "error" });
+    return { file, services: Object.entries(services).map(([name, each]) => [name, Object(each)]) };
+  } catch {
+    return null;
+  }
 }

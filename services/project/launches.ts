@@ -15,6 +15,8 @@ export type Launch = Context & {
   readonly isAwaited: boolean;
   /** For the command line of a framework: the directory in which it runs. */
   readonly root?: string;
+  /** As pm2 is given it. */
+  readonly instances?: string;
 };
 
 const RUNNER = /^(?:node|tsx|ts-node(?:-dev|-esm)?|tsnd|node-dev|babel-node|bun)$/;
@@ -84,7 +86,9 @@ function ofPm2(command: Command, args: readonly string[]): Launch[] {
   const [name = "ecosystem.config.js", ...argv] = /^(?:start|restart|reload)$/.test(rest[0] ?? "")
     ? rest.slice(1)
     : rest;
-  if (!/\.json$|\.config\.[cm]?js$/.test(name)) return ofRunner(command, [name, ...argv]);
+  const counted = (all: Launch[], count: unknown = valuesOf(flags, /^(?:-i|--instances)$/)[0]): Launch[] =>
+    count === undefined ? all : all.map((each) => ({ ...each, instances: String(count) }));
+  if (!/\.json$|\.config\.[cm]?js$/.test(name)) return counted(ofRunner(command, [name, ...argv]));
   const [stage, only] = [valuesOf(flags, /^--env$/)[0], valuesOf(flags, /^--only$/)[0]?.split(",")];
   const wordsIn = (value: unknown): string[] =>
     Array.isArray(value) ? value.map(String) : (String(value ?? "").match(/\S+/g) ?? []);
@@ -93,7 +97,10 @@ function ofPm2(command: Command, args: readonly string[]): Launch[] {
     .flatMap((each) => {
       const variables = { ...command.variables, ...stringsOf(each["env"]), ...stringsOf(each[`env_${stage}`]) };
       const inner = { ...command, variables, folder: path.resolve(command.folder, String(each["cwd"] ?? ".")) };
-      return ofRunner(inner, [...wordsIn(each["node_args"]), String(each["script"]), ...wordsIn(each["args"])]);
+      return counted(
+        ofRunner(inner, [...wordsIn(each["node_args"]), String(each["script"]), ...wordsIn(each["args"])]),
+        each["instances"],
+      );
     });
 }
 

@@ -2,12 +2,13 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isNodeName } from "../../run/node-names.ts";
-import { type ProgramHost, REPLICAS_MAX } from "../probe/looked.ts";
+import { type Application, type ProgramHost, REPLICAS_MAX } from "../probe/looked.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { integerOf } from "../../runtime/command/values.ts";
 import type { Environment } from "./environment.ts";
 import type { Launch } from "./launches.ts";
 import { type Project, wordsOf } from "./project.ts";
+import { declaredReplicas } from "./replicas.ts";
 
 export type ProgramFlags = {
   /** Each is "3" for all programs, or "worker=3". */
@@ -18,10 +19,11 @@ export type ProgramFlags = {
 const UNSPECIFIC = /^(?:index|main|server|app|start|www)$/;
 
 export function programsOf(
-  { root, launches }: Project,
+  project: Project,
   { replicas, files }: ProgramFlags,
   environment: Environment,
 ): { [name: string]: ProgramHost } {
+  const { root, launches } = project;
   const given = files.map((file) => path.resolve(file));
   const absent = given.findIndex((file) => !fs.existsSync(file));
   if (absent >= 0) throw new UsageError(`--files: there is no file or directory ${quoted(files[absent])}.`);
@@ -30,11 +32,36 @@ export function programsOf(
   const counts = replicaCounts(replicas, names);
   const programOf = (launch: Launch, count: number): ProgramHost => ({
     ...invocationOf(launch, environment),
+    ...(declaredReplicas(project, launch).isPm2 && {
+      env: { ...environment.of(launch), NODE_APP_INSTANCE: "$replica" },
+    }),
     ...(launch.root === undefined ? {} : { root: launch.root }),
     ...(count === 1 ? {} : { replicas: count }),
     ...(given.length === 0 ? {} : { files: given.map((file) => relative(path.dirname(launch.entry), file)) }),
   });
   return Object.fromEntries(names.map((name, i) => [name, programOf(launches[i]!, counts[i]!)]));
+}
+
+/** Hosts have disks of their own, so replicas need a server for their data. `names` are those of the launches. */
+export function withDeclaredReplicas(
+  project: Project,
+  names: readonly string[],
+  hosts: Application["hosts"],
+): Application["hosts"] {
+  if (!hasSharedData(hosts)) return hosts;
+  const counted = names.flatMap((name, i) => {
+    const { count } = declaredReplicas(project, project.launches[i]!);
+    return count > 1 && Object.hasOwn(hosts, name) ? [[name, { ...hosts[name], replicas: count }]] : [];
+  });
+  return { ...hosts, ...Object.fromEntries(counted) };
+}
+
+export function hasSharedData(hosts: Application["hosts"]): boolean {
+  const all = Object.values(hosts);
+  return (
+    all.some((host) => "server" in host && !["http", "smtp"].includes(host.server)) &&
+    !all.some((host) => "sqlite" in host)
+  );
 }
 
 /** The fields that programs and setup steps share. */

@@ -86,7 +86,7 @@ export class Supervisor {
   }
 
   get isReady(): boolean {
-    return this.#ready.size === this.#layout.nodes.length;
+    return this.#layout.nodes.every(({ name }) => this.#ready.has(name));
   }
 
   get stepsDone(): number {
@@ -120,7 +120,12 @@ export class Supervisor {
         return server(hostWith(host, { net: this.#listening(node, host.net) }));
       };
     }
-    const { entry, env = {}, argv = [], files = [], preload = [], seesProject = true } = definition;
+    const { entry, argv = [], files = [], preload = [], seesProject = true } = definition;
+    // A spare replica is the second one.
+    const index = Math.abs(this.#layout.replicasOf(node.group).findIndex((each) => each.name === name));
+    const env = Object.fromEntries(
+      Object.entries(definition.env ?? {}).map(([key, value]) => [key, value === "$replica" ? String(index) : value]),
+    );
     const channels = this.#programChannels;
     const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
     const main = guest(entry, { ...options, ...placeOf(entry, definition) });

@@ -26,6 +26,7 @@ import { type GuestModule, type ModuleConstructor, makeModuleClass, requireOf } 
 import { makeScope } from "./scope.ts";
 import { type Source, sourceOf, sourceWith, textOf } from "./source.ts";
 import { followStacks } from "./stacks.ts";
+import { eventHooks } from "../../event-hooks.ts";
 
 /** With this name among its `channels`, a guest reports `{ file, exports }` of each module that it has evaluated. */
 export const MODULE_LOADED = "guest.module";
@@ -160,6 +161,7 @@ export class Loader {
 
   #report({ filename: file, exports }: GuestModule): void {
     const { host, options } = this.#parts.boot;
+    eventHooks().onModule?.(file, exports);
     if (options.channels?.includes(MODULE_LOADED)) host.observe(MODULE_LOADED, () => ({ file, exports }));
   }
 

@@ -1,0 +1,121 @@
+/** Races of a job with itself, and races that need a second replica which the application does not declare. */
+import { isJob } from "../jobs/job-steps.ts";
+import { type Bench, messagesOf, type Reference } from "./bench.ts";
+import { comparisonAfter } from "./comparison.ts";
+import { type Context, holdsOf } from "./episode.ts";
+import { evidenceOf, placesOf } from "./evidence.ts";
+import { isWriting, mayRead } from "./footprints.ts";
+import { type Partner, race } from "./races.ts";
+
+const HOUR_MS = 3_600_000;
+/** A job that still has work after so many runs keeps no record of it. */
+const RUNS = 6;
+const CLAIM =
+  "claim the work before doing it (UPDATE … RETURNING, or FOR UPDATE SKIP LOCKED), or hold a lock in the database during the run.";
+
+export async function raceJob(context: Context, index: number): Promise<void> {
+  const { lab, step } = context.bench;
+  const { jobs, active } = lab.jobSteps;
+  const nodes = lab.nodesOf(step);
+  const scheduled = jobs.scheduled.get(nodes[0]!.name)?.get(active!.name);
+  if (scheduled === undefined) return context.onUntested("the program does not schedule it");
+  const self = { index, hasOtherValues: false };
+  let isFound = false;
+  const titled = (given: Context, how: string): Context => ({
+    ...given,
+    onFinding: (finding) => {
+      isFound = true;
+      given.onFinding({ ...finding, title: finding.title.replace("twice at once", how), remedy: CLAIM });
+    },
+  });
+  const onTwo = async (given: Context): Promise<void> => {
+    await race(titled(given, "on two replicas"), self);
+    if (!isFound) await repeatOnReplicas(given);
+  };
+  if (nodes.length > 1) await onTwo(context);
+  if (scheduled.canOverlap && !isFound) {
+    lab.jobSteps.isOverlap = true;
+    const given = scheduled.periodMs <= HOUR_MS ? context : warning(context, "only if a run takes hours");
+    await race(titled(given, "overlaps its next run"), self);
+    lab.jobSteps.isOverlap = false;
+  }
+  if (nodes.length === 1 && !isFound) await withSpare(context, onTwo);
+}
+
+/** Repeats a race of a route with itself on two replicas, if only something in the process keeps B from writing. */
+export async function raceOnReplicas(context: Context, partner: Partner): Promise<void> {
+  const { bench, solo } = context;
+  const { lab, step } = bench;
+  await race(context, partner);
+  if (bench.flow.steps[partner.index] !== step || isJob(step) || !lab.hasSpare || lab.nodesOf(step).length > 1) return;
+  const at = messagesOf(solo).findIndex((each) => isWriting(each) || each.statement.locks);
+  if (at < 0 || context.isDone() || messagesOf(solo)[at]!.statement.locks) return;
+  const script: Reference["script"] = async (session) => {
+    const a = await bench.sendHeld(session, at);
+    lab.tap.running = ["B"];
+    const b = lab.send(step, session);
+    await lab.untilQuiet(() => b.response !== undefined);
+    lab.tap.running = ["A"];
+    return [a, b];
+  };
+  const messages = messagesOf(await bench.reference({ key: "B before the first write", label: "", script }));
+  if (!messages.some((each) => each.who === "B" && isWriting(each)))
+    await withSpare(context, (given) => race(given, partner));
+}
+
+async function withSpare(context: Context, task: (context: Context) => Promise<void>): Promise<void> {
+  const { lab, step } = context.bench;
+  // Replicas share no files.
+  if (!lab.hasSpare || messagesOf(context.solo).some(({ connection }) => connection === null)) return;
+  if (await lab.setSpare(step))
+    await task(warning(context, "with two replicas (the scenario has one; see it with try --replicas 2)"));
+  else context.onGap("races on a second replica, which does not start");
+  await lab.setSpare(null);
+}
+
+function warning(context: Context, label: string): Context {
+  const onFinding: Context["onFinding"] = ({ title }) => context.onNote(`${label}: ${title}`);
+  return { ...context, onFinding, onNote: () => {}, onUntested: context.onGap };
+}
+
+/** Two runs in turn are no reference for a job that does all of its work in every run, such as a daily digest. */
+async function repeatOnReplicas(context: Context): Promise<void> {
+  const { bench } = context;
+  const { lab, step, route, profiles } = bench;
+  const usual = comparisonAfter("a race", context);
+  const requested = profiles.flatMap((each) => (each === bench.profile ? [] : each.requested));
+  const isIgnored: typeof usual.isIgnored = (each, field) =>
+    usual.isIgnored(each, field) ||
+    each.isExpiring === true ||
+    !(each.isMail || each.isOutside || mayRead(requested, each));
+  const comparison = { ...usual, isIgnored };
+  if (
+    (await bench.mismatchOf(await bench.reference(runsOf(bench, RUNS + 1)), [runsOf(bench, RUNS)], comparison)) === null
+  )
+    return;
+  // A lock is held halfway through the run.
+  const holds = holdsOf(context);
+  const execution = await bench.execute(async (session) => {
+    const a = await bench.sendHeld(session, holds[holds.length >> 1] ?? 0);
+    lab.tap.running = ["B"];
+    const b = lab.send(step, session, { replica: 1 });
+    await lab.until(() => b.response !== undefined, lab.settleUs);
+    lab.tap.running = ["A"];
+    return [a, b];
+  });
+  const mismatch = await bench.mismatchOf(execution, [{ ...bench.once, label: "on one replica" }], comparison);
+  // A poller may take the next piece of a long queue, and leaves a mark on it.
+  const isRepeated = mismatch?.references[0]!.difference.extra.every(({ isAdded }) => isAdded) === true;
+  if (!isRepeated) return;
+  context.onFinding({
+    check: "as-if-serial",
+    cause: `${route} runs on every replica`,
+    title: `${route} runs on every replica: a repeated effect in ${placesOf(mismatch!)}`,
+    remedy: "record each period under a unique constraint, and skip the run if it is there already.",
+    ...evidenceOf(execution, mismatch!),
+  });
+}
+
+function runsOf(bench: Bench, count: number): Reference {
+  return { key: `${count} runs`, label: "", script: (session) => bench.inTurn(session, Array(count).fill(bench.step)) };
+}

@@ -1,0 +1,103 @@
+/** Jobs as steps of episodes: the flows and runs that race them, and how the lab sends such a step. */
+import type { PlannedOperation } from "../../run/scenario.ts";
+import type { Job } from "../definition.ts";
+import type { LabParts, Sent } from "../episodes/lab.ts";
+import { partnersOf } from "../episodes/plan.ts";
+import { type Flow, isWriteStep, namesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import type { Pending } from "../flows/http.ts";
+import { aheadMs, type Jobs } from "./jobs.ts";
+
+export type JobRun = { readonly job: Job; readonly flow: Flow; readonly operations: PlannedOperation[] };
+
+export function routeOfJob({ name, on }: Job): string {
+  return `JOB ${name}${on === undefined ? "" : ` on ${on}`}`;
+}
+
+export function isJob({ route }: Pick<Step, "route">): boolean {
+  return route?.startsWith("JOB ") === true;
+}
+
+/** One run holds the job, and another one holds each write from there on. */
+export function jobRunsOf(job: Job, flows: readonly Flow[]): JobRun[] {
+  const { steps } = flows.find(({ name }) => name === job.flow) ?? flows[0]!;
+  const [route, after] = [routeOfJob(job), Math.min(job.after ?? steps.length, steps.length)];
+  const step = { request: route, route, ...(job.on && { to: job.on }) };
+  const held = { name: route, steps: steps.toSpliced(after, 0, step) };
+  const last = { name: `${route}, last`, steps: [...steps, step] };
+  const operation = (f: string, flow: Flow, at: number, other: number): PlannedOperation => ({
+    process: 0,
+    afterUs: 1_000,
+    f,
+    key: routeOfStep(flow.steps[at]!),
+    value: { flow: flow.name, step: at, with: other },
+  });
+  const partners = partnersOf(held, after).filter((i) => isWriteStep(held.steps[i]!));
+  const names = steps.map((each, i) =>
+    i >= after - 1 && isWriteStep(each) && (each.status ?? 200) < 400 ? namesOf(each).join() : null,
+  );
+  const writes = [...names.keys()].filter((i) => names[i] !== null && names.indexOf(names[i]!) === i);
+  return [
+    {
+      job,
+      flow: held,
+      operations: [operation("job", held, after, after), ...partners.map((i) => operation("race", held, after, i))],
+    },
+    { job, flow: last, operations: writes.map((i) => operation("during", last, i, steps.length)) },
+  ].filter(({ operations }) => operations.length > 0);
+}
+
+export class JobSteps {
+  readonly jobs: Jobs;
+  /** The job of this run. */
+  active: Job | undefined;
+  /** Both runs of the job are in one process. */
+  isOverlap = false;
+  /** While the application recovers from a fault, its jobs run by themselves. */
+  isRecovering = false;
+  readonly #parts: LabParts;
+  #clock: Job["clock"];
+
+  /** A rare job would otherwise change the data in the middle of some other episode. */
+  constructor(parts: LabParts) {
+    this.#parts = parts;
+    this.jobs = parts.jobs;
+    this.jobs.isMuted = (name, periodMs) =>
+      name === this.active?.name ||
+      (periodMs > parts.settleUs / 1000 && !this.isRecovering && parts.jobNames.includes(name));
+  }
+
+  /** How far the programs' clocks may be ahead. */
+  get aheadMs(): number {
+    return aheadMs(this.#parts.host, this.active?.clock);
+  }
+
+  send(node: string): Pending {
+    const [{ host }, { name, clock }] = [this.#parts, this.active!];
+    const response = this.jobs.halt(host).then(() => {
+      this.setClock(clock);
+      return this.jobs.run(host, node, name).response;
+    });
+    return { response, abort: () => {} };
+  }
+
+  /** A request sees the present, in which its token is valid and its deadline has not passed. */
+  during({ response }: Pick<Pending, "response">): void {
+    const { control, host } = this.#parts;
+    if (this.#clock === undefined) return;
+    this.jobs.moveClocks(control, host, undefined);
+    void response.then(() => this.setClock(this.#clock));
+  }
+
+  setClock(clock: Job["clock"]): void {
+    this.#clock = clock;
+    this.jobs.moveClocks(this.#parts.control, this.#parts.host, clock);
+  }
+
+  /** A job may leave what a request has locked or added to its next run. Returns whether there was such a run. */
+  async catchUp(sent: readonly Sent[]): Promise<boolean> {
+    if (sent.length !== 2 || sent.filter(isJob).length !== 1) return false;
+    const { layout } = this.#parts;
+    await this.send(layout.replicasOf(this.active!.on ?? layout.front.group)[0]!.name).response;
+    return true;
+  }
+}

@@ -1,0 +1,76 @@
+/** Runs the scheduled jobs of programs on request, and moves the clocks to where their work is due (docs/services/jobs.md). */
+import { parseDuration } from "../../runtime/duration.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { isServer, type Job } from "../definition.ts";
+import { type Pending, sendHttp } from "../flows/http.ts";
+import type { Layout } from "../layout.ts";
+import { type Scheduled, watchTimers } from "./timers.ts";
+
+export const ABSENT = "not scheduled";
+/** Only an event of a program's host may run its code, so each boot takes these requests on a port. */
+const PORT = 9;
+/** For a callback that returns no promise, and for one whose promise never settles. */
+const RUN_US = { min: 150_000, max: 20_000_000 };
+
+export class Jobs {
+  /** Of the latest boot of each host. */
+  readonly scheduled: Map<string, ReadonlyMap<string, Scheduled>> = new Map();
+  /** Whether a job must not run by itself now. */
+  isMuted: (name: string, periodMs: number) => boolean = () => false;
+  readonly #layout: Layout;
+  #undo: (() => void)[] = [];
+
+  constructor(layout: Layout) {
+    this.#layout = layout;
+  }
+
+  /** Call it at the boot of a program. */
+  watch(host: Host): void {
+    const all = watchTimers((name, periodMs) => this.isMuted(name, periodMs));
+    this.scheduled.set(host.name, all);
+    host.net.listen(PORT, (connection) => ({
+      onEnd: () => connection.end(),
+      onData: (bytes) => {
+        const job = all.get(decodeURIComponent(Buffer.from(bytes).toString().split(" ")[1]!));
+        const reply = (text: string): void =>
+          void connection.write(Buffer.from(`HTTP/1.1 200 OK\r\ncontent-length: ${text.length}\r\n\r\n${text}`));
+        for (const each of all.values()) each.halt?.();
+        if (!job?.isLive()) return reply(ABSENT);
+        const limit = host.timers.after(RUN_US.max, () => reply("running"));
+        void Promise.resolve(job.run()).finally(() => {
+          limit.cancel();
+          host.timers.after(RUN_US.min, () => reply("done"));
+        });
+      },
+    }));
+  }
+
+  /** Any such request also halts the cron schedulers of that boot. */
+  run(client: Host, node: string, name: string): Pending {
+    const request = { method: "GET", path: encodeURIComponent(name), headers: {} };
+    return sendHttp(client, { host: node, port: PORT }, request, 2 * RUN_US.max);
+  }
+
+  /** Call it before the clocks move. */
+  async halt(client: Host): Promise<void> {
+    for (const node of this.scheduled.keys()) await this.run(client, node, "-").response;
+  }
+
+  /** Redis keeps its time, so that the step does not expire a lock that is in use. */
+  moveClocks(control: Control, client: Host, clock: Job["clock"]): void {
+    for (const undo of this.#undo.splice(0)) undo();
+    if (clock === undefined) return;
+    const fault = { index: -1, kind: "clock-step", effects: 0 };
+    const servers = this.#layout.nodes.filter(
+      ({ definition }) => isServer(definition) && definition.server !== "redis",
+    );
+    this.#undo = [...this.scheduled.keys(), ...servers.map(({ name }) => name)].map((name) =>
+      control.addWallFault(name, { kind: "step", byUs: 1000 * aheadMs(client, clock), fault }),
+    );
+  }
+}
+
+export function aheadMs(client: Host, clock: Job["clock"] = "0s"): number {
+  return parseDuration(clock) ?? Date.parse(clock) - Math.floor(client.clock.wallUs() / 1000);
+}

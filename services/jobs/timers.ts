@@ -1,0 +1,133 @@
+/** The scheduled callbacks of one boot: its own timers, and the tasks of cron libraries. Each can be muted, and run at will. */
+import { formatDuration } from "../../runtime/duration.ts";
+import { eventHooks } from "../../runtime/event-hooks.ts";
+import { GUEST_ROOT } from "../../runtime/guests/project/project.ts";
+import { afterCall, type Foreign } from "../discovery/frameworks/framework.ts";
+
+export type Scheduled = {
+  /** For cron, only its order of magnitude. */
+  readonly periodMs: number;
+  /** The next run does not wait for the end of this one. */
+  readonly canOverlap: boolean;
+  readonly isLive: () => boolean;
+  readonly run: () => unknown;
+  /** Stops a scheduler that would catch up on the runs that a step of the clock skips. */
+  readonly halt?: () => void;
+};
+
+/** Where a task keeps its callback, its pattern, and whether it prevents overlap. */
+type Task = readonly [owner: Foreign, key: string, pattern: unknown, isGuarded?: unknown];
+
+/** By package: the method that starts a task, and the parts of that task. */
+const CRON: { readonly [name: string]: readonly [string, (task: Foreign, first: Foreign) => Task] } = {
+  "node-cron": [
+    "start",
+    ({ runner, cronExpression, _events, timeMatcher }) =>
+      runner
+        ? [runner, "onMatch", cronExpression, runner.noOverlap]
+        : [_events, "scheduled-time-matched", timeMatcher?.pattern],
+  ],
+  cron: ["start", (task) => [task._callbacks, "0", task.cronTime?.source, task.waitForCompletion]],
+  croner: ["schedule", (task) => [task, "fn", task.getPattern?.(), task.options?.protect]],
+  "node-schedule": [
+    "schedule",
+    (task, spec) => [task, "job", spec?.rule ?? (spec?.getTime || typeof spec === "number" ? null : spec)],
+  ],
+};
+/** Shorter timeouts are delays within a piece of work. */
+const TIMEOUT_MS_MIN = 200;
+
+/** Call it in the first event of the boot. Names have no line numbers, so that they survive a fix. */
+export function watchTimers(isMuted: (name: string, periodMs: number) => boolean): ReadonlyMap<string, Scheduled> {
+  const all = new Map<string, Scheduled>();
+  const freeName = (stem: string): string => {
+    let name = stem;
+    for (let i = 2; all.get(name)?.isLive(); i++) name = `${stem} #${i}`;
+    return name;
+  };
+  eventHooks().onTimers = (timers: Foreign, promises: Foreign) => {
+    const { setTimeout, setInterval, clearTimeout } = timers;
+    const arm = (repeats: boolean, site: NodeJS.CallSite, [callback, periodMs, ...args]: Foreign[]): unknown => {
+      const isSleep = String(callback).includes("[native code]");
+      const label = callback.name || (!repeats && !isSleep && site.getFunctionName()) || formatDuration(periodMs);
+      const stem = `${repeats ? "interval" : "timeout"} ${label} in ${site.getFileName()!.slice(GUEST_ROOT.length + 1)}`;
+      const name = repeats ? freeName(stem) : stem;
+      if (all.get(name)?.isLive()) return setTimeout(callback, periodMs, ...args);
+      const run = (): unknown => {
+        if (!repeats) clearTimeout(timer);
+        return callback.apply(timer, args);
+      };
+      let isPending = true;
+      const timer = (repeats ? setInterval : setTimeout)(() => {
+        if (isMuted(name, periodMs)) return timer.refresh();
+        isPending = repeats;
+        callback.apply(timer, args);
+      }, periodMs);
+      all.set(name, { periodMs, canOverlap: repeats, run, isLive: () => isPending && !timer._destroyed });
+      return timer;
+    };
+    const watch = (
+      owner: Foreign,
+      key: string,
+      isJob: (args: Foreign[]) => boolean,
+      act: (site: NodeJS.CallSite, args: Foreign[]) => unknown,
+    ): void => {
+      const apply = (target: Foreign, self: unknown, args: unknown[]): unknown => {
+        const site = isJob(args) ? ownCallerOf(apply) : undefined;
+        return site === undefined ? Reflect.apply(target, self, args) : act(site, args);
+      };
+      owner[key] = new Proxy(owner[key], { apply });
+    };
+    watch(timers, "setInterval", ([f, ms]) => typeof f === "function" && ms > 0, arm.bind(null, true));
+    watch(timers, "setTimeout", ([f, ms]) => typeof f === "function" && ms >= TIMEOUT_MS_MIN, arm.bind(null, false));
+    const sleep = (site: NodeJS.CallSite, args: unknown[]): unknown =>
+      new Promise((resolve) => arm(false, site, [resolve, ...args]));
+    watch(promises, "setTimeout", ([ms, , options]) => ms >= TIMEOUT_MS_MIN && options === undefined, sleep);
+  };
+  const seen = new WeakSet<object>();
+  const adopt = (task: Foreign, [owner, key, given, isGuarded]: Task): void => {
+    const callback = owner?.[key];
+    if (typeof callback !== "function" || seen.has(task) || !given) return;
+    seen.add(task);
+    // Version 3 of node-cron has expanded each star into a list.
+    const pattern = typeof given === "string" ? given.replace(/\b(?:0,)?1,2,3,4,5,6[\d,]*/g, "*") : "rule";
+    const [, , , hour, , second] = pattern.split(" ").reverse();
+    const periodMs = hour !== "*" ? 86_400_000 : /\D/.test(second ?? "") ? 1_000 : 60_000;
+    const name = freeName(`cron ${pattern}`);
+    owner[key] = function (this: unknown, ...args: unknown[]): unknown {
+      return isMuted(name, periodMs) ? undefined : callback.apply(this, args);
+    };
+    const call = async (): Promise<unknown> =>
+      callback.call(task.context ?? task, key === "fn" ? task : new Date(), {});
+    const run = (): unknown => call().catch((error) => process.stderr.write(`${name}: ${error}\n`));
+    all.set(name, {
+      periodMs,
+      canOverlap: !isGuarded,
+      run,
+      isLive: () => true,
+      halt: () => (task.stop ?? task.cancel).call(task),
+    });
+  };
+  eventHooks().onModule = (file, exports: Foreign) => {
+    const library = /.*\/node_modules\/([^/]+)/.exec(file)?.[1] ?? "";
+    if (!Object.hasOwn(CRON, library)) return;
+    const [method, partsOf] = CRON[library]!;
+    for (const each of [exports, ...Object.values(exports ?? {})])
+      afterCall(each?.prototype, method, (task, [first]) => adopt(task, partsOf(task, first)));
+  };
+  return all;
+}
+
+/** Undefined if a package has called it, unless that only passes on the intervals of the program. */
+function ownCallerOf(callee: (...args: never[]) => unknown): NodeJS.CallSite | undefined {
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  const holder: { stack?: NodeJS.CallSite[] } = {};
+  Object.assign(Error, { stackTraceLimit: 1, prepareStackTrace: (_: unknown, sites: unknown) => sites });
+  Error.captureStackTrace(holder, callee);
+  const site = holder.stack?.[0];
+  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  const file = site?.getFileName?.() ?? "";
+  return file.startsWith(`${GUEST_ROOT}/`) && !/\/node_modules\/(?!.*(?:@nestjs\/schedule|toad-scheduler)\/)/.test(file)
+    ? site
+    : undefined;
+}
