@@ -9,7 +9,12 @@ import { escaped } from "./words.ts";
 
 /** By dotted path, parents first. An empty object or array is filled with its children. */
 export type Fields = ReadonlyMap<string, PlainJson>;
-export type Delivery = { readonly fields: Fields; readonly outcome: Outcome; readonly score: number };
+export type Delivery = {
+  readonly fields: Fields;
+  readonly outcome: Outcome;
+  readonly work: number;
+  readonly score: number;
+};
 
 type Receiver = {
   readonly source: string;
@@ -18,7 +23,7 @@ type Receiver = {
 };
 
 const ROUNDS_MAX = 30;
-const DELIVERIES_MAX = 80;
+const DELIVERIES_MAX = 120;
 const VALUES_MAX = 12;
 
 export async function bestEvent({ source, valuesOf, send }: Receiver): Promise<Delivery> {
@@ -30,8 +35,9 @@ export async function bestEvent({ source, valuesOf, send }: Receiver): Promise<D
       const outcome = await send(fields);
       // An incomplete event may have done the work already.
       work = Math.max(work, (await outcome.work?.()) ?? 0);
+      // Those are what a program or a driver asks of a value.
       const read = outcome.reads.paths
-        .filter((path) => !(path.at(-1)! in String.prototype))
+        .filter((path) => !(path.at(-1)! in String.prototype) && !/^to[A-Z]/.test(path.at(-1)!))
         .map((path) => path.join("."));
       const fresh = read.filter((key) => !fields.has(key));
       const hollow = [...fields.keys()].filter(
@@ -41,7 +47,7 @@ export async function bestEvent({ source, valuesOf, send }: Receiver): Promise<D
           shapeOf(key, source) === null,
       );
       if (fresh.length + hollow.length === 0 || round === ROUNDS_MAX)
-        return { fields, outcome, score: work + new Set(read).size + Number(isAccepted(outcome)) / 2 };
+        return { fields, outcome, work, score: work + new Set(read).size + Number(isAccepted(outcome)) / 2 };
       for (const key of fresh)
         if (shapeOf(key, source) === "array") fields.set(key, []).set(`${key}.0`, {});
         else
@@ -59,7 +65,7 @@ export async function bestEvent({ source, valuesOf, send }: Receiver): Promise<D
     );
     if (key === undefined) return best;
     tried.add(key);
-    for (const value of valuesOf(key.split(".")).slice(1, VALUES_MAX)) {
+    for (const value of [...valuesOf(key.split(".")).slice(1, VALUES_MAX), {}]) {
       if (++count > DELIVERIES_MAX) return best;
       const other = await completed(new Map(best.fields).set(key, value));
       if (other.score > best.score) best = other;

@@ -16,6 +16,7 @@ const KEY =
 const FORM = { "content-type": "application/x-www-form-urlencoded" };
 /** Stands for a word that differs in each delivery, since handlers remember the ids that they have seen. */
 const FRESH = "$fresh";
+const IGNORED = "other";
 const TYPES_MAX = 24;
 
 export function isWebhook({ method, path, graphql }: Route, first: Visited | undefined): boolean {
@@ -48,11 +49,11 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
     return asRequest(await signingOf(sources, names, probe(FORM)));
   const given = signing?.headers ?? Object.fromEntries(names.map((name) => [name, "msg_$id"]));
   let count = 0;
-  const stepOf = (fields: Fields, type: string): Step => {
-    const headers = Object.entries(given).map(([name, value]) => [
-      name,
-      TYPE.test(name) ? type : value.replace("$id", FRESH),
-    ]);
+  const stepOf = (fields: Fields, type: string, used?: readonly string[]): Step => {
+    const isUsed = ([name]: [string, string]): boolean => !readsSignature || (used?.includes(name) ?? true);
+    const headers = Object.entries(given)
+      .filter(isUsed)
+      .map(([name, value]) => [name, TYPE.test(name) ? type : value.replace("$id", FRESH)]);
     const step = {
       ...head,
       headers: Object.fromEntries(headers),
@@ -64,29 +65,39 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
   const search = (type: string): Promise<Delivery> =>
     bestEvent({
       source: sources.text,
-      valuesOf: (path) =>
-        distinct([...(TYPE.test(path.join(".")) && path.length < 3 ? [type] : []), ...choicesOf(explorer, path)]),
+      valuesOf: (path) => distinct(choicesOf(explorer, path, type)),
       send: (fields) => journal.attempt(stepOf(fields, type)),
     });
-  const ignored = await search("other");
+  const ignored = await search(IGNORED);
   const keys = [...ignored.fields.keys(), ...Object.keys(given)].filter((key) => TYPE.test(key));
   const events: [Delivery, string][] = [];
   for (const type of keys.length === 0 ? [] : typesIn(sources.text)) {
     const event = await search(type);
-    if (event.score > ignored.score && isAccepted(event.outcome)) events.push([event, type]);
+    const text = JSON.stringify([...event.fields]);
+    const isNew = !events.some(([{ fields, score }]) => score === event.score && JSON.stringify([...fields]) === text);
+    if (event.score > ignored.score && isNew && (event.work > 0 || text.includes("{{")) && isAccepted(event.outcome))
+      events.push([event, type]);
   }
   const hasId = [...ignored.fields.keys(), ...Object.keys(given)].some((key) =>
     /(?:id|delivery|reference)$/i.test(key),
   );
   if (events.length === 0 && (signing !== null || !isAccepted(first.outcome)) && hasId && isAccepted(ignored.outcome))
-    events.push([ignored, "other"]);
+    events.push([ignored, IGNORED]);
   let visited: Visited | undefined;
   for (const [{ fields, outcome }, type] of events) {
-    const step = { name: `event${journal.steps.length}`, ...stepOf(fields, type), status: outcome.response.status! };
+    const used = [
+      ...(outcome.headersRead ?? []),
+      ...Object.keys(given).filter((name) => /-(?:id|delivery)$/.test(name)),
+    ];
+    const step = {
+      name: `event${journal.steps.length}`,
+      ...stepOf(fields, type, used),
+      status: outcome.response.status!,
+    };
     journal.append(step, outcome.response);
     visited ??= { ...first, step, outcome };
     // Other steps have used up the first object of its kind. An event about that one is their rival.
-    const text = JSON.stringify(stepOf(fields, type));
+    const text = JSON.stringify(stepOf(fields, type, used));
     const rival = JSON.parse(text.replace(/(\{\{\w+)-\d+\./g, "$1.")) as Step;
     if (JSON.stringify(rival) !== text) journal.appendRival(rival, await journal.attempt(rival));
   }
@@ -103,13 +114,13 @@ function typesIn(source: string): string[] {
   );
 }
 
-function choicesOf({ pool, sources, outsideIds }: Explorer, path: readonly string[]): PlainJson[] {
+function choicesOf({ pool, sources, outsideIds }: Explorer, path: readonly string[], type: string): PlainJson[] {
   const name = path.findLast((part) => part !== "0")!;
   const word = plain(name);
-  if (TYPE.test(name) && path.length === 1) return [];
+  if (TYPE.test(name) && path.length < 3 && (path.length === 1 || type === IGNORED)) return [type];
   const compared = new RegExp(`\\b${escaped(name)}(?:\\s*[!=]==?|\\)\\s*\\{\\s*case)\\s*["']([\\w./-]+)["']`, "g");
   const literals = [...sources.text.matchAll(compared)].map(([, each]) => each!);
-  if (TYPE.test(name) && path.length === 2) return literals.filter((each) => /event/.test(each));
+  if (TYPE.test(name) && path.length === 2) return [type, ...literals];
   const supply = {
     tag: "",
     resource: "",
