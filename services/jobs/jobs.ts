@@ -29,21 +29,24 @@ export class Jobs {
   watch(host: Host): void {
     const all = watchTimers((name, periodMs) => this.isMuted(name, periodMs));
     this.scheduled.set(host.name, all);
-    host.net.listen(PORT, (connection) => ({
-      onEnd: () => connection.end(),
-      onData: (bytes) => {
-        const job = all.get(decodeURIComponent(Buffer.from(bytes).toString().split(" ")[1]!));
-        const reply = (text: string): void =>
-          void connection.write(Buffer.from(`HTTP/1.1 200 OK\r\ncontent-length: ${text.length}\r\n\r\n${text}`));
+    host.net.listen(PORT, (connection) => {
+      let head = "";
+      const onData = (bytes: Uint8Array): void => {
+        head += Buffer.from(bytes);
+        if (!head.endsWith("\r\n\r\n")) return;
+        const job = all.get(decodeURIComponent(head.split(" ")[1]!));
+        const reply = (text: string): boolean =>
+          connection.write(Buffer.from(`HTTP/1.1 200 OK\r\ncontent-length: ${text.length}\r\n\r\n${text}`));
         for (const each of all.values()) each.halt?.();
-        if (!job?.isLive()) return reply(ABSENT);
-        const limit = host.timers.after(RUN_US.max, () => reply("running"));
+        if (!job?.isLive()) return void reply(ABSENT);
+        const limit = host.timers.after(RUN_US.max, () => void reply("running"));
         void Promise.resolve(job.run()).finally(() => {
           limit.cancel();
-          host.timers.after(RUN_US.min, () => reply("done"));
+          host.timers.after(RUN_US.min, () => void reply("done"));
         });
-      },
-    }));
+      };
+      return { onData, onEnd: () => connection.end() };
+    });
   }
 
   /** Any such request also halts the cron schedulers of that boot. */
