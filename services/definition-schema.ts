@@ -149,7 +149,12 @@ const application = z.strictObject({
           on: text,
           flow: text,
           after: z.int().min(0),
-          clock: z.union([duration, z.iso.datetime()]),
+          clock: z
+            .string()
+            .refine(
+              (given) => /^\d{1,5}[smh]$/.test(given) || z.iso.datetime().safeParse(given).success,
+              'expected a duration such as "25h", or a time such as "2031-01-01T10:00:00Z"',
+            ),
           gap: text,
         })
         .partial()

@@ -73,7 +73,7 @@ function queryNamesOf({ query, token }: MailValues): string[] {
 }
 
 function isLinked(route: Route, { link = "" }: MailValues): boolean {
-  return link !== "" && route.isGuessed !== true && matches(nameOf(route), `GET ${link.replace(/^\w+:\/\/[^/]*/, "")}`);
+  return link !== "" && route.path !== "/" && matches(nameOf(route), `GET ${link.replace(/^\w+:\/\/[^/]*/, "")}`);
 }
 
 /** Those first that share the most words with the mail and with the request that caused it. */

@@ -245,6 +245,7 @@ export class Bench {
     lab.tap.begin();
     const sent = await script(point.session);
     lab.tap.holdAt = null;
+    lab.jobSteps.during();
     lab.tap.release();
     for (const each of sent) await lab.responseOf(each);
     await this.settle();

@@ -69,21 +69,19 @@ export class Lab {
   /** Why programs have ended by themselves. */
   readonly crashes: string[] = [];
   readonly jobSteps: JobSteps;
-  readonly hasSpare: boolean;
-  readonly #parts: LabParts;
+  readonly parts: LabParts;
   /** The programs, with the spare replica while it runs. */
-  #nodes: readonly Node[];
+  nodes: readonly Node[];
   #stores: readonly Store[] = [];
   #catalog: readonly CatalogEntry[] = [];
   #last: { readonly snapshots: Snapshots; readonly activity: number } | null = null;
 
   constructor(parts: LabParts) {
     const { control, layout, supervisor, tap } = parts;
-    this.#parts = parts;
+    this.parts = parts;
     this.tap = tap;
     this.jobSteps = new JobSteps(parts);
-    this.hasSpare = parts.spareOf !== null;
-    this.#nodes = layout.programs;
+    this.nodes = layout.programs;
     this.onGap = parts.onGap;
     tap.eventUs = () => control.nowUs;
     this.settleUs = parts.settleUs;
@@ -100,57 +98,41 @@ export class Lab {
   }
 
   get nowUs(): number {
-    return this.#parts.host.clock.monotonicUs();
+    return this.parts.host.clock.monotonicUs();
   }
 
   get nowMs(): number {
-    return this.#parts.host.clock.wallUs() / 1000;
+    return this.parts.host.clock.wallUs() / 1000;
   }
 
   /** Of an execution that ends now. `madeUs` is an earlier `nowUs`. */
   spanOf({ madeUs }: { readonly madeUs: number }, startMs: number): Span {
     return {
-      sinceMs: (this.#parts.host.clock.wallUs() - this.nowUs + madeUs) / 1000,
+      sinceMs: (this.parts.host.clock.wallUs() - this.nowUs + madeUs) / 1000,
       startMs,
       endMs: this.nowMs + this.jobSteps.aheadMs,
     };
   }
 
   get programs(): string[] {
-    return this.#nodes.map(({ name }) => name);
+    return this.nodes.map(({ name }) => name);
   }
 
-  nodesOf({ to = this.#parts.layout.front.group }: Step): Node[] {
-    return this.#nodes.filter(({ group }) => group === to);
-  }
-
-  /** Starts a second replica of the step's program, or with null ends it. False if it does not come up. */
-  async setSpare(step: Step | null): Promise<boolean> {
-    const { control, layout, spareOf } = this.#parts;
-    const node = step === null ? this.#nodes.at(-1)! : this.nodesOf(step)[0]!;
-    const name = `${node.group}-spare`;
-    control.after(0, () => {
-      if (!control.hosts.some((each) => each.name === name))
-        control.addHost({ name, program: spareOf!({ ...node, name }) });
-      if (step === null) control.kill(name);
-      else control.boot(name);
-      this.#nodes = [...layout.programs, ...(step === null ? [] : [{ ...node, name }])];
-    });
-    await this.sleep(this.settleUs);
-    return this.untilUp();
+  nodesOf({ to = this.parts.layout.front.group }: Step): Node[] {
+    return this.nodes.filter(({ group }) => group === to);
   }
 
   get outside(): Supervisor["outside"] {
-    return this.#parts.supervisor.outside;
+    return this.parts.supervisor.outside;
   }
 
   get servers(): string[] {
-    return this.#parts.layout.nodes.filter(({ definition }) => isServer(definition)).map(({ name }) => name);
+    return this.parts.layout.nodes.filter(({ definition }) => isServer(definition)).map(({ name }) => name);
   }
 
   /** Waits for the first start. Throws StoreError if there is none. */
   async open(): Promise<void> {
-    const { host, layout, supervisor, tap, onGap, onLeftOut, compare } = this.#parts;
+    const { host, layout, supervisor, tap, onGap, onLeftOut, compare } = this.parts;
     if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? supervisor.pending);
     const context = { host, onGap, onLeftOut, compare, hasOpenTransaction: () => tap.transactions.length > 0 };
     this.#stores = storesOf(context, layout, supervisor, (name) => tap.files.get(name)!);
@@ -159,7 +141,7 @@ export class Lab {
 
   sleep(durationUs: number): Promise<void> {
     this.jobSteps.isRecovering = durationUs >= this.recoveryUs;
-    return this.#parts.host.timers.sleep(durationUs);
+    return this.parts.host.timers.sleep(durationUs);
   }
 
   /** False if the condition is still false after that time. */
@@ -187,16 +169,16 @@ export class Lab {
     const open = this.tap.transactions;
     return this.until(
       () => !this.tap.transactions.some((each) => open.includes(each)),
-      this.#parts.timeoutUs + this.settleUs,
+      this.parts.timeoutUs + this.settleUs,
     );
   }
 
   /** False if a program does not come up. */
   async untilUp(): Promise<boolean> {
-    const { control, supervisor, tap } = this.#parts;
+    const { control, supervisor, tap } = this.parts;
     const isUp = (): boolean =>
       supervisor.isReady &&
-      this.#nodes.every(({ name, port }) => (port === null ? control.stateOf(name) === "up" : tap.listening.has(name)));
+      this.nodes.every(({ name, port }) => (port === null ? control.stateOf(name) === "up" : tap.listening.has(name)));
     if (isUp()) return true;
     if (!(await this.until(isUp, START_US_MAX))) return false;
     await this.untilQuiet();
@@ -209,7 +191,7 @@ export class Lab {
     session: Session,
     { replica = 0, bodyNumber }: { readonly replica?: number; readonly bodyNumber?: number } = {},
   ): Sent {
-    const { layout, timeoutUs } = this.#parts;
+    const { layout, timeoutUs } = this.parts;
     const request = session.requestOf(step, bodyNumber);
     if ("missing" in request) {
       const response = { status: null, error: `${request.missing} has no value: ${request.why}`, isSent: false };
@@ -218,10 +200,10 @@ export class Lab {
     const nodes = isSetup(step) ? layout.nodes : this.nodesOf(step);
     const { name, port } = nodes[this.jobSteps.isOverlap ? 0 : replica % nodes.length]!;
     const { response, abort } = isSetup(step)
-      ? { response: runSql(this.#parts, step, request), abort: () => {} }
+      ? { response: runSql(this.parts, step, request), abort: () => {} }
       : isJob(step)
         ? this.jobSteps.send(name)
-        : exchange({ ...this.#parts, timeoutUs: timeoutUs + this.settleUs }, { host: name, port: port! }, request);
+        : exchange({ ...this.parts, timeoutUs: timeoutUs + this.settleUs }, { host: name, port: port! }, request);
     if (!isJob(step)) this.jobSteps.during({ response });
     const sent: Sent = { route: routeOfStep(step), request, response: undefined, abort };
     this.tap.activity++;
@@ -293,7 +275,7 @@ export class Lab {
 
   /** Kills hosts, and boots them again after `meanwhile`. */
   async kill(names: readonly string[], meanwhile: () => Promise<void> = async () => {}): Promise<void> {
-    const { control } = this.#parts;
+    const { control } = this.parts;
     const outside = (act: (name: string) => void): Promise<void> => {
       control.after(0, () => names.forEach(act));
       return this.sleep(10_000);

@@ -6,6 +6,8 @@ import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf, placesOf } from "./evidence.ts";
 import { isWriting, mayRead } from "./footprints.ts";
 import { type Partner, race } from "./races.ts";
+import type { Step } from "../flows/flow.ts";
+import type { Lab } from "./lab.ts";
 
 const HOUR_MS = 3_600_000;
 /** A job that still has work after so many runs keeps no record of it. */
@@ -47,7 +49,13 @@ export async function raceOnReplicas(context: Context, partner: Partner): Promis
   const { bench, solo } = context;
   const { lab, step } = bench;
   await race(context, partner);
-  if (bench.flow.steps[partner.index] !== step || isJob(step) || !lab.hasSpare || lab.nodesOf(step).length > 1) return;
+  if (
+    bench.flow.steps[partner.index] !== step ||
+    isJob(step) ||
+    lab.parts.spareOf === null ||
+    lab.nodesOf(step).length > 1
+  )
+    return;
   const at = messagesOf(solo).findIndex((each) => isWriting(each) || each.statement.locks);
   if (at < 0 || context.isDone() || messagesOf(solo)[at]!.statement.locks) return;
   const script: Reference["script"] = async (session) => {
@@ -66,11 +74,11 @@ export async function raceOnReplicas(context: Context, partner: Partner): Promis
 async function withSpare(context: Context, task: (context: Context) => Promise<void>): Promise<void> {
   const { lab, step } = context.bench;
   // Replicas share no files.
-  if (!lab.hasSpare || messagesOf(context.solo).some(({ connection }) => connection === null)) return;
-  if (await lab.setSpare(step))
+  if (lab.parts.spareOf === null || messagesOf(context.solo).some(({ connection }) => connection === null)) return;
+  if (await setSpare(lab, step))
     await task(warning(context, "with two replicas (the scenario has one; see it with try --replicas 2)"));
   else context.onGap("races on a second replica, which does not start");
-  await lab.setSpare(null);
+  await setSpare(lab, null);
 }
 
 function warning(context: Context, label: string): Context {
@@ -118,4 +126,20 @@ async function repeatOnReplicas(context: Context): Promise<void> {
 
 function runsOf(bench: Bench, count: number): Reference {
   return { key: `${count} runs`, label: "", script: (session) => bench.inTurn(session, Array(count).fill(bench.step)) };
+}
+
+/** Starts a second replica of the step's program, or with null ends it. False if it does not come up. */
+async function setSpare(lab: Lab, step: Step | null): Promise<boolean> {
+  const { control, layout, spareOf } = lab.parts;
+  const node = step === null ? lab.nodes.at(-1)! : lab.nodesOf(step)[0]!;
+  const name = `${node.group}-spare`;
+  control.after(0, () => {
+    if (!control.hosts.some((each) => each.name === name))
+      control.addHost({ name, program: spareOf!({ ...node, name }) });
+    if (step === null) control.kill(name);
+    else control.boot(name);
+    lab.nodes = [...layout.programs, ...(step === null ? [] : [{ ...node, name }])];
+  });
+  await lab.sleep(lab.settleUs);
+  return lab.untilUp();
 }

@@ -56,6 +56,7 @@ export class JobSteps {
   isRecovering = false;
   readonly #parts: LabParts;
   #clock: Job["clock"];
+  #request: Pick<Pending, "response"> | undefined;
 
   /** A rare job would otherwise change the data in the middle of some other episode. */
   constructor(parts: LabParts) {
@@ -80,12 +81,13 @@ export class JobSteps {
     return { response, abort: () => {} };
   }
 
-  /** A request sees the present, in which its token is valid and its deadline has not passed. */
-  during({ response }: Pick<Pending, "response">): void {
+  /** A request sees the present, in which its token is valid and its deadline has not passed. Default: the last one. */
+  during(request: Pick<Pending, "response"> | undefined = this.#request): void {
+    this.#request = request;
     const { control, host } = this.#parts;
-    if (this.#clock === undefined) return;
+    if (this.#clock === undefined || request === undefined) return;
     this.jobs.moveClocks(control, host, undefined);
-    void response.then(() => this.setClock(this.#clock));
+    void request.response.then(() => this.setClock(this.#clock));
   }
 
   setClock(clock: Job["clock"]): void {
