@@ -57,12 +57,6 @@ export async function redeemMail(
     if (!isAccepted(outcome) || !/\.mail\.(?!to\})/.test(JSON.stringify(step))) continue;
     // A page may only show the form that posts the token.
     if (route.method === "GET" && (await outcome.work!()) < WRITE) continue;
-    const wrong = JSON.parse(
-      JSON.stringify(step).replace(reference("code"), "0".repeat(mail.code?.length ?? 0)),
-    ) as Step;
-    if (JSON.stringify(wrong) !== JSON.stringify(step) && step.as === undefined)
-      // Wrong guesses at a new code race for its count of attempts.
-      for (const each of [origin.step, wrong]) journal.appendRival(each, await journal.attempt(each));
     return route;
   }
   return undefined;

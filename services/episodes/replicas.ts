@@ -12,6 +12,7 @@ import type { Lab } from "./lab.ts";
 const HOUR_MS = 3_600_000;
 /** A job that still has work after so many runs keeps no record of it. */
 const RUNS = 6;
+const QUEUED = "B waits for the connection";
 const CLAIM =
   "claim the work before doing it (UPDATE … RETURNING, or FOR UPDATE SKIP LOCKED), or hold a lock in the database during the run.";
 
@@ -63,11 +64,12 @@ export async function raceOnReplicas(context: Context, partner: Partner): Promis
     lab.tap.running = ["B"];
     const b = lab.send(step, session);
     await lab.untilQuiet(() => b.response !== undefined);
+    if (lab.tap.held?.blocksB) lab.tap.log.push(QUEUED);
     lab.tap.running = ["A"];
     return [a, b];
   };
-  const messages = messagesOf(await bench.reference({ key: "B before the first write", label: "", script }));
-  if (!messages.some((each) => each.who === "B" && isWriting(each)))
+  const { log } = await bench.reference({ key: "B before the first write", label: "", script });
+  if (!log.includes(QUEUED) && !messagesOf({ log }).some((each) => each.who === "B" && isWriting(each)))
     await withSpare(context, (given) => race(given, partner));
 }
 
