@@ -36,6 +36,8 @@ const CRON: { readonly [name: string]: readonly [string, (task: Foreign, first: 
 };
 /** Shorter timeouts are delays within a piece of work. */
 const TIMEOUT_MS_MIN = 200;
+/** A program may start a timer in each request. */
+const NAMES_MAX = 64;
 
 /** Call it in the first event of the boot. Names have no line numbers, so that they survive a fix. */
 export function watchTimers(isMuted: (name: string, periodMs: number) => boolean): ReadonlyMap<string, Scheduled> {
@@ -52,13 +54,14 @@ export function watchTimers(isMuted: (name: string, periodMs: number) => boolean
       const label = callback.name || (!repeats && !isSleep && site.getFunctionName()) || formatDuration(periodMs);
       const stem = `${repeats ? "interval" : "timeout"} ${label} in ${site.getFileName()!.slice(GUEST_ROOT.length + 1)}`;
       const name = repeats ? freeName(stem) : stem;
-      if (all.get(name)?.isLive()) return setTimeout(callback, periodMs, ...args);
+      const start = repeats ? setInterval : setTimeout;
+      if (all.get(name)?.isLive() ?? all.size >= NAMES_MAX) return start(callback, periodMs, ...args);
       const run = (): unknown => {
         if (!repeats) clearTimeout(timer);
         return callback.apply(timer, args);
       };
       let isPending = true;
-      const timer = (repeats ? setInterval : setTimeout)(() => {
+      const timer = start(() => {
         if (isMuted(name, periodMs)) return timer.refresh();
         isPending = repeats;
         callback.apply(timer, args);
