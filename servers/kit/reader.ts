@@ -116,7 +116,10 @@ export class Reader<T extends { readonly text: string }> {
 }
 
 export function oneLine(text: string): string {
-  const flat = text.replace(/\s+/g, " ").trim();
+  let flat = text.replace(/\s+/g, " ").trim();
+  // The columns that an ORM lists would leave no room for the tables and the condition.
+  if (flat.length > TEXT_MAX)
+    flat = flat.replace(/\b(SELECT) .*?( FROM\b|$)/gi, (whole, select, from) => (from ? `${select} …${from}` : whole));
   return flat.length > TEXT_MAX ? `${flat.slice(0, TEXT_MAX - 1)}…` : flat;
 }
 
