@@ -3,11 +3,13 @@ import type { Session } from "../flows/session.ts";
 import { type Execution, isError, messagesOf } from "./bench.ts";
 import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf } from "./evidence.ts";
+import { footprintOf } from "./footprints.ts";
 import type { Sent } from "./lab.ts";
 import type { TappedConnection } from "./tapped-connection.ts";
 
 /** More than the connections of any usual pool. */
 const REPEATS_MAX = 110;
+const SHIFT_MAX = 20;
 
 export async function leak(context: Context): Promise<void> {
   const { bench, solo } = context;
@@ -93,11 +95,20 @@ async function failAt(
   const { lab } = bench;
   const failed = new Set<TappedConnection>();
   let first: Execution | undefined;
+  const usual = messagesOf(solo)[holdAt]!;
+  let wanted = usual.statement.role === "begin" ? footprintOf(usual) : undefined;
   while (failed.size < REPEATS_MAX) {
     let connection = null as TappedConnection | null;
     const execution = await check(() =>
       bench.execute(async (session) => {
         const sent = await bench.sendHeld(session, holdAt);
+        // A cache that has expired adds statements before the one that is to fail.
+        for (let i = 0; i < SHIFT_MAX && lab.tap.held !== null; i++) {
+          wanted ??= footprintOf(lab.tap.held.message);
+          if (footprintOf(lab.tap.held.message) === wanted) break;
+          lab.tap.step();
+          await bench.untilHeld(sent);
+        }
         if (lab.tap.held?.message.connection?.failHeld() !== true) return [sent];
         connection = lab.tap.held.message.connection;
         lab.tap.log.push("the next statement fails, as after a timeout");
@@ -121,10 +132,7 @@ async function failAt(
       context.onFinding({
         check: "releases-resources",
         // All routes begin their transactions with the same code.
-        cause:
-          messagesOf(solo)[holdAt]!.statement.role === "begin"
-            ? "the pool after a failed BEGIN"
-            : `the pool of ${bench.route}`,
+        cause: usual.statement.role === "begin" ? "the pool after a failed BEGIN" : `the pool of ${bench.route}`,
         title: `each failed statement of ${bench.route} keeps a connection, and after ${failed.size} the pool is empty`,
         remedy: "release the connection in a finally block that also covers BEGIN.",
         ...evidence,
