@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { accountOf } from "../../campaign/account.ts";
 import { SCENARIO_FILE } from "../../campaign/catalog.ts";
 import { suggestion } from "../../nemesis/issue.ts";
-import { EXIT, quoted, shownPath, UsageError } from "../../runtime/errors.ts";
+import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";
 import { readFlows } from "../../services/flows/file.ts";
@@ -39,11 +39,12 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
     terminal.err(`added ${usual} to ${target}\n`);
   const { ref, scenario } = await oneScenario(target);
   const { file = path.resolve(usual), names = [] } = scenario.flows ?? {};
-  const other = given.find((each) => !fs.existsSync(file) || fs.realpathSync(each) !== fs.realpathSync(file));
-  if (other !== undefined)
-    throw new UsageError(
-      `${target} does not use ${other}. Name it in the scenario's flows, or move it to ${shownPath(file)}.`,
-    );
+  const nearby = fs.readdirSync(".").filter((name) => /(?<!generated\.)flows\.json$/i.test(name));
+  for (const other of [...given, ...nearby].filter((each) => path.resolve(each) !== file)) {
+    const advice = `${target} does not use ${other}. Name it in the scenario's flows, or move its flows to ${path.relative(".", file)}.`;
+    if (given.includes(other)) throw new UsageError(advice);
+    terminal.err(`warning: ${advice}\n`);
+  }
   if (scenario.flows === undefined && fs.existsSync(file))
     throw new UsageError(
       `${target} has no flows. Add flows: ${quoted(`./${path.basename(file)}`)}, episodes: true to its application.`,

@@ -4,7 +4,7 @@ import { type Change, changeOf } from "../../checkers/states/change.ts";
 import type { Row } from "../../checkers/states/state.ts";
 import type { Client } from "../../run/scenario.ts";
 import { StoreError } from "../../servers/store.ts";
-import { isSetup, isWriteStep, namesOf, REFERENCE, type Step } from "../flows/flow.ts";
+import { isSetup, isWriteStep, namesOf, pathOf, REFERENCE, type Step } from "../flows/flow.ts";
 import type { Answered, HttpRequest } from "../flows/http.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
 import { type Profile, profilesOf } from "./profile.ts";
@@ -70,6 +70,11 @@ function reportOf(step: Step, sent: Sent, profile: Profile, ignored: readonly st
   const strays = JSON.stringify(step)
     .replace(REFERENCE, "")
     .match(/\{\{[^{}"]+\}\}/g);
+  const warnings = (strays ?? []).map(
+    (text) => `${text} is sent as written. A reference looks like {{step.body.field}}.`,
+  );
+  if (request !== null && step.route === undefined && pathOf(step).startsWith("{{"))
+    warnings.push(`its path is a reference. Add the "route" that ${request.method} ${request.path} should count for.`);
   return {
     name: step.name ?? null,
     step: step.sql ?? step.request,
@@ -79,7 +84,7 @@ function reportOf(step: Step, sent: Sent, profile: Profile, ignored: readonly st
     response: response.status === null || (isSetup(step) && !profile.works) ? null : response,
     error,
     changes,
-    warnings: (strays ?? []).map((text) => `${text} is sent as written. A reference looks like {{step.body.field}}.`),
+    warnings,
   };
 }
 

@@ -73,6 +73,8 @@ export function pathOf({ request }: Step): string {
 export function routeOfStep({ route, request, sql }: Step): string {
   if (sql !== undefined) return `SQL ${sql.replace(/\s+/g, " ")}`;
   if (route !== undefined) return route;
+  // The forms of two pages are different routes.
+  if (/^\w+ \{\{[\w-]+\.html\./.test(request)) return request;
   const named = request.replace(
     REFERENCE,
     (_, _step, part: string, path: string) => `:${path.split(".").at(-1) || part}`,
