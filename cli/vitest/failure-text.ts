@@ -14,6 +14,7 @@ export type CampaignDocument = {
     readonly runs: number;
     readonly corpusRuns: number;
     readonly notRun: number;
+    readonly specification?: { readonly warnings?: readonly string[] };
     readonly failed: number;
     readonly failures: readonly { readonly seed: string; readonly reason: string; readonly repro: string | null }[];
     readonly unknowns: readonly { readonly seed: string; readonly reason: string; readonly runs: number }[];

@@ -28,6 +28,7 @@ expect.extend({
     if (vi.isFakeTimers())
       throw new UsageError("toHoldFor: the timers are fake (vi.useFakeTimers), and a run needs real ones.");
     const result = await run(scenario, input);
+    for (const warning of result.specification?.warnings ?? []) console.warn(printable(warning));
     // Without `not` it is undefined, whatever its type says.
     const isNot = this.isNot === true;
     const isWrong = result.verdict === "unknown" || (result.verdict === "held") === isNot;

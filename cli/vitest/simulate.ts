@@ -58,14 +58,16 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
     const out = freshFolder(context.cwd, scenario.name, task);
     const words = ["campaign", file, "--grep", `^${scenario.name}$`, ...flagsOf(options, timeLimitMs), "--out", out];
     const { code, stdout, stderr } = await runTool([...words, "--json"], context);
+    const isReport = stdout.startsWith("{") && code !== EXIT.usage && code !== EXIT.internal;
+    const report = isReport ? (JSON.parse(stdout) as CampaignDocument) : undefined;
+    for (const warning of report?.scenarios[0]?.specification?.warnings ?? []) console.warn(printable(warning));
     if (code === EXIT.held) return refuse(await otherDigest(scenario, { ...options, file, folder: out }));
     if (code === EXIT.nothingMatched && stdout === "")
       throw failureAt(
         place,
         `${quoted(scenario.name)} is not exported by ${file}. Export it: runs execute in child processes, which load it from that file.`,
       );
-    const isReport = stdout.startsWith("{") && code !== EXIT.usage && code !== EXIT.internal;
-    const text = isReport ? await failureText(JSON.parse(stdout) as CampaignDocument, context) : stderr.trim();
+    const text = report === undefined ? stderr.trim() : await failureText(report, context);
     throw failureAt(place, printable(text));
   });
 }

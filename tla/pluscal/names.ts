@@ -61,7 +61,8 @@ export function chooseNames({ variables, routines }: Algorithm): Names {
     label: (name, routine) => {
       const label = labels.get(routine)!.get(name);
       if (label !== undefined) return of(label);
-      return [...labels.values()].some((others) => others.has(name)) ? name : undefined;
+      // A procedure may jump to a label of its caller.
+      return routine.kind === "procedure" && [...labels.values()].some((others) => others.has(name)) ? name : undefined;
     },
   };
 }

@@ -16,6 +16,8 @@ import {
   parseName,
 } from "./parse-statement.ts";
 
+const COMMENTS = /\\\*.*|\(\*[\s\S]*?(\*\)|$)/g;
+
 /** Throws TlaError (syntax). */
 export function parseAlgorithm(text: string, module: string, range: Range): Algorithm {
   const { tokens, hasBraces } = readTokens(text, module, range);
@@ -43,6 +45,10 @@ export function parseAlgorithm(text: string, module: string, range: Range): Algo
     routines.push({ kind: "main", name, span, params: [], variables: [], body: parseBody(p, "or a process") });
   if (hasBraces) expect(p, "}", `to close the algorithm of line ${span.line}`);
   parseEnd(p, "algorithm", span.line);
+  // One brace too many would otherwise turn the remaining processes into a comment.
+  const last = peekAhead(p, -1);
+  if (hasBraces && /^[\s;]*(fair[\s+]+)?process\s*\(/.test(text.slice(last.end, range.end).replace(COMMENTS, "")))
+    refuse({ span: spanFrom(p, last) }, "this brace closes the algorithm, but another process follows it");
   return { span, isFair, variables, ...definitions, macros, routines };
 }
 

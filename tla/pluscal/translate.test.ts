@@ -71,6 +71,7 @@ describe("a mistake gets one message with its line", () => {
     ["begin a: with i = 1 do\nb: skip end with", "cannot contain a label"],
     ["begin a: skip;\na: skip", "the label a is already declared in line 3"],
     ["begin a: skip;\nInit: skip", "Init is defined twice"],
+    ["\npc = 0; begin skip", "the translation needs the name pc"],
     ["begin\ngoto b", "there is no label b"],
     ["begin\nreturn", "only in a procedure"],
     ["begin\ny := 1", "y cannot be assigned"],
@@ -86,6 +87,11 @@ describe("a mistake gets one message with its line", () => {
     expect(found).toMatch(/^line 4, column \d+ of module M: .*$/);
     expect(found).toContain(message);
   });
+});
+
+it("a brace too many does not hide a process", () => {
+  const text = moduleWith("{ process (p = 1) { a: skip } } (* next *) process (q = 2) { b: assert FALSE } }");
+  expect(refusal(() => check(text))).toContain("another process follows");
 });
 
 const SEATS = moduleWith(

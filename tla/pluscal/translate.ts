@@ -48,6 +48,8 @@ export function translate(written: Algorithm, options: Options): Translation {
   const hasStack = routines[0]!.kind === "procedure";
   const hasPc = options.keepsPc === true || hasStack || !routines.every(isOneLoop);
   const globals = [...(hasPc ? ["pc"] : []), ...algorithm.variables.map(names.of), ...(hasStack ? ["stack"] : [])];
+  const reserved = algorithm.variables.find(({ name }) => (hasPc && name === "pc") || (hasStack && name === "stack"));
+  if (reserved !== undefined) refuse(reserved, `the translation needs the name ${reserved.name}; rename this variable`);
   const locals = routines.flatMap(localsOf).map(names.of);
   const variables = [...globals, ...locals];
   const labels = routines.flatMap(labelsOf);
