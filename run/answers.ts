@@ -74,8 +74,7 @@ export function requireJson(value: unknown, part: string, level = 0): PlainJson 
       if (value === null) return null;
       if (level >= LEVELS_MAX)
         throw new ScenarioError(part, `is nested more than ${LEVELS_MAX} levels deep, or contains itself.`);
-      if (Array.isArray(value))
-        return requireList(value, part, "a list").map((item, i) => requireJson(item, `${part}[${i}]`, level + 1));
+      if (Array.isArray(value)) return requireJsonList(value, part, level);
       const prototype: unknown = Object.getPrototypeOf(value);
       if (prototype !== Object.prototype && prototype !== null) break;
       const copy: { [name: string]: unknown } = { ...value };
@@ -88,6 +87,13 @@ export function requireJson(value: unknown, part: string, level = 0): PlainJson 
     default:
   }
   return complain(part, "JSON (null, true, false, finite numbers, strings, lists, plain objects)", value);
+}
+
+function requireJsonList(value: unknown, part: string, level: number): PlainJson {
+  const copy = requireList(value, part, "a list").slice();
+  for (let i = 0; i < copy.length; i++)
+    if (!isItsOwnCopy(copy[i])) copy[i] = requireJson(copy[i], `${part}[${i}]`, level + 1);
+  return copy as PlainJson;
 }
 
 /** True for most values, whose place then needs no name. */

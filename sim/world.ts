@@ -536,7 +536,7 @@ export class World implements Kernel {
     try {
       const result = run(a, b);
       // A handler in plain JavaScript may return anything in spite of its type.
-      if (typeof result?.then === "function") result.then(undefined, (error: unknown) => this.#failed(owner, error));
+      if (typeof result?.then === "function") this.#watch(owner, result);
     } catch (error) {
       this.#failed(owner, error);
     }
@@ -550,6 +550,11 @@ export class World implements Kernel {
     this.#current = null;
     this.#isInEvent = false;
     return this.#fatal === null;
+  }
+
+  /** Separate from #execute, where the closure would cost every event an allocation. */
+  #watch(owner: Incarnation | null, result: Promise<void>): void {
+    result.then(undefined, (error: unknown) => this.#failed(owner, error));
   }
 
   /** The queues of the engine are empty: the last event is over. */

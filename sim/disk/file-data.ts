@@ -107,9 +107,19 @@ export function isOnDevice(page: Page): boolean {
 export function stableOf({ space }: FileData, page: Page): Uint8Array | null {
   if (page.shared === 0) return page.stable;
   page.stable ??= space.slab.take(space.pageBytes);
-  for (let s = 0; page.shared !== 0; s += 1, page.shared >>>= 1)
-    if ((page.shared & 1) === 1) copySector(page.stable, page.cache, s, space.sectorBytes);
+  copyShared(page, space.sectorBytes, page.stable, 0);
+  page.shared = 0;
   return page.stable;
+}
+
+/** Copies the shared sectors, adjacent ones together. The page begins at `offset` of `to`, which may end within it. */
+function copyShared({ cache, shared }: Page, sectorBytes: number, to: Uint8Array, offset: number): void {
+  for (let s = 0; shared >>> s !== 0; s += 1) {
+    const start = s * sectorBytes;
+    while (((shared >>> s) & 1) === 1) s += 1;
+    const end = Math.min(s * sectorBytes, to.length - offset);
+    if (start < end) to.set(cache.subarray(start, end), offset + start);
+  }
 }
 
 /** To be called before these bytes of the cache change. */
@@ -255,10 +265,11 @@ export function stableBytes(data: FileData): Uint8Array {
   const out = new Uint8Array(data.stableSize);
   for (const [index, page] of data.pages) {
     const start = index * pageBytes;
-    const stable = stableOf(data, page);
-    if (stable === null || start >= data.stableSize) continue;
+    if (start >= data.stableSize) continue;
+    const { stable } = page;
     const count = Math.min(pageBytes, data.stableSize - start);
-    out.set(count === pageBytes ? stable : stable.subarray(0, count), start);
+    if (stable !== null) out.set(count === pageBytes ? stable : stable.subarray(0, count), start);
+    copyShared(page, data.space.sectorBytes, out, start);
   }
   if (data.harm !== null) {
     for (const [sector, harm] of data.harm) viewHarm(harm, out, sector * data.space.sectorBytes, 0);
