@@ -12,7 +12,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { StoredCampaign } from "../../campaign/stored-campaign.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
-import { stage } from "../package/pack.ts";
+import { builtPackage } from "./built.ts";
 import { headline, row } from "./measure.ts";
 
 export const OWN_CHECKOUT: string = path.resolve(import.meta.dirname, "../..");
@@ -42,10 +42,8 @@ export async function benchCampaign(against?: string): Promise<void> {
     throw new UsageError(`--against: ${against} has no dist/cli/main.js. Run npm run build there.`);
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   try {
-    const staged = path.join(folder, "staged");
-    stage(staged);
-    fs.symlinkSync(path.join(OWN_CHECKOUT, "node_modules"), path.join(staged, "node_modules"));
-    for (const name of parts) PARTS[name]!({ sides: [sideOf(OWN_CHECKOUT, staged), ...others], folder, ...sizes });
+    const sides = [sideOf(OWN_CHECKOUT, builtPackage()), ...others];
+    for (const name of parts) PARTS[name]!({ sides, folder, ...sizes });
   } finally {
     fs.rmSync(folder, { recursive: true, force: true });
   }
