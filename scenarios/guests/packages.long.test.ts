@@ -9,6 +9,7 @@ import { sendEach } from "../../tests/guests/raw.fixture.ts";
 import { freePort } from "../../tests/ports.ts";
 import { expectRestartAfterFailures } from "../../tests/guests/pg-failures.fixture.ts";
 import { expectSeparateSessions } from "../../tests/guests/pg-sessions.fixture.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 beforeAll(() => {
   install("scenarios/guests/programs");
@@ -16,8 +17,8 @@ beforeAll(() => {
 }, 300_000);
 
 test("counters in Redis hold under faults, and another process comes to the same digests", () => {
-  const { exitCode, said } = campaign("guest-redis", "--seeds", "1..6", "--verify-determinism");
-  expect(said).toContain("held: 6 runs, 0 failed, 0 unknown");
+  const { exitCode, said } = campaign("guest-redis", "--seeds", `1..${sweep(2, 6)}`, "--verify-determinism");
+  expect(said).toContain(`held: ${sweep(2, 6)} runs, 0 failed, 0 unknown`);
   expect(exitCode).toBe(0);
 }, 600_000);
 
@@ -37,7 +38,7 @@ test("every scenario holds on a seed with power losses, and another process come
 }, 600_000);
 
 // Not in corpus/, whose lines run without these packages.
-test.each([
+const REGRESSIONS = [
   ["redis", "fir/42", "a power loss left garbage at the end of the append-only file"],
   ["postgres", "1559", "a power loss tore the lock file"],
   ["automerge", "13", "the adapter threw the reset of its socket"],
@@ -48,8 +49,11 @@ test.each([
   ["etcd", "HOST-5/0/3", "an HTTP/2 session of a client wrote while its socket shut down"],
   ["bullmq", "fir/4", "a producer waited on a connection that the server had forgotten"],
   ["bullmq", "fir/348", "a worker waited on a connection that the server had given up"],
-])("guest-%s holds on seed %s, where %s", (name, seed) => {
-  expect(campaign(`guest-${name}`, "--seed", seed).said).toContain("held: 1 run");
+];
+
+test.each([...new Set(REGRESSIONS.map(([name]) => name))])("guest-%s holds on the seeds that once failed", (name) => {
+  const seeds = REGRESSIONS.filter(([each]) => each === name).map(([, seed]) => `--seed=${seed}`);
+  expect(campaign(`guest-${name}`, ...seeds).said).toContain(`held: ${seeds.length} run`);
 });
 
 test("packages that only these scenarios use have one digest under all barrier policies", () => {

@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { blocksOf, commandsOf, exampleFiles, pageNames, readPage, repository } from "../docs/pages.ts";
 import { Project } from "./project.ts";
+import { sweep } from "../sweep.ts";
 
 const project = Project.create();
 beforeAll(() => project.addSeedbed(), 600_000);
@@ -29,8 +30,12 @@ test.each(pages.filter(({ commands }) => commands.length > 0))(
   "every command of $name exits as it says",
   async ({ name, text, commands }) => {
     const folder = workingFolder(name, text);
-    for (const { words, exitCode } of commands)
-      await folder.expect(`seedbed ${words.map((word) => `'${word}'`).join(" ")}`, exitCode);
+    for (const { words, exitCode } of commands) {
+      const command = `seedbed ${words.map((word) => `'${word}'`).join(" ")}`;
+      const short = exitCode === 0 ? command.replace(/'--seeds' '\d+' '--base'/, "--seeds 1 --base") : command;
+      const workers = /^seedbed '(campaign|shrink|explain)'(?!.*'(-j|--workers)')/.test(command) ? " --workers 1" : "";
+      await folder.expect(sweep(short + workers, command), exitCode);
+    }
   },
   300_000,
 );

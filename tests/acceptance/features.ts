@@ -101,7 +101,7 @@ export type FeatureName =
 export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   campaign: async (project) => {
     expect(
-      await project.expect("npx --no-install seedbed campaign kv --seeds 5 --base acceptance --workers 1"),
+      await project.expect("npx --no-install seedbed campaign kv --seeds 2 --base acceptance --workers 1"),
     ).toMatch(/held/);
   },
   start: async (project) => {

@@ -1,13 +1,13 @@
 /** `try` on Seedbed's SQL engine, in a project that has no PGlite until the last test. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { exampleFiles } from "../docs/pages.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { Project } from "./project.ts";
 
 const TRY = "seedbed try --base bank --workers 1";
 
 const project = Project.create();
 beforeAll(async () => {
-  await project.expect(`${NPM_INSTALL} ${tarball()} express@5.3.0 knex@3.3.0 pg@8.23.1`);
+  await project.addSeedbed("express@5.3.0 knex@3.3.0 pg@8.23.1");
 }, 600_000);
 afterAll(() => project.remove(), 120_000);
 

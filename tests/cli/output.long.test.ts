@@ -33,6 +33,7 @@ test.runIf(fs.existsSync("/dev/full"))(
       "lesson-stale-read",
       "--seed",
       "12",
+      "--no-shrink",
       "--json",
       "--quiet",
     );
@@ -43,7 +44,9 @@ test.runIf(fs.existsSync("/dev/full"))(
 
 test("a reader that is gone changes no exit code", async () => {
   expect(await withStdout(null, "list")).toEqual({ code: 0, stderr: "" });
-  expect(await withStdout(null, "campaign", "lesson-stale-read", "--seed", "12", "--json", "--quiet")).toEqual({
+  expect(
+    await withStdout(null, "campaign", "lesson-stale-read", "--seed", "12", "--no-shrink", "--json", "--quiet"),
+  ).toEqual({
     code: 1,
     stderr: "",
   });

@@ -9,12 +9,13 @@ import { freePort } from "../ports.ts";
 import { redisAt, start } from "./redis-server.ts";
 import { main, seedbed, temporaryFolder } from "./seedbed.ts";
 import { failuresIn, linesIn, reportIn } from "./stored.ts";
+import { sweep } from "../sweep.ts";
 
 const folder = temporaryFolder();
 
-const SEEDS = 240;
+const SEEDS = sweep(160, 240);
 const CAMPAIGN = ["campaign", "lesson-stale-read", "--base", "queue", "--seeds", `${SEEDS}`, "--no-shrink", "--quiet"];
-const KILLS = 20;
+const KILLS = sweep(11, 20);
 
 type Worker = { readonly child: ChildProcess; readonly isWorking: Promise<unknown> };
 

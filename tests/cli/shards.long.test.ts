@@ -4,7 +4,18 @@ import { expect, test } from "vitest";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 import { failuresIn, linesIn, reportIn } from "./stored.ts";
 
-const CAMPAIGN = ["campaign", "lesson-stale-read", "--base", "shards", "--seeds", "60", "--no-shrink", "--quiet"];
+const CAMPAIGN = [
+  "campaign",
+  "lesson-stale-read",
+  "--base",
+  "shards",
+  "--seeds",
+  "60",
+  "-j",
+  "1",
+  "--no-shrink",
+  "--quiet",
+];
 
 test("four shards that are merged equal the campaign in one piece; incomplete or foreign ones are refused", async () => {
   const cwd = fs.realpathSync(temporaryFolder());

@@ -43,7 +43,9 @@ function job(
   line: string,
   shard = 0,
 ): { readonly code: number | null; readonly log: string; readonly summary: string } {
-  const command = line.replace(/\$\{\{ matrix\.shard \}\}/g, String(shard)).replace(/--seeds \d+/, "--seeds 12");
+  const command = line
+    .replace(/\$\{\{ matrix\.shard \}\}/g, String(shard))
+    .replace(/--seeds \d+/, "--seeds 12 --workers 1");
   const summary = path.join(folder, "summary.md");
   fs.rmSync(summary, { force: true });
   const env = {

@@ -7,8 +7,9 @@ import { pathToFileURL } from "node:url";
 import { expect, inject, onTestFinished, test } from "vitest";
 import "../cli/compiled.ts";
 import { ENGINES, freshDirectory, SMALL } from "./engines.fixture.ts";
+import { sweep } from "../sweep.ts";
 
-const KILLS = Number(process.env["SEEDBED_KILLS"] ?? 10);
+const KILLS = Number(process.env["SEEDBED_KILLS"] ?? sweep(4, 10));
 const FILLER = path.join(import.meta.dirname, "filler.fixture.mjs");
 
 function moduleOf(name: string): string {

@@ -7,6 +7,8 @@ export type CampaignEnd = { readonly exitCode: number | null; readonly said: str
 
 export function campaign(file: string, ...flags: readonly string[]): CampaignEnd {
   const args = ["runtime/boot.mjs", "cli/main.ts", "campaign", file, "--no-shrink", "--quiet", ...flags];
+  // Other tests use the other cores, and each further worker would compile the guests again.
+  if (!flags.includes("--workers") && !flags.includes("-j")) args.push("--workers", "1");
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
     cwd: repository,
     encoding: "utf8",

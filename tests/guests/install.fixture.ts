@@ -8,5 +8,11 @@ import { plainEnv } from "../package/pack.ts";
 export function install(folder: string): void {
   const options = { cwd: path.join(repository, folder), env: plainEnv(), stdio: "pipe" } as const;
   // Not `npm ci`, which would remove the cache of compiled modules with the packages.
-  execFileSync("flock", [".", "npm", "install", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund"], options);
+  const npm = "npm install --no-save --ignore-scripts --prefer-offline --no-audit --no-fund";
+  const [wanted, stamp] = ["cat package*.json", "node_modules/.installed"];
+  execFileSync(
+    "flock",
+    [".", "sh", "-c", `${wanted} | cmp -s - ${stamp} || { ${npm} && ${wanted} > ${stamp}; }`],
+    options,
+  );
 }

@@ -23,7 +23,7 @@ function campaignWith(server: string): number | null {
   folders.push(folder);
   for (const [name, text] of files) fs.writeFileSync(path.join(folder, name), text);
   fs.writeFileSync(path.join(folder, "server.js"), server);
-  return campaign(path.join(folder, "notes.scenario.mjs"), "--seeds", "1..20").exitCode;
+  return campaign(path.join(folder, "notes.scenario.mjs"), "--seeds", "1..20", "--bail").exitCode;
 }
 
 test("the service of guests.md forgets a note at some power loss, and with the save of the page it never does", () => {

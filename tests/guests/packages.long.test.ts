@@ -6,13 +6,14 @@ import { temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage, repository } from "../docs/pages.ts";
 import { campaign } from "./campaign.fixture.ts";
 import { install } from "./install.fixture.ts";
+import { sweep } from "../sweep.ts";
 
 beforeAll(() => install("tests/guests"), 300_000);
 
 test("every package of the list runs under faults, and another process comes to the same digests", () => {
   const file = path.join(import.meta.dirname, "packages.scenario.mjs");
-  const { exitCode, said } = campaign(file, "--seeds", "1..2", "--verify-determinism");
-  expect(said).toContain("held: 24 runs, 0 failed, 0 unknown");
+  const { exitCode, said } = campaign(file, "--seeds", `1..${sweep(1, 2)}`, "--verify-determinism");
+  expect(said).toContain(`held: ${sweep(12, 24)} runs, 0 failed, 0 unknown`);
   expect(exitCode).toBe(0);
 }, 600_000);
 
@@ -43,7 +44,7 @@ test.each([
     const campaignWith = (option: string): string => {
       for (const [name, text] of files)
         fs.writeFileSync(path.join(folder, name), text.replace("connectTimeout", `${option}$&`));
-      return campaign(path.join(folder, file), "--seeds", "1..6", "--workers", "1").said;
+      return campaign(path.join(folder, file), "--seeds", "1..6", "--bail").said;
     };
     expect(campaignWith("")).toMatch(/FAIL .*\n +linearizable/);
     expect(campaignWith("autoResendUnfulfilledCommands: false, ")).toContain("held: 6 runs, 0 failed, 0 unknown");

@@ -16,8 +16,9 @@ import { folderWith } from "../../services/project/project.fixture.ts";
 import { readPage, repository } from "../docs/pages.ts";
 import { install } from "./install.fixture.ts";
 import { SPELLINGS } from "./spellings.fixture.ts";
+import { sweep } from "../sweep.ts";
 
-const SEEDS = Array.from({ length: Number(process.env["SEEDBED_REDUCTION_SEEDS"] ?? 1) }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: Number(process.env["SEEDBED_REDUCTION_SEEDS"] ?? sweep(1, 10)) }, (_, i) => i + 1);
 const NAMES = ["claims", "time_logs", "audit", "sessions", "select", "plätze"];
 const IS_SHORT = SEEDS.length === 1;
 const RACES = IS_SHORT ? 1 : 2;

@@ -15,14 +15,27 @@ function folderWith(server: string): string {
 
 test("try finds that the service of guests.md forgets, explains it, and leaves a scenario that finds it again", async () => {
   const cwd = folderWith(notes);
-  const found = await seedbed(["try", "server.js", "--durable", "--seeds", "20", "--base", "notes"], { cwd });
+  const found = await seedbed(["try", "server.js", "--durable", "--seeds", "20", "--base", "notes", "-j", "1"], {
+    cwd,
+  });
   expect(found.stdout).toContain("port 8080: HTTP\n  GET /   200\n  POST /  200  read back by GET /\n");
   expect(found.stdout).toMatch(
     /\d+ runs?: \d+ failed\n(?:.*\n)*memory: no leak found in GET routes\n\nremembers fails: /,
   );
   expect(found.stdout).toContain("api writes /app/note.txt, and no fsync of that file follows");
   expect(found.code).toBe(EXIT.failed);
-  const again = ["campaign", "server.scenario.mjs", "--seeds", "20", "--base", "notes", "--bail", "--no-shrink"];
+  const again = [
+    "campaign",
+    "server.scenario.mjs",
+    "--seeds",
+    "20",
+    "--base",
+    "notes",
+    "--bail",
+    "--no-shrink",
+    "-j",
+    "1",
+  ];
   expect((await seedbed(again, { cwd })).code).toBe(EXIT.failed);
   fs.appendFileSync(path.join(cwd, "server.scenario.mjs"), "// mine\n");
   const refused = await seedbed(["try", "server.js", "--durable"], { cwd });
@@ -53,7 +66,7 @@ const PLAIN = `require("http").createServer((_, response) => response.end()).lis
 test("the name of the file need not be that of a variable", async () => {
   const cwd = temporaryFolder();
   fs.writeFileSync(path.join(cwd, "2fa.js"), PLAIN);
-  expect((await seedbed(["try", "2fa.js", "--seeds", "1", "--base", "a"], { cwd })).stdout).toContain(
+  expect((await seedbed(["try", "2fa.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd })).stdout).toContain(
     "1 run: none failed\n",
   );
 });
@@ -63,7 +76,7 @@ test("the scenario and the client of an earlier version are used as they are", a
   const earlier = { "server.scenario.mjs": "scenario", "server.client.mjs": "client" };
   const textOf = (name: string): string => readPage(`cli/try/fixtures/${name}.txt`);
   for (const [file, name] of Object.entries(earlier)) fs.writeFileSync(path.join(cwd, file), textOf(name));
-  expect((await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd })).code).toBe(EXIT.held);
+  expect((await seedbed(["try", "server.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd })).code).toBe(EXIT.held);
   expect((await seedbed(["try", "server.js", "--replicas", "2"], { cwd })).code).toBe(EXIT.usage);
   for (const [file, name] of Object.entries(earlier))
     expect(fs.readFileSync(path.join(cwd, file), "utf8")).toBe(textOf(name));
@@ -131,7 +144,7 @@ test("a client that cannot run is an error of usage, not a failure of the servic
 
 test("a GET that keeps memory is named; caches, expiries and logs do not count", async () => {
   const cwd = folderWith(readPage("tests/guests/programs/leaks.cjs"));
-  const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
+  const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd });
   expect(stdout).toContain("1 run: none failed");
   expect(stdout.match(/^memory.*/gm)?.sort()).toEqual([
     expect.stringMatching(/^memory may leak: each GET \/buffers retains about 1\d{3} bytes/),
@@ -144,7 +157,7 @@ test("a GET that keeps memory is named; caches, expiries and logs do not count",
 
 test("a crash that only the many requests of the measurement reach is named", async () => {
   const cwd = folderWith(`let n = 0; ${PLAIN}.on("request", () => { if (++n === 450) throw new Error("too many"); })`);
-  const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
+  const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd });
   expect(stdout).toContain("the service crashed without any fault (Error: too many)\n");
 });
 
@@ -156,7 +169,7 @@ test("try recognizes Redis behind TLS on any port", async () => {
     }).listen(80);
     redis.write("*1\\r\\n$4\\r\\nPING\\r\\n");
     redis.on("end", () => process.exit(1)).resume();`);
-  const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
+  const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd });
   expect(stdout).toContain("simulated Redis at cache.example:25061\n");
   expect(stdout).toContain("  GET /   200\n");
 });
@@ -174,7 +187,7 @@ test("the verdict is unknown if every write is rejected, until the user accepts 
     else if (method === "POST") response.writeHead(401).end("Log in");
     else response.end();
   }).listen(80)`);
-  const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a"], { cwd });
+  const { stdout, code } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd });
   expect(stdout).toContain("write routes: 0 of 2 tested, 2 untested\n  untested  POST /notes  401 Log in\n");
   expect(stdout).toContain("next: to reach the untested routes, ");
   expect(code).toBe(EXIT.unknown);
@@ -187,6 +200,8 @@ test("the verdict is unknown if every write is rejected, until the user accepts 
     path.join(cwd, "server.scenario.mjs"),
     read("server.scenario.mjs").replace("longOutages: true", `$&, ${accept}`),
   );
-  const accepted = await seedbed(["campaign", "server.scenario.mjs", "--seeds", "1", "--base", "a"], { cwd });
+  const accepted = await seedbed(["campaign", "server.scenario.mjs", "--seeds", "1", "--base", "a", "-j", "1"], {
+    cwd,
+  });
   expect([accepted.code, accepted.stdout]).toEqual([EXIT.held, expect.stringContaining("0 of 2 tested, 2 skipped")]);
 });

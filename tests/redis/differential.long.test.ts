@@ -10,8 +10,9 @@ import { recordBullmq } from "./bullmq-session.ts";
 import { DIALOGUES } from "./dialogues.ts";
 import { drawCommand, FORMS } from "./grammar.ts";
 import { type Answer, Connection, type Server, startServer } from "./servers.ts";
+import { sweep } from "../sweep.ts";
 
-const SEEDS = Array.from({ length: 50 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: sweep(15, 50) }, (_, i) => i + 1);
 const COMMANDS_PER_SEED = 500;
 const SCRIPTS = fs
   .readFileSync(new URL("scripts.lua", import.meta.url), "latin1")

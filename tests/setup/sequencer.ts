@@ -21,13 +21,13 @@ const SLOWEST: readonly string[] = [
   "campaign/bugs/directed",
   "tla/specs/specs",
   "tests/guests/packages",
-  "tests/neutrality",
   "tests/acceptance/published",
-  "tests/etcd/coverage",
   "tests/acceptance/advice",
   "tests/guests/migrations",
   "tests/corpus",
-  "tla/examples",
+  "tests/acceptance/suggestions",
+  "tests/mysql/split",
+  "scenarios/sql/sql",
 ].map((name) => `${name}.long.test.ts`);
 
 export class SlowestFirst extends BaseSequencer {

@@ -10,6 +10,9 @@ const CACHE = new URL("../../node_modules/.cache/stripped/", import.meta.url);
 // Node imports this file again in the thread of its loader.
 if (isMainThread && !process.features.typescript) register(import.meta.url);
 
+/** Bypasses vitest's module runner. The cache goes by content, so copies of a file are stripped once. */
+export const importNatively = (url) => import(url);
+
 export async function load(url, context, nextLoad) {
   if (!url.startsWith("file:") || !new URL(url).pathname.endsWith(".ts")) return nextLoad(url, context);
   const source = fs.readFileSync(new URL(url), "utf8");

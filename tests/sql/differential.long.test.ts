@@ -8,9 +8,10 @@ import { type Compared, compare, isDifferent } from "./differential/compare.fixt
 import { isDocumented } from "./differential/documented.fixture.ts";
 import { type Postgres, startPostgres } from "./postgres.fixture.ts";
 import { type SqlProcess, startSql } from "./server.fixture.ts";
+import { sweep } from "../sweep.ts";
 
 const SEED = process.env.SEEDBED_SQL_SEED ?? "1";
-const COUNT = Number(process.env.SEEDBED_SQL_STATEMENTS ?? 10_000);
+const COUNT = Number(process.env.SEEDBED_SQL_STATEMENTS ?? sweep(4_000, 10_000));
 
 let postgres: Postgres | undefined;
 let seedbed: SqlProcess | undefined;

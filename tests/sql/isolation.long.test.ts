@@ -12,9 +12,10 @@ import { FAMILY, OPERATIONS, SCRIPTS } from "./interleavings/scripts.fixture.ts"
 import { runSimulated } from "./interleavings/simulated.fixture.ts";
 import { startPostgres } from "./postgres.fixture.ts";
 import { startSql } from "./server.fixture.ts";
+import { sweep } from "../sweep.ts";
 
 const LEVELS = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"];
-const INTERLEAVINGS = Number(process.env["SEEDBED_SQL_INTERLEAVINGS"] ?? 30);
+const INTERLEAVINGS = Number(process.env["SEEDBED_SQL_INTERLEAVINGS"] ?? sweep(10, 30));
 
 const stops: (() => Promise<unknown>)[] = [];
 let postgres: Driver;
