@@ -31,7 +31,7 @@ export function writeGenerated(texts: { readonly [file: string]: string }): void
 export function addFlows(file: string, flows: string): boolean {
   const text = textOf(file);
   if (!isUnedited(text) || /^ {2}(?:flows|episodes|client):/m.test(text)) return false;
-  const fields = `  flows: ${JSON.stringify(`./${path.basename(flows)}`)},\n  episodes: true,\n  mustWrite: true,\n`;
+  const fields = `  flows: ${JSON.stringify(`./${path.basename(flows)}`)},\n  episodes: true,\n  searchesStates: true,\n  mustWrite: true,\n`;
   writeGenerated({ [file]: text.replace(STAMP, "").replace(/\}\);\n$/, (end) => fields + end) });
   return true;
 }
