@@ -6,8 +6,7 @@ import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Step } from "../flows/flow.ts";
 import { runSql } from "../flows/sql.ts";
 import type { Probe } from "../probe/probe.ts";
-import { type Reads, watchingReads } from "./reads.ts";
-import { type Computed, watchHmacs } from "./signatures.ts";
+import { type Computed, type Reads, watchHmacs, watchingReads } from "./reads.ts";
 
 export type Outcome = {
   readonly request: HttpRequest;

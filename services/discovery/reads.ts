@@ -2,6 +2,11 @@
  * Finds out which fields a service looks for in a JSON body, whatever its validator and its messages. Guests share
  * `JSON.parse` with the probe, so the parsed body can note each property that is read. Flows are replayed without this.
  */
+import { createHmac } from "node:crypto";
+import { afterCall, type Foreign } from "./frameworks/framework.ts";
+
+/** An HMAC that the service has computed. */
+export type Computed = { readonly payload: string; readonly digest: Buffer };
 
 export type Reads = {
   /** The service has parsed the body as JSON. */
@@ -63,4 +68,18 @@ function watched(value: unknown, path: readonly string[], reads: Reads): unknown
       return Reflect.ownKeys(target);
     },
   });
+}
+
+/** Guests share the class with the probe. Returns the function that ends the watch. */
+export function watchHmacs(computed: Computed[]): () => void {
+  const prototype: Foreign = Object.getPrototypeOf(createHmac("sha256", ""));
+  const { update, digest } = prototype;
+  const payloads = new WeakMap<object, string>();
+  afterCall(prototype, "update", (self, [data]) => payloads.set(self, (payloads.get(self) ?? "") + Buffer.from(data)));
+  prototype.digest = function (encoding?: BufferEncoding): unknown {
+    const result = digest.call(this, encoding);
+    computed.push({ payload: payloads.get(this) ?? "", digest: Buffer.from(result, encoding) });
+    return result;
+  };
+  return () => void Object.assign(prototype, { update, digest });
 }

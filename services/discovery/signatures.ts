@@ -1,14 +1,12 @@
 /** Learns how a route wants its requests signed, from the HMACs that it computes and from its responses. */
-import { createHmac } from "node:crypto";
 import type { Signature, Step } from "../flows/flow.ts";
 import { hmacOf } from "../flows/signature.ts";
 import { type Outcome, textOf } from "./caller.ts";
-import { afterCall, type Foreign } from "./frameworks/framework.ts";
 import type { Sources } from "./sources.ts";
 import { distinct } from "./words.ts";
+import type { Computed } from "./reads.ts";
 
 export type Signing = Pick<Step, "sign"> & Required<Pick<Step, "headers">>;
-export type Computed = { readonly payload: string; readonly digest: Buffer };
 
 export const SIGNATURE: RegExp = /signature|hmac|-sign?$|hook-(?:secret|token)|gitlab-token/;
 export const COMPANION: RegExp =
@@ -29,20 +27,6 @@ const FORMS: readonly (readonly [string, Omit<Signature, "secret">])[] = [
 ];
 const ALGORITHMS = { 20: "sha1", 32: "sha256", 64: "sha512" } as const;
 const SECRETS_MAX = 4;
-
-/** Guests share the class with the probe. Returns the function that ends the watch. */
-export function watchHmacs(computed: Computed[]): () => void {
-  const prototype: Foreign = Object.getPrototypeOf(createHmac("sha256", ""));
-  const { update, digest } = prototype;
-  const payloads = new WeakMap<object, string>();
-  afterCall(prototype, "update", (self, [data]) => payloads.set(self, (payloads.get(self) ?? "") + Buffer.from(data)));
-  prototype.digest = function (encoding?: BufferEncoding): unknown {
-    const result = digest.call(this, encoding);
-    computed.push({ payload: payloads.get(this) ?? "", digest: Buffer.from(result, encoding) });
-    return result;
-  };
-  return () => void Object.assign(prototype, { update, digest });
-}
 
 /** Null if no signature makes a difference. `names` are the headers to send. */
 export async function signingOf(
