@@ -23,6 +23,7 @@ import {
 import { CALL_PATTERN } from "./outside/call.ts";
 import { requireQueries } from "./definition-queries.ts";
 import { requireUpgrade } from "./upgrade.ts";
+import { JOBS } from "./jobs/schema.ts";
 
 const HOSTS_MAX = 20;
 const DURATION_MS_MAX = 3_600_000;
@@ -141,26 +142,7 @@ const application = z.strictObject({
   skipped: strings.optional(),
   routes: z.record(z.string(), z.strictObject({ gap: text.optional() })).optional(),
   mustCover: z.boolean().optional(),
-  jobs: z
-    .array(
-      z
-        .strictObject({
-          name: text,
-          on: text,
-          flow: text,
-          after: z.int().min(0),
-          clock: z
-            .string()
-            .refine(
-              (given) => /^\d{1,5}[smh]$/.test(given) || z.iso.datetime().safeParse(given).success,
-              'expected a duration such as "25h", or a time such as "2031-01-01T10:00:00Z"',
-            ),
-          gap: text,
-        })
-        .partial()
-        .required({ name: true }),
-    )
-    .optional(),
+  jobs: JOBS.optional(),
   spareReplica: z.boolean().optional(),
   startup: duration.optional(),
   settle: duration.optional(),

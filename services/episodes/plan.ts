@@ -102,9 +102,9 @@ export function asOtherAccount({ steps }: Flow, index: number): Step | undefined
   let isComplete = true;
   const swapped = (text: string): string =>
     text.replace(REFERENCE, (_, name: string, part: string, path: string) => {
-      const route = routeOfStep(earlier.find((each) => each.name === name)!);
+      const route = namesOf(earlier.find((each) => each.name === name)!).join();
       const twin = earlier.findLast(
-        (each) => each.as === as.as && each.name !== undefined && routeOfStep(each) === route,
+        (each) => each.as === as.as && each.name !== undefined && namesOf(each).join() === route,
       );
       isComplete &&= twin !== undefined;
       return `{{${twin?.name}.${part}${path}}}`;

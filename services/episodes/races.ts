@@ -1,5 +1,5 @@
 /** Holds A at each of its messages while B runs, and compares with the serial orders: `as-if-serial` and `no-new-errors`. */
-import { methodOf, namesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { isSameRequest, methodOf, namesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./bench.ts";
 import { anomalyOf } from "./anomalies.ts";
 import { errorOf, remedyOf } from "./causes.ts";
@@ -77,7 +77,7 @@ async function raceAll(
   const alone = await bench.reference(pair.alone);
   const isReadOnly = !messagesOf(alone).some(isWriting);
   // Requests of one route run the same code, and so share its variables.
-  const isRival = pair.other.request === bench.step.request && hasSucceeded(alone.sent[0]!);
+  const isRival = isSameRequest(pair.other, bench.step) && hasSucceeded(alone.sent[0]!);
   const prunes = !context.isExhaustive && !sharesMemory && !isRival && areTransparent(solo, alone);
   if (prunes && areIndependent(solo, alone)) return counts;
   const check = async (hold: Hold): Promise<Race> => {
@@ -203,7 +203,7 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     ...(countsA || countsB ? [] : [NOTHING]),
   ];
   const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a race", context));
-  const isSelf = pair.other.request === bench.step.request;
+  const isSelf = isSameRequest(pair.other, bench.step);
   const again = (pair.other.as ?? "") === (bench.step.as ?? "") ? "twice" : "from two accounts";
   const [own, other] = [bench.step, pair.other].map((step) => namesOf(step).join(", "));
   const routes = own === other ? `${own} ${again}` : `${own} and ${other}`;

@@ -153,12 +153,12 @@ export class Runner {
     if (!isTestable && solo.crashes.length === 0) {
       this.untested = `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
       if (![bench.route, ...namesOf(bench.step)].some((name) => this.#rules.skipped.includes(name)))
-        this.#missed.push(bench.route);
+        this.#missed.push(...namesOf(bench.step));
       this.#report.record(bench.step, `it gets ${responseText(solo.sent[0]!)} without any fault`);
       return this.onGap(this.untested);
     }
     if (f !== "other") {
-      if (!isJob(bench.step)) this.#report.routes.add(bench.route);
+      if (!isJob(bench.step)) for (const name of namesOf(bench.step)) this.#report.routes.add(name);
       this.#report.record(bench.step, whyIneffective(station, this.#rules.ignore));
     }
     await this.#check(station, value, operation, async (context) => {

@@ -92,6 +92,12 @@ export function namesOf(step: Step): string[] {
   return names.length > 0 ? names : [routeOfStep(step)];
 }
 
+/** They have the same method, path and GraphQL operations. */
+export function isSameRequest(one: Step, other: Step): boolean {
+  const [own, others] = [one, other].map((step) => namesOf({ ...step, route: step.request }).join());
+  return own === others;
+}
+
 /** A GraphQL query is a read, even in a POST. */
 export function isWriteStep(step: Step): boolean {
   const operations = executedBy(pathOf(step), step.body);
