@@ -14,18 +14,22 @@ export const ENGINE_SETTINGS = {
     inOlderRepros: false,
     about: "with hasEngine, each node converts its directory to the engine at its first restart",
   },
+  prefetches: { kind: "boolean", inOlderRepros: false, about: "even a request with two keys reads them in one scan" },
   memtableBytes: { kind: "choice", of: [1_024, 4_096], about: "size at which the engine flushes a memtable" },
   unsavedBytes: { kind: "choice", of: [8_192, 65_536], about: "memory for changes, beyond which a node saves ranges" },
   rowCacheBytes: { kind: "choice", of: [0, 2_048], about: "memory for rows that were read from the engine" },
 } as const;
 
-type Settings = { readonly hasEngine: boolean; readonly beginsInMemory: boolean } & Readonly<
-  Record<"memtableBytes" | "unsavedBytes" | "rowCacheBytes", number>
->;
+type Settings = {
+  readonly hasEngine: boolean;
+  readonly beginsInMemory: boolean;
+  readonly prefetches?: boolean;
+} & Readonly<Record<"memtableBytes" | "unsavedBytes" | "rowCacheBytes", number>>;
 
 export function engineOptions(settings: Settings, isFirstBoot: boolean): EngineOptions | undefined {
   if (!settings.hasEngine || (settings.beginsInMemory && isFirstBoot)) return undefined;
   const { memtableBytes, unsavedBytes, rowCacheBytes: cacheBytes } = settings;
   const tables = { blockBytes: 256, tableBytes: 2 * memtableBytes, level0Tables: 3, level1Bytes: 2 * memtableBytes };
-  return { cacheBytes, unsavedBytes, lsm: { ...tables, memtableBytes, cacheBytes }, isChecked: true };
+  const prefetch = settings.prefetches ? { prefetchKeysMin: 2 } : {};
+  return { cacheBytes, unsavedBytes, ...prefetch, lsm: { ...tables, memtableBytes, cacheBytes }, isChecked: true };
 }

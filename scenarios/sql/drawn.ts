@@ -2,16 +2,17 @@
 import type { Check } from "../../run/scenario.ts";
 import { APPEND_LISTS } from "./append.ts";
 import { BANK } from "./bank.ts";
+import { BULK } from "./bulk.ts";
 import { QUEUE } from "./queue.ts";
 import { UNIQUE } from "./unique.ts";
 import { checksOf, type Workload } from "./workload.ts";
 
-const WORKLOADS = { bank: BANK, append: APPEND_LISTS, unique: UNIQUE, queue: QUEUE };
+const WORKLOADS = { bank: BANK, append: APPEND_LISTS, unique: UNIQUE, queue: QUEUE, bulk: BULK };
 
 export const WORKLOAD_SETTING = {
   kind: "choice",
-  of: ["bank", "append", "unique", "queue"],
-  about: "that of the scenario sql-<name>",
+  of: ["bank", "append", "unique", "queue", "bulk"],
+  about: "that of the scenario sql-<name>; bulk: statements over many rows",
 } as const;
 
 export function drawnWorkload({ settings }: { readonly settings: object }): Workload {

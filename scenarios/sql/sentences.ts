@@ -36,6 +36,9 @@ export function sqlSentences(): Sentences {
     "sql.refused": ({ feature, sql }: RefusedRecord) => `refuses ${brief(sql)}: ${feature}`,
     "sql.internal": ({ message, sql }: InternalRecord) => `has an internal error in ${brief(sql)}: ${message}`,
     "sql.statement-restarted": () => "restarts a statement",
+    "txn.part-written": () => "writes a part of a large commit",
+    "txn.parts-recovered": () => "undoes the parts of an unfinished commit",
+    "txn.locks-recovering": () => "tries a commit again after the loss of a lock",
   };
 }
 

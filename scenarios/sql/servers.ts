@@ -20,6 +20,11 @@ const SETTINGS = {
   ...SQL_SETTINGS,
   ...ENGINE_SETTINGS,
   workload: WORKLOAD_SETTING,
+  hasSmallParts: {
+    kind: "boolean",
+    inOlderRepros: false,
+    about: "in sql and sql-single, a commit of a few rows has parts",
+  },
   healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
   hasFaults: { kind: "boolean", truePerMillion: 800_000, about: "whether faults are injected" },
 } as const;
@@ -29,7 +34,7 @@ type Variant = {
   readonly settings: SettingsSpec;
   readonly nodeNames: readonly string[];
   readonly servers: readonly string[];
-  readonly node: (name: string, engine: EngineOptions | undefined) => Program;
+  readonly node: (name: string, engine: EngineOptions | undefined, hasSmallParts?: boolean) => Program;
   readonly kinds: readonly FaultKind[];
   /** Its runs are too short for the rare paths. */
   readonly isBrief?: boolean;
@@ -54,9 +59,9 @@ function serversScenario({ name, settings, nodeNames, servers, node, kinds, isBr
     settings: { ...SETTINGS, ...settings },
     ...(isSingleNode ? {} : { clocks: () => ({ offsetUsMax: OFFSET_US_MAX }) }),
     node: (name, { settings }) => {
-      const later = node(name, engineOptions(settings, false));
+      const later = node(name, engineOptions(settings, false), settings.hasSmallParts);
       if (!settings.beginsInMemory) return later;
-      const first = node(name, engineOptions(settings, true));
+      const first = node(name, engineOptions(settings, true), settings.hasSmallParts);
       return (host) => (host.boot.isClusterFirst ? first : later)(host);
     },
     client: (host, context) => {
@@ -89,8 +94,10 @@ function served(...flags: string[]): Program {
 const SINGLE = { nodeNames: ["n1"], servers: ["n1"], kinds: SINGLE_KINDS };
 const WITH_PG = { driver: { ...SQL_SETTINGS.driver, of: ["pg"] } };
 
-const withOwnStore: Variant["node"] = (_, engine) => async (host) =>
-  startFrontEnd(host, (await startEmbeddedStore(host, { encoding: "latin1" }, engine)).db);
+const withOwnStore: Variant["node"] = (_, engine, hasSmallParts) => async (host) => {
+  const limits = hasSmallParts ? { requestBytesMax: 200 } : {};
+  startFrontEnd(host, (await startEmbeddedStore(host, { encoding: "latin1", ...limits }, engine)).db);
+};
 
 /** It is in the default campaign, so it is short. */
 export const sql: Scenario = serversScenario({

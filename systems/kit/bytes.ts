@@ -23,6 +23,9 @@ const SPARE_BYTES_MAX = 65_536;
 /** The zeroed buffer of a finished writer, for the next one that grows. A new one costs more than most encodings. */
 let spare: Uint8Array | null = null;
 
+/** An argument list for each short length. `byteStringOf` overwrites one before each use, so they carry no state. */
+const CODES: readonly number[][] = Array.from({ length: 129 }, (_, length) => Array.from({ length }, () => 0));
+
 export class ByteWriter {
   #bytes: Uint8Array;
   /** Until then, the buffer may be the caller's. */
@@ -197,9 +200,12 @@ export class ByteReader {
   readonly #bytes: Uint8Array;
   #view: DataView | null = null;
   #offset = 0;
+  readonly #end: number = 0;
   #names: NameTable | null = null;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, offset: number = 0, end: number = bytes.length) {
+    this.#end = end;
+    this.#offset = offset;
     this.#bytes = bytes;
   }
 
@@ -208,7 +214,7 @@ export class ByteReader {
   }
 
   get remaining(): number {
-    return this.#bytes.length - this.#offset;
+    return this.#end - this.#offset;
   }
 
   fail(message: string): never {
@@ -256,19 +262,18 @@ export class ByteReader {
 
   uint(what: string): number {
     const start = this.#offset;
-    if (start < this.#bytes.length && this.#bytes[start]! < 128) return this.#bytes[this.#offset++]!;
+    if (start < this.#end && this.#bytes[start]! < 128) return this.#bytes[this.#offset++]!;
+    const bytes = this.#bytes;
     let value = 0;
-    let scale = 1;
-    for (;;) {
-      const byte = this.byte(what);
+    let at = start;
+    for (let scale = 1, byte = 128; byte >= 128; scale *= 128) {
+      if (at - start === VARINT_BYTES_MAX) throw new DecodeError(start, `${what} is longer than 53 bits.`);
+      if (at >= this.#end) throw new DecodeError(at, `the input ends where ${what} should be.`);
+      byte = bytes[at++]!;
       value += (byte & 127) * scale;
-      if (byte < 128) {
-        if (byte === 0 && scale > 1) throw new DecodeError(start, `${what} is not in its shortest form.`);
-        break;
-      }
-      if (this.#offset - start === VARINT_BYTES_MAX) throw new DecodeError(start, `${what} is longer than 53 bits.`);
-      scale *= 128;
     }
+    if (bytes[at - 1] === 0) throw new DecodeError(start, `${what} is not in its shortest form.`);
+    this.#offset = at;
     if (value > Number.MAX_SAFE_INTEGER) throw new DecodeError(start, `${what} is longer than 53 bits.`);
     return value < 0x80000000 ? value | 0 : value;
   }
@@ -308,10 +313,8 @@ export class ByteReader {
   /** One character for each byte. It passes them as arguments, so it is for short strings. */
   shortByteString(length: number): string {
     if (this.remaining < length) this.fail(`a byte string needs ${length} bytes, but only ${this.remaining} follow.`);
-    const codes = new Array<number>(length);
-    for (let i = 0; i < length; i++) codes[i] = this.#bytes[this.#offset + i]!;
     this.#offset += length;
-    return String.fromCharCode(...codes);
+    return byteStringOf(this.#bytes, this.#offset - length, this.#offset);
   }
 
   blob(what: string): Uint8Array {
@@ -356,10 +359,17 @@ export class ByteReader {
   /** The offset of `count` bytes that are there and now read. */
   #take(count: number, what: string): number {
     const at = this.#offset;
-    if (at + count > this.#bytes.length) this.fail(`the input ends where ${what} should be.`);
+    if (at + count > this.#end) this.fail(`the input ends where ${what} should be.`);
     this.#offset = at + count;
     return at;
   }
+}
+
+/** One character for each byte of a short part of an array. */
+export function byteStringOf(bytes: Uint8Array, start: number, end: number): string {
+  const codes = CODES[end - start] ?? new Array<number>(end - start);
+  for (let i = 0; i < codes.length; i++) codes[i] = bytes[start + i]!;
+  return String.fromCharCode.apply(null, codes);
 }
 
 /** Four bytes at an offset, most significant first. A DataView would move a short array out of the heap. */

@@ -13,6 +13,8 @@ const SEQUENCE = 2;
 const PREVIOUS = 3;
 const NEXT = 4;
 const HEIGHT_MAX = 12;
+/** A search starts from the path of the previous one if its key is within a step on one of these lowest levels. */
+const NEAR_LEVELS = 3;
 /** The head of the list, which also stands for its end. */
 export const NO_NODE = 0;
 
@@ -30,7 +32,7 @@ export class Memtable {
   #nodes: Int32Array = new Int32Array(NEXT + HEIGHT_MAX);
   #nodesEnd = NEXT + HEIGHT_MAX;
   #height = 1;
-  /** For each level, the last node before the key of the latest search. */
+  /** For each level, the last node before the key of the latest search, or up to the node inserted since. */
   readonly #path = new Int32Array(HEIGHT_MAX);
 
   /** It takes over the memory of `unused`, which the garbage collector would free too late. */
@@ -79,22 +81,25 @@ export class Memtable {
   /** The last node with a smaller key, or NO_NODE. */
   before(key: Uint8Array, start: number, end: number): number {
     const nodes = this.#nodes;
-    const { bytes } = this.#changes;
+    const path = this.#path;
     const prefix = prefixOf(key, start, end);
-    let node = NO_NODE;
-    for (let level = this.#height - 1; level >= 0; level--) {
-      for (let next = nodes[node + NEXT + level]!; next !== NO_NODE; next = nodes[node + NEXT + level]!) {
-        const other = nodes[next + PREFIX]!;
-        if (other > prefix) break;
-        if (other === prefix) {
-          const at = nodes[next + CHANGE]!;
-          if (compareRanges(bytes, at + CHANGE_HEADER, keyEndOf(bytes, at), key, start, end) >= 0) break;
-        }
-        node = next;
-      }
-      this.#path[level] = node;
+    let near = this.#isBefore(path[0]!, prefix, key, start, end) ? 0 : NEAR_LEVELS;
+    while (near < NEAR_LEVELS && this.#isBefore(nodes[path[near]! + NEXT + near]!, prefix, key, start, end)) near += 1;
+    let node = near < NEAR_LEVELS ? path[near]! : NO_NODE;
+    for (let level = (near < NEAR_LEVELS ? near : this.#height) - 1; level >= 0; level--) {
+      while (this.#isBefore(nodes[node + NEXT + level]!, prefix, key, start, end)) node = nodes[node + NEXT + level]!;
+      path[level] = node;
     }
     return node;
+  }
+
+  #isBefore(node: number, prefix: number, key: Uint8Array, start: number, end: number): boolean {
+    if (node === NO_NODE) return false;
+    const other = this.#nodes[node + PREFIX]!;
+    if (other !== prefix) return other < prefix;
+    const { bytes } = this.#changes;
+    const at = this.#nodes[node + CHANGE]!;
+    return compareRanges(bytes, at + CHANGE_HEADER, keyEndOf(bytes, at), key, start, end) < 0;
   }
 
   next(node: number): number {
@@ -137,6 +142,7 @@ export class Memtable {
       const link = this.#path[level]! + NEXT + level;
       nodes[node + NEXT + level] = nodes[link]!;
       nodes[link] = node;
+      this.#path[level] = node;
     }
     nodes[nodes[node + NEXT]! + PREVIOUS] = node;
   }

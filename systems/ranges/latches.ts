@@ -15,6 +15,8 @@ function conflicts(a: Claim, b: Claim): boolean {
 }
 
 export class Latches {
+  /** The calls of `Tenure.hold` that wait or run. */
+  holdCount = 0;
   /** The present if the lease covers it, else null. */
   readonly #leasedNow: () => Timestamp | null;
   readonly #held: Set<Claim> = new Set();

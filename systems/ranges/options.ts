@@ -50,6 +50,8 @@ export type EngineOptions = {
   readonly cacheBytes?: number;
   /** Changed rows and log entries in memory, for all ranges. Beyond it, the largest ranges are saved. Default: 16 MiB. */
   readonly unsavedBytes?: number;
+  /** A request with this many keys reads their rows in one scan, past the cache. Default: 32. */
+  readonly prefetchKeysMin?: number;
   /** Options of the LSM tree. */
   readonly lsm?: Partial<Tuning>;
   /** A faster implementation of CRC-32. */

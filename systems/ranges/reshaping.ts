@@ -53,7 +53,10 @@ export class Reshaping {
   async split(key: Bytes): Promise<boolean> {
     const { context, state } = this.#holder;
     const isPossible = (): boolean =>
-      underWayOf(state) === null && key > state.descriptor.start && contains(state.descriptor, key);
+      !this.#holder.office?.latches.holdCount &&
+      underWayOf(state) === null &&
+      key > state.descriptor.start &&
+      contains(state.descriptor, key);
     if (state.descriptor.id === METADATA_RANGE || !isPossible()) return false;
     const { response } = await context.router.send(METADATA, "", { kind: "allocate" });
     if (response.kind !== "id" || response.id > RANGE_ID_MAX || !isPossible()) return false;

@@ -101,6 +101,8 @@ export type Tenure<Row, Response, Command> = {
     build: (rows: ReadRows<Row>, now: Timestamp) => { readonly command: Command } | { readonly response: Response },
     call?: Call,
   ): Promise<Response>;
+  /** Waits as `write` does, and keeps others from `spans` until `work` ends. The range does not split meanwhile. */
+  hold?<T>(spans: readonly Span[], work: () => Promise<T>): Promise<T>;
 };
 
 /** With an engine, `get` and the scans throw RetryError if it has failed, and may do so after the tenure has ended. */
@@ -112,6 +114,8 @@ export type ReadRows<Row> = {
   scan(span: Span, visit: (key: Bytes, row: Row) => boolean | undefined, isBackward?: boolean): void;
   /** As `scan`, but it may skip rows that are not pending, and then does not read them from the disk. */
   scanPending?(span: Span, visit: (key: Bytes, row: Row) => boolean | undefined): void;
+  /** A hint that the rows of these ascending keys are about to be read or written, in this order. */
+  prefetch?(items: readonly (Bytes | { readonly key: Bytes })[]): void;
 };
 
 /** `rows.scanPending`, which a test double need not have. */

@@ -99,6 +99,17 @@ export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
     });
   }
 
+  hold<T>(spans: readonly Span[], work: () => Promise<T>): Promise<T> {
+    const { latches } = this.#base;
+    latches.holdCount += 1;
+    return new Promise<T>((resolve, reject) => {
+      this.#claim(spans, true, reject, (_, claim) => {
+        resolve(work().finally(() => latches.release(claim)));
+        return true;
+      });
+    }).finally(() => (latches.holdCount -= 1));
+  }
+
   #propose(command: unknown, now: Timestamp, call: Call | undefined): Promise<Outcome> {
     const { prefix } = this.#service;
     const body = encode(this.#service.command, command);

@@ -14,7 +14,12 @@ import type { SqlType, Value } from "./types/index.ts";
 export type Row = readonly Value[];
 
 /** A row and its key in the store. The key is empty for a row that is not stored. */
-export type Found = { readonly key: string; readonly row: Row };
+export type Found = {
+  readonly key: string;
+  readonly row: Row;
+  /** One value of `row`, if that is cheaper than all of them. */
+  valueAt?(position: number): Value;
+};
 
 /** No batch is empty. */
 export type Batches<Item> = AsyncIterable<readonly Item[]>;

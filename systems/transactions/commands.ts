@@ -39,7 +39,14 @@ export type Command =
       readonly keys: readonly Bytes[];
     }
   | { readonly kind: "remove"; readonly keys: readonly Bytes[] }
-  | { readonly kind: "collect"; readonly threshold: Timestamp; readonly keys: readonly Bytes[] };
+  | { readonly kind: "collect"; readonly threshold: Timestamp; readonly keys: readonly Bytes[] }
+  /** Begins a commit in parts, or (null) ends it. Only an embedded store logs this kind and the next. */
+  | { readonly kind: "parts"; readonly record: TransactionRecord | null }
+  /** Drops the newest version of each key. */
+  | { readonly kind: "undo"; readonly keys: readonly Bytes[] };
+
+/** Has the record of a commit in parts. The key of any other record is longer. */
+export const PARTS_KEY = "";
 
 const WRITES = listOf(struct<Write>({ key: USER_KEY, value: VALUE }));
 const CAUSE = oneOf(["heartbeat", "commit", "rollback", "push", "wound", "expired"]);
@@ -52,10 +59,13 @@ export const COMMAND: Shape<Command> = union<Command>({
   resolve: { txn: ID, timestamp: nullable(UINT), keys: USER_KEYS },
   remove: { keys: listOf(KEY) },
   collect: { threshold: UINT, keys: USER_KEYS },
+  parts: { record: nullable(RECORD) },
+  undo: { keys: USER_KEYS },
 });
 
 export function applyCommand(rows: Rows<Row>, command: Command, at: Applying): Response {
   if (command.kind === "answer") return command.response;
+  if (command.kind !== "parts") rows.prefetch?.("writes" in command ? command.writes : command.keys);
   const steps = stepsOf(rows, command, at.timestamp);
   at.host.observe("txn.applied", (): AppliedRecord => ({ range: at.range, index: at.index, at: at.timestamp, steps }));
   if (command.kind === "one-phase") return { kind: "status", status: "committed", timestamp: command.timestamp };
@@ -96,6 +106,12 @@ function stepsOf(rows: Rows<Row>, command: Exclude<Command, { kind: "answer" }>,
     case "collect":
       rows.raiseThreshold(command.threshold);
       return command.keys.map((key) => collect(rows, key, command.threshold));
+    case "parts":
+      change(rows, PARTS_KEY, { record: command.record });
+      return [];
+    case "undo":
+      for (const key of command.keys) change(rows, key, { history: rows.get(key)!.history!.older });
+      return [];
   }
 }
 

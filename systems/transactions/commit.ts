@@ -53,10 +53,17 @@ export class Commit {
   /** Resolves with the timestamp of the commit. After any error but AmbiguousCommitError, it can never take effect. */
   async run(): Promise<Timestamp> {
     const batches = batchesOf(this.#writes, sizeOfWrite, this.#coordinator.limits.requestBytesMax);
-    if (batches.length > 1) return this.#inTwoPhases(batches);
+    if (batches.length > 1) return (await this.#inParts(batches)) ?? this.#inTwoPhases(batches);
     const bounds = await this.#coordinator.router.boundsOf(PROTOCOL.prefix, this.#writes[0]!.key);
     const timestamp = contains(bounds, this.#writes.at(-1)!.key) ? await this.#inOnePhase(bounds) : null;
     return timestamp ?? this.#inTwoPhases(batches);
+  }
+
+  /** Null unless the store is embedded, and there are no reads to refresh. */
+  async #inParts(parts: readonly (readonly GuardedWrite[])[]): Promise<Timestamp | null> {
+    const { open, self } = this.#coordinator;
+    if (open === null || this.#snapshot !== null) return null;
+    return open.commitInParts({ txn: self.id, parts, verify: (timestamp) => this.#locks?.forRecord(timestamp) });
   }
 
   /** Null if the range declines. */

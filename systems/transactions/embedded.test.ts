@@ -167,3 +167,17 @@ test("locks outlast clock steps, a pause beyond their life, a split and a merge"
   };
   expect(await boots([script])).toEqual([[true, 2, "1"]]);
 });
+
+test("a commit in parts whose last part conflicts leaves no row, and the next one leaves all", async () => {
+  const script: Script = async ({ db }) => {
+    const [first, second] = [db.begin({ isolation: "snapshot" }), db.begin({ isolation: "read-committed" })];
+    for (let i = 100; i < 300; i++) for (const txn of [first, second]) txn.put(`${i}`, "large");
+    await db.run((txn) => txn.put("299", "small"));
+    await expect(first.commit()).rejects.toMatchObject({ reason: "conflict" });
+    const left = await db.run((txn) => txn.scan());
+    await second.commit();
+    return left;
+  };
+  const count: Script = async ({ db }) => (await db.run((txn) => txn.scan())).length;
+  expect(await boots([script, count])).toEqual([[{ key: "299", value: "small" }], 200]);
+});

@@ -5,6 +5,8 @@ import type { EngineOptions } from "../ranges/options.ts";
 import type { Router } from "../ranges/service.ts";
 import { SOLE_TIMEOUT_US, startSoleNode } from "../ranges/sole.ts";
 import { type TransactionClient, type TransactionClientOptions, listingClient } from "./client.ts";
+import { commitInParts, recoverParts } from "./commit-in-parts.ts";
+import type { Leaseholder } from "./leaseholder.ts";
 import { OpenTransactions } from "./open-transactions.ts";
 import { serviceKeeping } from "./service.ts";
 
@@ -32,6 +34,10 @@ export async function startEmbeddedStore(
     for (const { priority } of open.all()) if (priority > now - OPEN_US_MAX) oldest = Math.min(oldest, priority);
     return oldest;
   };
-  const { router } = await startSoleNode(host, [serviceKeeping(SERVICE_LIMITS, oldestNeeded)], engine);
+  const onOpen = (holder: Leaseholder): void => {
+    recoverParts(holder);
+    open.commitInParts = (commit) => commitInParts(holder, commit);
+  };
+  const { router } = await startSoleNode(host, [serviceKeeping(SERVICE_LIMITS, oldestNeeded, onOpen)], engine);
   return { router, db: listingClient(host, router, { ...CLIENT_LIMITS, ...options }, open) };
 }

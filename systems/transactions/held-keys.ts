@@ -1,5 +1,6 @@
 /** The locks of one transaction by key. Calls that need no stronger lock share the grant that the key has. */
 import type { Bytes } from "../kit/byte-string.ts";
+import { SortedMap } from "../kit/sorted-map.ts";
 import { RANKS } from "./lock-messages.ts";
 import type { Grant, Locker } from "./locker.ts";
 import type { LockMode } from "./locking.ts";
@@ -12,7 +13,7 @@ function doNothing(): void {}
 export class HeldKeys {
   readonly #locker: Locker;
   /** At most one for each mode and `isWrite`. */
-  readonly #byKey = new Map<Bytes, readonly Held[]>();
+  readonly #byKey = new SortedMap<readonly Held[]>();
 
   constructor(locker: Locker) {
     this.#locker = locker;
@@ -27,9 +28,9 @@ export class HeldKeys {
   /** Notes that a call has returned the grant. Returns a function that undoes this, once. */
   use(grant: Grant | undefined): () => void {
     if (grant === undefined || !this.#locker.holds(grant.number)) return doNothing;
-    const all = this.#byKey.get(grant.key) ?? [];
-    const held = all.find((each) => each.grant === grant) ?? { grant, uses: 0 };
-    if (held.uses++ === 0) this.#byKey.set(grant.key, [...all, held]);
+    const all = this.#byKey.get(grant.key);
+    const held = all?.find((each) => each.grant === grant) ?? { grant, uses: 0 };
+    if (held.uses++ === 0) this.#byKey.set(grant.key, all === undefined ? [held] : [...all, held]);
     let isUsed = true;
     return () => {
       if (isUsed && --held.uses === 0) this.#release(grant);

@@ -38,6 +38,8 @@ type Times = { readonly now: Timestamp; readonly retentionUs: number };
 function problemOf(rows: ReadRows<Row>, command: Command, { now, retentionUs }: Times): string | null {
   switch (command.kind) {
     case "answer":
+    case "parts":
+    case "undo":
       return null;
     case "one-phase":
     case "intents": {

@@ -26,11 +26,14 @@ function obstructs(holder: Claim, claim: Claim): boolean {
   return claim.mode === null ? holder.isWrite : conflicts(holder.mode, claim.mode);
 }
 
+/** The lists are replaced, never grown: most have one claim or none, and `push` reserves room for seventeen. */
+const NO_CLAIMS: readonly Claim[] = [];
+
 export class LockQueue {
   // Invariant: the modes of different sessions do not conflict.
-  readonly holders: Claim[] = [];
+  holders: readonly Claim[] = NO_CLAIMS;
   /** First come, first served, except that a session which holds the key already goes first. */
-  waiters: Claim[] = [];
+  waiters: readonly Claim[] = NO_CLAIMS;
 
   get isEmpty(): boolean {
     return this.holders.length === 0 && this.waiters.length === 0;
@@ -44,13 +47,13 @@ export class LockQueue {
 
   join(claim: Claim): void {
     const place = this.#isUpgrade(claim) ? this.waiters.findIndex((waiter) => !this.#isUpgrade(waiter)) : -1;
-    this.waiters.splice(place < 0 ? this.waiters.length : place, 0, claim);
+    this.waiters = this.waiters.toSpliced(place < 0 ? this.waiters.length : place, 0, claim);
   }
 
   remove(claim: Claim): void {
-    const list = claim.since === 0 ? this.waiters : this.holders;
-    const place = list.indexOf(claim);
-    if (place >= 0) list.splice(place, 1);
+    if (claim.since === 0) this.waiters = this.waiters.filter((other) => other !== claim);
+    else if (this.holders.length === 1 && this.holders[0] === claim) this.holders = NO_CLAIMS;
+    else this.holders = this.holders.filter((other) => other !== claim);
   }
 
   /** Takes the waiters whose turn has come out of the queue. `grant` must add those with a mode to the holders. */

@@ -6,6 +6,7 @@ import type { LockLoss, LockTableRecord } from "../../checkers/transactions/reco
 import type { Host } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { HybridClock, Timestamp } from "../kit/hybrid-clock.ts";
+import { SortedMap } from "../kit/sorted-map.ts";
 import { contains, covers, type Span } from "../ranges/keys.ts";
 import { stopBroken } from "./invariants.ts";
 import type { HeldLock, LockerState } from "./lock-messages.ts";
@@ -35,7 +36,7 @@ export class LockTable {
   readonly #host: Host;
   readonly #clock: HybridClock;
   readonly #locksMax: number;
-  readonly #queues = new Map<Bytes, LockQueue>();
+  readonly #queues = new SortedMap<LockQueue>();
   readonly #sessions = new Map<Bytes, LockHolder>();
   #count = 0;
 
@@ -88,7 +89,7 @@ export class LockTable {
     const held = lockOf(holder, claim.number);
     if (held !== undefined) return held;
     if (queue !== undefined && !queue.admits(claim)) return null;
-    this.#grant(claim, now);
+    this.#grant(claim, now, queue);
     return claim;
   }
 
@@ -129,7 +130,7 @@ export class LockTable {
   noteWrites(txn: Bytes, writes: readonly Write[]): void {
     for (const { key, value } of writes) {
       const holders = this.#queues.get(key)?.holders;
-      if (holders === undefined) continue;
+      if (holders === undefined || (holders.length === 1 && holders[0]!.txn === txn)) continue;
       const mode = value === null ? "update" : "no-key-update";
       const isOwn = (claim: Claim): boolean =>
         claim.txn === "" ? claim.session === sessionOf(txn) : claim.txn === txn;
@@ -141,9 +142,9 @@ export class LockTable {
   /** A tenure begins. Another node may have granted locks on the keys that it does not inherit. */
   open(bounds: Span, inherited: Span | null = null): void {
     if (inherited !== null && covers(inherited, bounds)) return;
-    for (const [key, queue] of this.#queues) {
+    for (const key of this.#queues.keys()) {
       if (!contains(bounds, key) || (inherited !== null && contains(inherited, key))) continue;
-      this.#queues.delete(key);
+      const queue = this.#queues.delete(key)!;
       for (const { session } of queue.waiters) this.#stopWaiting(this.#sessions.get(session)!);
       for (const claim of queue.holders) this.#lose(claim, { cause: "tenure" });
     }
@@ -162,7 +163,7 @@ export class LockTable {
     };
     this.#sessions.set(state.session, holder);
     this.#watch(holder);
-    if (this.#sessions.size === 1) this.#observe(() => ({ kind: "table", inspect: () => [...this.#queues.keys()] }));
+    if (this.#sessions.size === 1) this.#observe(() => ({ kind: "table", inspect: () => this.#queues.keys() }));
     return holder;
   }
 
@@ -184,13 +185,14 @@ export class LockTable {
     });
   }
 
-  #grant(claim: Claim, now: Timestamp): void {
+  #grant(claim: Claim, now: Timestamp, known: LockQueue | undefined): void {
     claim.since = now;
     if (claim.mode === null) return;
-    const queue = this.#queueOf(claim.key);
+    const queue = known ?? new LockQueue();
+    if (known === undefined) this.#queues.set(claim.key, queue);
     if (queue.isObstructed(claim))
       stopBroken(this.#host, `${claim.session} and another session would hold conflicting locks`);
-    queue.holders.push(claim);
+    queue.holders = known === undefined ? [claim] : [...queue.holders, claim];
     this.#locksOf(claim).set(claim.number, claim);
     this.#count += 1;
     this.#observe(() => ({ kind: "granted", session: claim.session, number: claim.number }));
@@ -227,14 +229,16 @@ export class LockTable {
   }
 
   #leave(claim: Claim): void {
-    this.#queues.get(claim.key)?.remove(claim);
-    this.#advance(claim.key);
+    const queue = this.#queues.get(claim.key);
+    queue?.remove(claim);
+    if (queue?.isEmpty) this.#queues.delete(claim.key);
+    else this.#advance(claim.key);
   }
 
   #advance(key: Bytes): void {
     const queue = this.#queues.get(key);
     queue?.advance((claim) => {
-      this.#grant(claim, this.#clock.now());
+      this.#grant(claim, this.#clock.now(), queue);
       this.#sessions.get(claim.session)!.wake?.();
     });
     if (queue?.isEmpty) this.#queues.delete(key);

@@ -9,7 +9,8 @@ import { type Coordinator, noteOutcome, observeStep, Patience } from "./coordina
 import { decodeText, type Encoding, encodeKey, encodeValue } from "./encoding.ts";
 import { AmbiguousCommitError, asFailure, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 import { HeldKeys } from "./held-keys.ts";
-import { type Answer, checkMode, checkWaiting } from "./lock-call.ts";
+import { type Answer, checkMode, checkWaiting, type Wanted } from "./lock-call.ts";
+import { LockRecovery } from "./lock-recovery.ts";
 import type { Grant } from "./locker.ts";
 import type { Locked, LockingTransaction, LockMode, Reader, Savepoint, Waiting } from "./locking.ts";
 import type { LockingSession } from "./session.ts";
@@ -27,6 +28,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
   isOver = false;
   readonly #session: LockingSession;
   readonly #held: HeldKeys;
+  readonly #recovery: LockRecovery | null;
   #statement: Statement | null = null;
   /** Reads for `latest`, under another id so that they are not part of the transaction's snapshot. */
   #aside: Coordinator | null = null;
@@ -46,6 +48,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
     this.encoding = session.encoding;
     this.#session = session;
     this.#held = new HeldKeys(session.locker);
+    this.#recovery = session.recoversLocks && isolation === "read-committed" ? new LockRecovery(session) : null;
     observeStep(this.coordinator, { kind: "begin", isolation, priority, isLocking: true });
   }
 
@@ -62,7 +65,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
   statement(signal?: Cancellation): Reader {
     this.demandOpen();
     const kept = this.isolation === "read-committed" ? undefined : this.#statement?.snapshot;
-    this.#statement = new Statement(this, kept ?? new Snapshot(this.coordinator), signal);
+    this.#statement = new Statement(this, kept ?? new Snapshot(this.coordinator, this.#recovery?.reads), signal);
     return this.#statement;
   }
 
@@ -73,7 +76,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
       this.#aside = { ...this.coordinator, self: { id: `${id}+`, priority } };
       observeStep(this.#aside, { kind: "begin", isolation: "read-committed", priority, isLocking: true });
     }
-    this.#latest = new Snapshot(this.#aside);
+    this.#latest = new Snapshot(this.#aside, this.#recovery?.reads);
     return new Statement(this, this.#latest, signal);
   }
 
@@ -106,20 +109,26 @@ export class LockingAttempt implements LockingTransaction, Reads {
     this.#held.releaseFrom(lock);
   }
 
-  async commit(): Promise<Timestamp> {
+  commit(): Promise<Timestamp> {
+    return this.#recovery?.commit(this) ?? this.commitOnce(this.#session.locker.sessionLocks.values());
+  }
+
+  async commitOnce(sessionLocks: Iterable<Grant>): Promise<Timestamp> {
     this.demandOpen();
     this.#session.demandNoCall();
     const { snapshot } = this.#statement ?? (this.statement() as Statement);
     this.#isOpen = false;
     const { locker } = this.#session;
-    const unwritten = new Set(locker.transactionLocks.values());
+    const first = locker.transactionLocks.keys().next().value ?? locker.next;
+    const isWritten = new Uint8Array(locker.next - first);
     const writes = this.writes.within(ALL_KEYS).map(({ key, value }) => {
       const grant = this.#held.covering(key, "no-key-update", false);
-      if (grant !== undefined) unwritten.delete(grant);
+      if (grant !== undefined) isWritten[grant.number - first] = 1;
       return { key, value, since: grant?.since ?? null };
     });
+    const unwritten = [...locker.transactionLocks.values()].filter(({ number }) => !isWritten[number - first]);
     // The session's own locks may be what its writes rely on.
-    const grants = writes.length === 0 ? [...unwritten] : [...unwritten, ...locker.sessionLocks.values()];
+    const grants = writes.length === 0 ? unwritten : [...unwritten, ...sessionLocks];
     const locks = new CommitLocks(locker, this.coordinator.self.id, grants);
     try {
       observeStep(this.coordinator, { kind: "commit", writes });
@@ -179,28 +188,42 @@ export class LockingAttempt implements LockingTransaction, Reads {
     this.demandOpen();
     checkWaiting(waiting);
     const all = texts.map((text) => encodeKey(text, this.encoding));
-    const results = new Map<Bytes, Locked | null>();
-    const keys: { readonly key: Bytes; readonly grant: Grant | undefined }[] = [];
-    for (const key of all.length > 1 ? [...new Set(all)].sort() : all) {
+    const sorted = all.every((key, at) => at === 0 || all[at - 1]! < key) ? all : [...new Set(all)].sort();
+    const results: (Locked | null)[] = [];
+    const keys: { readonly key: Bytes; readonly grant: Grant | undefined; readonly at: number }[] = [];
+    for (const key of sorted) {
       const grant = this.#held.covering(key, mode ?? "no-key-update", mode !== null && waiting.isWrite === true);
       // Its own write is the value, so there is nothing to ask.
       const isKnown = grant !== undefined && this.writes.get(key) !== undefined;
       const shared = mode === null ? undefined : grant;
-      if (isKnown) results.set(key, this.#locked(key, null, shared));
-      else keys.push({ key, grant: shared });
+      if (!isKnown) keys.push({ key, grant: shared, at: results.length });
+      results.push(isKnown ? this.#locked(key, null, shared) : null);
     }
     if (keys.length > 0) {
       try {
-        const answers = await this.#session.acquire({ txn: this.coordinator.self.id, keys, mode, waiting });
+        const answers = await this.#acquire({ txn: this.coordinator.self.id, keys, mode, waiting });
         this.demandOpen();
-        for (const [i, answer] of answers.entries())
-          results.set(keys[i]!.key, answer === null ? null : this.#locked(keys[i]!.key, answer, answer.grant));
+        answers.forEach((answer, i) => {
+          results[keys[i]!.at] = answer && this.#locked(keys[i]!.key, answer, answer.grant);
+        });
       } catch (error) {
         this.#noteLoss(error);
         throw error;
       }
     }
-    return all.map((key) => results.get(key)!);
+    if (sorted === all) return results;
+    const byKey = new Map(sorted.map((key, at) => [key, results[at]!]));
+    return all.map((key) => byKey.get(key)!);
+  }
+
+  /** With recovery, a key whose lock is lost is locked a second time. The commit then finds the loss. */
+  #acquire(wanted: Wanted): Promise<readonly Answer[]> {
+    const answers = this.#session.acquire(wanted);
+    if (this.#recovery === null) return answers;
+    return answers.catch((error: unknown) => {
+      if (!(error instanceof TransactionRetryError && error.reason === "lock-lost" && this.#isOpen)) throw error;
+      return this.#session.acquire({ ...wanted, keys: wanted.keys.map(({ key }) => ({ key, grant: undefined })) });
+    });
   }
 
   #locked(key: Bytes, answer: Answer, grant: Grant | undefined): Locked {
@@ -209,6 +232,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
     const { value } = own ?? answer!;
     const version = answer?.version ?? 0;
     this.#seen = Math.max(this.#seen, version);
+    if (answer !== null) this.#recovery?.note(key, answer, grant !== undefined);
     return {
       value: value === null ? null : decodeText(value, this.encoding),
       isChanged: own === undefined && statement !== null && version > statement.snapshot.timestamp,

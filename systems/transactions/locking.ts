@@ -82,6 +82,8 @@ export type LockingTransaction = {
 export type SessionOptions = {
   /** Called when a lock that `session.lock` took turns out to be lost. The session no longer holds it in any mode. */
   readonly onLockLost?: (key: string) => void;
+  /** A read-committed transaction that has lost a lock still commits if nothing that it read or locked has changed. */
+  readonly recoversLocks?: boolean;
 };
 
 /** One locker: its locks never conflict with each other. It runs one transaction, and one call for locks, at a time. */

@@ -1,10 +1,13 @@
 /** The open transactions of a client that is its store's only one, and the order of their snapshots. */
 import type { Timestamp } from "../kit/hybrid-clock.ts";
+import type { PartedCommit } from "./commit-in-parts.ts";
 import type { Contender } from "./protocol.ts";
 
 type Link = { readonly limit: Timestamp; older: Link | null; newer: Link | null };
 
 export class OpenTransactions {
+  /** A direct call of the store, which is in the same program. */
+  commitInParts: (commit: PartedCommit) => Promise<Timestamp | null> = async () => null;
   /** Each with its last snapshot, if it has taken one. */
   readonly #links = new Map<Contender, Link | null>();
   // Invariant: the links from here are those of #links, and their limits descend.

@@ -3,7 +3,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { listOf, nullable, oneOf, type Shape, struct, UINT } from "../kit/shape.ts";
 import { SPAN, type Span } from "../ranges/keys.ts";
-import { OWNER, type Owner, type Status, USER_KEYS, VALUE } from "./protocol.ts";
+import { OWNER, type Owner, PRESENT_VALUE, type Status, USER_KEYS, VALUE } from "./protocol.ts";
 
 export type Version = {
   readonly timestamp: Timestamp;
@@ -57,9 +57,16 @@ const HISTORY: Shape<History | null> = {
     writer.byte(0);
   },
   read: (reader) => {
-    const versions: Version[] = [];
-    while (reader.flag()) versions.push(VERSION.read(reader));
-    return historyOf(versions);
+    const { offset } = reader;
+    if (!reader.flag()) return null;
+    // The fields of VERSION, spelled out because a scan reads them for each row.
+    const timestamp = reader.uint("a timestamp");
+    const written = reader.uint("a timestamp");
+    const value = reader.flag() ? PRESENT_VALUE.read(reader) : null;
+    const older: Version[] = [];
+    while (reader.flag()) older.push(VERSION.read(reader));
+    const bytes = reader.offset - offset - 1;
+    return { timestamp, written, value, older: older.length === 0 ? null : historyOf(older), bytes };
   },
 };
 

@@ -55,6 +55,7 @@ function answer(holder: Leaseholder, rows: ReadRows<Row>, request: RequestOf<"lo
   const now = tenure.clock.now();
   const grants: (Granted | null)[] = [];
   let bytes = 0;
+  rows.prefetch?.(keys);
   for (const { key, number } of keys) {
     const claim: Claim = { session: locker.session, number, key, txn, mode, isWrite, isOvertaking, since: 0 };
     const isKnown = lockOf(session, number) !== undefined;

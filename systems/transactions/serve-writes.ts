@@ -24,6 +24,7 @@ export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">)
     held.map(({ key }) => spanOf(key)),
     (rows) => {
       let { timestamp } = request;
+      rows.prefetch?.(held);
       const writes: GuardedWrite[] = [];
       for (const write of held) {
         const { intent } = rows.get(write.key) ?? EMPTY_ROW;
@@ -70,6 +71,7 @@ export function serveResolve(holder: Leaseholder, request: RequestOf<"resolve">)
   const held = heldItems(holder, request.keys, (key) => key);
   admit(holder, timestamp ?? 0);
   return writeChecked(holder, held.map(spanOf), (rows) => {
+    rows.prefetch?.(held);
     const keys = held.filter((key) => rows.get(key)?.intent?.owner.id === txn);
     if (keys.length === 0) return { response: { kind: "done", end: holder.tenure.bounds.end, timestamp: 0 } };
     return { command: { kind: "resolve", txn, timestamp, keys } };
@@ -77,10 +79,11 @@ export function serveResolve(holder: Leaseholder, request: RequestOf<"resolve">)
 }
 
 /** The lowest timestamp for the writes that is above the versions and the reads of their keys, or why there is none. */
-function place(holder: Leaseholder, rows: ReadRows<Row>, writing: Writing): Timestamp | Response {
+export function place(holder: Leaseholder, rows: ReadRows<Row>, writing: Writing): Timestamp | Response {
   const blockers: Blocker[] = [];
   const session = sessionOf(writing.txn);
   let timestamp = Math.max(writing.timestamp, rows.threshold + 1);
+  rows.prefetch?.(writing.writes);
   for (const { key, since } of writing.writes) {
     const { history, intent } = rows.get(key) ?? EMPTY_ROW;
     const newest = history?.timestamp ?? 0;

@@ -23,7 +23,11 @@ export function transactionService(options: Partial<ServiceLimits> = {}): AnySer
 }
 
 /** The service on a node that knows its clients' open transactions. */
-export function serviceKeeping(options: Partial<ServiceLimits>, oldestNeeded: OldestNeeded): AnyService {
+export function serviceKeeping(
+  options: Partial<ServiceLimits>,
+  oldestNeeded: OldestNeeded,
+  onOpen?: (holder: Leaseholder) => void,
+): AnyService {
   const limits = serviceLimitsOf(options);
   /** A random name for the clock of each running node. Host names would not tell two processes apart. */
   const nodes = new WeakMap<HybridClock, number>();
@@ -49,6 +53,7 @@ export function serviceKeeping(options: Partial<ServiceLimits>, oldestNeeded: Ol
       const detector = new DeadlockDetector(holder);
       const nodeCaches = caches.get(clock) ?? new Set();
       caches.set(clock, nodeCaches.add(cache));
+      onOpen?.(holder);
       return {
         handle: async (request, call) =>
           request.kind === "report" ? detector.serve(request) : serve(holder, sweeper, request, call),

@@ -16,6 +16,7 @@ type Kept = { readonly grant: Grant; count: number; missed: number };
 export class LockingSession implements Session {
   readonly locker: Locker;
   readonly encoding: Encoding;
+  readonly recoversLocks: boolean;
   readonly #onLockLost: SessionOptions["onLockLost"];
   /** By key, one for each mode. */
   readonly #kept = new Map<Bytes, Kept[]>();
@@ -24,13 +25,19 @@ export class LockingSession implements Session {
   #call: LockCall | null = null;
   #isClosed = false;
 
-  constructor(client: Client, id: Bytes, encoding: Encoding, { onLockLost, ...others }: SessionOptions) {
-    if (Object.keys(others).length > 0) throw new TransactionUsageError("The only option of a session is onLockLost.");
+  constructor(client: Client, id: Bytes, encoding: Encoding, { onLockLost, recoversLocks, ...others }: SessionOptions) {
+    if (Object.keys(others).length > 0)
+      throw new TransactionUsageError("The only options of a session are onLockLost and recoversLocks.");
     this.locker = new Locker(client, id, () => this.#confirm());
     this.encoding = encoding;
+    // An embedded store has no other node to lose a lock to.
+    this.recoversLocks = recoversLocks === true && client.open === null;
     this.#onLockLost = onLockLost;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
   get isWaiting(): boolean {
     return this.#call?.isWaiting ?? false;
   }
@@ -39,7 +46,11 @@ export class LockingSession implements Session {
     this.#demandOpen();
     if (this.#transaction?.isOver === false)
       throw new TransactionUsageError("The session's transaction has not ended.");
-    const isolation = isolationOf(options);
+    return this.attempt(isolationOf(options));
+  }
+
+  /** The previous one must be over. */
+  attempt(isolation: Isolation): LockingAttempt {
     this.#transaction = new LockingAttempt(this, `${this.locker.id}/${(++this.#transactions).toString(36)}`, isolation);
     return this.#transaction;
   }

@@ -25,15 +25,18 @@ export class Snapshot {
   /** No version above it was committed before the snapshot was taken. */
   readonly #limit: Timestamp;
   readonly #reads: ReadSet;
+  readonly #log: ReadSet | undefined;
   readonly #observations: Observation[] = [];
   /** Transactions that were pending after the snapshot was taken, with the lowest timestamp at which each can commit. */
   readonly #pending = new Map<Bytes, Timestamp>();
   #timestamp: Timestamp;
   #advancing: Promise<void> | null = null;
 
-  constructor(coordinator: Coordinator) {
+  /** Its reads are also added to `log`. */
+  constructor(coordinator: Coordinator, log?: ReadSet) {
     const { clock } = coordinator.router;
     this.#coordinator = coordinator;
+    this.#log = log;
     this.#timestamp = clock.now();
     this.#limit = clock.upperBound();
     this.#reads = new ReadSet(coordinator.limits.readBytesMax);
@@ -75,6 +78,14 @@ export class Snapshot {
     observeStep(this.#coordinator, { kind: "advance", timestamp });
   }
 
+  /** Takes over reads that were made since `from`, before any of its own. Rejects as `advance` does. */
+  adopt(spans: readonly Span[], from: Timestamp, patience: Patience): Promise<void> {
+    const timestamp = this.#timestamp;
+    this.#timestamp = from;
+    for (const span of spans) this.#reads.add(span);
+    return this.advance(timestamp, patience);
+  }
+
   /** Reads the first part of a span that is not empty. `signal` ends the waits that leave the snapshot as it is. */
   async readPage(reading: Reading, patience: Patience, signal?: Cancellation): Promise<Page> {
     const { router, self } = this.#coordinator;
@@ -107,6 +118,7 @@ export class Snapshot {
 
   #accept(page: Page): Page {
     this.#reads.add(page.span);
+    this.#log?.add(page.span);
     observeStep(this.#coordinator, { kind: "read", span: page.span, timestamp: this.#timestamp });
     return page;
   }

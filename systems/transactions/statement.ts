@@ -21,7 +21,8 @@ export type Reads = {
 };
 
 const FIRST_PAGE_SIZE = 256;
-const PAGE_SIZE_MAX = 4_096;
+/** The rows of larger pages would outlive a collection of the young generation. */
+const PAGE_SIZE_MAX = 1_024;
 /** Of `getMany`, at a time. */
 const REQUESTS_MAX = 64;
 

@@ -1,8 +1,8 @@
 /** A transaction's writes, which stay in its client until the commit. Statements and savepoints divide them into epochs. */
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import { contains, type Span } from "../ranges/keys.ts";
-import { countBefore } from "../ranges/sorted-rows.ts";
+import { SortedMap } from "../kit/sorted-map.ts";
+import type { Span } from "../ranges/keys.ts";
 import { TransactionLimitError } from "./errors.ts";
 import { type Entry, type GuardedWrite, TRANSACTION_LIMITS, type Write } from "./protocol.ts";
 
@@ -12,15 +12,11 @@ export type Buffered = GuardedWrite & { readonly epoch: number; readonly older: 
 export const ALL_KEYS: Span = { start: "", end: null };
 /** More than the encoding adds to a key and its value. */
 const BYTES_PER_WRITE = 16;
-const UNSORTED_MIN = 32;
 
 export class WriteBuffer {
-  readonly #writes = new Map<Bytes, Buffered>();
+  readonly #writes = new SortedMap<Buffered>();
   /** The key of each `Buffered`, oldest first. */
   readonly #log: Bytes[] = [];
-  /** Every key is in one of the two. The newer ones are searched one by one, until sorting them in is cheaper. */
-  #sorted: Bytes[] = [];
-  #unsorted: Bytes[] = [];
   #epoch = 0;
   #bytes = 0;
 
@@ -31,9 +27,7 @@ export class WriteBuffer {
 
   /** The last write before an epoch. */
   get(key: Bytes, epoch: number = Infinity): Buffered | undefined {
-    let write = this.#writes.get(key);
-    while (write !== undefined && write.epoch >= epoch) write = write.older;
-    return write;
+    return lastBefore(this.#writes.get(key), epoch);
   }
 
   /** The `since` of a key's first write stays. Throws TransactionLimitError if the transaction would be too large. */
@@ -48,7 +42,6 @@ export class WriteBuffer {
     this.#writes.set(key, write);
     this.#bytes = bytes;
     if (replaced === undefined) this.#log.push(key);
-    if (before === undefined) this.#unsorted.push(key);
   }
 
   /** Undoes the writes from an epoch on. */
@@ -59,31 +52,25 @@ export class WriteBuffer {
       this.#log.pop();
       this.#bytes -= sizeOfWrite(write);
       if (write.older !== undefined) this.#writes.set(key, write.older);
-      else {
-        this.#writes.delete(key);
-        this.#unsorted.pop();
-      }
+      else this.#writes.delete(key);
     }
-    if (this.#sorted.length > this.#writes.size) this.#sorted = this.#sorted.filter((key) => this.#writes.has(key));
   }
 
   /** The last writes before an epoch, in ascending order. */
   within(span: Span, epoch: number = Infinity): Buffered[] {
-    if (this.#unsorted.length > Math.max(UNSORTED_MIN, Math.sqrt(this.#sorted.length))) {
-      this.#sorted = this.#sorted.concat(this.#unsorted).sort(compareBytes);
-      this.#unsorted = [];
-    }
-    const { start, end } = span;
-    const first = countBefore(this.#sorted, (key) => key < start);
-    const keys = this.#sorted.slice(
-      first,
-      countBefore(this.#sorted, (key) => end === null || key < end),
-    );
-    const sortedCount = keys.length;
-    for (const key of this.#unsorted) if (contains(span, key)) keys.push(key);
-    if (keys.length > sortedCount) keys.sort(compareBytes);
-    return keys.map((key) => this.get(key, epoch)).filter((write) => write !== undefined);
+    const writes: Buffered[] = [];
+    this.#writes.scan(span.start, span.end, (newest) => {
+      const write = lastBefore(newest, epoch);
+      if (write !== undefined) writes.push(write);
+    });
+    return writes;
   }
+}
+
+function lastBefore(newest: Buffered | undefined, epoch: number): Buffered | undefined {
+  let write = newest;
+  while (write !== undefined && write.epoch >= epoch) write = write.older;
+  return write;
 }
 
 /** Stored entries as they are after some writes, in ascending order. */

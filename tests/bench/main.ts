@@ -1,6 +1,6 @@
 /**
  * `npm run bench [-- part …]`: what is fast and how fast, on this machine. Figures, never verdicts. With
- * `--against <checkout>` those of `campaign` or `kv` stand next to those of another commit. `--write` puts the
+ * `--against <checkout>` those of `campaign`, `kv` or `sql-bulk` stand next to those of another commit. `--write` puts the
  * headline figures into docs/reference/benchmarks.md.
  */
 import { parseArgs } from "node:util";
@@ -24,6 +24,7 @@ import { benchRanges } from "./ranges.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchServe } from "./serve.ts";
 import { benchSql } from "./sql.ts";
+import { benchSqlBulk } from "./sql-bulk.ts";
 import { benchSqlSize } from "./sql-size.ts";
 import { benchTla } from "./tla.ts";
 import { benchTransactions } from "./transactions.ts";
@@ -57,6 +58,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["mysql", benchMysql],
   ["organizer", benchOrganizer],
   ["sql", benchSql],
+  ["sql-bulk", () => benchSqlBulk(values.against)],
   ["sql-size", benchSqlSize],
 ];
 
@@ -64,8 +66,10 @@ const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
 if (unknown.length > 0) {
   process.stderr.write(`bench: no part ${unknown.join(", ")} (parts are ${PARTS.map(([name]) => name).join(", ")})\n`);
   process.exitCode = 64;
-} else if (values.against !== undefined && !["campaign", "kv"].includes(wanted.join())) {
-  process.stderr.write("bench: --against needs one part, campaign or kv: npm run bench -- kv --against <checkout>\n");
+} else if (values.against !== undefined && !["campaign", "kv", "sql-bulk"].includes(wanted.join())) {
+  process.stderr.write(
+    "bench: --against needs one part, campaign, kv or sql-bulk: npm run bench -- kv --against <checkout>\n",
+  );
   process.exitCode = 64;
 } else if (values.against !== undefined && values.write) {
   process.stderr.write("bench: --write records the figures of this checkout alone, so it excludes --against\n");

@@ -37,6 +37,11 @@ export class Merger {
     return this.#heap.length === 0 ? null : this.#heap[0]!;
   }
 
+  /** Whether the top run is still first after its caller has moved it. */
+  get isInOrder(): boolean {
+    return this.#heap.slice(1, 3).every((child) => this.#compare(this.#heap[0]!, child) < 0);
+  }
+
   /** Moves past the current entry, whose bytes may be overwritten. */
   next(): Wait {
     const run = this.#heap[0]!;

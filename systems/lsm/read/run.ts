@@ -87,6 +87,8 @@ export class Run {
     const entries = this.#entries;
     const a = FIELDS * first;
     const b = FIELDS * second;
+    // Neighbours usually have a long common prefix.
+    if (keys[entries[a + 1]! - 1] !== keys[entries[b + 1]! - 1]) return false;
     return compareRanges(keys, entries[a]!, entries[a + 1]!, keys, entries[b]!, entries[b + 1]!) === 0;
   }
 }

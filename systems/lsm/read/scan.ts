@@ -40,7 +40,7 @@ export class Scan {
 
   /** At most `count` entries; none only at the end. */
   async read(count: number): Promise<Entry[]> {
-    this.#merger ??= await Merger.open(this.#sources(this.#tree.files), this.#span.isReverse);
+    this.#merger ??= await Merger.open(sourcesOf(this.#view, this.#tree.files, this.#span), this.#span.isReverse);
     this.#results = [];
     this.#resultBytes = 0;
     for (let wait = this.#collect(this.#merger, count); wait !== null; wait = this.#collect(this.#merger, count))
@@ -50,20 +50,11 @@ export class Scan {
 
   /** As `read`, which must not be used on the same scan. */
   readSync(files: SyncFiles, count: number): Entry[] {
-    this.#merger ??= Merger.openSync(this.#sources(files), this.#span.isReverse);
+    this.#merger ??= Merger.openSync(sourcesOf(this.#view, files, this.#span), this.#span.isReverse);
     this.#results = [];
     this.#resultBytes = 0;
     void this.#collect(this.#merger, count);
     return this.#results;
-  }
-
-  #sources(files: TableFiles | SyncFiles): Source[] {
-    const span = this.#span;
-    const { memtables, version } = this.#view;
-    return [
-      ...memtables.map((memtable) => new MemtableSource(memtable, span)),
-      ...version.runs.map((run) => new TableSource(files, overlapping(run, span), span, false)),
-    ];
   }
 
   #collect(merger: Merger, count: number): Wait {
@@ -107,4 +98,11 @@ export class Scan {
     this.#results.push([this.#tree.pool.copy(key.bytes, 1, key.length), value]);
     this.#resultBytes += key.length + value.length;
   }
+}
+
+export function sourcesOf({ memtables, version }: View, files: TableFiles | SyncFiles, span: Span): Source[] {
+  return [
+    ...memtables.map((memtable) => new MemtableSource(memtable, span)),
+    ...version.runs.map((run) => new TableSource(files, overlapping(run, span), span, false)),
+  ];
 }

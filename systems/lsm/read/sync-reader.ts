@@ -1,18 +1,18 @@
 /** Reads the default family without promises, for a system whose callers cannot wait. A miss blocks the thread. */
-import type { Entry } from "../../storage/store.ts";
+import { Growing } from "../bytes.ts";
+import { PUT } from "../entry.ts";
 import { publicError } from "../files.ts";
 import { storedKey } from "../keys.ts";
 import { SyncFiles } from "../table/sync-files.ts";
 import type { Tree } from "../tree.ts";
 import type { Snapshot } from "../types.ts";
+import type { View } from "../view.ts";
 import { Lookup } from "./lookup.ts";
-import type { Span } from "./run.ts";
-import { Scan } from "./scan.ts";
+import { Merger } from "./merger.ts";
+import type { Run, Span } from "./run.ts";
+import { sourcesOf } from "./scan.ts";
 
-/** A scan reads ahead by twice as many entries each time, up to this many. */
-const READ_AHEAD_MAX = 32;
-
-/** Its calls throw StorageError. The host's disk must have `readSync`. */
+/** Its calls throw StorageError. The host's disk must have `readSync`, and the family no merge operator. */
 export class SyncReader {
   readonly #tree: Tree;
   readonly #files: SyncFiles;
@@ -32,31 +32,78 @@ export class SyncReader {
     }
   }
 
-  /** Each call of the result gives the next entry. It holds no table, so it must not be used after an `await`. */
-  scan({ start, end, isReverse }: Span, snapshot?: Snapshot): () => Entry | undefined {
+  scan({ start, end, isReverse }: Span, snapshot?: Snapshot): SyncScan {
     const { view, sequence } = this.#stateOf(snapshot);
-    const scan = new Scan(this.#tree, view, sequence, {
-      start: storedKey(0, start),
-      end: storedKey(0, end),
-      isReverse,
-    });
-    let ahead: Entry[] = [];
-    let count = 1;
-    return () => {
-      if (ahead.length > 0) return ahead.pop();
-      try {
-        ahead = scan.readSync(this.#files, count).reverse();
-      } catch (error) {
-        throw publicError(error);
-      }
-      count = Math.min(READ_AHEAD_MAX, 2 * count);
-      return ahead.pop();
-    };
+    return new SyncScan(this.#files, view, sequence, { start: storedKey(0, start), end: storedKey(0, end), isReverse });
   }
 
   #stateOf(snapshot: Snapshot | undefined): { view: Tree["view"]; sequence: number } {
     const tree = this.#tree;
     const state = snapshot === undefined ? null : tree.snapshots.stateOf(snapshot);
     return { view: state?.view ?? tree.view, sequence: state?.sequence ?? tree.memtable.lastSequence };
+  }
+}
+
+/** A scan that copies no entry. It holds no table, so it must not be used after an `await`. */
+export class SyncScan {
+  readonly #files: SyncFiles;
+  readonly #view: View;
+  readonly #sequence: number;
+  readonly #span: Span;
+  readonly #hasRangeDeletes: boolean;
+  readonly #key = new Growing();
+  #merger: Merger | null = null;
+  #run: Run | null = null;
+  /** Up to this position, the run is within the span and ahead of all others, so its entries need no merging. */
+  #clearUntil = 0;
+  #isKeyDone = false;
+
+  constructor(files: SyncFiles, view: View, sequence: number, span: Span) {
+    this.#files = files;
+    this.#view = view;
+    this.#sequence = sequence;
+    this.#span = span;
+    this.#hasRangeDeletes = [...view.memtables, view.version].some(({ rangeDeletes }) => rangeDeletes.all.length > 0);
+  }
+
+  /** A run whose current entry is the next stored key with its value, until the next call. Null at the end. */
+  next(): Run | null {
+    for (let run = this.#run; ; ) {
+      if (run !== null && run.at < this.#clearUntil) {
+        run.moveTo(run.at + 1);
+        this.#isKeyDone &&= run.haveSameKey(run.at - 1, run.at);
+      } else run = this.#run = this.#merge(run);
+      if (run === null) return null;
+      if (this.#isKeyDone || run.sequence > this.#sequence) continue;
+      this.#isKeyDone = true;
+      const floor = this.#hasRangeDeletes ? this.#view.covering(run.keys, run.keyStart, run.keyEnd, this.#sequence) : 0;
+      if (run.kind === PUT && run.sequence >= floor) return run;
+    }
+  }
+
+  #merge(previous: Run | null): Run | null {
+    try {
+      this.#merger ??= Merger.openSync(sourcesOf(this.#view, this.#files, this.#span), this.#span.isReverse);
+      if (previous !== null) {
+        this.#key.assign(previous.keys, previous.keyStart, previous.keyEnd);
+        void this.#merger.next();
+      }
+    } catch (error) {
+      throw publicError(error);
+    }
+    const run = this.#merger.top;
+    if (run === null || !this.#isInSpan(run)) return null;
+    this.#isKeyDone &&= this.#key.equals(run.keys, run.keyStart, run.keyEnd);
+    this.#clearUntil = 0;
+    if (run.at > 0) return run;
+    run.moveTo(run.count - 1);
+    if (this.#isInSpan(run) && this.#merger.isInOrder) this.#clearUntil = run.at;
+    run.moveTo(0);
+    return run;
+  }
+
+  #isInSpan(run: Run): boolean {
+    const { start, end, isReverse } = this.#span;
+    return isReverse ? run.compareKey(start) >= 0 : run.compareKey(end) < 0;
   }
 }

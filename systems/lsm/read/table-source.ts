@@ -1,7 +1,8 @@
 /** Reads tables that do not overlap, a block at a time, from one end of a span on. */
+import { copyRange } from "../../storage/slab.ts";
 import { Growing, NO_BYTES } from "../bytes.ts";
 import { BlockReader } from "../table/block.ts";
-import type { SyncFiles } from "../table/sync-files.ts";
+import { SyncFiles } from "../table/sync-files.ts";
 import type { Table, TableIndex } from "../table/table.ts";
 import type { TableFiles } from "../table/table-files.ts";
 import type { Run, Source, Span, Wait } from "./run.ts";
@@ -22,7 +23,7 @@ export class TableSource implements Source {
   #chunk = NO_BYTES;
   #chunkFirst = 0;
   #chunkEnd = 0;
-  /** It doubles with each read. Only the first read enters the cache, so a long scan displaces nothing. */
+  /** It doubles with each read. Only the first asynchronous read enters the cache, so a long scan displaces nothing. */
   #readAheadBytes: number;
   readonly #cachedBlock = new Growing();
   readonly #keys = new Growing();
@@ -104,7 +105,10 @@ export class TableSource implements Source {
     }
     const keep = (chunk: Uint8Array): void => {
       [this.#chunk, this.#chunkFirst, this.#chunkEnd] = [chunk, first, end];
-      if (this.#readAheadBytes === 0) this.#files.cache.add(index, block, chunk);
+      // A read that blocks the thread is worth keeping: an update scans, locks and writes the same rows.
+      const isKept = this.#readAheadBytes === 0 || this.#files instanceof SyncFiles;
+      for (let each = first, at = 0; isKept && each < end; each++)
+        this.#files.cache.add(index, each, chunk.subarray(at, (at += index.lengthOf(each))));
       this.#readAheadBytes = Math.min(READ_AHEAD_BYTES_MAX, 2 * Math.max(this.#readAheadBytes, chunk.length));
     };
     const chunk = this.#files.readBlocks(table, first, end);
@@ -120,8 +124,11 @@ export class TableSource implements Source {
     keys.length = run.count = 0;
     for (let previous = 0; reader.next(); ) {
       const start = keys.length;
-      keys.append(keys.bytes, previous, previous + reader.shared);
-      keys.append(reader.bytes, reader.restStart, reader.valueStart);
+      const { shared, restStart, valueStart } = reader;
+      const bytes = keys.reserve(shared + valueStart - restStart);
+      copyRange(bytes, previous, previous + shared, bytes, start);
+      copyRange(reader.bytes, restStart, valueStart, bytes, start + shared);
+      keys.length += shared + valueStart - restStart;
       run.push(start, keys.length, reader.valueStart, reader.valueEnd, reader.kind, reader.sequence);
       previous = start;
     }

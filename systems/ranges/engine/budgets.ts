@@ -1,4 +1,4 @@
-/** The two limits on what all replicas of a node keep in memory: decoded rows, and what they have not saved. */
+/** The limits on what all replicas of a node keep in memory: decoded rows, and what they have not saved. */
 import type { Timers } from "../../../sim/host.ts";
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { Item } from "../sorted-rows.ts";
@@ -40,6 +40,40 @@ export class RowCache {
     this.#youngBytes += weightOf(item);
     if (2 * this.#youngBytes < this.#bytesMax) return;
     [this.#old, this.#young, this.#youngBytes] = [this.#young, new Map(), 0];
+  }
+}
+
+/** The current items of the latest request with many keys. It reads them in order, so they need no hash table. */
+export class Prefetched {
+  #table: object | null = null;
+  #items: Item[] = [];
+  #at = 0;
+
+  set(table: object | null, items: Item[]): void {
+    [this.#table, this.#items, this.#at] = [table, items, 0];
+  }
+
+  has(table: object, first: Bytes, count: number): boolean {
+    return this.#items.length === count && this.get(table, first) !== undefined;
+  }
+
+  /** Finds only the next item, the latest and the first. */
+  get(table: object, key: Bytes): Item | undefined {
+    if (table !== this.#table) return undefined;
+    const items = this.#items;
+    const next = (this.#at + 1) % items.length;
+    if (items[next]!.key === key) this.#at = next;
+    else if (items[this.#at]!.key !== key) return items[0]!.key === key ? items[(this.#at = 0)] : undefined;
+    return items[this.#at];
+  }
+
+  /** Must follow every change of a row. Returns whether `old` is the latest item. */
+  replace(table: object, old: Item, item: Item): boolean {
+    if (table !== this.#table) return false;
+    const isLatest = this.#items[this.#at] === old;
+    if (isLatest) this.#items[this.#at] = item;
+    else this.set(null, []);
+    return isLatest;
   }
 }
 

@@ -4,9 +4,9 @@ import { type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
 import { encode } from "../../kit/shape.ts";
 import { breakInvariant } from "../invariants.ts";
 import type { Span } from "../keys.ts";
-import { type Item, type RowTable, SortedRows, type Visit } from "../sorted-rows.ts";
+import { ALL_KEYS, type Item, type RowTable, SortedRows, type Visit } from "../sorted-rows.ts";
 import type { Services } from "../state.ts";
-import { ALL_KEYS, isPending, type StoredRows } from "./stored-rows.ts";
+import { isPending, type StoredRows } from "./stored-rows.ts";
 
 export class CheckedRows implements RowTable {
   readonly copy: SortedRows;
@@ -42,6 +42,10 @@ export class CheckedRows implements RowTable {
     const row = this.#stored.get(key);
     this.#require(this.#isSame(key, row, this.copy.get(key)), "a row");
     return row;
+  }
+
+  prefetch(count: number, keyAt: (at: number) => Bytes): void {
+    this.#stored.prefetch(count, keyAt);
   }
 
   put(item: Item): void {

@@ -24,7 +24,7 @@ const lsm = {
   cacheBytes: 512,
   indexBytes: 600,
 };
-const engine = { cacheBytes: 2_000, unsavedBytes: 4_096, lsm };
+const engine = { cacheBytes: 2_000, unsavedBytes: 4_096, prefetchKeysMin: 2, lsm };
 const services = new Map([[1, { ...COUNTERS, row: BYTES, isPending: (row: string) => row.length % 3 === 0 }]]);
 const codec = new StateCodec(services);
 const members = [{ id: 1, node: "n1", store: 1 }];
@@ -44,6 +44,9 @@ async function compareWithMemory(host: Host, random: Random): Promise<string> {
   for (let i = 0; i < 3_000; i++) {
     const [changed, row] = [key(), "v".repeat(random.below(20))];
     const isPut = random.below(3) > 0;
+    const batch = i % 200 < 100 ? [...new Set([changed, key(), key()])].sort() : [];
+    rows.prefetch(batch.length, (at) => batch[at]!);
+    if (batch.some((one) => one <= changed && rows.get(one) !== model.get(one))) return `prefetch at step ${i}`;
     for (const each of [rows, model])
       isPut ? each.put({ key: changed, row, bytes: changed.length + row.length + 1 }) : each.delete(changed);
     const start = key();

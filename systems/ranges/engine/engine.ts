@@ -10,11 +10,12 @@ import { hasRoom, listFolder, removeFile } from "../../kit/files.ts";
 import { never } from "../../kit/nested-life.ts";
 import { patientDisk } from "../../kit/patient-disk.ts";
 import { type LsmParts, openLsmParts } from "../../lsm/lsm.ts";
-import { SyncReader } from "../../lsm/read/sync-reader.ts";
+import type { Run } from "../../lsm/read/run.ts";
+import { SyncReader, type SyncScan } from "../../lsm/read/sync-reader.ts";
 import type { LsmWrite, Snapshot } from "../../lsm/types.ts";
 import { type Entry, StorageError } from "../../storage/store.ts";
 import { RetryError } from "../errors.ts";
-import { RowCache, Unsaved } from "./budgets.ts";
+import { Prefetched, RowCache, Unsaved } from "./budgets.ts";
 import type { EngineSettings } from "./options.ts";
 
 export type KeySpan = { readonly start: Bytes; readonly end: Bytes; readonly isBackward?: boolean };
@@ -26,9 +27,12 @@ const BYTES_MAX = 1_073_741_824;
 const MARGIN_BYTES = 67_108_864;
 const IDLE_US = 5_000_000;
 
+const nextOf = (scan: SyncScan): Run | null => scan.next();
+
 export class Engine {
   readonly settings: EngineSettings;
   readonly cache: RowCache;
+  readonly prefetched: Prefetched = new Prefetched();
   readonly unsaved: Unsaved;
   readonly #host: Host;
   readonly #folder: string;
@@ -80,16 +84,27 @@ export class Engine {
   }
 
   get(key: Bytes, snapshot?: Snapshot): Uint8Array | undefined {
-    return this.#read(() => this.#reader.get(arrayOfBytes(key), snapshot));
+    return this.#read((bytes) => this.#reader.get(bytes, snapshot), arrayOfBytes(key));
   }
 
   /** Each call of the result gives the next entry. It must not be used after an `await`. */
-  scan({ start, end, isBackward = false }: KeySpan, snapshot?: Snapshot): () => Entry | undefined {
-    const next = this.#reader.scan(
-      { start: arrayOfBytes(start), end: arrayOfBytes(end), isReverse: isBackward },
-      snapshot,
-    );
-    return () => this.#read(next);
+  scan(span: KeySpan, snapshot?: Snapshot): () => Entry | undefined {
+    const scan = this.openScan(span, snapshot);
+    const { pool } = this.#parts.tree;
+    return () => {
+      const run = this.next(scan);
+      if (run === null) return undefined;
+      return [pool.copy(run.keys, run.keyStart + 1, run.keyEnd), pool.copy(run.values, run.valueStart, run.valueEnd)];
+    };
+  }
+
+  /** As `scan`, for `next`, which copies nothing. */
+  openScan({ start, end, isBackward = false }: KeySpan, snapshot?: Snapshot): SyncScan {
+    return this.#reader.scan({ start: arrayOfBytes(start), end: arrayOfBytes(end), isReverse: isBackward }, snapshot);
+  }
+
+  next(scan: SyncScan): Run | null {
+    return this.#read(nextOf, scan);
   }
 
   snapshot(): Snapshot {
@@ -126,10 +141,10 @@ export class Engine {
     void this.#parts.flushMemtables().catch(this.#stop);
   }
 
-  #read<T>(work: () => T): T {
+  #read<Input, T>(work: (input: Input) => T, input: Input): T {
     this.checkHealthy();
     try {
-      return work();
+      return work(input);
     } catch (error) {
       void this.#stop(error);
       throw new RetryError("The engine has failed.");

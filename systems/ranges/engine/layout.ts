@@ -5,9 +5,10 @@
  *     "r", range (4), side (1), whole key  a row
  *     "p", range (4), side (1), whole key  empty; the row is pending (`Service.isPending`)
  */
-import { arrayOfBytes, type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
-import { getU32 } from "../../kit/bytes.ts";
+import { arrayOfBytes, type Bytes } from "../../kit/byte-string.ts";
+import { byteStringOf, getU32 } from "../../kit/bytes.ts";
 import { BLOB, decode, encode, type Shape, struct, UINT } from "../../kit/shape.ts";
+import type { Run } from "../../lsm/read/run.ts";
 import type { LsmWrite, Snapshot } from "../../lsm/types.ts";
 import type { Holding } from "../registry.ts";
 import { versioned } from "../version.ts";
@@ -99,6 +100,7 @@ export function removeOrphans(engine: Engine, holdings: ReadonlyMap<number, Hold
   });
 }
 
-export function wholeKeyOf(stored: Uint8Array): Bytes {
-  return bytesOfArray(stored.subarray(SPACE_BYTES));
+/** Of the run's current entry, whose key begins with the byte of its family. */
+export function wholeKeyOf({ keys, keyStart, keyEnd }: Run): Bytes {
+  return byteStringOf(keys, keyStart + 1 + SPACE_BYTES, keyEnd);
 }

@@ -11,6 +11,7 @@ const MIB = 1_048_576;
 const DEFAULTS: EngineSettings = {
   cacheBytes: 32 * MIB,
   unsavedBytes: 16 * MIB,
+  prefetchKeysMin: 32,
   lsm: { cacheBytes: 16 * MIB, blockBytes: 4_096 },
   checksum: crc32OfRange,
   isChecked: false,
@@ -25,6 +26,7 @@ export function engineSettingsOf({ disk }: Pick<Host, "disk">, options: EngineOp
   const settings = { ...DEFAULTS, ...options, lsm: { ...DEFAULTS.lsm, ...options.lsm } };
   checkInteger("cacheBytes", settings.cacheBytes, 0);
   checkInteger("unsavedBytes", settings.unsavedBytes, 1);
+  checkInteger("prefetchKeysMin", settings.prefetchKeysMin, 1);
   try {
     settingsOf(settings.lsm);
   } catch (error) {

@@ -1,15 +1,15 @@
 /** The rows of a range in the engine. Changes stay in memory until they are saved, and a miss blocks on the disk. */
 import type { Bytes } from "../../kit/byte-string.ts";
-import { ByteWriter } from "../../kit/bytes.ts";
-import { decode } from "../../kit/shape.ts";
+import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import type { LsmWrite } from "../../lsm/types.ts";
 import { RetryError } from "../errors.ts";
 import type { Span } from "../keys.ts";
-import { type Item, type RowTable, SortedRows, type Visit } from "../sorted-rows.ts";
+import { ALL_KEYS, firstIn, type Item, type RowTable, SortedRows, type Visit } from "../sorted-rows.ts";
 import type { Services } from "../state.ts";
 import { weightOf } from "./budgets.ts";
 import type { Engine } from "./engine.ts";
-import { endOf, NO_VALUE, PENDING, prefixOf, ROWS, SPACE_BYTES, type Space, wholeKeyOf } from "./layout.ts";
+import { endOf, NO_VALUE, PENDING, prefixOf, ROWS, SPACE_BYTES, type Space } from "./layout.ts";
+import { RowCursor } from "./row-cursor.ts";
 
 /** An item without a row, and of no bytes, stands for an absent key. */
 type Change = Item & {
@@ -17,11 +17,16 @@ type Change = Item & {
   isStored: boolean;
   isMarked: boolean;
   isSaving: boolean;
+  /** It is one of many in its request, so it would only displace others from the cache. */
+  isBulk: boolean;
 };
 
 export type Size = { readonly count: number; readonly bytes: number };
 
-export const ALL_KEYS: Span = { start: "", end: null };
+/** A prefetch counts its work in steps of a scan, and stops where lookups are cheaper. */
+const STEPS_PER_LOOKUP = 16;
+const STEPS_PER_SEEK = 64;
+const PREFETCHED_BYTES_MAX = 2_097_152;
 
 export class StoredRows implements RowTable {
   readonly space: Space;
@@ -29,7 +34,7 @@ export class StoredRows implements RowTable {
   readonly #services: Services;
   readonly #rowsPrefix: Bytes;
   /** Names these rows in the cache. That has what the engine holds, so a change hides it. */
-  readonly #name: object = {};
+  #name: object = {};
   #changes: SortedRows = new SortedRows([]);
   #changeCount = 0;
   #count: number;
@@ -68,6 +73,30 @@ export class StoredRows implements RowTable {
 
   get(key: Bytes): unknown {
     return this.#itemOf(key).row;
+  }
+
+  prefetch(count: number, keyAt: (at: number) => Bytes): void {
+    const { prefetched, settings } = this.#engine;
+    if (count < settings.prefetchKeysMin || prefetched.has(this.space, keyAt(0), count)) return;
+    const end = `${keyAt(count - 1)}\0`;
+    const items: Item[] = [];
+    let cursor = this.#open(ROWS, { start: keyAt(0), end }, false);
+    for (
+      let credit = 4 * STEPS_PER_SEEK, bytes = 0;
+      items.length < count && credit > 0 && bytes < PREFETCHED_BYTES_MAX;
+    ) {
+      const key = keyAt(items.length);
+      if (key >= end || (items.length > 0 && key <= items[items.length - 1]!.key)) return;
+      for (let steps = 0; cursor.key !== null && cursor.key < key; credit--) {
+        if (++steps < STEPS_PER_SEEK) cursor.advance(false);
+        else cursor = this.#open(ROWS, { start: key, end }, false);
+      }
+      const item = cursor.key === key ? this.#itemAt(cursor) : absent(key);
+      items.push(item);
+      bytes += item.bytes;
+      credit += STEPS_PER_LOOKUP;
+    }
+    prefetched.set(this.space, items);
   }
 
   put({ key, row, bytes }: Item): void {
@@ -109,37 +138,43 @@ export class StoredRows implements RowTable {
     const saved = this.#changes.items as Change[];
     this.#unsavedBytes = 0;
     await this.#engine.write([...this.#take(saved), head], { sync: true });
-    for (const { key, row, bytes } of saved) this.#engine.cache.set(this.#name, { key, row, bytes });
+    const single = saved.filter(({ isBulk }) => !isBulk);
+    const isBulk = 2 * single.length < saved.length;
+    // A new name empties the cache of the rows that the save has outdated.
+    if (isBulk) this.#name = {};
+    for (const { key, row, bytes } of isBulk ? single : saved) this.#engine.cache.set(this.#name, { key, row, bytes });
     this.#changes = new SortedRows((this.#changes.items as Change[]).filter(({ isSaving }) => !isSaving));
   }
 
   #take(changes: readonly Change[]): LsmWrite[] {
     // One buffer for all keys and values: an array for each would cost more than the rest of the save.
-    const buffer = new Uint8Array(
+    const buffer = new ArrayBuffer(
       changes.reduce((sum, { key, bytes }) => sum + 2 * (SPACE_BYTES + key.length) + bytes, 0),
     );
-    const writer = new ByteWriter(buffer);
+    const writer = new ByteWriter(new Uint8Array(buffer));
+    const since = (start: number): Uint8Array => new Uint8Array(buffer, start, writer.length - start);
     const keyOf = (prefix: Bytes, key: Bytes): Uint8Array => {
       writer.byteString(prefix);
       writer.byteString(key);
-      return buffer.subarray(writer.length - SPACE_BYTES - key.length, writer.length);
+      return since(writer.length - SPACE_BYTES - key.length);
     };
     const pendingPrefix = prefixOf(PENDING, this.space);
-    const writes: LsmWrite[] = [];
+    // Apart, since the tree inserts ascending keys faster.
+    const [marks, writes]: [LsmWrite[], LsmWrite[]] = [[], []];
     for (const change of changes) {
       const { key, row } = change;
       const isMarked = isPending(this.#services, change);
       if (isMarked !== change.isMarked)
-        writes.push({ key: keyOf(pendingPrefix, key), value: isMarked ? NO_VALUE : null });
+        marks.push({ key: keyOf(pendingPrefix, key), value: isMarked ? NO_VALUE : null });
       const stored = keyOf(this.#rowsPrefix, key);
       const start = writer.length;
       if (row !== undefined) this.#services.get(key.charCodeAt(0))!.row.write(writer, row);
-      writes.push({ key: stored, value: row === undefined ? null : buffer.subarray(start, writer.length) });
+      writes.push({ key: stored, value: row === undefined ? null : since(start) });
       change.isStored = true;
       change.isMarked = isMarked;
       change.isSaving = true;
     }
-    return writes;
+    return marks.concat(writes);
   }
 
   #checkReadable(): void {
@@ -150,20 +185,26 @@ export class StoredRows implements RowTable {
   #itemOf(key: Bytes): Item {
     const engine = this.#engine;
     this.#checkReadable();
-    const change = this.#changes.itemOf(key);
-    if (change !== undefined) return change;
-    const cached = engine.cache.get(this.#name, key);
-    if (cached !== undefined) return cached;
-    const item = this.#decode(key, engine.get(this.#rowsPrefix + key));
+    const known =
+      engine.prefetched.get(this.space, key) ?? this.#changes.itemOf(key) ?? engine.cache.get(this.#name, key);
+    if (known !== undefined) return known;
+    const value = engine.get(this.#rowsPrefix + key);
+    const item = value === undefined ? absent(key) : this.#decode(key, value, 0, value.length);
     engine.cache.set(this.#name, item);
     return item;
   }
 
-  #decode(key: Bytes, value: Uint8Array | undefined): Item {
-    if (value === undefined) return { key, row: undefined, bytes: 0 };
+  #itemAt({ key, change, run }: RowCursor): Item {
+    return change ?? this.#decode(key!, run!.values, run!.valueStart, run!.valueEnd);
+  }
+
+  #decode(key: Bytes, bytes: Uint8Array, start: number, end: number): Item {
     const service = this.#services.get(key.charCodeAt(0));
     if (service === undefined) throw new RangeError(`This node has no service ${key.charCodeAt(0)}.`);
-    return { key, row: decode(service.row, value), bytes: key.length + value.length };
+    const reader = new ByteReader(bytes, start, end);
+    const row: unknown = service.row.read(reader);
+    reader.end();
+    return { key, row, bytes: key.length + end - start };
   }
 
   /** `old` is the key's present item. */
@@ -171,13 +212,17 @@ export class StoredRows implements RowTable {
     const isChange = "isStored" in old;
     const isStored = isChange ? old.isStored : old.row !== undefined;
     const isMarked = isChange ? old.isMarked : isPending(this.#services, old);
-    const change: Change = { key, row, bytes, isStored, isMarked, isSaving: false };
+    const change: Change = { key, row, bytes, isStored, isMarked, isSaving: false, isBulk: false };
+    change.isBulk = this.#engine.prefetched.replace(this.space, old, change);
     this.#changeCount += 1;
     this.#count += Number(row !== undefined) - Number(old.row !== undefined);
     this.#bytes += bytes - old.bytes;
     if (isChange && !old.isSaving) this.#unsavedBytes -= weightOf(old);
-    if (row === undefined && !isStored) this.#changes.delete(key);
-    else {
+    if (row === undefined && !isStored) {
+      this.#changes.delete(key);
+      // It may stay among the prefetched items, and does not count as unsaved.
+      change.isSaving = true;
+    } else {
       this.#changes.put(change);
       this.#unsavedBytes += weightOf(change);
     }
@@ -191,42 +236,28 @@ export class StoredRows implements RowTable {
 
   /** Visits the changes and the engine's entries of one kind, in order. `visit` may replace rows. */
   #merge(kind: typeof ROWS | typeof PENDING, span: Span, visit: Visit, isBackward: boolean): void {
-    this.#checkReadable();
     if (span.end !== null && span.end <= span.start) return;
-    const prefix = prefixOf(kind, this.space);
-    const end = span.end === null ? endOf(kind, this.space) : prefix + span.end;
-    const next = this.#engine.scan({ start: prefix + span.start, end, isBackward });
-    let entry = next();
-    let stored = entry && wholeKeyOf(entry[0]);
-    let change = firstIn(this.#changes, span, isBackward);
-    while (change !== undefined || stored !== undefined) {
-      const isChange =
-        stored === undefined || (change !== undefined && (isBackward ? change.key >= stored : change.key <= stored));
-      const item = isChange ? change! : kind === ROWS ? this.#decode(stored!, entry![1]) : this.#itemOf(stored!);
+    for (const cursor = this.#open(kind, span, isBackward); cursor.key !== null; ) {
+      const item = kind === ROWS ? this.#itemAt(cursor) : (cursor.change ?? this.#itemOf(cursor.key));
       const changeCount = this.#changeCount;
       if (item.row !== undefined && visit(item) === false) return;
-      const { key } = item;
-      if (isChange || changeCount !== this.#changeCount) {
-        const rest = isBackward ? { start: span.start, end: key } : { start: `${key}\0`, end: span.end };
-        change = firstIn(this.#changes, rest, isBackward);
-      }
-      if (key !== stored) continue;
-      entry = next();
-      stored = entry && wholeKeyOf(entry[0]);
+      cursor.advance(changeCount !== this.#changeCount);
     }
   }
+
+  #open(kind: typeof ROWS | typeof PENDING, span: Span, isBackward: boolean): RowCursor {
+    this.#checkReadable();
+    const prefix = prefixOf(kind, this.space);
+    const end = span.end === null ? endOf(kind, this.space) : prefix + span.end;
+    const scan = this.#engine.openScan({ start: prefix + span.start, end, isBackward });
+    return new RowCursor(this.#engine, scan, this.#changes, span, isBackward);
+  }
+}
+
+function absent(key: Bytes): Item {
+  return { key, row: undefined, bytes: 0 };
 }
 
 export function isPending(services: Services, { key, row }: Item): boolean {
   return row !== undefined && services.get(key.charCodeAt(0))!.isPending?.(row) === true;
-}
-
-function firstIn(rows: Pick<RowTable, "scan">, span: Span, isBackward: boolean): Item | undefined {
-  let first: Item | undefined;
-  const take = (item: Item): boolean => {
-    first = item;
-    return false;
-  };
-  rows.scan(span, take, isBackward);
-  return first;
 }

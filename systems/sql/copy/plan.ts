@@ -11,7 +11,7 @@ import { checkRow } from "../storage/bound-table.ts";
 import { namesOf, refuseOtherFields } from "../syntax.ts";
 import { fitterOf, type Value } from "../types/index.ts";
 import { bindDefault } from "../write/assignments.ts";
-import { bindWritten, writeStatement } from "../write/statement.ts";
+import { after, bindWritten, inTurn, writeStatement } from "../write/statement.ts";
 import { formatOf, lineWriter } from "./format.ts";
 import { CopyReader, malformedCopy } from "./reader.ts";
 
@@ -107,12 +107,11 @@ export function planCopyIn(node: CopyStmt, scope: Scope): Statement {
     /** The line that an error belongs to. */
     let line = 1;
     const flush = async (): Promise<void> => {
-      await writer.claimAhead(rows);
-      for (const [at, row] of rows.entries()) {
+      const insert = await writer.claimAhead(rows);
+      await inTurn(rows.length, (at) => {
         line = read - rows.length + at + 1;
-        await writer.insert(row);
-        await report(frame);
-      }
+        return after(insert?.(at) ?? writer.insert(rows[at]!), () => report(frame));
+      });
       [rows, bytes] = [[], 0];
       await execution.checkpoint();
     };

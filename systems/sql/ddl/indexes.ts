@@ -98,8 +98,7 @@ export async function build(editor: Editor, table: Table, bound: BoundIndex): Pr
       const suffix = key.slice(table.prefix.length);
       const entry = entryOf(execution, bound, row, suffix);
       if (entry === null) continue;
-      if (seen.has(entry.key)) throw duplicated(editor, table, bound, row);
-      if (entry.isUnique) seen.add(entry.key);
+      if (entry.isUnique && seen.size === seen.add(entry.key).size) throw duplicated(editor, table, bound, row);
       execution.transaction.put(entry.key, suffix);
     }
   }

@@ -106,11 +106,11 @@ export function folded(parts: Parts): Expression {
 
 /** Evaluates from left to right. It returns a promise only if one of the expressions does. */
 export function evaluateAll(expressions: readonly Expression[], frame: Frame): Value[] | Promise<Value[]> {
-  const values: Value[] = [];
-  for (const expression of expressions) {
-    const value = expression.evaluate(frame);
-    if (value instanceof Promise) return evaluateRest(expressions, frame, values, value);
-    values.push(value);
+  const values = new Array<Value>(expressions.length);
+  for (let at = 0; at < values.length; at++) {
+    const value = expressions[at]!.evaluate(frame);
+    if (value instanceof Promise) return evaluateRest(expressions, frame, values.slice(0, at), value);
+    values[at] = value;
   }
   return values;
 }

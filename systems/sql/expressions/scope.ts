@@ -276,6 +276,9 @@ export function columnExpression(relation: Relation, index: number, column: Omit
     modifier: column.modifier,
     label: `column ${index}`,
     column: { relation, index },
-    evaluate: (frame) => frame.records[position]?.row[index] ?? null,
+    evaluate: ({ records }) => {
+      const found = records[position];
+      return found?.valueAt === undefined ? (found?.row[index] ?? null) : found.valueAt(index);
+    },
   });
 }

@@ -28,7 +28,8 @@ function folding<T>(
     let total: T;
     let count = 0;
     return {
-      add([value]) {
+      add(args) {
+        const value = args[0];
         if (value !== null) total = count++ === 0 ? first(value as never) : combine(total, first(value as never));
       },
       result: () => (count === 0 ? null : finish(total, count)),
@@ -83,7 +84,11 @@ function extreme(sign: number): (types: readonly SqlType[]) => Start {
   };
 }
 
-const addIntegers = (a: bigint, b: bigint): bigint => a + b;
+/** A sum stays a number for as long as that is exact. */
+function addIntegers(a: number | bigint, b: number | bigint): number | bigint {
+  return typeof a === "number" && typeof b === "number" && Number.isSafeInteger(a + b) ? a + b : BigInt(a) + BigInt(b);
+}
+
 const addDecimals = (a: Decimal, b: Decimal): Decimal => a.plus(b);
 const meanOf = (sum: Decimal, count: number): Decimal => sum.dividedBy(new Decimal(BigInt(count)));
 
@@ -116,11 +121,11 @@ const ORDERED =
 export const AGGREGATES: readonly Overload<Start>[] = [
   aggregate("count", "-> int8", counting),
   aggregate("count", "any -> int8", counting),
-  ...["int2", "int4"].map((type) => aggregate("sum", `${type} -> int8`, folding(BigInt, addIntegers, unchanged))),
+  ...["int2", "int4"].map((type) => aggregate("sum", `${type} -> int8`, folding(unchanged, addIntegers, BigInt))),
   aggregate(
     "sum",
     "int8 -> numeric",
-    folding(BigInt, addIntegers, (sum) => new Decimal(sum)),
+    folding(unchanged, addIntegers, (sum) => new Decimal(BigInt(sum))),
   ),
   aggregate("sum", "numeric -> numeric", folding<Decimal>(unchanged, addDecimals, unchanged)),
   aggregate("sum", "float4 -> float4", folding(Number, addFloats(Math.fround), unchanged)),
@@ -130,7 +135,7 @@ export const AGGREGATES: readonly Overload<Start>[] = [
     aggregate(
       "avg",
       `${type} -> numeric`,
-      folding(BigInt, addIntegers, (sum, count) => meanOf(new Decimal(sum), count)),
+      folding(unchanged, addIntegers, (sum, count) => meanOf(new Decimal(BigInt(sum)), count)),
     ),
   ),
   // The sum starts at 0, so the mean of -0 is 0.

@@ -92,7 +92,7 @@ export async function runFrontEnd(
       ? runProgram(program, {
           ...(bindsLate ? { ...hooks, address: listen.host } : common),
           directory: store.directory,
-          format: { name: "sql", version: store.engine === undefined ? 1 : 2 },
+          format: { name: "sql", version: store.engine === undefined ? 1 : 3 },
           hasFreeBytes: hasUpkeep,
         })
       : runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });

@@ -96,18 +96,29 @@ export async function* grouped(
     found.set(key, group);
     return group;
   };
-  if (groups.length === 0) open("", empty);
+  const only = groups.length === 0 ? open("", empty) : null;
   const operands = calls.map(operandsOf);
+  const groupOf = (frame: Frame, keys: Value[]) => {
+    const key = keyOfRow(groups, keys);
+    return found.get(key) ?? open(key, frame);
+  };
+  const mayWait = [...groups, ...operands.flat(), ...calls.map(({ filter }) => filter)].some((one) => one?.isAsync);
+  const addAtOnce = (frame: Frame): void => {
+    const { states } = only ?? groupOf(frame, evaluateAll(groups, frame) as Value[]);
+    for (let index = 0; index < calls.length; index++) {
+      const { filter } = calls[index]!;
+      if (filter === null || filter.evaluate(frame) === true)
+        states[index]!.add(evaluateAll(operands[index]!, frame) as Value[]);
+    }
+  };
   for await (const batch of frames) {
-    for (const frame of batch) {
-      const keys = evaluateAll(groups, frame);
-      const key = keyOfRow(groups, keys instanceof Promise ? await keys : keys);
-      const { states } = found.get(key) ?? open(key, frame);
+    if (!mayWait) batch.forEach(addAtOnce);
+    for (const frame of mayWait ? batch : []) {
+      const { states } = only ?? groupOf(frame, await evaluateAll(groups, frame));
       for (let index = 0; index < calls.length; index++) {
         const { filter } = calls[index]!;
         if (filter !== null && (await filter.evaluate(frame)) !== true) continue;
-        const values = evaluateAll(operands[index]!, frame);
-        states[index]!.add(values instanceof Promise ? await values : values);
+        states[index]!.add(await evaluateAll(operands[index]!, frame));
       }
     }
   }

@@ -21,7 +21,7 @@ const ROWS_PER_LOOKUP = 8;
 const OPTIONAL_HASH_BYTES_MAX = 32 << 20;
 
 export function withRecord(frame: Frame, position: number, found: Found | undefined): Frame {
-  const records = frame.records.slice();
+  const records = position === 0 && frame.records.length <= 1 ? [found] : frame.records.slice();
   records[position] = found;
   return { execution: frame.execution, outer: frame.outer, records };
 }

@@ -81,7 +81,7 @@ export class Context {
       options.user,
     );
     this.portals = new Portals(limits);
-    this.locker = shared.db.session({ onLockLost });
+    this.locker = shared.db.session({ onLockLost, recoversLocks: true });
   }
 
   /** The current transaction, or a new implicit one. */

@@ -69,7 +69,7 @@ export function entryOf(execution: Execution, bound: BoundIndex, row: Row, rowSu
   const { environment } = execution;
   // Earlier versions took casts between timestamp and timestamptz for immutable, and their entries are in UTC.
   const inUtc = !environment.zoneUs ? execution : { ...execution, environment: { ...environment, zoneUs: 0 } };
-  const frame = frameOf(inUtc, row);
+  const frame = { execution: inUtc, outer: null, records: [{ key: "", row }] };
   if (predicate !== null && predicate.evaluate(frame) !== true) return null;
   let key = index.prefix;
   let isUnique = index.isUnique;
@@ -84,12 +84,17 @@ export function entryOf(execution: Execution, bound: BoundIndex, row: Row, rowSu
 }
 
 /** Throws for a row that violates a NOT NULL or CHECK constraint. */
-export async function checkRow(execution: Execution, { table, checks }: BoundTable, row: Row): Promise<void> {
+export function checkRow(execution: Execution, bound: BoundTable, row: Row): Promise<void> | undefined {
+  const { table } = bound;
   const column = table.columns.find(({ isNotNull }, at) => isNotNull && row[at] === null)?.name;
   if (column !== undefined) {
     const message = `null value in column "${column}" of relation "${table.name}" violates not-null constraint`;
     throw new SqlError("23502", message, { detail: failingRow(table, row), ...fieldsOfTable(table), column });
   }
+  return bound.checks.length === 0 ? undefined : testChecks(execution, bound, row);
+}
+
+async function testChecks(execution: Execution, { table, checks }: BoundTable, row: Row): Promise<void> {
   for (const { name, condition } of checks) {
     if ((await condition.evaluate(frameOf(execution, row))) !== false) continue;
     const message = `new row for relation "${table.name}" violates check constraint "${name}"`;

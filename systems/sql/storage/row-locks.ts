@@ -40,10 +40,10 @@ export async function lockAtOnce(
   execution: Execution,
   keys: readonly Bytes[],
   lock: RowLock,
-  isWanted: (locked: Locked) => boolean = () => true,
+  isWanted: (locked: Locked, at: number) => boolean = () => true,
 ): Promise<Locked[] | null> {
   const all = await lockKeys(execution, keys, { ...lock, wait: "skip" });
-  if (all.every((locked) => locked !== null && isWanted(locked))) return all as Locked[];
+  if (all.every((locked, at) => locked !== null && isWanted(locked, at))) return all as Locked[];
   for (const locked of all) locked?.release();
   return null;
 }

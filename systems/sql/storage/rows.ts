@@ -14,6 +14,9 @@ export type StoredRow = Found & { readonly stored: Bytes };
 
 const VERSION = "\x01";
 const HEADER_BYTES = 14;
+/** After this many reads of single values, a scanned row is decoded as a whole. */
+const SINGLE_READS_MAX = 3;
+const SINGLE_BYTES_MAX = 64;
 
 export function rowIdOf(stored: Bytes): Bytes {
   return stored.slice(2, HEADER_BYTES);
@@ -54,4 +57,44 @@ export function decodeRow({ columns }: Table, key: Bytes, stored: Bytes): Stored
     at = end;
   }
   return { key, row, stored };
+}
+
+/** A row that is decoded on demand, since filters and aggregates read few of its columns. */
+export class ScannedRow implements StoredRow {
+  readonly stored: Bytes;
+  readonly #table: Table;
+  readonly #slice: Bytes;
+  #key: Bytes | null = null;
+  #row: Row | null = null;
+  #reads = 0;
+
+  constructor(table: Table, key: Bytes, stored: Bytes) {
+    if (stored[0] !== VERSION) throw unknownFormat("a row", stored);
+    this.#slice = key;
+    this.stored = stored;
+    this.#table = table;
+  }
+
+  /** A copy: V8 compares the slice that a scan returns several times as slowly. */
+  get key(): Bytes {
+    return (this.#key ??= this.#slice[0] + this.#slice.slice(1));
+  }
+
+  get row(): Row {
+    return (this.#row ??= decodeRow(this.#table, this.#slice, this.stored).row);
+  }
+
+  valueAt(position: number): Value {
+    if (this.#row !== null || this.#reads++ === SINGLE_READS_MAX) return this.row[position]!;
+    const { stored } = this;
+    const { attribute, type } = this.#table.columns[position]!;
+    for (let next = 1, at = HEADER_BYTES; at < stored.length; next++) {
+      let size = 0;
+      for (let shift = 0, byte = 128; byte > 127; shift += 7) size |= ((byte = stored.charCodeAt(at++)) & 127) << shift;
+      if (next === attribute && size <= SINGLE_BYTES_MAX)
+        return size === 0 ? null : type.load(stored.slice(at, at + size - 1));
+      if (size > 0) at += size - 1;
+    }
+    return this.row[position]!;
+  }
 }

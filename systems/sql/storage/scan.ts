@@ -5,7 +5,7 @@ import type { Index, Table } from "../catalog/table.ts";
 import { SqlError } from "../errors.ts";
 import type { Execution } from "../execution.ts";
 import { ABSENT } from "./keys.ts";
-import { decodeRow, type StoredRow } from "./rows.ts";
+import { decodeRow, ScannedRow, type StoredRow } from "./rows.ts";
 
 /** `part` comes from `keyPart`. */
 export type Bound = { readonly part: Bytes; readonly isInclusive: boolean };
@@ -40,7 +40,9 @@ export async function* scanTable(
     : entriesOf(execution, reader, access)) {
     if (access === null || access.index.isClustered) {
       await execution.checkpoint();
-      yield page.map(({ key, value }) => decodeRow(table, key, value));
+      yield page.map(({ key, value }) =>
+        page.length === 1 ? decodeRow(table, key, value) : new ScannedRow(table, key, value),
+      );
       continue;
     }
     // Entries are small and their rows may be large.

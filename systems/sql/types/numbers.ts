@@ -40,6 +40,14 @@ function parseInteger(input: string, type: string, min: bigint, max: bigint): bi
   return value;
 }
 
+/** Several times as fast as `Number`. */
+function loadInteger(digits: Bytes): number {
+  const isNegative = digits[0] === "-";
+  let value = 0;
+  for (let at = isNegative ? 1 : 0; at < digits.length; at++) value = 10 * value + digits.charCodeAt(at) - 48;
+  return isNegative ? -value : value;
+}
+
 const INTEGER = { category: "N", format: String, store: String, compare: compareOrdered, key: integerKey };
 
 export const int2: SqlType = defineType<number>({
@@ -49,7 +57,7 @@ export const int2: SqlType = defineType<number>({
   oid: 21,
   arrayOid: 1005,
   length: 2,
-  load: Number,
+  load: loadInteger,
   parse: (text) => Number(parseInteger(text, "smallint", -0x8000n, 0x7fffn)),
   decode: (bytes) => viewOf(bytes, 2).getInt16(0),
   encode: (value) => Uint8Array.of(value >> 8, value),
@@ -62,7 +70,7 @@ export const int4: SqlType = defineType<number>({
   oid: 23,
   arrayOid: 1007,
   length: 4,
-  load: Number,
+  load: loadInteger,
   parse: (text) => Number(parseInteger(text, "integer", -0x8000_0000n, 0x7fff_ffffn)),
   decode: (bytes) => viewOf(bytes, 4).getInt32(0),
   encode: (value) => Uint8Array.of(value >> 24, value >> 16, value >> 8, value),

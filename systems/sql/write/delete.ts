@@ -6,7 +6,7 @@ import type { Scope } from "../expressions/scope.ts";
 import { planTarget } from "../query/target.ts";
 import type { StoredRow } from "../storage/rows.ts";
 import { refuseOtherFields } from "../syntax.ts";
-import { bindReturning, bindWritten, writeStatement } from "./statement.ts";
+import { bindReturning, bindWritten, inTurn, writeStatement } from "./statement.ts";
 
 export function planDelete(node: DeleteStmt, parent: Scope): Statement {
   refuseOtherFields("DELETE", node, ["relation", "usingClause", "whereClause", "returningClause", "withClause"]);
@@ -22,7 +22,11 @@ export function planDelete(node: DeleteStmt, parent: Scope): Statement {
     async (execution, writer, report) => {
       for await (const matches of target.matches(execution)) {
         const rows = matches.map(({ records }) => records[0] as StoredRow);
-        if (rows.length > 1) await writer.lockAhead(rows, true);
+        if (rows.length > 1 && (await writer.lockAhead(rows, true))) {
+          for (const found of rows) writer.replace(found, null);
+          await inTurn(rows.length, (at) => report(matches[at]!));
+          continue;
+        }
         for (const [at, found] of rows.entries()) {
           let frame: Frame | null = matches[at]!;
           const applies = async (version: StoredRow) => (frame = await target.recheck(matches[at]!, version)) !== null;

@@ -12,7 +12,7 @@ import { refuseOtherFields } from "../syntax.ts";
 import { alwaysGenerated, assignTo, bindDefault, targetColumn } from "./assignments.ts";
 import { bindOnConflict } from "./on-conflict.ts";
 import { BULK_ROWS_MIN } from "./row-writer.ts";
-import { bindReturning, bindWritten, writeStatement } from "./statement.ts";
+import { after, bindReturning, bindWritten, inTurn, writeStatement } from "./statement.ts";
 
 /** A row that is still to be computed: an expression for each column of the table. */
 type Pending = { readonly expressions: readonly Expression[]; readonly frame: Frame };
@@ -39,8 +39,15 @@ export function planInsert(node: InsertStmt, parent: Scope): Statement {
       const computed: Row[] = [];
       // Computed row by row, a small batch that fails uses up no more sequence values than in Postgres.
       if (batch.length >= BULK_ROWS_MIN) {
-        for (const { expressions, frame } of batch) computed.push(await evaluateAll(expressions, frame));
-        await writer.claimAhead(computed);
+        const keep = (row: Row): number => computed.push(row);
+        await inTurn(batch.length, (at) => after(evaluateAll(batch[at]!.expressions, batch[at]!.frame), keep));
+        const insert = await writer.claimAhead(computed);
+        if (insert !== null) {
+          await inTurn(batch.length, (at) =>
+            after(checkRow(execution, bound, computed[at]!), () => report({ execution, outer, records: [insert(at)] })),
+          );
+          continue;
+        }
       }
       for (const [at, { expressions, frame }] of batch.entries()) {
         const row = computed[at] ?? (await evaluateAll(expressions, frame));

@@ -31,6 +31,7 @@ export type Holder = Pick<Locked, "isChanged" | "isWrittenByStatement"> & {
   readonly found: StoredRow;
 };
 
+type Test = (locked: Locked, at: number) => boolean;
 /** A row's key, and its entry in each index. */
 type Placement = { readonly key: Bytes; readonly entries: readonly (Entry | null)[] };
 
@@ -57,18 +58,44 @@ export class RowWriter {
     this.#seesStatement = seesStatement;
   }
 
-  /** Saves a request for each row if none is locked. A deletion is `isExclusive`; an update that changes no key is not. */
-  async lockAhead(rows: readonly StoredRow[], isExclusive: boolean): Promise<void> {
+  /**
+   * Saves a request for each row if none is locked. A deletion is `isExclusive`; an update that changes no key is not.
+   * Resolves with true if `replace` can write them: they are distinct and unchanged, and none may claim a unique key.
+   */
+  lockAhead(rows: readonly StoredRow[], isExclusive: boolean, mayClaim: boolean = false): Promise<boolean> {
     const keys = rows.map(({ key }) => key);
-    await this.#takeAhead(keys, isExclusive ? EXCLUSIVE : NO_KEY, () => true);
+    const isUnchanged = ({ isChanged, isWrittenByStatement, value }: Locked, at: number): boolean =>
+      !mayClaim && !isChanged && !isWrittenByStatement && value === rows[at]!.stored;
+    return this.#takeAhead(keys, isExclusive ? EXCLUSIVE : NO_KEY, () => true, isUnchanged);
   }
 
-  /** Saves a request for each row that is to be inserted, if all their unique keys are free. */
-  async claimAhead(rows: readonly Row[]): Promise<void> {
-    const unique = this.#bound.indexes.filter(({ index }) => index.isUnique);
-    const entries = rows.flatMap((row) => unique.map((bound) => entryOf(this.#execution, bound, row, "")));
-    const keys = entries.flatMap((entry) => (entry?.isUnique ? entry.key : []));
-    await this.#takeAhead(keys, EXCLUSIVE, ({ value }) => value === null);
+  /** Updates or (null) deletes a row for which `lockAhead` has resolved with true. */
+  replace(found: StoredRow, row: Row | null): StoredRow | null {
+    const { key, stored, row: old } = found;
+    const keepsEntry = ({ index, predicate }: BoundIndex): boolean =>
+      predicate === null && index.columns.every((at) => at >= 0 && old[at] === row![at]);
+    const written = row && this.#encode(key, row, rowIdOf(stored), hasMoved(stored));
+    if (row !== null && this.#bound.indexes.every(keepsEntry)) this.#write(found, null, written, null);
+    else this.#write(found, this.#place(old, key), written, row && this.#place(row, key));
+    return written;
+  }
+
+  /**
+   * Saves a request for each row that is to be inserted, if all their unique keys are free. If they are distinct too,
+   * it resolves with a function that inserts the row at a position without waiting.
+   */
+  async claimAhead(rows: readonly Row[]): Promise<((at: number) => StoredRow) | null> {
+    const ids = rows.map(() => this.#execution.tables.database.newRowId());
+    const placements = rows.map((row, at) => this.#place(row, this.#bound.table.prefix + HIDDEN + ids[at]));
+    const keys: Bytes[] = [];
+    for (const { entries } of placements) for (const entry of entries) if (entry?.isUnique) keys.push(entry.key);
+    const isFresh = ({ isChanged }: Locked): boolean => !isChanged || !keepsSnapshot(this.#execution);
+    if (!(await this.#takeAhead(keys, EXCLUSIVE, ({ value }) => value === null, isFresh))) return null;
+    return (at) => {
+      const written = this.#encode(placements[at]!.key, rows[at]!, ids[at]!, false);
+      this.#write(null, null, written, placements[at]!);
+      return written;
+    };
   }
 
   /** The row has passed `checkRow`. Returns null, with no effect, if its key in one of `arbiters` is taken. */
@@ -147,11 +174,14 @@ export class RowWriter {
     return found !== null && entryOf(this.#execution, bound, found.row, "")?.key === key ? found : null;
   }
 
-  async #takeAhead(keys: readonly Bytes[], lock: RowLock, isWanted: (locked: Locked) => boolean): Promise<void> {
-    const distinct = [...new Set(keys)];
+  /** Resolves with whether all keys are distinct, locked and `isReady`. Otherwise any locks are kept for `#useAhead`. */
+  async #takeAhead(keys: readonly Bytes[], lock: RowLock, isWanted: Test, isReady: Test): Promise<boolean> {
+    const distinct = keys.every((key, at) => at === 0 || keys[at - 1]! < key) ? keys : [...new Set(keys)];
     this.#ahead.clear();
-    const all = distinct.length > 1 ? await lockAtOnce(this.#execution, distinct, lock, isWanted) : null;
-    for (const [at, locked] of (all ?? []).entries()) this.#ahead.set(distinct[at]!, locked);
+    const all = (distinct.length > 1 && (await lockAtOnce(this.#execution, distinct, lock, isWanted))) || [];
+    if (all.length === keys.length && all.every(isReady)) return true;
+    for (const [at, locked] of all.entries()) this.#ahead.set(distinct[at]!, locked);
+    return false;
   }
 
   #useAhead(key: Bytes): Locked | undefined {
@@ -170,7 +200,7 @@ export class RowWriter {
     const { table, indexes } = this.#bound;
     let key = ownKey;
     const entries = indexes.map((bound) => {
-      const entry = entryOf(this.#execution, bound, row, key.slice(table.prefix.length));
+      const entry = entryOf(this.#execution, bound, row, bound.index.isClustered ? "" : key.slice(table.prefix.length));
       if (bound.index.isClustered) key = entry!.key;
       return entry;
     });

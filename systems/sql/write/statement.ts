@@ -13,7 +13,11 @@ import { enforceForeignKeys } from "./foreign-keys.ts";
 import { type Change, RowWriter } from "./row-writer.ts";
 
 /** Writes the rows, and reports each with a frame for RETURNING. */
-export type Body = (execution: Execution, writer: RowWriter, report: (frame: Frame) => Promise<void>) => Promise<void>;
+export type Body = (
+  execution: Execution,
+  writer: RowWriter,
+  report: (frame: Frame) => Promise<void> | undefined,
+) => Promise<void>;
 
 export type Returning = ReturnType<typeof bindTargets> | null;
 
@@ -56,13 +60,16 @@ export function writeStatement(
       let count = 0;
       /** Of the rows that have been returned; null before the statement has run. */
       let sent: number | null = null;
-      const report = async (frame: Frame): Promise<void> => {
-        count += 1;
-        if (returning === null) return;
-        if (execution.onAccess) reportRead(frame, scope, returning.expressions);
-        const row = await evaluateAll(returning.expressions, frame);
+      const keep = (row: Row): undefined => {
         execution.charge(sizeOfRow(row));
         rows.push(row);
+      };
+      const report = (frame: Frame): Promise<void> | undefined => {
+        count += 1;
+        if (returning === null) return undefined;
+        if (execution.onAccess) reportRead(frame, scope, returning.expressions);
+        const row = evaluateAll(returning.expressions, frame);
+        return row instanceof Promise ? row.then(keep) : keep(row);
       };
       return {
         async next() {
@@ -84,4 +91,17 @@ export function writeStatement(
       };
     },
   };
+}
+
+/** Calls `step` for each position in turn. It waits only where a step returns a promise. */
+export async function inTurn(count: number, step: (at: number) => unknown): Promise<void> {
+  for (let at = 0; at < count; at++) {
+    const result = step(at);
+    if (result instanceof Promise) await result;
+  }
+}
+
+/** `then` for a value that is usually no promise. */
+export function after<T>(value: T | Promise<T>, next: (value: T) => unknown): unknown {
+  return value instanceof Promise ? value.then(next) : next(value);
 }

@@ -1,0 +1,144 @@
+/**
+ * A commit in one phase that is too large for one command, in an embedded store. It needs no intents: the leaseholder
+ * latches the keys, stores a record of their spans, writes the versions part by part, and commits by removing the
+ * record. A tenure that finds the record drops those versions before it serves their keys.
+ */
+import type { Bytes } from "../kit/byte-string.ts";
+import { hasRoom, RESERVE_BYTES } from "../kit/files.ts";
+import type { Timestamp } from "../kit/hybrid-clock.ts";
+import { ignoreExpected, RetryError } from "../ranges/errors.ts";
+import { covers, type Span, spanOf } from "../ranges/keys.ts";
+import { PARTS_KEY } from "./commands.ts";
+import { AmbiguousCommitError } from "./errors.ts";
+import { writeChecked } from "./invariants.ts";
+import type { Leaseholder } from "./leaseholder.ts";
+import type { GuardedWrite, Response } from "./protocol.ts";
+import { bytesOfValues, type TransactionRecord } from "./rows.ts";
+import { place } from "./serve-writes.ts";
+import { TimestampCache } from "./timestamp-cache.ts";
+import { ALL_KEYS, sizeOfWrite } from "./write-buffer.ts";
+
+export type PartedCommit = {
+  readonly txn: Bytes;
+  /** Ascending. */
+  readonly parts: readonly (readonly GuardedWrite[])[];
+  /** Rejects unless the transaction's other locks hold at the timestamp. */
+  verify(timestamp: Timestamp): Promise<void> | undefined;
+};
+
+const SPANS_MAX = 32;
+/** One step of an undo looks at this much. */
+const UNDO_BYTES_MAX = 262_144;
+const RETRY_US = 10_000;
+/** Raft's log, the engine's log and a table may each have a copy of the writes. */
+const COPIES = 3;
+
+/** Resolves with the timestamp, or with null if the commit has no effect and must take two phases. */
+export async function commitInParts(holder: Leaseholder, commit: PartedCommit): Promise<Timestamp | null> {
+  const { tenure, locks } = holder;
+  const { txn, parts } = commit;
+  let bytes = 0;
+  for (const writes of parts) for (const write of writes) bytes += sizeOfWrite(write);
+  // On a full disk, the latches would block readers for as long as the commit waits.
+  if (!covers(tenure.bounds, ALL_KEYS) || !hasRoom(tenure.host.disk, RESERVE_BYTES + COPIES * bytes)) return null;
+  const keys = edgesOf(parts);
+  const run = async (): Promise<Timestamp | null> => {
+    for (const writes of parts) {
+      locks.noteWrites(txn, writes);
+      await tenure.host.timers.sleep(0);
+    }
+    const timestamp = tenure.clock.now();
+    await commit.verify(timestamp);
+    // It never expires, so the sweeper leaves it alone.
+    const expires = Number.MAX_SAFE_INTEGER;
+    const owner = { id: txn, priority: timestamp, anchor: PARTS_KEY, expires, isPushable: false };
+    return writeParts(holder, parts, { owner, status: "pending", timestamp, expires, keys });
+  };
+  return (await tenure.hold!([spanOf(PARTS_KEY), ...spansOf(keys)], run).catch(ignoreExpected)) ?? null;
+}
+
+/** Must be called at the start of a tenure. */
+export function recoverParts(holder: Leaseholder): void {
+  const { tenure } = holder;
+  const record = covers(tenure.bounds, ALL_KEYS) ? tenure.rows.get(PARTS_KEY)?.record : null;
+  if (!record) return;
+  tenure.host.mark("txn.parts-recovered");
+  void tenure.hold!([spanOf(PARTS_KEY), ...spansOf(record.keys)], () => undo(holder, record)).catch(ignoreExpected);
+}
+
+async function writeParts(
+  holder: Leaseholder,
+  parts: PartedCommit["parts"],
+  record: TransactionRecord,
+): Promise<Timestamp | null> {
+  const { timestamp } = record;
+  const txn = record.owner.id;
+  // The timestamp is above all earlier reads, and the latches keep out later ones.
+  const unread = { ...holder, cache: new TimestampCache(0, 1) };
+  await write(holder, () => ({ command: { kind: "parts", record } }));
+  for (const writes of parts) {
+    const command = { kind: "one-phase", txn, timestamp, writes } as const;
+    const { kind } = await write(holder, (rows) =>
+      place(unread, rows, command) === timestamp ? { command } : { response: { kind: "declined" } },
+    );
+    if (kind === "declined") return undo(holder, record).then(() => null);
+    holder.tenure.host.mark("txn.part-written");
+  }
+  const ended = await write(holder, () => ({ command: { kind: "parts", record: null } })).catch(ignoreExpected);
+  if (ended === undefined) throw new AmbiguousCommitError();
+  return timestamp;
+}
+
+async function undo(holder: Leaseholder, record: TransactionRecord): Promise<void> {
+  for (const span of spansOf(record.keys)) {
+    for (let next: Bytes | null = span.start; next !== null; ) {
+      const rest: Span = { start: next, end: span.end };
+      await write(holder, (rows) => {
+        const keys: Bytes[] = [];
+        let bytes = 0;
+        next = null;
+        rows.scan(rest, (key, row) => {
+          if (bytes >= UNDO_BYTES_MAX) next = key;
+          else if (row.history?.timestamp === record.timestamp) keys.push(key);
+          bytes += key.length + bytesOfValues(row);
+          return next === null;
+        });
+        return { command: { kind: "undo", keys } };
+      });
+    }
+  }
+  await write(holder, () => ({ command: { kind: "parts", record: null } }));
+}
+
+/** Gives up only when the tenure ends, since the latches must outlast the record. */
+async function write(holder: Leaseholder, build: Parameters<typeof writeChecked>[2]): Promise<Response> {
+  for (const { tenure } = holder; tenure.isOpen(); await tenure.host.timers.sleep(RETRY_US)) {
+    const response = await writeChecked(holder, [], build).catch(ignoreExpected);
+    if (response !== undefined) return response;
+  }
+  throw new RetryError("The tenure has ended.");
+}
+
+/** The first and last key of each span. Spans end where neighbouring keys differ earliest, as between two tables. */
+function edgesOf(parts: PartedCommit["parts"]): Bytes[] {
+  const first = parts[0]![0]!.key;
+  let gaps: { readonly shared: number; readonly keys: readonly Bytes[] }[] = [];
+  let sharedMax = Infinity;
+  let last = first;
+  for (const writes of parts) {
+    for (const { key } of writes) {
+      let shared = 0;
+      while (shared < sharedMax && shared < last.length && key.charCodeAt(shared) === last.charCodeAt(shared)) shared++;
+      if (shared < sharedMax && key !== first && gaps.push({ shared, keys: [last, key] }) === SPANS_MAX) {
+        sharedMax = Math.max(...gaps.map((gap) => gap.shared));
+        gaps = gaps.filter((gap) => gap.shared < sharedMax);
+      }
+      last = key;
+    }
+  }
+  return [first, ...gaps.flatMap(({ keys }) => keys), last];
+}
+
+function spansOf(edges: readonly Bytes[]): Span[] {
+  return edges.flatMap((start, at) => (at % 2 === 0 ? { start, end: `${edges[at + 1]}\0` } : []));
+}
