@@ -10,7 +10,7 @@ import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";
 import { readFlows } from "../../services/flows/file.ts";
 import { existingFile, projectOf } from "../../services/project/project.ts";
 import { oneScenario, timed } from "../input.ts";
-import { type FlowsReport, flowsLines } from "../report/flows.ts";
+import { type FlowsReport, flowsLines } from "../try/flows-report.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { type Looks, makeTerminal, printData } from "../terminal.ts";
 import { EngineChoice } from "../try/engine.ts";

@@ -39,7 +39,7 @@ export function comparisonAfter(event: Event, context: Context): Comparison {
     isIgnored: (collection, field) => {
       const place = placeOf(collection.name, field);
       if (ignore.includes(place)) return true;
-      // SMTP has no transactions and no idempotency keys, so a fault can always lose or repeat a mail.
+      // Mail has no transactions and no idempotency keys, so a fault can always lose or repeat a mail.
       if (collection.isMail && (event === "a fault" || event === "an outage") && !isStrict(collection, null)) {
         onLeftOut(`${collection.name} (after a fault)`);
         return true;

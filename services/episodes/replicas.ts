@@ -115,14 +115,13 @@ async function repeatOnReplicas(context: Context): Promise<void> {
   });
   const mismatch = await bench.mismatchOf(execution, [{ ...bench.once, label: "on one replica" }], comparison);
   // A poller may take the next piece of a long queue, and leaves a mark on it.
-  const isRepeated = mismatch?.references[0]!.difference.extra.every(({ isAdded }) => isAdded) === true;
-  if (!isRepeated) return;
+  if (mismatch === null || mismatch.references[0]!.difference.extra.some(({ isAdded }) => !isAdded)) return;
   context.onFinding({
     check: "as-if-serial",
     cause: `${route} runs on every replica`,
-    title: `${route} runs on every replica: a repeated effect in ${placesOf(mismatch!)}`,
+    title: `${route} runs on every replica: a repeated effect in ${placesOf(mismatch)}`,
     remedy: "record each period under a unique constraint, and skip the run if it is there already.",
-    ...evidenceOf(execution, mismatch!),
+    ...evidenceOf(execution, mismatch),
   });
 }
 

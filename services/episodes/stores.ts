@@ -5,7 +5,7 @@ import { SERVERS } from "../../servers/kinds.ts";
 import { isServer } from "../definition.ts";
 import type { Layout } from "../layout.ts";
 import { type FileContext, FileStore } from "./file-store.ts";
-import { SMTP_COMPARE } from "../../servers/smtp/server.ts";
+import { comparesMail } from "../flows/mail.ts";
 import type { Supervisor } from "../simulated/supervisor.ts";
 import { OutsideStore } from "../outside/store.ts";
 import { EmbeddedStore } from "../../servers/embedded.ts";
@@ -27,7 +27,7 @@ export function storesOf(
         withUniqueNames(new EmbeddedStore(context, filesOf(name), suffix), name, owners),
       ];
     if (node === layout.outside) return [new OutsideStore(outside!)];
-    if (definition.argv?.includes(SMTP_COMPARE)) return [withUniqueNames(outbox.storeOf(name), name, owners)];
+    if (comparesMail(definition)) return [withUniqueNames(outbox.storeOf(name), name, owners)];
     const { store } = SERVERS[definition.server];
     if (store !== undefined) return [withUniqueNames(store(context, layout.server(name)), name, owners)];
     context.onGap(`the data in ${name} (${definition.server}) is neither compared nor restored`);

@@ -1,7 +1,9 @@
 /** The mails and outside calls of a run, and the values in them to which steps refer (docs/services/mail-webhooks.md). */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Row } from "../../checkers/states/state.ts";
+import type { ServerOptions } from "../../servers/kind.ts";
 import type { Mail } from "../../servers/smtp/message.ts";
+import { SMTP_COMPARE } from "../../servers/smtp/server.ts";
 import type { Store } from "../../servers/store.ts";
 import type { OutsideCall } from "../outside/call.ts";
 import { decoded } from "./flow.ts";
@@ -48,6 +50,11 @@ export class Outbox {
       restore: async ({ state }) => void this.#rows.set(name, state[0]!.rows),
     };
   }
+}
+
+/** Whether episodes compare the mail that this server receives. */
+export function comparesMail({ argv = [] }: ServerOptions): boolean {
+  return argv.includes(SMTP_COMPARE);
 }
 
 export function valuesOfMail(mail: Mail): MailValues {

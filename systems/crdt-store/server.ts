@@ -8,7 +8,7 @@
 import { type Clock, CrdtError, type UpdateId } from "../crdt/index.ts";
 import { countsOf } from "../crdt/replication/observation.ts";
 import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
-import { type Backend, type PreparedUpdate, type Outcomes, type ReplicationOptions } from "./backend.ts";
+import type { Backend, PreparedUpdate, Outcomes, ReplicationOptions } from "./backend.ts";
 import { openLarge } from "../kit/large-datagrams.ts";
 import type { StoreCall } from "./kind.ts";
 import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type StoreRequest } from "./protocol.ts";

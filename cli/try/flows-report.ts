@@ -2,9 +2,9 @@
 import type { Account } from "../../campaign/account.ts";
 import { linesOf } from "../../services/episodes/evidence.ts";
 import type { StepReport } from "../../services/episodes/walk.ts";
-import { accountLines } from "./account.ts";
-import type { Terminal } from "./reporters.ts";
-import { counted } from "./style.ts";
+import { accountLines } from "../report/account.ts";
+import type { Terminal } from "../report/reporters.ts";
+import { counted } from "../report/style.ts";
 
 export type FlowsReport = {
   readonly format: 1;
