@@ -106,23 +106,6 @@ it("what was finished does not change when more is written, whether the buffer w
   }
 });
 
-it("keeps the bytes of writers apart that grow, finish and continue in turns", () => {
-  fc.assert(
-    fc.property(fc.array(fc.tuple(fc.nat(2), fc.nat(200), fc.nat(3), fc.boolean())), (steps) => {
-      const writers = [0, 1, 2].map(() => ({ writer: new ByteWriter(), model: "" }));
-      const results: [Uint8Array, string][] = [];
-      for (const [index, count, value, isFinishing] of steps) {
-        const one = writers[index]!;
-        if (value === 0) one.writer.skip(count);
-        else one.writer.raw(new Uint8Array(count).fill(value));
-        one.model += String(value).repeat(count);
-        if (isFinishing) results.push([one.writer.finish(), one.model]);
-      }
-      for (const [bytes, model] of results) expect(bytes.join("")).toBe(model);
-    }),
-  );
-});
-
 it("orders texts by code point after a common prefix of any length", () => {
   for (const length of [0, 32, 33, 100]) {
     const texts = ["", "a", "ab", "é", "\uffff", "😀"].map((end) => "k".repeat(length) + end);

@@ -18,18 +18,12 @@ const LENGTH_FIRST = 64;
 const VARINT_BYTES_MAX = 8;
 const U32_RADIX = 4_294_967_296;
 const U48_MAX = 281_474_976_710_655;
-const SPARE_BYTES_MAX = 65_536;
-
-/** The zeroed buffer of a finished writer, for the next one that grows. A new one costs more than most encodings. */
-let spare: Uint8Array | null = null;
 
 /** An argument list for each short length. `byteStringOf` overwrites one before each use, so they carry no state. */
 const CODES: readonly number[][] = Array.from({ length: 129 }, (_, length) => Array.from({ length }, () => 0));
 
 export class ByteWriter {
   #bytes: Uint8Array;
-  /** Until then, the buffer may be the caller's. */
-  #hasGrown = false;
   /** Made by the first float: most encodings hold none. */
   #view: DataView | null = null;
   #length = 0;
@@ -159,13 +153,7 @@ export class ByteWriter {
   /** What was written. Later writes do not change it. */
   finish(): Uint8Array {
     // A full buffer is never written again: whatever follows needs a larger one.
-    if (this.#length === this.#bytes.length) return this.#bytes;
-    const written = this.#bytes.slice(0, this.#length);
-    if (this.#hasGrown && this.#bytes.length <= SPARE_BYTES_MAX) {
-      spare = this.#bytes.fill(0, 0, this.#length);
-      this.#bytes = written;
-    }
-    return written;
+    return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.slice(0, this.#length);
   }
 
   #text(value: string, size: number): void {
@@ -186,10 +174,7 @@ export class ByteWriter {
   }
 
   #grow(needed: number): void {
-    const length = Math.max(needed, this.#bytes.length * 2);
-    const grown = spare !== null && spare.length >= length ? spare : new Uint8Array(length);
-    if (grown === spare) spare = null;
-    this.#hasGrown = true;
+    const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
     grown.set(this.#bytes);
     this.#bytes = grown;
     this.#view = null;

@@ -14,8 +14,6 @@ const LONG_TEXT = 200;
 const ASCII = /^[^\u0080-\uffff]*$/;
 const ASCII_ENCODER = new TextEncoder();
 const SURROGATE = /[\ud800-\udfff]/;
-/** Short texts that were read last, by a hash. Names recur, and a known string is faster to compare and to look up. */
-const RECENT: string[] = new Array<string>(1_024).fill("");
 
 /** Compares strings by code point, which is the order of their UTF-8 bytes. Encodings and tie-breaks use this order. */
 export function compareText(a: string, b: string): number {
@@ -117,19 +115,6 @@ export function readText(bytes: Uint8Array, start: number, end: number, what: st
 export function readAscii(bytes: Uint8Array, start: number, end: number): string | null {
   for (let i = start; i < end; i++) if (bytes[i]! >= 0x80) return null;
   if (end - start > SHORT_TEXT) return ASCII_DECODER.decode(bytes.subarray(start, end));
-  let slot = 0;
-  for (let i = start; i < end; i++) slot = (slot * 37 + bytes[i]!) & (RECENT.length - 1);
-  if (!spells(bytes, start, end, RECENT[slot]!)) RECENT[slot] = readShortAscii(bytes, start, end);
-  return RECENT[slot]!;
-}
-
-function spells(bytes: Uint8Array, start: number, end: number, text: string): boolean {
-  if (text.length !== end - start) return false;
-  for (let i = start; i < end; i++) if (bytes[i] !== text.charCodeAt(i - start)) return false;
-  return true;
-}
-
-function readShortAscii(bytes: Uint8Array, start: number, end: number): string {
   let text = "";
   let i = start;
   for (; i + 4 <= end; i += 4) text += String.fromCharCode(bytes[i]!, bytes[i + 1]!, bytes[i + 2]!, bytes[i + 3]!);
