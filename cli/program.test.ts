@@ -20,7 +20,7 @@ test("the help lists every command once, in groups, within 80 columns", async ()
   const listed = [...help.matchAll(/^ {2}seedbed (\S+)/gm)].map(([, name]) => name);
   expect(listed).toEqual(DEFINITIONS.map(({ name }) => name));
   expect(help).toMatch(
-    /\nGet started:\n {2}seedbed start .*\n {2}seedbed try .*\n {2}seedbed record .*\n {2}seedbed init .*\n {2}seedbed lesson .*\n\n/,
+    /\nGet started:\n {2}seedbed start .*\n {2}seedbed try .*\n {2}seedbed flows .*\n {2}seedbed record .*\n {2}seedbed init .*\n {2}seedbed lesson .*\n\n/,
   );
   expect(help.split("\n").filter((line) => line.length > 80)).toEqual([]);
   expect(await printed("--no-color", "-h")).toBe(help);

@@ -148,3 +148,9 @@ export function scenarioFor(scenario: Scenario, seed: string): Scenario {
 export function episodeRunsOf({ episodes }: Scenario, isExhaustive: boolean): EpisodeRuns | undefined {
   return isExhaustive ? episodes?.exhaustive?.() : episodes;
 }
+
+export type FlowRuns = {
+  readonly file: string;
+  readonly names: readonly string[];
+  readonly scenarioOf: (names: readonly string[]) => Scenario;
+};

@@ -15,7 +15,7 @@ import type { Host, Program } from "../sim/host.ts";
 import type { NetworkOptions } from "../sim/net/network.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
-import type { EpisodeReport, EpisodeRuns, KnownRoutes } from "./episodes.ts";
+import type { EpisodeReport, EpisodeRuns, FlowRuns, KnownRoutes } from "./episodes.ts";
 import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./scenario-schema.ts";
 import type { Sentences } from "./sentences.ts";
@@ -264,11 +264,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   /** Set by `application`: what the account of coverage lists. */
   readonly routes?: KnownRoutes;
   /** Set by `application`: its flows, and the run in which `seedbed flows` sends some of them. */
-  readonly flows?: {
-    readonly file: string;
-    readonly names: readonly string[];
-    readonly scenarioOf: (names: readonly string[]) => Scenario;
-  };
+  readonly flows?: FlowRuns;
   readonly floors?: Floors;
   readonly limits?: Partial<Limits>;
   /** Options of the simulated network and disks; default: latency from the setting latencyUs. */
