@@ -6,7 +6,7 @@
  * operation has no output, so any outcome is legal for it: a model returns the states of all outcomes.
  *
  * The traits at the end are promises that let a search skip work; a model that makes none is still checked
- * correctly. model-traits.test.ts tests the promises of every model here.
+ * correctly. model-traits.long.test.ts tests the promises of every model here.
  */
 import type { Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
