@@ -61,18 +61,14 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["sql-bulk", () => benchSqlBulk(values.against)],
   ["sql-size", benchSqlSize],
 ];
+const COMPARING: readonly string[] = ["campaign", "kv", "sql-bulk"];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
 if (unknown.length > 0) {
   process.stderr.write(`bench: no part ${unknown.join(", ")} (parts are ${PARTS.map(([name]) => name).join(", ")})\n`);
   process.exitCode = 64;
-} else if (values.against !== undefined && !["campaign", "kv", "sql-bulk"].includes(wanted.join())) {
-  process.stderr.write(
-    "bench: --against needs one part, campaign, kv or sql-bulk: npm run bench -- kv --against <checkout>\n",
-  );
-  process.exitCode = 64;
-} else if (values.against !== undefined && values.write) {
-  process.stderr.write("bench: --write records the figures of this checkout alone, so it excludes --against\n");
+} else if (values.against !== undefined && !wanted.some((name) => COMPARING.includes(name))) {
+  process.stderr.write(`bench: --against needs one of the parts ${COMPARING.join(", ")}\n`);
   process.exitCode = 64;
 } else {
   process.stdout.write(`${machineName()}\n`);
@@ -85,7 +81,7 @@ if (unknown.length > 0) {
       process.exitCode = 64;
     });
     const figures = headlines.splice(0);
-    if (values.write) writeTable(name, figures);
+    if (values.write) writeTable(name, figures, COMPARING.includes(name) ? values.against : undefined);
   }
 }
 
