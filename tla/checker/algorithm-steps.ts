@@ -84,7 +84,7 @@ function actorOf({ label, procedure }: Pick<StepOrigin, "label" | "procedure">):
 }
 
 /** The result, or the message of the evaluation error. */
-function attempt<T>(evaluate: () => T): T | string {
+export function attempt<T>(evaluate: () => T): T | string {
   try {
     return evaluate();
   } catch (error) {

@@ -6,6 +6,7 @@
 import { describeError, type Span, type TlaError } from "../errors.ts";
 import type { Surroundings } from "../eval/machine.ts";
 import { createModel, type Model, type ModelSource } from "../eval/model.ts";
+import { idleProcesses } from "./algorithm-processes.ts";
 import { type Checks, createChecks, demandBehaviour, failedAssumption, inState, NOWHERE } from "./checks.ts";
 import { type Counterexample, counterexampleOf, counterexampleOfLasso } from "./counterexample.ts";
 import {
@@ -112,6 +113,8 @@ export function checkSpecification(options: CheckOptions): CheckResult {
     ...exploration.violations.map((violation) => describeViolation(exploration, violation)),
     ...extra,
   ];
+  const idle = idleProcesses(model);
+  notChecked.push(...idle.notChecked);
   return {
     spec: options.spec,
     config: options.configName ?? `${options.spec}.cfg`,
@@ -120,7 +123,7 @@ export function checkSpecification(options: CheckOptions): CheckResult {
     total: exploration.total,
     depth: exploration.depth,
     notChecked,
-    warnings: [...model.warnings, ...viewWarnings(model)],
+    warnings: [...model.warnings, ...viewWarnings(model), ...idle.warnings],
     stopped: exploration.stopped,
     violations,
     coverage: coverageOf(exploration),

@@ -85,6 +85,7 @@ function internStrings({ u }: Machine, config: Config, library: Library): void {
 
 function configure(config: Config, library: Library, scope: Scope, m: Machine): string[] {
   const warnings = translationWarnings(library.algorithms.map(({ status }) => status));
+  warnings.push(...library.algorithms.flatMap(({ warning }) => warning ?? []));
   for (const setting of config.constants) {
     const targets = findTargets(library, scope, setting.name, setting.inModule);
     if (targets.length === 0) {

@@ -7,6 +7,8 @@ export type Range = { readonly start: number; readonly end: number };
 export type Layout = {
   /** From `--algorithm` to the end of its comment. */
   readonly algorithm: Range;
+  /** The offset of a second algorithm, which is ignored, as by the official translator. */
+  readonly second: number | undefined;
   /** The comments BEGIN TRANSLATION and END TRANSLATION. */
   readonly begin: Range | undefined;
   readonly end: Range | undefined;
@@ -23,18 +25,24 @@ const START = new RegExp(
 export function locate(text: string): Layout | undefined {
   if (!new RegExp(KEYWORD).test(text)) return undefined;
   const comments = [...commentsOf(text)];
-  const [begin, end] = ["BEGIN", "END"].map((word) => {
-    const marker = new RegExp(String.raw`^[\\(][* \t]+${word} +TRANSLATION`);
-    return comments.find((comment) => marker.test(text.slice(comment.start, comment.end)));
-  });
+  const [begin, end] = ["BEGIN", "END"].map((word) => findMarker(text, comments, word));
   const places = comments.filter(({ start }) => text[start] === "(");
   // With markers, the algorithm may also be outside the module.
   if (begin !== undefined) places.push({ start: 0, end: text.length });
-  for (const place of places) {
+  const [algorithm, ...others] = places.flatMap((place) => {
     const at = text.slice(place.start, place.end).search(START);
-    if (at >= 0) return { algorithm: { start: place.start + at, end: place.end }, begin, end };
-  }
-  return undefined;
+    return at < 0 ? [] : { start: place.start + at, end: place.end };
+  });
+  return algorithm && { algorithm, second: others.find(({ start }) => start > algorithm.start)?.start, begin, end };
+}
+
+export function hasTranslationMarker(text: string): boolean {
+  return text.includes("TRANSLATION") && findMarker(text, [...commentsOf(text)], "BEGIN") !== undefined;
+}
+
+function findMarker(text: string, comments: readonly Range[], word: string): Range | undefined {
+  const marker = new RegExp(String.raw`^[\\(][* \t]+${word} +TRANSLATION`);
+  return comments.find((comment) => marker.test(text.slice(comment.start, comment.end)));
 }
 
 /** The text between the markers; undefined if there are none. Throws TlaError if they are not a pair. */

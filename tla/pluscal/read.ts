@@ -9,7 +9,7 @@ import { type ParsedFile, parseFile, wordsOf } from "../syntax/parse-module.ts";
 import { namesOf } from "../syntax/walk.ts";
 import type { Algorithm } from "./ast.ts";
 import { correspondence, differences, normalForm } from "./compare.ts";
-import { type Layout, locate, translationRange } from "./locate.ts";
+import { hasTranslationMarker, type Layout, locate, translationRange } from "./locate.ts";
 import { rewrite } from "./nodes.ts";
 import { type Options, readOptions } from "./options.ts";
 import { parseAlgorithm } from "./parse.ts";
@@ -23,7 +23,11 @@ export type TranslationStatus = {
   readonly message: string;
 };
 /** `origins` is empty unless the module's actions are known to be those of the algorithm. */
-export type LoadedAlgorithm = { readonly status: TranslationStatus; readonly origins: readonly StepOrigin[] };
+export type LoadedAlgorithm = {
+  readonly status: TranslationStatus;
+  readonly origins: readonly StepOrigin[];
+  readonly warning?: string;
+};
 export type SourceFile = ParsedFile & { readonly algorithm?: LoadedAlgorithm };
 
 type EditableModule = { readonly name: string; units: readonly Unit[] };
@@ -46,11 +50,18 @@ export function readSource(source: string, name: string): SourceFile {
   const text = source.replace(/^\uFEFF/, "");
   const file = parseFile(text, name);
   const layout = locate(text);
-  if (layout === undefined) return file;
+  if (layout === undefined) {
+    if (!hasTranslationMarker(text)) return file;
+    const message = `the translation in module ${name} may be out of date: no comment starts with "(* --algorithm"`;
+    return { ...file, algorithm: loaded(file.modules[0]!, "undecided", message) };
+  }
   const place = spanAt(text, name, (layout.begin ?? layout.algorithm).start);
   const module: EditableModule = moduleAt(file.modules, place) ?? file.modules[0]!;
   try {
-    return { ...file, ...attach(text, layout, module) };
+    const attached = { ...file, ...attach(text, layout, module) };
+    if (layout.second === undefined) return attached;
+    const warning = `the PlusCal algorithm in line ${spanAt(text, name, layout.second).line} of module ${name} is ignored: only the first one in a file is translated`;
+    return { ...attached, algorithm: { ...attached.algorithm!, warning } };
   } catch (error) {
     const isUsable = module.units.some((unit) => unit.kind === "variables");
     if (!isUsable || !(error instanceof TlaError || isStackOverflow(error))) throw error;

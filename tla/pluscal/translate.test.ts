@@ -94,6 +94,23 @@ it("a brace too many does not hide a process", () => {
   expect(refusal(() => check(text))).toContain("another process follows");
 });
 
+it.each([
+  ["1..2", "skip", "unknown", ["process q of module M never starts as 2: process p has the same identifier"], []],
+  ["1..2", "while (TRUE) x := 1", "held", [], []],
+  ["1..0", "skip", "held", [], ["process p of module M never runs: its set of identifiers is empty"]],
+])("processes %s and 2 with the body %j: %s", (ids, body, verdict, notChecked, warnings) => {
+  const text = moduleWith(
+    raw`{ variable x = 0; process (p \in ${ids}) { a: ${body} } process (q = 2) { b: ${body} } }`,
+  );
+  for (const form of [text, translated(text)]) expect(check(form)).toMatchObject({ verdict, notChecked, warnings });
+});
+
+it("a second algorithm is reported as ignored", () => {
+  const text = moduleWith("{ { skip } }", "(* --algorithm B { { assert FALSE } } *)");
+  for (const form of [text, translated(text)])
+    expect(check(form).warnings).toEqual([expect.stringMatching(/algorithm in line \d+ of module M is ignored/)]);
+});
+
 const SEATS = moduleWith(
   raw`variable left = 1;
 fair process buyer \in {1, 2} begin
@@ -118,6 +135,7 @@ describe("a translation in the file", () => {
     ["stale", "fair ", "fair+ "],
     ["stale", "assert left >= 0;", ""],
     ["undecided", "fair ", ""],
+    ["undecided", "--algorithm", "-- algorithm"],
     ["undecided", "end process", ""],
   ])("is %s after %s becomes %j", (status, from, to) => {
     const edited = text.replace(from, to);
