@@ -15,10 +15,11 @@ import { type Entity, PERSON, Pool } from "./pool.ts";
 import { nameOf, type Route, resourceOf } from "./routes.ts";
 import { type Attempt, type Encoding, isAccepted, isDenied, search, type Target } from "./search.ts";
 import type { Sources } from "./sources.ts";
-import { isWrapperIn, knownValues, type Situation } from "./supply.ts";
+import { IDENTITY, identityHeaders, isWrapperIn, knownValues, type Situation } from "./supply.ts";
 import { enlarged, type Supply, valuesOf } from "./values.ts";
 import { distinct, plain, wordsOf } from "./words.ts";
 import { asOperation } from "./graphql.ts";
+import { Keys } from "./keys.ts";
 
 export type Visit = {
   /** The only account to use. Default: the main one, and the others if it is refused. */
@@ -30,6 +31,8 @@ export type Visit = {
   readonly owner?: string;
   /** Only paths that name this resource are tried. */
   readonly about?: Entity;
+  /** It should name another object of the same kind, such as a parent. */
+  readonly hasPeer?: boolean;
   /** It sends large amounts. */
   readonly isLarge?: boolean;
   /** The only value for a field of this name, if there is one. */
@@ -59,12 +62,14 @@ export class Explorer {
   readonly #tags: Map<string, number> = new Map();
   readonly #keyHeader: string | undefined;
   readonly #csrfHeader: string;
+  readonly #identities: readonly string[];
   #anonymousCsrf: string | undefined;
 
   constructor(call: Call, sources: Sources, schemes: readonly Scheme[]) {
-    this.journal = new Journal(call);
+    this.journal = new Journal(call, new Keys(sources));
     this.sources = sources;
     this.#schemes = schemes;
+    this.#identities = sources.headers(IDENTITY);
     this.#keyHeader = sources.headers(/^(?:x-)?idempotency-key$/)[0];
     this.#csrfHeader = sources.headers(/^(?:x-)?[cx]srf-token$/)[0] ?? "x-csrf-token";
   }
@@ -74,7 +79,8 @@ export class Explorer {
     const role = visit.role ?? roleOf(route);
     const account = visit.account === undefined ? (this.accounts[0] ?? null) : visit.account;
     const other = this.accounts.find((each) => each !== account) ?? null;
-    const situation = { route, role, account, other, pool: this.pool, secrets: this.#secrets, given: visit.given };
+    const { pool, sources, outsideIds } = this;
+    const situation = { ...visit, route, role, account, other, pool, sources, outsideIds, secrets: this.#secrets };
     const kind =
       role === "sign-up" || role === "login" || PERSON.test(resourceOf(route.path)) ? "user" : resourceOf(route.path);
     let tag = "";
@@ -226,6 +232,7 @@ export class Explorer {
     const csrf = route.method === "GET" ? undefined : (account?.tokens.csrf ?? this.#anonymousCsrf);
     const isKeyed = route.method === "POST" && this.#keyHeader !== undefined;
     const headers = {
+      ...identityHeaders(this.#identities, this.pool, account),
       ...(scheme === null ? {} : { [scheme[0]]: scheme[1] + token }),
       ...(csrf === undefined ? {} : { [csrf.includes("XSRF") ? "x-xsrf-token" : this.#csrfHeader]: csrf }),
       ...(isKeyed ? { [this.#keyHeader!]: `${name}-$id` } : {}),

@@ -2,8 +2,9 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Complaint } from "./complaints.ts";
 import type { Field, Hint } from "./hints.ts";
+import { withPairs } from "./lists.ts";
 import type { Reads } from "./reads.ts";
-import { isLimit, isReference, isVague, REFERRING, type Supply, valuesOf } from "./values.ts";
+import { isHarmless, isVague, REFERRING, type Supply, valuesOf } from "./values.ts";
 import { plain, wordsOf } from "./words.ts";
 
 /** `skipped` counts the values that have failed. A field without any value left is not sent. */
@@ -62,19 +63,34 @@ export class Guess {
     });
   }
 
-  /** The body with the optional references and limits that the service looked for, and a key in each free-form object. */
-  completed({ paths }: Reads): PlainJson {
-    const base = this.#slots;
-    this.#slots = new Map(base);
-    for (const path of paths.filter((each) => !this.has(each)))
-      if (isLimit(path.at(-1)!) || isReference(this.#valueOf({ path, hint: {}, skipped: 0 }) ?? null))
-        this.#put(path, {});
-    for (const slot of this.#sent())
-      if (JSON.stringify(this.#valueOf(slot)) === "{}" && !this.#hasChildren(slot))
-        this.#put([...slot.path, "key$id"], { choices: ["value"] });
-    const { body } = this;
-    this.#slots = base;
-    return body;
+  get paired(): PlainJson {
+    return withPairs(
+      this.body,
+      (path) => this.#slots.get(path.join("."))?.hint.choices ?? this.#supply.known(path).values,
+    );
+  }
+
+  /** The optional fields that the service looked for, other than made-up keys, and a key for each free-form object. */
+  absent({ paths }: Reads): Field[] {
+    const sent = new Set(this.#sent().map(({ path }) => path.join(".")));
+    const read = paths.filter((path) => !sent.has(path.join("."))).map((path) => ({ path, hint: {}, skipped: 0 }));
+    const hollow = this.#sent().filter(
+      (slot) => JSON.stringify(this.#valueOf(slot)) === "{}" && !this.#hasChildren(slot),
+    );
+    return [
+      ...read.filter((slot) => isHarmless(slot.path.at(-1)!, this.#valueOf(slot))),
+      ...hollow.map(({ path }) => ({ path: [...path, "key$id"], hint: { choices: ["value"] } })),
+    ];
+  }
+
+  /** Adds fields, even those that were given up. Returns the function that undoes this and all later changes. */
+  extend(fields: readonly Field[]): () => void {
+    const base = new Map(this.#slots);
+    for (const { path } of fields) this.#slots.delete(path.join("."));
+    this.add(fields);
+    return () => {
+      this.#slots = base;
+    };
   }
 
   has(path: readonly string[]): boolean {
@@ -157,6 +173,11 @@ export class Guess {
       suspects.filter(({ hint }) => hint.type === undefined).map((slot) => [{ ...slot, skipped: 0, hint: { type } }]);
     const changes = [
       suspects.filter(({ isRequired }) => !isRequired).map(omitted),
+      ...[...base.values()].flatMap((slot) =>
+        (this.#supply.known(slot.path).others ?? []).map((each) => [
+          { ...slot, skipped: 0, hint: { choices: [each] } },
+        ]),
+      ),
       ...typed("number"),
       ...moved(leaves, 1),
       ...leaves.filter(({ isRequired }) => !isRequired).map((slot) => [omitted(slot)]),

@@ -6,6 +6,7 @@ import type { Call, Outcome } from "./caller.ts";
 import type { Route } from "./routes.ts";
 import { type Attempt, isDenied, type Target } from "./search.ts";
 import { asRestOutcome } from "./graphql.ts";
+import type { Keys } from "./keys.ts";
 
 /** Sessions after the first are numbered from here, above the numbers that other parts of discovery use. */
 const LATER_SESSIONS = 2_000;
@@ -15,12 +16,14 @@ export class Journal {
   /** The first request of each route that ended a program. */
   readonly crashes: Map<Route, Attempt> = new Map();
   readonly #call: Call;
+  readonly #keys: Keys;
   #session: Session = new Session(1);
   #attempts = 0;
   /** A program has ended, and may have taken logins and resources with it. */
   #isStale = false;
 
-  constructor(call: Call) {
+  constructor(call: Call, keys: Keys) {
+    this.#keys = keys;
     this.#call = call;
   }
 
@@ -40,8 +43,12 @@ export class Journal {
     this.append({ ...step, name: `rival${this.steps.length}`, status: response.status }, response);
   }
 
-  async send(route: Route, step: Step, target: Target): Promise<Attempt> {
-    let outcome = await this.attempt(step);
+  async send(route: Route, given: Step, target: Target): Promise<Attempt> {
+    let { step, outcome } = await this.#keys.send(given, async (each) => {
+      const result = await this.attempt(each);
+      this.#isStale ||= result.isCrash;
+      return result;
+    });
     if (this.#isStale && (isDenied(outcome) || outcome.response.status === 404) && (await this.#recover()))
       outcome = await this.attempt(step);
     this.#isStale ||= outcome.isCrash;

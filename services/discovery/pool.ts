@@ -36,6 +36,10 @@ export class Pool {
     return this.#entities.length;
   }
 
+  get kinds(): string[] {
+    return distinct(this.#entities.flatMap(({ kinds }) => kinds));
+  }
+
   /** Returns what it has found, the main resource first. `word` is that of this flow, and marks its own rows in a list. */
   collect(step: string, kind: string, body: PlainJson, owner: string | null, word: string): Entity[] {
     const found: Entity[] = [];

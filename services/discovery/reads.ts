@@ -41,7 +41,7 @@ export async function watchingReads<T>(body: string | undefined, send: () => Pro
 
 function watched(value: unknown, path: readonly string[], reads: Reads): unknown {
   if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map((each, i) => watched(each, [...path, String(i)], reads));
+  if (Array.isArray(value)) return value.map((each, i) => (i === 0 ? watched(each, [...path, "0"], reads) : each));
   const seen = new Set<string>();
   const note = (key: string | symbol): void => {
     if (typeof key !== "string" || seen.has(key) || key in Object.prototype || INCIDENTAL.test(key)) return;

@@ -1,7 +1,8 @@
 /** Looks for a request that a route accepts: with which account, for which resource, and with which body. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Step } from "../flows/flow.ts";
-import type { Account, Scheme } from "./accounts.ts";
+import { jsonOrText } from "../flows/session.ts";
+import { type Account, leavesOf, type Scheme } from "./accounts.ts";
 import { type Outcome, textOf } from "./caller.ts";
 import { complaintsIn } from "./complaints.ts";
 import type { Guess } from "./guess.ts";
@@ -9,6 +10,7 @@ import type { Field } from "./hints.ts";
 import type { Role } from "./order.ts";
 import type { Filled } from "./pool.ts";
 import { REFERRING } from "./values.ts";
+import { distinct, plain } from "./words.ts";
 
 /** Who sends a request, and for what. `token` is a reference. */
 export type Target = {
@@ -47,6 +49,7 @@ const SILENCES_MAX = 3;
 const RENEWALS_MAX = 2;
 /** No other request would help: a table, a server or the handler is missing. */
 const HOPELESS = /ERROR (?:42P01|1146)|no such table|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|GuestError|not implemented/i;
+const TOO_FEW = /(?:least|than|>=) ?(?:2|two)\b/;
 const DENIAL =
   /unauthori[sz]ed|unauthenticated|not authenticated|no auth|authorization (?:token|header)|jwt (?:must|malformed)|no token|access denied|csrf/i;
 
@@ -102,13 +105,26 @@ class Search {
 
   /** Checks often depend on an optional field, such as a coupon or a limit. */
   async #completed(accepted: Attempt): Promise<Attempt> {
-    const { guess, role, renew, send } = this.#task;
-    const { reads } = accepted.outcome;
+    const { guess, role, renew } = this.#task;
     if (guess === null || this.#encoding !== "json" || !["create", "update", "action"].includes(role)) return accepted;
-    if (JSON.stringify(guess.completed(reads)) === JSON.stringify(guess.body)) return accepted;
-    renew();
-    const attempt = await send(accepted.target, guess.completed(reads), this.#encoding);
-    return isAccepted(attempt.outcome) ? attempt : accepted;
+    // A new object keeps the default of each flag. The search for states inverts it.
+    const shown = role === "create" ? leavesOf(jsonOrText(textOf(accepted.outcome.response))) : [];
+    const all = guess.absent(accepted.outcome.reads).map((field) => {
+      const value = shown.find(({ path }) => plain(path.at(-1) ?? "") === plain(field.path.at(-1)!))?.value;
+      return typeof value === "boolean" ? { ...field, hint: { choices: [value] } } : field;
+    });
+    let best = accepted;
+    for (const fields of all.length === 0 ? [] : distinct([all, ...all.map((each) => [each])])) {
+      if (this.#attempts >= ATTEMPTS_MAX || this.#silences >= SILENCES_MAX) break;
+      const undo = guess.extend(fields);
+      renew();
+      const isAll = fields.length === all.length;
+      const attempt = await (isAll ? this.#corrected(best.target) : this.#send(best.target));
+      if (!isAccepted(attempt.outcome)) undo();
+      else if (isAll) return attempt;
+      else best = attempt;
+    }
+    return best;
   }
 
   /** A denial rules out a way to log in. Any other failure shows that it works, and rules out the resource. */
@@ -237,11 +253,15 @@ class Search {
   }
 
   async #send(target: Target): Promise<Attempt> {
-    const attempt = await this.#task.send(
-      target,
-      this.#encoding === "text" ? "$id" : this.#task.guess?.body,
-      this.#encoding,
-    );
+    const { guess, send } = this.#task;
+    const body = this.#encoding === "text" ? "$id" : guess?.body;
+    // Two items come first, since a request may succeed only once.
+    const paired = this.#encoding === "text" ? body : guess?.paired;
+    let attempt = await send(target, paired, this.#encoding);
+    if (JSON.stringify(paired) !== JSON.stringify(body) && !isAccepted(attempt.outcome)) {
+      const single = await send(target, body, this.#encoding);
+      if (isAccepted(single.outcome) || !TOO_FEW.test(textOf(single.outcome.response))) attempt = single;
+    }
     this.#attempts++;
     if (attempt.outcome.response.status === null || attempt.outcome.isCrash) this.#silences++;
     return attempt;

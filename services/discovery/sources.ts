@@ -1,7 +1,7 @@
 /** Hints about requests, from the source, schemas and seeds of a program. */
 import type { PlainJson } from "../../checkers/history.ts";
 import { choicesIn, type Field, type Hint, hintIn } from "./hints.ts";
-import { distinct, escaped, plain, wordsOf } from "./words.ts";
+import { distinct, escaped, kindOf, plain, wordsOf } from "./words.ts";
 
 export type Seeded = { readonly email: string; readonly password: string };
 
@@ -80,6 +80,14 @@ export class Sources {
     );
   }
 
+  /** By a foreign key of this name, or else by a table that it is named after. */
+  kindReferredBy(field: string): string | undefined {
+    const column = wordsOf(field).replaceAll(" ", "_?");
+    const pattern = `\\b${column}\\b[^,;\\n]{0,60}?references "?(?:public\\W+)?(\\w+)|table\\W+(?:if not exists\\W+)?(${column.replace(/_\?ids?$/, "")}s?)\\b`;
+    const found = new RegExp(pattern, "i").exec(this.#whole);
+    return found === null ? undefined : kindOf(found[1] ?? found[2]!);
+  }
+
   /** The names of headers that the program mentions. */
   headers(pattern: RegExp): string[] {
     // A name before a colon and a value is a header that the service sends.
@@ -140,6 +148,7 @@ function declaredIn(text: string, field: string): Hint {
   const column = wordsOf(field).split(" ").join("_?");
   const patterns = [
     `\\b${name}["']?:\\s*(${LIBRARY}[\\s\\S]{0,300}?)(?:,\\s*(?!message|error)\\w+\\s*:|\\n\\s*\\}|\\}\\);|$)`,
+    `\\b${name}["']?:\\s*\\{[^{}]*\\b(enum:\\s*\\[[^\\]]*)`,
     `\\b${name}["']?:\\s*\\{\\s*type:\\s*(["']\\w+)`,
     `(@(?:Is|Min|Max|Length)[^;]{0,300}?)\\s(?:readonly )?${name}[?!]?:`,
     `\\b(?:body|check)\\(["']${name}["'][^)]*\\)((?:\\s*\\.\\w+\\([^)]*\\))+)`,
@@ -154,5 +163,10 @@ function declaredIn(text: string, field: string): Hint {
   const bare = found.replace(/@Api\w+\([^@]*|(["'`])[^"'`]* [^"'`]*\1(?=\s*[,})])/g, (all) =>
     /^.,\s.$/.test(all) ? all : "",
   );
-  return hintIn(bare.replace(/^isInteger$/, "integer").replace(/^date$/i, "a date"));
+  return hintIn(
+    bare
+      .replace(/^enum:/, "one of")
+      .replace(/^isInteger$/, "integer")
+      .replace(/^date$/i, "a date"),
+  );
 }

@@ -4,8 +4,9 @@ import { type Account, identityOf, MAIN, OTHER } from "./accounts.ts";
 import type { Role } from "./order.ts";
 import { PERSON, type Pool } from "./pool.ts";
 import { type Route, resourceOf } from "./routes.ts";
-import { PEER, REFERRING, type Supply } from "./values.ts";
-import { kindOf, plain } from "./words.ts";
+import type { Sources } from "./sources.ts";
+import { OWN_ID, PEER, REFERRING, type Supply } from "./values.ts";
+import { distinct, kindOf, plain } from "./words.ts";
 
 export type Situation = {
   readonly route: Route;
@@ -14,11 +15,17 @@ export type Situation = {
   readonly account: Account | null;
   readonly other: Account | null;
   readonly pool: Pool;
+  readonly sources: Sources;
+  readonly outsideIds: readonly string[];
+  readonly hasPeer?: boolean;
   readonly given?: ((name: string) => string | undefined) | undefined;
   /** References to the tokens and codes that responses have held, by their plain names. */
   readonly secrets: ReadonlyMap<string, string>;
 };
 
+/** A header in which a gateway names the caller. */
+export const IDENTITY: RegExp = /^x-(?:user|account|customer|member|actor|tenant|org|organization|workspace)(?:-id)?$/;
+const OTHERS_MAX = 6;
 const GIVER = /^(?:from|source|src|sender|payer|debit)/;
 const TAKER =
   /^(?:to(?![a-z])|toaccount|touser|towallet|target|dest(?:ination)?|recipient|receiver|payee|credit|friend|follow(?:ee|ing|ed)?|member|assignee|invitee)/;
@@ -26,7 +33,7 @@ const ABOUT_OTHERS = /invit|share|member|transfer|friend|follow|send|collaborato
 const ABOUT_SELF = /auth|forgot|reset|resend|verif|recover|password/i;
 
 export function knownValues(situation: Situation, path: readonly string[]): ReturnType<Supply["known"]> {
-  const { route, role, account, other, secrets } = situation;
+  const { route, role, account, other, secrets, pool, hasPeer } = situation;
   const field = path.findLast((part) => part !== "0") ?? "";
   const name = plain(field);
   const given = situation.given?.(field);
@@ -53,7 +60,41 @@ export function knownValues(situation: Situation, path: readonly string[]): Retu
     const isForOther = other !== null && (ABOUT_OTHERS.test(route.path) || TAKER.test(name));
     return { values: isForOther ? identityOf(other, /mail/.test(name) ? "email" : "username").slice(0, 1) : [] };
   }
-  return { values: referencesFor(situation, field, path) };
+  // Objects begin as siblings, so that either can be moved below the other.
+  if (PEER.test(field) && role === "create" && !hasPeer && !pool.has(name.slice(0, -2)))
+    return { values: [], isFinal: true };
+  const values = referencesFor(situation, field, path);
+  if (values.length > 0 || name === "id") return { values };
+  const same = /ref|code|key|sku|slug|number/.test(name) ? pool.templatesOf((key) => key === name).slice(0, 1) : [];
+  if (!REFERRING.test(field) || OWN_ID.test(field)) return { values, others: same };
+  const idsOf = (kind: string): PlainJson[] => pool.valuesOf("id", kind, [MAIN]);
+  const peers = idsOf(
+    route.path
+      .split("/")
+      .map(kindOf)
+      .findLast((each) => pool.has(each)) ?? "",
+  );
+  const declared = situation.sources.kindReferredBy(field);
+  const isPeer = PEER.test(field) || (hasPeer === true && route.path.includes(":") && !PERSON.test(name.slice(0, -2)));
+  const others = [
+    ...peers,
+    ...situation.outsideIds.slice(-1),
+    ...pool.kinds.flatMap((kind) => idsOf(kind).slice(0, 1)),
+  ];
+  return {
+    values: declared !== undefined ? idsOf(declared) : isPeer ? peers : [],
+    others: declared === undefined ? distinct(others).slice(0, OTHERS_MAX) : [],
+  };
+}
+
+export function identityHeaders(
+  names: readonly string[],
+  pool: Pool,
+  account: Account | null,
+): { [name: string]: string } {
+  const idOf = (name: string): string =>
+    String(pool.valuesOf("id", name.split("-")[1]!, [account?.name ?? MAIN])[0] ?? 1);
+  return Object.fromEntries(names.map((name) => [name, idOf(name)]));
 }
 
 /** Whether the name is that of the route's resource, or a usual one for a wrapper. */
@@ -66,15 +107,7 @@ export function isWrapperIn({ route, role }: Situation, name: string): boolean {
 
 function referencesFor({ route, account, pool }: Situation, field: string, path: readonly string[]): PlainJson[] {
   const name = plain(field);
-  if (PEER.test(field) && route.path.includes(":") && !pool.has(name.slice(0, -2)))
-    return pool.valuesOf(
-      "id",
-      route.path
-        .split("/")
-        .map(kindOf)
-        .findLast((each) => pool.has(each)) ?? "",
-      [MAIN],
-    );
+  if (PEER.test(field) && !pool.has(name.slice(0, -2))) return [];
   const side = TAKER.exec(name)?.[0] ?? GIVER.exec(name)?.[0] ?? "";
   const rest = /^to(?:account|user|wallet)/.test(side) ? name.slice(2) : name.slice(side.length);
   const isReferring = REFERRING.test(field) || /.(?:slug|sku|code|number)$/.test(name);

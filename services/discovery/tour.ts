@@ -10,6 +10,7 @@ import type { Seeded } from "./sources.ts";
 import { enlarged, PEER } from "./values.ts";
 import { redeemMail } from "./mails.ts";
 import { deliverEvents, isWebhook } from "./webhooks.ts";
+import { enable } from "./enable.ts";
 
 const ROUNDS_MAX = 3;
 const SOURCES_MAX = 5;
@@ -29,6 +30,8 @@ export class Tour {
   #login: Route | undefined;
   /** For a route that sends a link or a code, the one that takes it. */
   readonly #redeemers: Map<Route, Route> = new Map();
+  /** They have created an object without its optional parent. */
+  readonly #nestable: Route[] = [];
   #hasEvents = false;
 
   constructor(explorer: Explorer, routes: readonly Route[]) {
@@ -76,6 +79,15 @@ export class Tour {
     }
     await this.#inRounds(writes);
     for (const route of writes) if (!this.#works(route)) await this.#fund(route);
+    for (const route of writes) {
+      const { outcome, target } = this.results.get(route)!;
+      const creator = this.#creators.get(target.filled.entities.at(-1)!);
+      const isRefused =
+        !this.#works(route) && outcome.response.status !== 401 && (outcome.response.status ?? 500) < 500;
+      const enabled = isRefused && creator && (await enable(this.#explorer, route, creator, this.results));
+      if (enabled) this.results.set(route, enabled);
+    }
+    for (const route of this.#nestable) await this.#visit(route, { hasPeer: true, owner: "nested" });
     // The writes may have created what a read did not find before.
     for (const route of this.#with("read"))
       if (this.results.get(route)?.outcome.response.status === 404) await this.#visit(route);
@@ -176,7 +188,9 @@ export class Tour {
   async #write(route: Route): Promise<void> {
     const { accounts, pool } = this.#explorer;
     const { outcome, created, target, step } = await this.#visit(route);
+    const needsPeer = outcome.reads.paths.some((path) => PEER.test(path.at(-1)!));
     if (isAccepted(outcome) && roleOf(route) === "create") {
+      if (needsPeer) this.#nestable.push(route);
       const list = this.#with("read").find(({ path }) => path === route.path);
       if (list !== undefined && created?.keys.has("id") !== true) await this.#visit(list, { isOptional: true });
       if (route.path.includes(":") || !pool.has(resourceOf(route.path)) || resourceOf(route.path) === "user") return;
@@ -187,11 +201,15 @@ export class Tour {
     }
     // An earlier step may have left the resource in a state that rules this one out, as paying does for cancelling.
     const creator = this.#creators.get(target.filled.entities.at(-1)!);
-    const needsPeer = outcome.reads.paths.some((path) => PEER.test(path.at(-1)!));
+
     if ((isAccepted(outcome) && !needsPeer) || isDenied(outcome) || outcome.isCrash) return;
     if (this.#hasEvents && creator && !isAccepted(outcome)) this.#explorer.journal.appendRival(step, outcome);
     const spare = creator && (await this.#visit(creator, { owner: `spare ${this.#creators.size}`, isOptional: true }));
-    if (spare?.created !== undefined) await this.#visit(route, { about: spare.created });
+    if (spare?.created !== undefined) {
+      const second = await this.#visit(route, { about: spare.created, hasPeer: true });
+      // The first request had no other object to name.
+      if (isAccepted(second.outcome)) this.#explorer.optional.add(step);
+    } else if (needsPeer && !this.#works(route)) await this.#visit(route, { hasPeer: true });
     // It may be meant for the other party, as accepting an invitation is.
     const [account, about] = [accounts.find(({ name }) => name === OTHER), target.filled.entities.at(-1)];
     if (!this.#works(route) && account !== undefined && (outcome.response.status ?? 500) < 500)

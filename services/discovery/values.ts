@@ -9,8 +9,12 @@ export type Supply = {
   readonly tag: string;
   /** The kind that the route is about. */
   readonly resource: string;
-  /** References, and the values of an account. With `isFinal`, no other value makes sense. */
-  readonly known: (path: readonly string[]) => { readonly values: readonly PlainJson[]; readonly isFinal?: boolean };
+  /** References, and the values of an account. With `isFinal`, no other value makes sense. `others` are a last resort. */
+  readonly known: (path: readonly string[]) => {
+    readonly values: readonly PlainJson[];
+    readonly isFinal?: boolean;
+    readonly others?: readonly PlainJson[];
+  };
   /** The keys that seeds give to the rows of this kind. */
   readonly idsOf: (kind: string) => readonly string[];
   readonly choicesOf: (name: string, isSure: boolean) => readonly PlainJson[];
@@ -23,6 +27,9 @@ export const PASSWORDS: readonly string[] = ["Example-pass1!", "Example1pass", "
 export const REFERRING: RegExp = /(?:^|[_-])ids?$|[a-z](?:Ids?|ID|Uuid)$/;
 /** A reference to another object of the same kind. */
 export const PEER: RegExp = /^(?:new_?)?(?:parent|manager|supervisor|depends|dependency|blocked_?by|blocker)\w*id$/i;
+/** An id that the client makes up for each request. */
+export const OWN_ID: RegExp =
+  /^(?:client|provider)?_?(?:request|message|external|idempotency|delivery|correlation|operation)_?id$/i;
 export const ANY_UUID = "00000000-0000-4000-8000-000000000001";
 
 const LARGE = 10_000;
@@ -98,8 +105,10 @@ export function isVague(name: string, hint: Hint): boolean {
   return Object.keys(hint).length === 0 && !isText && !NUMERIC.test(words) && !STOCK.test(words);
 }
 
-export function isLimit(name: string): boolean {
-  return STOCK.test(wordsOf(name));
+/** Whether an optional field can be added without naming a missing object, or locking later requests out. */
+export function isHarmless(name: string, value: PlainJson | undefined): boolean {
+  if (value === undefined || /^id$|pass|^(?:dry|force|skip)|^to(?:Postgres|SQL)/.test(name)) return false;
+  return !REFERRING.test(name) || Array.isArray(value) || /\{\{|\$id/.test(String(value));
 }
 
 /** The body with a large amount in place of each 1 or 100 that is no key. */
@@ -120,6 +129,7 @@ function byName(name: string, { format, min, max }: Hint, { tag, resource, choic
     const isSecond = /^(?:to|target|dest\w*|recipient|receiver)\b/.test(words);
     const seeded = idsOf(kindOf(words.replace(/^(?:from|to|source|target) ?| ?(?:uu)?ids?$/g, "") || "account"));
     const keys = [...seeded.slice(Number(isSecond)), ...seeded].slice(0, 1);
+    if (OWN_ID.test(name) && format !== "uuid") keys.push(`${words.split(" ")[0]}${tag}$id`);
     return [...keys, ...(format === "uuid" ? [] : isSecond ? [2, "2"] : [1, "1"]), ANY_UUID];
   }
   if (format === "email" || /\be ?mail(?: address)?$/.test(words)) return [`${tag || "mail"}$id@example.com`];

@@ -38,7 +38,9 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
     (type: object) =>
     (each: Signing): Promise<Outcome> =>
       journal.attempt({ ...head, ...each, headers: { ...each.headers, ...type }, body: { id: "$id" } });
-  const signing = await signingOf(sources, names, probe({}));
+  const { sign: key, headers: keyed } = first.step;
+  const unsigned = Object.fromEntries(names.map((name) => [name, "msg_$id"]));
+  const signing = key ? { sign: key, headers: { ...unsigned, ...keyed } } : await signingOf(sources, names, probe({}));
   const asRequest = async (given: Signing | null): Promise<Visited | undefined> =>
     given === null
       ? undefined
@@ -47,7 +49,7 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
         });
   if (signing === null && readsSignature && !isAccepted(first.outcome))
     return asRequest(await signingOf(sources, names, probe(FORM)));
-  const given = signing?.headers ?? Object.fromEntries(names.map((name) => [name, "msg_$id"]));
+  const given = signing?.headers ?? unsigned;
   let count = 0;
   const stepOf = (fields: Fields, type: string, used?: readonly string[]): Step => {
     const isUsed = ([name]: [string, string]): boolean => !readsSignature || (used?.includes(name) ?? true);
@@ -81,8 +83,8 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
   const hasId = [...ignored.fields.keys(), ...Object.keys(given)].some((key) =>
     /(?:id|delivery|reference)$/i.test(key),
   );
-  if (events.length === 0 && (signing !== null || !isAccepted(first.outcome)) && hasId && isAccepted(ignored.outcome))
-    events.push([ignored, IGNORED]);
+  const isReached = isAccepted(first.outcome) && (signing === null || (key && first.step.choices));
+  if (events.length === 0 && !isReached && hasId && isAccepted(ignored.outcome)) events.push([ignored, IGNORED]);
   let visited: Visited | undefined;
   for (const [{ fields, outcome }, type] of events) {
     const used = [
@@ -101,7 +103,8 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
     const rival = JSON.parse(text.replace(/(\{\{\w+)-\d+\./g, "$1.")) as Step;
     if (JSON.stringify(rival) !== text) journal.appendRival(rival, await journal.attempt(rival));
   }
-  return visited ?? asRequest(signing);
+  if (key && events.some(([, type]) => type !== IGNORED)) explorer.optional.add(first.step);
+  return visited ?? (key && isAccepted(first.outcome) ? undefined : asRequest(signing));
 }
 
 /** What the source compares with a type, its cases, and its texts such as "invoice.paid" or "orders/create". */

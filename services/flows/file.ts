@@ -113,7 +113,7 @@ export function parseFlows(json: string, where: string, checkTarget?: TargetChec
       }
       const header = Object.keys(each.headers ?? {}).find((key) => !/^[\w!#$%&'*+.^`|~-]+$/.test(key));
       if (header !== undefined) complain([...place, "headers"], `${showValue(header)} cannot name a header.`);
-      if (each.sign !== undefined && !/\$(?:signature|secret)\b/.test(JSON.stringify(each.headers ?? {})))
+      if (each.sign !== undefined && !/\$(?:signature|secret)\b/.test(JSON.stringify([each.request, each.headers])))
         complain([...place, "sign"], "no header contains $signature.");
       const noTarget = checkTarget?.(each);
       if (noTarget) complain(each.to === undefined ? place : [...place, "to"], noTarget);

@@ -8,7 +8,7 @@ export function hmacOf({ algorithm = "sha256", key }: Signature, secret: string,
   return createHmac(algorithm, bytes).update(payload).digest();
 }
 
-/** Replaces `$signature`, `$secret`, `$time` and `$millis` in its headers. */
+/** Replaces `$signature`, `$secret`, `$time` and `$millis` in its headers, and `$secret` in its path. */
 export function signed(request: HttpRequest, sign: Signature, secret: string, nowMs: number): HttpRequest {
   const timed = (text: string): string =>
     text.replace(/\$(time|millis)\b/g, (_, unit) => String(Math.floor(unit === "time" ? nowMs / 1000 : nowMs)));
@@ -20,5 +20,6 @@ export function signed(request: HttpRequest, sign: Signature, secret: string, no
     name,
     timed(value).replace(/\$(signature|secret)\b/g, (_, part) => (part === "secret" ? secret : signature)),
   ]);
-  return { ...request, headers: Object.fromEntries(headers) };
+  const path = request.path.replace(/\$secret\b/g, () => encodeURIComponent(secret));
+  return { ...request, path, headers: Object.fromEntries(headers) };
 }

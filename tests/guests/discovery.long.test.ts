@@ -14,7 +14,8 @@ afterAll(() => process.chdir(repository));
 function enter(login: string, files = {}): void {
   const manifest = { name: "market", scripts: { start: `node server.cjs ${login}` } };
   const server = readPage("tests/guests/programs/market.cjs");
-  const folder = folderWith({ "package.json": manifest, "server.cjs": server, ...files });
+  const env = "DEPOT_KEY=made-up-1\nCARRIER_TOKEN=made-up-2";
+  const folder = folderWith({ "package.json": manifest, "server.cjs": server, ".env": env, ...files });
   fs.symlinkSync(path.join(repository, "tests/guests/node_modules"), path.join(folder, "node_modules"));
   process.chdir(folder);
 }
@@ -35,7 +36,7 @@ test("discovery reaches the routes behind a token, reports the one that exits, a
   const requests = `POST http://localhost/signup\nContent-Type: application/json\n\n${body}\n\n###\nPOST http://localhost/wallets\n`;
   enter("token", { "api.http": requests });
   const { output, failing, isFailing, flows } = prepared();
-  expect(writeRoutes()).toHaveLength(15);
+  expect(writeRoutes()).toHaveLength(19);
   expect(gaps()).toEqual([expect.stringMatching(/redeem.*"500 /), expect.stringMatching(/notes.*it ends the program/)]);
   expect(output).toMatch(/flow api: 1 of 2 steps work in a new boot \(POST \/wallets: 401/);
   expect(output).toContain("api: api ended by itself, with process.exit(7).");
@@ -45,6 +46,15 @@ test("discovery reaches the routes behind a token, reports the one that exits, a
     body: { from: "{{createWallets.body.id}}", to: "{{createWallets-2.body.id}}" },
     status: 201,
   });
+  const stepOf = (name) => flows[1].steps.find(({ route }) => route === name);
+  expect(stepOf("POST /parcels")).toMatchObject({
+    request: "POST /parcels?key=$secret",
+    sign: { secret: "DEPOT_KEY" },
+  });
+  expect(new Set(stepOf("POST /parcels").body.labels).size).toBe(2);
+  expect(new Set(stepOf("POST /orders").body.items.map(({ productId }) => productId)).size).toBe(2);
+  expect(stepOf("POST /scans").choices).toEqual({ status: ["arrived"] });
+  expect(JSON.stringify(flows) + fs.readFileSync("market.scenario.mjs", "utf8")).not.toContain("made-up");
   expect(fs.readFileSync("market.scenario.mjs", "utf8")).toContain('flows: "./market.flows.json",\n  episodes: true,');
 });
 
@@ -52,7 +62,7 @@ test("discovery keeps cookies and CSRF tokens, and leaves the user's flows as th
   const mine = { name: "discovered", steps: [{ request: "POST /wallets" }] };
   enter("cookie", { "market.flows.json": { format: 1, flows: [mine] } });
   const { flows } = prepared();
-  expect([writeRoutes().length, gaps().length]).toEqual([15, 2]);
+  expect([writeRoutes().length, gaps().length]).toEqual([19, 2]);
   expect(flows).toEqual([mine]);
   expect(fs.readFileSync("market.generated.flows.json", "utf8")).toContain('"name": "discovered-2"');
   expect(fs.readFileSync("market.scenario.mjs", "utf8")).toContain('generatedFlows: "./market.generated.flows.json"');

@@ -34,6 +34,22 @@ app.post("/login", (req, res) => {
   res.json(usesCookies ? {} : { data: { token: id } });
 });
 
+const parcels = new Map();
+const parcel = ({ weight, labels }) => ({ weight, labels });
+app.post("/parcels", (req, res) => {
+  need(req.query.key === process.env.DEPOT_KEY, 401);
+  need(req.body.weight > 0);
+  res.status(201).json(add(parcels, { ...parcel(req.body), trackingId: crypto.randomUUID() }));
+});
+app.post("/scans", (req, res) => {
+  need(req.get("authorization") === `Bearer ${process.env.CARRIER_TOKEN}`, 401);
+  need(["lost", "arrived"].includes(req.body.status));
+  const scanned = [...parcels.values()].find((each) => each.trackingId === req.body.trackingId) ?? need(false, 404);
+  res.json((scanned.status ??= req.body.status));
+});
+app.post("/parcels/:id/collect", (req, res) => res.json(found(parcels, req.params.id).status === "arrived" || need(false, 409)));
+app.post("/parcels/:id/pack", (req, res) => res.json(found(parcels, req.params.id) !== found(parcels, req.body.outerId) || need(false)));
+
 app.use((req, _res, next) => {
   req.user = req.session?.user ?? need(false, 401);
   next();
