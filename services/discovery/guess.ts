@@ -4,7 +4,7 @@ import type { Complaint } from "./complaints.ts";
 import type { Field, Hint } from "./hints.ts";
 import { withPairs } from "./lists.ts";
 import type { Reads } from "./reads.ts";
-import { isHarmless, isVague, REFERRING, type Supply, valuesOf } from "./values.ts";
+import { isHarmless, isVague, OWN_ID, REFERRING, type Supply, valuesOf } from "./values.ts";
 import { plain, wordsOf } from "./words.ts";
 
 /** `skipped` counts the values that have failed. A field without any value left is not sent. */
@@ -148,6 +148,9 @@ export class Guess {
     }
     for (const key of blamed) {
       const slot = this.#slots.get(key)!;
+      // If several fields are blamed, a number is likelier to be wrong than a new id.
+      if (OWN_ID.test(key) && [...blamed].some((other) => other !== key && sent.get(other) === "1") && !slot.hint.type)
+        continue;
       const hasBlamedChild = [...this.#slots.keys()].some(
         (other) => other.startsWith(`${key}.`) && (blamed.has(other) || !sent.has(other)),
       );

@@ -35,7 +35,7 @@ export function harvest(
     for (const { path, value } of leavesOf(step.body ?? {}))
       if (typeof value === "string" && value.includes("$id") && path.length > 0 && !main.keys.has(plain(path.at(-1)!)))
         main.keys.set(plain(path.at(-1)!), { template: value, value: filled(value, number) });
-    if (main.keys.size > 0) found[0] = main;
+    if (main.keys.size > 0) found[0] = { ...main, isUnnamed: role === "action" };
   }
   pool.add(found);
   return isCreation ? found[0] : undefined;

@@ -11,6 +11,8 @@ export type Entity = {
   readonly owner: string | null;
   /** The step whose response showed it. */
   readonly step: string;
+  /** An action created it, as a checkout does an order, so its path does not tell its kind. */
+  readonly isUnnamed?: boolean;
 };
 
 /** A path with a template for each parameter, and the resources that they name. */
@@ -183,6 +185,7 @@ export class Pool {
       isStrict || ofKind.length + byKey.length > 0
         ? []
         : this.#entities.filter(({ owner, kinds }) => owner !== null && !kinds.includes("user"));
+    created.sort((x, y) => Number(y.isUnnamed === true) - Number(x.isUnnamed === true));
     const anyId = created.slice(0, 2).flatMap((entity) =>
       choice(
         entity,

@@ -187,6 +187,9 @@ export class Tour {
 
   async #write(route: Route): Promise<void> {
     const { accounts, pool } = this.#explorer;
+    // Another write may have created its object without showing it.
+    const index = this.#with("read").findLast(({ path }) => route.path.startsWith(`${path}/:`));
+    if (index !== undefined && !pool.has(resourceOf(index.path))) await this.#visit(index, { isOptional: true });
     const { outcome, created, target, step } = await this.#visit(route);
     const needsPeer = outcome.reads.paths.some((path) => PEER.test(path.at(-1)!));
     if (isAccepted(outcome) && roleOf(route) === "create") {
