@@ -1,5 +1,5 @@
 /** The runs of episodes in a campaign, and what they add up to. */
-import { type EpisodeReport, episodeRunsOf, episodeSeed, type Finding } from "../run/episodes.ts";
+import { type EpisodeReport, episodeRunsOf, episodeSeed, type Finding, isSameBug, merged } from "../run/episodes.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { Cataloged } from "./catalog.ts";
 import type { RunLine } from "./run-line.ts";
@@ -71,8 +71,14 @@ export function episodesOf(lines: readonly RunLine[], planned: number): Episodes
   const findings = new Map<string, CampaignFinding>();
   for (const { episodes, seed, repro } of sorted)
     for (const finding of episodes?.findings ?? []) {
-      const first = findings.get(finding.accept) ?? { ...finding, seed, repro, runs: 0 };
-      findings.set(finding.accept, { ...first, runs: first.runs + 1 });
+      const first = [...findings.values()].find((each) => isSameBug(each, finding)) ?? {
+        ...finding,
+        seed,
+        repro,
+        runs: 0,
+      };
+      const runs = sorted.filter((line) => line.episodes?.findings.some((each) => isSameBug(first, each))).length;
+      findings.set(first.accept, { ...((first.pair ?? finding.pair) ? merged(first, finding) : first), runs });
     }
   const missing = Math.max(0, planned - own.length);
   const undecided =

@@ -28,6 +28,10 @@ export type Finding = {
   readonly remedy: string;
   /** The entry of the scenario's `accept` that turns it into a note. */
   readonly accept: string;
+  /** The two routes of a race, in either order. A campaign reports those with one remedy together. */
+  readonly pair?: string;
+  /** The other ways in which it has shown. */
+  readonly also?: readonly { readonly title: string; readonly accept: string }[];
   /** The episode that shows it. */
   readonly operation: PlannedOperation;
 };
@@ -107,7 +111,20 @@ export function episodeNumber(seed: string): number | null {
   return /^episodes\/(?:exhaustive\/)?[1-9]\d*$/.test(seed) ? Number(seed.slice(seed.lastIndexOf("/") + 1)) : null;
 }
 
-export function findingLines({ check, title, before = [], requests, steps, rows, remedy, accept }: Finding): string[] {
+export function isSameBug(one: Finding, other: Finding): boolean {
+  const isSamePair = one.pair !== undefined && one.pair === other.pair && one.remedy === other.remedy;
+  return isSamePair || [one, ...(one.also ?? [])].some(({ accept }) => accept === other.accept);
+}
+
+export function merged<T extends Finding>(first: T, other: Omit<Finding, "operation">): T {
+  const all = [first, other].flatMap(({ title, accept, also = [] }) => [{ title, accept }, ...also]);
+  const also = [...new Map(all.map((each) => [each.title + each.accept, each])).values()].slice(1);
+  return also.length === 0 ? first : { ...first, also };
+}
+
+export function findingLines(finding: Finding): string[] {
+  const { check, title, before = [], requests, steps, rows, remedy, also = [] } = finding;
+  const entries = new Set([finding, ...also].map(({ accept }) => JSON.stringify(accept)));
   const stepLines = ({ who, text, reply, site = "" }: FindingStep): string[] => {
     if (who === undefined) return [cut(`     (${text})`, WIDTH_MAX)];
     if (site.length <= SITE_MAX) return exchangeLines(`  ${who}: ${site === "" ? "" : `${site}  `}${text}`, reply);
@@ -121,8 +138,9 @@ export function findingLines({ check, title, before = [], requests, steps, rows,
     ...(rows.length === 0 ? [] : [""]),
     ...rows.flatMap(({ label, lines }) => [`  ${label}:`, ...lines.map((line) => cut(`    ${line}`, WIDTH_MAX))]),
     "",
+    ...also.map((each) => `  also: ${each.title}`),
     `  remedy: ${remedy}`,
-    `  or accept it in the scenario: accept: [${JSON.stringify(accept)}]`,
+    `  or accept it in the scenario: accept: [${[...entries].join(", ")}]`,
   ];
 }
 

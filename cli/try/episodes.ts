@@ -1,4 +1,5 @@
 /** The episodes of `try`: runs all of them, and prints one finding for each cause. */
+import { type Finding, isSameBug } from "../../run/episodes.ts";
 import * as path from "node:path";
 import { uncovered } from "../../campaign/account.ts";
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
@@ -23,13 +24,13 @@ export async function runEpisodes(
   if (!entry?.scenario.episodes?.count) return { exitCode: EXIT.held };
   terminal.err("running episodes: races, crashes and errors of each write …\n");
   const progress = progressReporter({ ...terminal, out: () => {} });
-  const announced = new Set<string>();
+  const announced: Finding[] = [];
   const reporter: Reporter = {
     onEvent: (event) => {
-      for (const { accept, title } of event.type === "run" ? (event.line.episodes?.findings ?? []) : []) {
+      for (const finding of event.type === "run" ? (event.line.episodes?.findings ?? []) : []) {
         if (terminal.isLive) terminal.status("");
-        if (!announced.has(accept)) terminal.err(`found: ${title}\n`);
-        announced.add(accept);
+        if (!announced.some((each) => isSameBug(each, finding))) terminal.err(`found: ${finding.title}\n`);
+        announced.push(finding);
       }
       progress.onEvent(event);
     },
@@ -43,7 +44,7 @@ export async function runEpisodes(
     [reporter],
     { endsAt },
   );
-  if (exitCode === EXIT.failed && stored !== undefined && announced.size > 0)
+  if (exitCode === EXIT.failed && stored !== undefined && announced.length > 0)
     terminal.out(`report: ${path.relative(process.cwd(), (await writeReport(stored.folder)).file)}\n`);
   return { exitCode, report: stored?.report.scenarios[0] };
 }

@@ -11,6 +11,7 @@ const DEPTH_MAX = 32;
 const ADVICE: Advice = {
   anomalies: {
     any: "change the key with one atomic command or a script, or under WATCH.",
+    revival: "write the key only if it still exists (SET with XX), and do not save a value that has not changed.",
     repeatedEffect: "claim the key first (GETDEL, or SET with NX), and go on only if that succeeded.",
   },
   isKeyValue: true,

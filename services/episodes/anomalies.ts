@@ -3,17 +3,20 @@ import { updatesOf } from "../../checkers/states/change.ts";
 import type { Entry } from "../../checkers/states/effect.ts";
 import type { Finding } from "../../run/episodes.ts";
 import type { Anomaly } from "../../servers/kit/advice.ts";
+import { endsTransaction } from "../../servers/kit/statement.ts";
 import { type Compared, type Execution, hasSucceeded, type Mismatch, messagesOf, statusesOf } from "./bench.ts";
 import { adviceOf } from "./causes.ts";
 import { counterpartOf, namesOf, nearestOf, placesOf } from "./evidence.ts";
 import { FILE_ADVICE } from "./file-store.ts";
-import { isFiles, isWriting, uses } from "./footprints.ts";
+import { conflicts, footprintOf, isFiles, isWriting, uses } from "./footprints.ts";
 import { CALL_REMEDY } from "./repeated-calls.ts";
 import type { Message } from "./tap.ts";
 
 type Circumstances = {
   readonly route: string;
   readonly isSelf: boolean;
+  /** Older scenarios accept an early job under the name of its symptom. */
+  readonly namesJobs: boolean;
   /** The state is one request short of a limit. */
   readonly isAtLimit: boolean;
   readonly serial: readonly Execution[];
@@ -26,6 +29,7 @@ type Symptom = "call" | "duplicate" | "strayRows" | "overwritten" | "revival";
 
 const ORDER_REMEDY =
   "hold one lock, such as that of the row, from before the outside call until the write is committed.";
+const JOB_REMEDY = "write the job in the same transaction as its data (an outbox), or queue it after the commit.";
 const CACHE_REMEDY =
   "increment a version with each invalidation, read it before the query, and fill the cache only if it is unchanged (in a script).";
 
@@ -51,6 +55,12 @@ export function anomalyOf(
   const writesElsewhere = all.some((each) => isWriting(each) && !messages.some(({ to }) => to === each.to));
   if (isKeyValue && writesElsewhere && execution.sent.some(({ request }) => request?.method === "GET"))
     return { cause, name: `a stale cache entry in ${placesOf(mismatch)}`, remedy: CACHE_REMEDY };
+  if (circumstances.namesJobs && nearestOf(mismatch).difference.extra.length === 0 && hasEarlyJob(all, messages))
+    return {
+      cause,
+      name: `a job of ${circumstances.route} that runs before its data is committed`,
+      remedy: JOB_REMEDY,
+    };
   const anomaly = diagnosed(symptom, execution, messages, circumstances);
   const names: { readonly [anomaly in Anomaly]?: string } = {
     lostUpdate: `a lost update ${where}`,
@@ -119,6 +129,23 @@ function diagnosed(
     );
   if (symptom === "duplicate" && !changesNumber) return "repeatedEffect";
   return isGuarded ? "staleCheck" : symptom === "duplicate" ? symptom : "lostUpdate";
+}
+
+/** During a transaction that has none of the `relevant` writes, A writes elsewhere. Other code takes that up, and reads too early. */
+function hasEarlyJob(all: readonly Message[], relevant: readonly Message[]): boolean {
+  const write = all.find((each) => each.who === "A" && each.isInTransaction && each.statement.writes.length > 0);
+  if (write === undefined) return false;
+  const rest = all.slice(all.indexOf(write));
+  const isInside = ({ connection }: Message): boolean => connection === write.connection;
+  const during = rest.slice(0, rest.findIndex((each) => isInside(each) && endsTransaction(each.statement)) + 1);
+  const [writes, outside] = [during.filter(isInside).filter(isWriting), during.filter((each) => !isInside(each))];
+  const job = outside.find(({ who, statement }) => who === "A" && statement.writes.length > 0);
+  if (job === undefined || [job, ...writes].some((each) => relevant.includes(each))) return false;
+  const after = outside.slice(outside.indexOf(job));
+  const taken = after.findIndex((each) => conflicts(job, each) && footprintOf(each) !== footprintOf(job));
+  return (
+    taken >= 0 && after.slice(taken).some((each) => !isWriting(each) && writes.some((own) => conflicts(own, each)))
+  );
 }
 
 /** A sum, a count or a range, which no unique constraint enforces. A count of zero checks that one row is absent. */

@@ -13,6 +13,7 @@ export type Context = {
   /** Present if the search has found this state. */
   readonly searched?: { readonly isAtLimit: boolean };
   /** As in the scenario. */
+  readonly searchesStates: boolean;
   readonly ignore: readonly string[];
   readonly compare: readonly string[];
   /** True once a confirmation has what it looks for. */

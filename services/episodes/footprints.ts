@@ -37,6 +37,11 @@ export function isWriting({ statement }: Message): boolean {
   return mayWrite(statement);
 }
 
+/** It stores data, even if that is the data which was there. Renewing a time to live cannot undo another write. */
+export function isStoring({ statement, text }: Message): boolean {
+  return statement.writes.length > 0 && !/^p?expire/i.test(text);
+}
+
 /** Equal for messages that use the same data in the same way. */
 export function footprintOf({ to, statement: { role, reads, writes, locks, isUnknown } }: Message): string {
   return JSON.stringify([to, role, reads, writes, locks, isUnknown]);

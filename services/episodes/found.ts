@@ -1,5 +1,5 @@
 /** The findings of one pass over an episode, and how those of its confirmation match them. */
-import type { Finding } from "../../run/episodes.ts";
+import { type Finding, merged } from "../../run/episodes.ts";
 import type { Context } from "./episode.ts";
 
 /** By the entry that accepts each: its check, a colon, and its name. */
@@ -10,6 +10,12 @@ export function adding(found: Found): Context["onFinding"] {
     const accept = finding.accept ?? `${finding.check}: ${finding.cause}`;
     if (!found.has(accept)) found.set(accept, { ...finding, accept });
   };
+}
+
+/** Adds to the confirmed findings the other requests that show them. */
+export function noteRecurrences(findings: Finding[], found: Found): void {
+  for (const [i, each] of findings.entries())
+    if (found.has(each.accept)) findings[i] = merged(each, found.get(each.accept)!);
 }
 
 export function acceptedIn(found: Found, accept: readonly string[]): string[] {

@@ -215,6 +215,7 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
     const { cause, name, remedy } = anomalyOf(execution, mismatch, {
       route: bench.route,
       isSelf,
+      namesJobs: context.searchesStates,
       isAtLimit: context.searched?.isAtLimit === true,
       serial,
       alone: [context.solo, await bench.reference(pair.alone)],
@@ -226,6 +227,7 @@ async function judge(context: Context, pair: Pair, execution: Execution): Promis
       accept: `as-if-serial: ${name}`,
       title: `${routes} at once: ${name.replace(` of ${bench.route}`, "")}`,
       remedy,
+      ...(context.searchesStates && own !== other ? { pair: routesOf(bench.step, pair.other) } : {}),
       ...evidenceOf(execution, mismatch),
     });
     return;

@@ -8,8 +8,9 @@ import { Bench, type Execution } from "./bench.ts";
 import { leftOutBy } from "./comparison.ts";
 import { crash } from "./crashes.ts";
 import { type CheckName, type Context, halfDoneCause } from "./episode.ts";
-import { acceptedIn, adding, type Found, recurrenceOf } from "./found.ts";
+import { acceptedIn, adding, type Found, noteRecurrences, recurrenceOf } from "./found.ts";
 import { evidenceOf, responseText, withSetup } from "./evidence.ts";
+import { isStoring } from "./footprints.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
 import { loseReplies } from "./lost-replies.ts";
@@ -56,7 +57,7 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
   outage: (context, { isAlways }) => outage(context, isAlways === true),
   // A read that changes something, such as a cache, a counter or a session.
   other: async (context, { step }) => {
-    if (context.solo.change.changed.length === 0 && !context.isExhaustive) return;
+    if (context.solo.change.changed.length === 0 && !context.isExhaustive && !context.searchesStates) return;
     for (const index of [step, ...partnersOf(context.bench.flow, step)])
       await race(context, { index, hasOtherValues: false });
   },
@@ -123,7 +124,7 @@ export class Runner {
 
   async #perform(lab: Lab, operation: PlannedOperation, flow: Flow, value: EpisodeValue): Promise<void> {
     const { f } = operation;
-    const { change, isHarmful, status, works } = (await this.#profilesOf(lab, flow))[value.step]!;
+    const { change, isHarmful, status, works, requested } = (await this.#profilesOf(lab, flow))[value.step]!;
     if (f === "search" && (!works || isHarmful || (change.changed.length === 0 && !isTested(flow.steps[value.step]!))))
       return;
     if (f === "other")
@@ -131,7 +132,8 @@ export class Runner {
         flow.steps[value.step]!,
         works ? null : `it gets ${status ?? "no response"} without any fault`,
       );
-    if (f === "other" && change.changed.length === 0 && !isHarmful && !this.#rules.isExhaustive) return;
+    const writes = change.changed.length > 0 || (this.#rules.searchesStates && requested.some(isStoring));
+    if (f === "other" && !writes && !isHarmful && !this.#rules.isExhaustive) return;
     if (f === "during" && !works) return this.onGap(`races of ${operation.key} with a job that has to run before it`);
     if (value.omitted !== undefined)
       this.onGap(`${value.omitted} more of the steps with ${operation.key}: use --exhaustive`);
@@ -196,6 +198,7 @@ export class Runner {
     for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.onLeftOut(what);
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
     const accepted = acceptedIn(found, this.#rules.accept);
+    if (this.#rules.searchesStates) noteRecurrences(this.#findings, found);
     found.clear();
     if (wanted.includes(`all-or-nothing: ${bench.route}`))
       this.#judged.add(`no-new-errors: ${halfDoneCause(bench.route)}`);
@@ -270,11 +273,12 @@ export class Runner {
 
   /** `wanted`: for a confirmation, the findings that it looks for. Its schedules are not counted again. */
   #contextOf({ bench, solo, found }: Station, wanted: readonly string[] | null): Context {
-    const { ignore, compare } = this.#rules;
+    const { ignore, compare, searchesStates = false } = this.#rules;
     return {
       bench,
       solo,
       isExhaustive: this.#rules.isExhaustive === true,
+      searchesStates,
       ignore,
       compare,
       isDone: () => wanted?.every((key) => found.has(key)) === true,

@@ -25,8 +25,7 @@ beforeAll(() => {
 afterAll(() => process.chdir(repository));
 
 /** Runs only the search of one route of the discovered flow. */
-async function searched(key, env = {}) {
-  const flows = path.resolve("club.flows.json");
+async function searched(key, env = {}, flows = path.resolve("club.flows.json")) {
   const step = JSON.parse(fs.readFileSync(flows, "utf8")).flows[0].steps.findIndex(({ route }) => route === key);
   const api = { entry: path.resolve("club.cjs"), port: 80, env: { PARTS, ...env } };
   const hosts = { db: { server: "postgres", engine: "seedbed" }, api };
@@ -51,6 +50,26 @@ test.each([
     const [{ title, before }] = (await searched(route)).episodes.findings;
     expect(title).toContain(anomaly);
     expect(before.join("\n")).toContain(request);
+  },
+  120_000,
+);
+
+test.each([
+  ["POST /articles", "duplicate rows in tags", { slug: "slug$id", tags: ["tag$id"] }],
+  ["POST /votes", "in votes", { up: true }],
+  ["POST /chores/finish", "in users", { id: "{{chores.body.0.id}}" }],
+])(
+  "a shared value, a later code path or the last sibling shows a race of %s",
+  async (route, anomaly, body) => {
+    const headers = { authorization: "Bearer {{me.body.token}}" };
+    const steps = [
+      { name: "me", request: "POST /auth/register", body: { email: "me$id", password: "secret" } },
+      { name: "chores", request: "POST /chores", headers },
+      { request: route, route, headers, body },
+    ];
+    fs.writeFileSync("own.flows.json", JSON.stringify({ format: 1, flows: [{ name: "discovered", steps }] }));
+    const { episodes } = await searched(route, { PARTS: "tags,votes,chores" }, path.resolve("own.flows.json"));
+    expect(episodes.findings[0].title).toContain(anomaly);
   },
   120_000,
 );

@@ -1,7 +1,7 @@
 /** Summaries of what a request did. They steer the search, and decide no verdict. */
 import { updatesOf } from "../../../checkers/states/change.ts";
 import { leavesOf } from "../../discovery/accounts.ts";
-import { isFiles, isWriting } from "../footprints.ts";
+import { footprintOf, isFiles, isWriting } from "../footprints.ts";
 import type { Profile } from "../profile.ts";
 import { SYMBOL } from "./rivals.ts";
 
@@ -20,6 +20,18 @@ export function outcomeOf({ sent: { response }, works, change }: Profile): strin
 export function behaviourOf(profile: Profile): string {
   const values = profile.change.changed.flatMap(({ added }) => leavesOf(added)).map(({ value }) => String(value));
   return outcomeOf(profile) + [...new Set(values.filter((each) => SYMBOL.test(each)))].join();
+}
+
+/** The status, the kinds of statements, and the kinds of changes. Values and the rounds of a loop do not count. */
+export function codePathOf({ status, messages, change }: Profile): string {
+  const statements = messages
+    .filter(({ statement }) => statement.role === "data")
+    .map((each) => `${/^\w*/.exec(each.text)} ${footprintOf(each)} ${each.statement.names}`);
+  const changes = change.changed.map(({ collection, added, removed }) => [
+    collection.name,
+    Math.sign(added.length - removed.length),
+  ]);
+  return JSON.stringify([status, [...new Set(statements)].sort((x, y) => (x < y ? -1 : 1)), changes]);
 }
 
 /** The rows that it has updated or deleted, as they were. */

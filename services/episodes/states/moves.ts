@@ -91,6 +91,31 @@ export function withDates(move: Move, shiftMs: (rank: number, hasTime: boolean) 
   return withFields(move, fields);
 }
 
+/** Another value of the same format for each field that is no reference, flag or choice. */
+export function otherValuesOf(move: Move): Leaf[] {
+  const later = fieldsOf(withDates(move, () => DAY_MS));
+  return fieldsOf(move).flatMap(({ path, value }, i): Leaf[] => {
+    if (move.choices?.[path.join(".")] !== undefined) return [];
+    if (typeof value === "number" || value === "$n") return [{ path, value: value === "$n" ? 2 : value + 1 }];
+    if (typeof value !== "string" || value.includes("{{")) return [];
+    const other = [
+      later[i]!.value,
+      value.replace(/\$id\b|@/, "x$&"),
+      value.replace(/\d(?=\D*$)/, (digit) => String((Number(digit) % 9) + 1)),
+      value.replace(/(?<!\$\w*)[a-z]$/i, (last) =>
+        /z/i.test(last) ? last + last : String.fromCharCode(last.charCodeAt(0) + 1),
+      ),
+    ].find((each) => each !== value);
+    return other === undefined ? [] : [{ path, value: other }];
+  });
+}
+
+/** The order of a list is often that of the locks. Empty if no list has two different items. */
+export function withListsReversed(move: Move): Move[] {
+  const text = JSON.stringify(move.body, (_, value) => (Array.isArray(value) ? value.toReversed() : value));
+  return text === JSON.stringify(move.body) ? [] : [{ ...move, body: JSON.parse(text) as PlainJson }];
+}
+
 /** Equal for steps that send the same request. */
 export function formOf({ request, as = "", headers = {}, body, sql }: Step): string {
   return JSON.stringify([request, as, headers, body, sql]);

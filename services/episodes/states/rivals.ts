@@ -35,6 +35,7 @@ const OVERLAP_MS = 15 * 60_000;
 export const SYMBOL: RegExp = /^(?:[A-Za-z][a-z_-]{0,23}|[A-Z_]{1,24})$/;
 /** A column with more values holds no enumeration. */
 const SYMBOLS_MAX = 8;
+const SIBLINGS_MAX = 10;
 
 /** A again, with more and more of its values changed. */
 export function repetitionsOf(lineage: Lineage): Series[] {
@@ -87,7 +88,7 @@ export function variantsOf(lineage: Lineage, flow: readonly Move[]): Rival[] {
     ...choicesOf(a, profiles).map((b) => ({ kind: "choice", moves: [b] })),
     { kind: "overlap", moves: [overlapping] },
     ...halvesOf(a),
-    ...neighboursOf(lineage, flow).flatMap((moves) => fromAll("sibling", moves)),
+    ...neighboursOf(lineage.a, profiles, flow).flatMap(([moves]) => fromAll("sibling", moves!)),
   ];
 }
 
@@ -148,8 +149,8 @@ function halvesOf(a: Move): Rival[] {
   return [{ kind: "fields", a: { ...a, body: Object.fromEntries([first]) }, moves: [{ ...a, body }] }];
 }
 
-/** A read that lists what A names, and A for the next entry of that list. This reaches seeded and implicit rows. */
-function neighboursOf({ a, profiles }: Lineage, flow: readonly Move[]): Move[][] {
+/** For each list with something that A names: A for each other entry, after any read of that list. This reaches seeded and implicit rows. */
+export function neighboursOf(a: Move, profiles: readonly Profile[], flow: readonly Move[]): Move[][][] {
   const bodyOf = ({ origin }: Move): ReturnType<typeof leavesOf> => {
     const response = profiles[origin]!.sent.response!;
     return response.status === null ? [] : leavesOf(jsonOrText(response.text));
@@ -161,15 +162,25 @@ function neighboursOf({ a, profiles }: Lineage, flow: readonly Move[]): Move[][]
     if (source === undefined || own === undefined) return [];
     const lists = ({ origin }: Move): boolean =>
       profiles[source.origin]!.change.changed.some(({ collection }) => mayRead(profiles[origin]!.messages, collection));
-    for (const read of flow.filter((each) => methodOf(each) === "GET" && (each === source || lists(each)))) {
+    for (const read of [source, ...flow.filter((each) => methodOf(each) === "GET" && lists(each))]) {
       const leaves = bodyOf(read).filter(({ path }) => path.at(-1) === own.path.at(-1));
-      const entry = leaves.find(({ value }) => value === own.value);
-      const next =
-        entry && leaves.find(({ path, value }) => value !== own.value && shapeOf(path) === shapeOf(entry.path));
-      if (next === undefined) continue;
-      const list = renewed(read, "z");
-      const reference = JSON.stringify(`${nameOf(list)}body.${next.path.join(".")}}}`).slice(1, -1);
-      return [[list, JSON.parse(JSON.stringify(renewed(a, "z")).split(whole).join(reference)) as Move]];
+      const entries = read === source ? [own] : leaves.filter(({ value }) => value === own.value);
+      const shapes = entries.map(({ path }) => shapeOf(path));
+      const rest = leaves.filter(({ path, value }) => value !== own.value && shapes.includes(shapeOf(path)));
+      if (rest.length === 0) continue;
+      const reads = read === source ? [] : [renewed(read, "z")];
+      const aimed = rest.slice(0, SIBLINGS_MAX).map(({ path }, i) => {
+        const reference = JSON.stringify(`${nameOf(reads[0] ?? source)}body.${path.join(".")}}}`).slice(1, -1);
+        return [
+          ...reads,
+          JSON.parse(
+            JSON.stringify(renewed(a, `z${tagOf(i)}`))
+              .split(whole)
+              .join(reference),
+          ) as Move,
+        ];
+      });
+      return [aimed];
     }
     return [];
   });

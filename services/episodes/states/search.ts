@@ -10,6 +10,7 @@ import type { Profile } from "../profile.ts";
 import { accumulates, behaviourOf, checksOf, isDivisible, outcomeOf, overwrittenBy } from "./behaviour.ts";
 import { areAlike, Lineage, newCookiesOf } from "./lineage.ts";
 import { formOf, type Move, numbersOf, renewed } from "./moves.ts";
+import { pairingOf, racePaths } from "./paths.ts";
 import { acts, editableOf, edited, extremesOf, type Position } from "./positions.ts";
 import {
   choicesOf,
@@ -40,7 +41,7 @@ type Parts = {
   readonly race: (conflict: Conflict) => Promise<void>;
 };
 
-/** The write routes share `total`. Races count too. */
+/** The write routes share `total` in each stage. Races count too. */
 const REQUESTS = { total: 2_000, min: 100, max: 500, exhaustive: 5_000 };
 const REPEATS = { few: 11, many: 101 };
 /** A toggle changes its behaviour forever. */
@@ -53,14 +54,18 @@ export async function searchStates(context: Context, parts: Parts): Promise<void
   const routes = new Set(parts.flows.flatMap(({ steps }) => steps.filter(isWriteStep).flatMap(namesOf)));
   const share = Math.min(REQUESTS.max, Math.max(REQUESTS.min, Math.floor(REQUESTS.total / routes.size)));
   const requestsMax = isExhaustive ? REQUESTS.exhaustive : share;
-  try {
-    await new Search(context, parts, new Tree(bench.lab, parts.initial, bench.profiles, requestsMax)).run();
-  } catch (error) {
-    if (!(error instanceof BudgetError)) throw error;
-    onGap(
-      `the states of ${route} beyond a search of ${requestsMax} requests${isExhaustive ? "" : ": use --exhaustive"}`,
-    );
-  }
+  const tree = new Tree(bench.lab, parts.initial, bench.profiles);
+  const search = new Search(context, parts, tree);
+  for (const stage of [() => search.raceConflicts(), () => search.racePaths()])
+    try {
+      tree.allow(requestsMax);
+      await stage();
+    } catch (error) {
+      if (!(error instanceof BudgetError)) throw error;
+      onGap(
+        `the states of ${route} beyond a search of ${requestsMax} requests${isExhaustive ? "" : ": use --exhaustive"}`,
+      );
+    }
   bench.lab.hasStoredLimit = false;
 }
 
@@ -94,7 +99,7 @@ class Search {
   }
 
   /** The likeliest conflicts come first, since the budget may end the search. */
-  async run(): Promise<void> {
+  async raceConflicts(): Promise<void> {
     const { profile, route } = this.#context.bench;
     const start = await this.#shortened(this.#start);
     const lineage = this.#lineageOf(start);
@@ -136,6 +141,18 @@ class Search {
     for (const [position, series] of this.#hasFoundLimit ? [] : this.#growing.slice(0, 1))
       if (await this.#repeat(position, series, REPEATS.many))
         this.#context.onGap(`the states of ${route} after more than ${REPEATS.many} repetitions`);
+  }
+
+  racePaths(): Promise<void> {
+    const stage = {
+      tree: this.#tree,
+      flow: this.#flow,
+      isRacing: this.#parts.isRacing,
+      lineageOf: this.#lineageOf.bind(this),
+      isNew: this.#isNew.bind(this),
+      race: this.#raceFrom.bind(this),
+    };
+    return racePaths(stage, this.#start);
   }
 
   #lineageOf({ steps, a }: Position): Lineage {
@@ -207,8 +224,7 @@ class Search {
     if (this.#parts.isRacing(a, b) || !this.#isNew([...steps, a, b].map(formOf))) return;
     if (!(await acts(this.#tree, from, a))) return;
     if (!(await acts(this.#tree, position, b)) || !(await acts(this.#tree, position, a))) return;
-    const all: Profile[] = [];
-    for (const order of [[a], [b, a], [b], [a, b]]) all.push(await this.#tree.last(...steps, ...order));
+    const all = await this.#tree.orders(steps, a, b);
     const differs = (summary: (profile: Profile) => string): boolean =>
       [0, 2].some((i) => summary(all[i]!) !== summary(all[i + 1]!));
     const [outcomes, isGuarded] = [all.map(outcomeOf), differs(outcomeOf)];
@@ -227,6 +243,7 @@ class Search {
     const race = async (): Promise<void> => {
       if (!isPlanned) await this.#raceFrom(position, b);
       if (!isSymmetric && (isGuarded || !isPlanned)) await this.#raceFrom({ ...position, a: b }, a);
+      this.#isNew(pairingOf(a, b, all));
     };
     // Whether the flow's own pair is safe says little about another with the same outcomes.
     const isUrgent = isGuarded || from.isMistake || (from.isAtLimit && differs(behaviourOf));

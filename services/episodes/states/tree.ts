@@ -4,6 +4,7 @@ import { Session } from "../../flows/session.ts";
 import { hasSucceeded, POINT_US_MAX } from "../bench.ts";
 import { type Lab, type Snapshots, stateOf } from "../lab.ts";
 import { NUMBER, type Point, type Profile, TOO_MANY_REQUESTS } from "../profile.ts";
+import { codePathOf } from "./behaviour.ts";
 import { formOf, type Move } from "./moves.ts";
 
 /** The state after a step, and the steps that were sent from there. */
@@ -15,19 +16,24 @@ export class BudgetError extends Error {}
 const BOOT_COST = 20;
 
 export class Tree {
+  /** Where each route first had an effect on each of its code paths. */
+  readonly paths: Map<string, { readonly path: string; readonly steps: readonly Move[]; readonly a: Move }> = new Map();
   readonly #lab: Lab;
   readonly #origins: readonly Profile[];
   readonly #root: Node;
-  readonly #costMax: number;
+  #costMax = 0;
   #since: Pick<Point, "boots" | "madeUs">;
 
-  /** All that the lab sends from now on counts against `requestsMax`. */
-  constructor(lab: Lab, initial: Snapshots, origins: readonly Profile[], requestsMax: number) {
+  constructor(lab: Lab, initial: Snapshots, origins: readonly Profile[]) {
     this.#lab = lab;
     this.#origins = origins;
     this.#root = { snapshots: initial, next: new Map() };
-    this.#costMax = this.#cost + requestsMax;
     this.#since = { boots: lab.boots, madeUs: lab.nowUs };
+  }
+
+  /** All that the lab sends from now on counts against `requestsMax`. */
+  allow(requestsMax: number): void {
+    this.#costMax = this.#cost + requestsMax;
   }
 
   /** One profile for each step. Throws BudgetError once the budget is spent. */
@@ -48,7 +54,18 @@ export class Tree {
       profiles.push({ ...next.profile, point });
       [node, session] = [next, session.after(move, next.profile.sent.response!)];
     }
+    const [a, last] = [moves.at(-1)!, profiles.at(-1)!];
+    const path = codePathOf(last);
+    if (last.works && last.change.changed.length > 0 && !this.paths.has(a.route + path))
+      this.paths.set(a.route + path, { path, steps: moves.slice(0, -1), a: { ...a } });
     return profiles;
+  }
+
+  /** A alone, A after B, B alone, and B after A. */
+  async orders(steps: readonly Move[], a: Move, b: Move): Promise<Profile[]> {
+    const all: Profile[] = [];
+    for (const order of [[a], [b, a], [b], [a, b]]) all.push(await this.last(...steps, ...order));
+    return all;
   }
 
   async last(...moves: readonly Move[]): Promise<Profile> {

@@ -87,6 +87,25 @@ for (const state of ["approve", "reject"])
     return one("UPDATE teams SET state = $2 WHERE id = $1", id, state);
   });
 
+post("tags", "/articles", async ({ one, body }) => {
+  if (!(await one("INSERT INTO articles VALUES ($1) ON CONFLICT DO NOTHING RETURNING 1", body.slug))) refuse(409, "Taken");
+  for (const tag of body.tags)
+    if (!(await one("SELECT 1 FROM tags WHERE name = $1", tag))) await one("INSERT INTO tags VALUES ($1)", tag);
+});
+post("votes", "/votes", async ({ one, me, body }) => {
+  if (await one("INSERT INTO votes VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING 1", me.id, body.up)) return;
+  if ((await one("SELECT up FROM votes WHERE person = $1", me.id)).up === body.up) return;
+  await one("UPDATE votes SET up = $2, changes = changes + 1 WHERE person = $1", me.id, body.up);
+});
+post("chores", "/chores", async ({ one }) => {
+  const add = () => one("INSERT INTO chores (done) VALUES (false) RETURNING id");
+  return [await add(), await add(), await add()];
+});
+post("chores", "/chores/finish", async ({ one, me, body }) => {
+  await one("UPDATE chores SET done = true WHERE id = $1", body.id);
+  if (!(await one("SELECT 1 FROM chores WHERE NOT done"))) await one("UPDATE users SET coins = 9 WHERE id = $1", me.id);
+});
+
 pool
   .query(`
     CREATE TABLE IF NOT EXISTS mutex (id int PRIMARY KEY);
@@ -94,5 +113,9 @@ pool
       failures int DEFAULT 0, coins int DEFAULT 0);
     CREATE TABLE IF NOT EXISTS teams (id serial PRIMARY KEY, founder int, seats int, parent int, state text);
     CREATE TABLE IF NOT EXISTS members (team int, person int, role text, PRIMARY KEY (team, person));
+    CREATE TABLE IF NOT EXISTS articles (slug text PRIMARY KEY);
+    CREATE TABLE IF NOT EXISTS tags (name text);
+    CREATE TABLE IF NOT EXISTS votes (person int PRIMARY KEY, up boolean, changes int DEFAULT 0);
+    CREATE TABLE IF NOT EXISTS chores (id serial PRIMARY KEY, done boolean);
     INSERT INTO mutex VALUES (1) ON CONFLICT DO NOTHING`)
   .then(() => app.listen(80));
