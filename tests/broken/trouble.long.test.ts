@@ -85,7 +85,7 @@ const WRONG: readonly (readonly [what: string, fields: { readonly [field: string
         throw new Error("none");
       },
     },
-    /^scenario-error: operations\(\) threw Error: none \(tests.broken.trouble\.test\.ts:\d+:\d+\)$/,
+    /^scenario-error: operations\(\) threw Error: none \(tests.broken.trouble\.long\.test\.ts:\d+:\d+\)$/,
   ],
   [
     "operations that are a promise",
@@ -318,7 +318,7 @@ test("what invoke throws counts as info, and is told with how often it came", as
   );
   expect(result.verdict).toBe("unknown");
   expect(result.thrown).toEqual([
-    { error: expect.stringMatching(/^TypeError: not today \(.*trouble\.test\.ts:\d+:\d+\)$/), times: 20 },
+    { error: expect.stringMatching(/^TypeError: not today \(.*trouble\.long\.test\.ts:\d+:\d+\)$/), times: 20 },
   ]);
   expect(result.properties[0]!).toMatchObject({ name: "enough-operations", verdict: "unknown" });
   expect(result.properties[0]!.reason).toMatch(
