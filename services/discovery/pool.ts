@@ -21,6 +21,8 @@ export type Filled = { readonly path: string; readonly entities: readonly (Entit
 type Choice = { readonly template: PlainJson; readonly entity: Entity | null };
 
 const IDS = ["id", "uuid", "uid", "publicid"];
+/** Such as orderId, which may be all that a response says of the resource. */
+const NAMED_ID = /[a-z](?:id|code)$/;
 const HANDLES = ["slug", "key", "code", "username", "name"];
 /** Keys that hold the result, and do not name its kind. */
 const ENVELOPE =
@@ -66,7 +68,7 @@ export class Pool {
       const isEnvelope = members.some(([key, each]) => ENVELOPE.test(key) && typeof each === "object" && each !== null);
       if (
         [...keys.keys()].some(
-          (key) => IDS.includes(key) || (!isEnvelope && (HANDLES.includes(key) || /[a-z](?:id|code)$/.test(key))),
+          (key) => IDS.includes(key) || (!isEnvelope && (HANDLES.includes(key) || NAMED_ID.test(key))),
         )
       ) {
         const isMain = found.length === 0;
@@ -186,12 +188,14 @@ export class Pool {
         ? []
         : this.#entities.filter(({ owner, kinds }) => owner !== null && !kinds.includes("user"));
     created.sort((x, y) => Number(y.isUnnamed === true) - Number(x.isUnnamed === true));
-    const anyId = created.slice(0, 2).flatMap((entity) =>
-      choice(
-        entity,
-        keys.find((key) => entity.keys.has(key)),
-      ),
-    );
+    const anyId = created
+      .slice(0, 2)
+      .flatMap((entity) =>
+        choice(
+          entity,
+          keys.find((key) => entity.keys.has(key)) ?? [...entity.keys.keys()].find((key) => NAMED_ID.test(key)),
+        ),
+      );
     const exact = ofKind.filter(({ entity }) => entity!.keys.has(suffix));
     const all = [
       ...[...exact, ...(exact.length === 0 ? byKey : []), ...ofKind].slice(0, CHOICES_MAX),
