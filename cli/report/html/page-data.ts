@@ -221,6 +221,7 @@ export type PageEpisodes = {
     readonly rows: readonly { readonly label: string; readonly lines: readonly string[] }[];
     readonly remedy: string;
     readonly accept: string;
+    readonly also?: readonly { readonly title: string; readonly accept: string }[];
     readonly replay: string | null;
   }[];
 };

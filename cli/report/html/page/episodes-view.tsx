@@ -32,7 +32,8 @@ function anchorOf(accept: string): string {
 }
 
 function FindingView({ finding }: { readonly finding: Finding }): JSX.Element {
-  const { check, title, before, requests, steps, rows, remedy, accept, replay } = finding;
+  const { check, title, before, requests, steps, rows, remedy, accept, also = [], replay } = finding;
+  const entries = new Set([finding, ...also].map((each) => JSON.stringify(each.accept)));
   const columnOf = (who: string | undefined): string =>
     who === undefined ? "remark" : requests.length === 1 ? "wide" : who === "A" ? "a" : "b";
   return (
@@ -64,11 +65,16 @@ function FindingView({ finding }: { readonly finding: Finding }): JSX.Element {
           </div>
         ))}
       </div>
+      {also.map((each) => (
+        <p key={each.title + each.accept}>
+          <b>Also:</b> {each.title}
+        </p>
+      ))}
       <p>
         <b>Remedy:</b> {remedy}
       </p>
       <p class="hint">
-        Or accept it in the scenario: <code>accept: [{JSON.stringify(accept)}]</code>
+        Or accept it in the scenario: <code>accept: [{[...entries].join(", ")}]</code>
       </p>
       {replay !== null && (
         <p class="hint">
