@@ -25,7 +25,7 @@ test("the corpus runs before the seeds unless it is left out", async () => {
 
 test("a scenario file that differs from its hash stops the test", () => {
   const prepared = {
-    scenarios: [{ ref: { file: import.meta.filename.replace("prepare.test", "switch") } }],
+    scenarios: [{ ref: { file: import.meta.filename.replace("prepare.long.test", "switch") } }],
     sources: {},
   };
   expect(() => demandUnedited({ ...prepared, texts: new Map() })).toThrow("switch.ts changed during the mutation test");
