@@ -78,6 +78,7 @@ test("files are data too, and findings can be accepted", async () => {
   expect(found).toEqual([
     "all-or-nothing: POST /notes",
     "as-if-serial: a lost update of POST /notes in files in /app/notes/",
+    "no-new-errors: errors of GET /notes",
     "no-new-errors: errors of POST /notes",
   ]);
   const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
