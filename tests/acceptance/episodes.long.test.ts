@@ -103,13 +103,16 @@ test("a double charge through stripe and a half-done transfer in SQLite are foun
 }, 600_000);
 
 test.each([
-  ["cart", "as-if-serial: a lost update of POST /cart in sess:* in Redis (expiring)"],
-  ["ledger", "releases-resources: the pool after a failed BEGIN"],
-  ["mail", "recovers: an outage of redis"],
+  [
+    "cart",
+    ["cart", "login"].map((path) => `as-if-serial: a lost update of POST /${path} in sess:* in Redis (expiring)`),
+  ],
+  ["ledger", ["releases-resources: the pool after a failed BEGIN"]],
+  ["mail", ["recovers: an outage of redis"]],
 ])(
   "the reported bug of the package in %s is found",
-  async (name, finding) => {
-    expect(acceptedBy(await service(name, name === "ledger").expect(TRY, 1))).toEqual([finding]);
+  async (name, findings) => {
+    expect(acceptedBy(await service(name, name === "ledger").expect(TRY, 1))).toEqual(findings);
   },
   600_000,
 );
