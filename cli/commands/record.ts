@@ -1,5 +1,6 @@
 /** `seedbed record`: runs the project's tests for real, and writes the requests that they send as flows. */
 import * as fs from "node:fs";
+import type { Socket } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import { writeWhole, written } from "../../campaign/store.ts";
@@ -9,8 +10,10 @@ import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
 import { shellPath, shellWord } from "../../runtime/shell.ts";
 import { isWrite } from "../../services/importers/fields.ts";
 import { outsideCallsIn, outsideFileOf, writeOutside } from "../../services/importers/outside.ts";
-import { recordedFlows, withUniqueNames } from "../../services/importers/recorded.ts";
-import { exchangeOf, recordCommandLine } from "../../services/importers/recording.ts";
+import { RecordingProxy } from "../../services/importers/proxy.ts";
+import { Placeholders } from "../../services/project/placeholders.ts";
+import { clickedFlows, recordedFlows, withUniqueNames } from "../../services/importers/recorded.ts";
+import { exchangeOf, recordCommandLine, type Recording, run } from "../../services/importers/recording.ts";
 import { isUneditedRecording, stamped } from "../../services/importers/stamp.ts";
 import { counted } from "../report/style.ts";
 import { makeTerminal } from "../terminal.ts";
@@ -25,7 +28,22 @@ export type RecordArguments = {
   readonly "--"?: readonly string[];
   readonly out?: string | undefined;
   readonly color?: boolean | undefined;
+  /** The local port of `recordThrough`. */
+  readonly port?: number | undefined;
 };
+
+/** An application that is running. */
+export type RecordTarget = {
+  connect(): Promise<Socket>;
+  /** The application's own port. */
+  readonly port: number;
+  /** Resolves with a message if the application ends. */
+  readonly ended: Promise<string>;
+  /** Arguments for the `next: seedbed try …` line. */
+  readonly tryArguments: string;
+};
+
+type Say = (lines: readonly string[]) => void;
 
 const ROUTES_SHOWN_MAX = 20;
 const NOTHING_RECORDED =
@@ -39,11 +57,7 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   const terminal = makeTerminal(args);
   const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
   const root = packageOf(process.cwd()) ?? process.cwd();
-  const file = path.relative(".", args.out ?? defaultFile(root));
-  if (!fs.existsSync(path.dirname(file)))
-    throw new UsageError(`--out: there is no folder ${quoted(path.dirname(file))}.`);
-  // A malformed file must not waste a run of the tests.
-  flowsIn(file);
+  const file = checkedFile(root, args);
   outsideCallsIn(outsideFileOf(file));
   // A key that the tests take from .env gets the placeholder that `try` gives the program.
   const environment = new Environment(root, {});
@@ -66,22 +80,102 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   if (duplicates > 0) say([`left out ${counted(duplicates, "flow")} that others contain`]);
   say([...notices, ...(all.length === 0 ? [] : keptLines(flows))]);
 
+  const isWritten = update(file, flows, command, end, say);
+  const calls = logs.flat().filter(({ kind }) => kind === "outgoing");
+  say(writeOutside(outsideFileOf(file), calls.map(exchangeOf), save, placeholders));
+  if (end !== 0) return failed(end, isWritten, say);
+  if (!isWritten) return EXIT.nothingMatched;
+  say([`next: ${terminal.command(args.out === undefined ? "try" : `try --flows ${shellPath(file)}`)}`]);
+  return EXIT.held;
+}
+
+/** Records what a browser or the command sends to the application. It handles SIGINT and SIGTERM while it records. */
+export async function recordThrough(target: RecordTarget, args: RecordArguments): Promise<number> {
+  const words = [...args.command, ...(args["--"] ?? [])];
+  const isClicking = words.length === 0;
+  const terminal = makeTerminal(args);
+  const say: Say = (lines) => terminal.out(lines.map((line) => `${line}\n`).join(""));
+  let file = checkedFile(packageOf(process.cwd()) ?? process.cwd(), args);
+  const proxy = new RecordingProxy({
+    target,
+    port: args.port,
+    startsLoggedOut: isClicking,
+    onExchange: ({ method, target: url, status }) => {
+      const request = `${method} ${url.split("?")[0]}`;
+      if (isWrite({ request })) say([`  ${request} -> ${status}${status >= 400 ? " (refused, so not tested)" : ""}`]);
+    },
+  });
+  const url = await proxy.listen();
+  const endings: string[] = [];
+  const ended = target.ended.then((message) => endings.push(message));
+  let stop = (): void => {};
+  const stopped = new Promise<void>((resolve) => {
+    stop = () => resolve();
+  });
+  // The handlers stay until the file is written, since npx passes on a second SIGINT.
+  const signals = isClicking ? ["SIGINT", "SIGTERM", "SIGHUP"] : ["SIGINT", "SIGTERM"];
+  for (const signal of signals) process.on(signal, stop);
+  try {
+    say([`recording at ${url}`, ...(isClicking ? ["Use the application there, then press Enter or Ctrl-C."] : [])]);
+    if (isClicking) process.stdin.on("data", stop).on("error", stop).resume();
+    const running = isClicking
+      ? Promise.race([stopped, ended]).then(() => ({ end: 0, isInterrupted: false }))
+      : run(words, { ...process.env, BASE_URL: url, PLAYWRIGHT_TEST_BASE_URL: url }, ended);
+    const result = await running.finally(() => proxy.close());
+    const end = result.isInterrupted ? "SIGINT" : result.end;
+    const command = isClicking ? null : commandWithoutSecrets(words.map(shellWord).join(" "), new Placeholders());
+    const { flows, notices } = clickedFlows(proxy.exchanges, `localhost:${target.port}`, command ?? "clicks");
+    const { length } = proxy.exchanges;
+    say(["", ...endings, length === 0 ? `no request reached ${url}` : `recorded ${counted(length, "request")}`]);
+    say([...proxy.omissions.lines, ...notices, ...keptLines(flows)]);
+    try {
+      flowsIn(file);
+    } catch (error) {
+      // It was damaged during the recording, which must not be lost.
+      say([(error as Error).message]);
+      file = path.join(path.dirname(file), `${process.pid}-${path.basename(file)}`);
+    }
+    const isWritten = update(file, flows, command, end, say);
+    if (end !== 0 && endings.length === 0) return failed(end, isWritten, say);
+    if (isWritten) say([`next: ${terminal.command(`try ${target.tryArguments} --flows ${shellPath(file)}`)}`]);
+    return endings.length > 0 ? EXIT.unknown : isWritten ? EXIT.held : EXIT.nothingMatched;
+  } finally {
+    for (const signal of signals) process.off(signal, stop);
+    if (isClicking) process.stdin.off("data", stop).off("error", stop).pause();
+  }
+}
+
+/** The file to write. Throws UsageError, so that a malformed file does not waste a recording. */
+export function checkedFile(root: string, { out }: RecordArguments): string {
+  const file = path.relative(".", out ?? defaultFile(root));
+  if (!fs.existsSync(path.dirname(file)))
+    throw new UsageError(`--out: there is no folder ${quoted(path.dirname(file))}.`);
+  flowsIn(file);
+  return file;
+}
+
+/** Replaces the earlier recording of `command`, or adds to the file if that is null. Returns whether it wrote. */
+function update(
+  file: string,
+  flows: readonly Flow[],
+  command: string | null,
+  end: Recording["end"],
+  say: Say,
+): boolean {
   const earlier = flowsIn(file);
-  const others = earlier.filter((flow) => !isUneditedRecording(flow, command));
+  const others = earlier.filter((flow) => command === null || !isUneditedRecording(flow, command));
   // A run that failed may have ended early, so it does not replace a recording.
   const isWritten = flows.length > 0 && (end === 0 || others.length === earlier.length);
   if (isWritten) say(write(file, others, flows));
   else if (earlier.length > 0) say([`${file} is unchanged`]);
-  const calls = logs.flat().filter(({ kind }) => kind === "outgoing");
-  say(writeOutside(outsideFileOf(file), calls.map(exchangeOf), save, placeholders));
-  if (end !== 0) {
-    const how = typeof end === "number" ? `failed with exit code ${end}` : `was ended by ${end}`;
-    say([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);
-    return typeof end === "number" ? end : 128 + os.constants.signals[end];
-  }
-  if (!isWritten) return EXIT.nothingMatched;
-  say([`next: ${terminal.command(args.out === undefined ? "try" : `try --flows ${shellPath(file)}`)}`]);
-  return EXIT.held;
+  return isWritten;
+}
+
+/** Returns the exit code. */
+function failed(end: Recording["end"], isWritten: boolean, say: Say): number {
+  const how = typeof end === "number" ? `failed with exit code ${end}` : `was ended by ${end}`;
+  say([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);
+  return typeof end === "number" ? end : 128 + os.constants.signals[end];
 }
 
 /** Next to the scenario that `try` writes when it takes the programs from package.json. */

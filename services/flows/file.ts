@@ -5,16 +5,24 @@ import { shownPath, UsageError } from "../../runtime/errors.ts";
 import { findJsonProblem, offsetOf, positionOf } from "../../runtime/json-syntax.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import { type Flow, isSetup, REFERENCE, referencesOf, type Step } from "./flow.ts";
+import { OWN_HOST } from "./http.ts";
 
 export const FLOWS_MAX = 500;
 export const STEPS_MAX = 1_000;
-const FORMAT = 1;
+const FORMAT = 2;
 const BYTES_MAX = 16 * MIB;
 const LEVELS_MAX = 100;
 const PARAMS_MAX = 1_000;
 
 const text = z.string().min(1);
 const matching = (pattern: RegExp, what: string): z.ZodType => z.string().refine((given) => pattern.test(given), what);
+const capture = z.strictObject({
+  in: z.literal("redirect").optional(),
+  after: text,
+  type: z.enum(["digits", "number"]).optional(),
+  near: text.optional(),
+  index: z.int().min(0).optional(),
+});
 const step = z.strictObject({
   name: matching(/^[\w-]+$/, "expected letters, digits, _ and -").optional(),
   request: matching(/^[A-Z]+ (?:\/|\{\{)[^\p{Cc}]*$/u, 'expected a method and a path, such as "POST /orders"'),
@@ -25,6 +33,8 @@ const step = z.strictObject({
   body: z.json().optional(),
   choices: z.record(z.string(), z.array(z.json())).optional(),
   status: z.int().min(100).max(599).optional(),
+  redirect: matching(/^\/[^?]*$/, 'expected a path without a query, such as "/orders/*"').optional(),
+  captures: z.record(z.string(), capture).optional(),
   sign: z
     .strictObject({
       secret: matching(/^\w+$/, "expected the name of a variable"),
@@ -47,7 +57,7 @@ const setup = z.strictObject({
 });
 const flow = z.strictObject({ name: text, source: text.optional(), steps: z.array(z.unknown()).min(1).max(STEPS_MAX) });
 const document = z.strictObject({
-  format: z.literal(FORMAT),
+  format: z.literal([1, FORMAT]),
   generated: text.optional(),
   flows: z.array(z.unknown()).max(FLOWS_MAX),
 });
@@ -129,6 +139,14 @@ function setupStepOf({ name, sql, params, to }: Step & { readonly params?: Step[
   return { ...(name && { name }), request: "SQL /", sql: sql!, ...(params ? { body: params } : {}), ...(to && { to }) };
 }
 
+/** Other files keep format 1, which older versions read. */
+function needsFormat2(each: Step): boolean {
+  const json = JSON.stringify(each);
+  const isList = Array.isArray(each.body) && /form/.test(each.headers?.["content-type"] ?? "");
+  const hasReference = /\{\{[\w-]+\.(?:jar|html\.submitted)\./.test(json);
+  return isList || hasReference || json.includes(OWN_HOST) || (each.redirect ?? each.captures) !== undefined;
+}
+
 /** One line for each field of a step. `generated` says which command wrote the file. */
 export function flowsText(flows: readonly Flow[], generated?: string): string {
   const fieldsOf = (value: object, indent: string): string =>
@@ -142,5 +160,6 @@ export function flowsText(flows: readonly Flow[], generated?: string): string {
     const lines = steps.map((each) => `        { ${fieldsOf(written(each), "          ")} }`);
     return `    {\n      ${fieldsOf(head, "      ")},\n      "steps": [\n${lines.join(",\n")}\n      ]\n    }`;
   });
-  return `{\n  ${fieldsOf({ format: FORMAT, generated }, "  ")},\n  "flows": [\n${texts.join(",\n")}\n  ]\n}\n`;
+  const format = flows.some(({ steps }) => steps.some(needsFormat2)) ? 2 : 1;
+  return `{\n  ${fieldsOf({ format, generated }, "  ")},\n  "flows": [\n${texts.join(",\n")}\n  ]\n}\n`;
 }

@@ -27,11 +27,28 @@ export type Step = {
   readonly choices?: { readonly [path: string]: readonly PlainJson[] };
   /** The status without faults. Default: any below 400. */
   readonly status?: number;
+  /** The path to which a success redirects. `*` stands for one segment. Any other response is a failure. */
+  readonly redirect?: string;
+  /** Values of its response, for references such as `{{page.captures.id}}`. */
+  readonly captures?: { readonly [name: string]: Capture };
   /** The statement of a setup step. Its `request` is "SQL /", and its `body` lists the parameters. */
   readonly sql?: string;
   readonly sign?: Signature;
   /** Its sender may deliver it twice, which must have the effect of once. Default: true if it is signed. */
   readonly redelivered?: boolean;
+};
+
+/** A value that follows the text `after`, up to the closing quote or the end of the word. */
+export type Capture = {
+  /** Default: the body. */
+  readonly in?: "redirect";
+  readonly after: string;
+  /** Only digits match. A "number" is one in JSON too. */
+  readonly type?: "digits" | "number";
+  /** Of several values, the one closest to this text counts. */
+  readonly near?: string;
+  /** Which match counts if `near` does not decide. Default: 0. */
+  readonly index?: number;
 };
 
 /** An HMAC, for which `$signature` stands in the headers. */
@@ -55,7 +72,7 @@ export type Flow = {
 
 /** The groups are the step, the part of its response, and the path in that part with a leading dot. */
 export const REFERENCE: RegExp =
-  /\{\{([\w-]+)\.(html(?=\.(?:input|meta|link|form)\.)|body|headers|cookies|mail|calls)((?:\.[^.{}]+)*)\}\}/g;
+  /\{\{([\w-]+)\.(html(?=\.(?:input|meta|link|form|submitted)\.)|(?:captures|jar)(?=\.)|body|headers|cookies|mail|calls)((?:\.[^.{}]+)*)\}\}/g;
 
 /** It prepares data for later steps, and is never tested itself. */
 export function isSetup({ sql }: Step): boolean {

@@ -1,3 +1,8 @@
+import type { PlainJson } from "../../checkers/history.ts";
+import { entriesOf } from "./form.ts";
+
+export type Form = { readonly action: string; readonly hidden: [name: string, value: string][] };
+
 /** The values of an HTML page that a flow can refer to. Of several with one name, the first counts. */
 export type PageValues = Record<"input" | "meta" | "link" | "form", { [name: string]: string }>;
 
@@ -10,9 +15,10 @@ const ENTITIES = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: "\u00
 const LINK_CHARS_MAX = 5_000;
 
 /** Links and the actions of forms become paths. `path` is the page's own. */
-export function valuesIn(html: string, path: string): PageValues {
+export function valuesIn(html: string, path: string): PageValues & { readonly forms: readonly Form[] } {
   const [input, meta, link, form] = Array.from({ length: 4 }, () => Object.create(null));
-  let [base, forms] = [path, 0];
+  const forms: Form[] = [];
+  let base = path;
   const pathOf = (target: string): string => {
     const origin = `http://localhost${base}`;
     const url = URL.canParse(target, origin) ? new URL(target, origin) : null;
@@ -31,6 +37,7 @@ export function valuesIn(html: string, path: string): PageValues {
       content = "",
       href,
       rel,
+      type,
       action = "",
     } = Object.fromEntries(pairs.reverse());
     const add = (values: PageValues["input"], found: string, ...keys: (string | undefined)[]): void => {
@@ -39,14 +46,33 @@ export function valuesIn(html: string, path: string): PageValues {
     const tag = element?.toLowerCase();
     if (tag === "input") add(input, value, name ?? id);
     if (tag === "meta") add(meta, content, name, property);
-    if (tag === "form") add(form, pathOf(action), String(forms++), id, name);
+    if (tag === "form") add(form, pathOf(action), String(forms.length), id, name);
+    if (tag === "form") forms.push({ action: pathOf(action), hidden: [] });
+    if (tag === "input" && name && /^hidden$/i.test(type)) forms.at(-1)?.hidden.push([name, value]);
     if (href === undefined) continue;
     if (tag === "base") base = pathOf(href);
     const inner = tag === "a" ? html.slice(index + whole.length, index + LINK_CHARS_MAX).split(/<\/?a[\s>]/i)[0]! : "";
     const text = unescaped(inner.replace(/<[^<>]*>/g, "")).replace(/\s+/g, " ");
     if (tag === "a" || tag === "link") add(link, pathOf(href), text.trim(), id, rel);
   }
-  return { input, meta, link, form };
+  return { input, meta, link, form, forms };
+}
+
+/** The hidden inputs of the form with this action that fits `body` best. An input with several values is left out. */
+export function submittedAmong(forms: readonly Form[], path: string, body: PlainJson | undefined): PageValues["input"] {
+  const sent = new Set(entriesOf(body).map(String));
+  const names = new Set(entriesOf(body).map(([name]) => name));
+  const scoreOf = ({ action, hidden }: Form): number =>
+    hidden.reduce(
+      (sum, pair) => sum + (sent.has(String(pair)) ? 1 : names.has(pair[0]) ? 0 : -1),
+      Number(action === path),
+    );
+  const own = forms.filter(({ action }) => action.split("?")[0] === path.split("?")[0]);
+  const best = Math.max(...own.map(scoreOf));
+  const pairs = own.filter((each) => scoreOf(each) === best).flatMap(({ hidden }) => hidden);
+  return Object.fromEntries(
+    pairs.filter(([name, value]) => pairs.every((other) => other[0] !== name || other[1] === value)),
+  );
 }
 
 export function unescaped(text: string): string {

@@ -13,6 +13,10 @@ export type HttpRequest = {
   /** The names are in lower case. */
   readonly headers: { readonly [name: string]: string };
   readonly body?: string;
+  /** Each character of the body is one byte. */
+  readonly isBinary?: true;
+  /** As in its step. */
+  readonly redirect?: string;
   /** `exchange` applies it. */
   readonly sign?: Signature;
 };
@@ -25,8 +29,10 @@ export type Answered = {
   /** The names are in lower case. */
   readonly headers: readonly (readonly [name: string, value: string])[];
   readonly text: string;
-  /** A GraphQL operation failed, whatever the status. */
+  /** A GraphQL operation failed, or a form did not redirect as expected, whatever the status. */
   readonly hasOnlyErrors?: true;
+  /** For a form: what was expected, and what was found. */
+  readonly refusal?: string;
   readonly outgoing?: Outgoing;
 };
 
@@ -35,18 +41,23 @@ export type HttpResponse = Answered | { readonly status: null; readonly error: s
 
 export type Pending = { readonly response: Promise<HttpResponse>; readonly abort: () => void };
 
+/** In a request, it stands for the host and port to which the request is sent. */
+export const OWN_HOST = "seedbed-app.invalid";
+
 /** They describe the connection or the encoding, which this client chooses. */
 const OWN_HEADERS = ["connection", "content-length", "transfer-encoding", "accept-encoding", "expect"];
 
 export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutUs: number): Pending {
+  const addressed = (text: string): string => text.replaceAll(OWN_HOST, `localhost:${to.port}`);
   const { method, path, body } = request;
+  const content = Buffer.from(addressed(body ?? ""), request.isBinary ? "latin1" : "utf8");
   const headers = {
     host: `localhost:${to.port}`,
     ...Object.fromEntries(Object.entries(request.headers).filter(([name]) => !OWN_HEADERS.includes(name))),
-    ...(method === "GET" && body === undefined ? {} : { "content-length": Buffer.byteLength(body ?? "") }),
+    ...(method === "GET" && body === undefined ? {} : { "content-length": content.length }),
   };
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value).replace(/[\r\n]/g, " ")}\r\n`);
-  const bytes = Buffer.from(`${method} ${path} HTTP/1.1\r\n${lines.join("")}\r\n${body ?? ""}`);
+  const bytes = Buffer.concat([Buffer.from(addressed(`${method} ${path} HTTP/1.1\r\n${lines.join("")}\r\n`)), content]);
   let fail = (_error: string): void => {};
   const response = new Promise<HttpResponse>((resolve) => {
     let open: Connection | null = null;
@@ -63,8 +74,7 @@ export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutU
     const read = (hasEnded: boolean): void => {
       const parsed = parseResponse(received, method, hasEnded);
       if (typeof parsed === "string") fail(parsed);
-      else if (parsed !== undefined)
-        end(hasOnlyErrors(path, body, parsed.text) ? { ...parsed, hasOnlyErrors: true } : parsed);
+      else if (parsed !== undefined) end(checked(request, parsed));
       else if (hasEnded) fail("the connection was closed");
     };
     const handlers = {
@@ -89,6 +99,29 @@ export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutU
       );
   });
   return { response, abort: () => fail("the client gave up") };
+}
+
+/** Marks a response that is a failure although its status is below 400. */
+export function checked({ path, body, redirect }: HttpRequest, response: Answered): Answered {
+  if (hasOnlyErrors(path, body, response.text)) return { ...response, hasOnlyErrors: true };
+  if (redirect === undefined || response.status >= 400) return response;
+  const found = redirectOf(response, path)?.split("?")[0];
+  const wanted = redirect.split("/");
+  // "/users/*" must not accept "/users/sign_in".
+  const shape = found
+    ?.split("/")
+    .map((part, i) => (wanted[i] === "*" && !/^(?:|new|(?:log|sign)[_-]?in)$/i.test(part) ? "*" : part));
+  if (shape?.join("/") === redirect) return response;
+  const refusal = `expected a redirect to ${redirect}, found ${found ? `one to ${found}` : `status ${response.status}`}`;
+  return { ...response, hasOnlyErrors: true, refusal };
+}
+
+/** The path and query in Location, or in a header by which scripts redirect, such as HX-Redirect. */
+export function redirectOf({ headers }: Pick<Answered, "headers">, path: string): string | undefined {
+  const target = headers.find(([name]) => /^(?!content-|x-accel-)(?:.*-)?(?:location|redirect)$/.test(name))?.[1];
+  if (target === undefined || !URL.canParse(target, `http://localhost${path}`)) return undefined;
+  const { pathname, search } = new URL(target, `http://localhost${path}`);
+  return (pathname + search).split(";")[0];
 }
 
 /** Undefined while it is incomplete, and a reason if it is malformed. `hasEnded`: no more bytes follow. */

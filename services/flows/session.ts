@@ -1,17 +1,24 @@
 /** One execution of a flow: the responses so far and their cookies, with which it turns steps into requests. */
+import { isUtf8 } from "node:buffer";
 import type { PlainJson } from "../../checkers/history.ts";
 import { filled } from "../default-client/http-request.ts";
+import { captured } from "./capture.ts";
 import { decoded, methodOf, pathOf, REFERENCE, type Step } from "./flow.ts";
-import { type PageValues, valuesIn } from "./html.ts";
-import type { Answered, HttpRequest, HttpResponse, Outgoing } from "./http.ts";
+import { BOUNDARY, entriesOf, multipartOf, textOf } from "./form.ts";
+import { submittedAmong, valuesIn } from "./html.ts";
+import { type Answered, type HttpRequest, type HttpResponse, type Outgoing, redirectOf } from "./http.ts";
 
 type Texts = { readonly [name: string]: string };
 type Parts = Partial<Outgoing> & {
   readonly body: PlainJson;
   readonly headers: Texts;
   readonly cookies: Texts;
-  readonly html: () => PageValues;
+  readonly html: (use: Use) => PlainJson;
+  readonly jar: (use: Use) => Texts;
+  readonly captures: () => PlainJson;
 };
+/** The request that has the reference, and the cookies at its time. */
+type Use = { path: string; readonly body: Step["body"]; readonly jars: ReadonlyMap<string, Texts> };
 
 /** A reference has no value. `why` says what the response has instead. */
 export type Unresolved = { readonly missing: string; readonly why: string };
@@ -37,8 +44,9 @@ export class Session {
   /** `bodyNumber` replaces the session's number in the body and the headers. */
   requestOf(step: Step, bodyNumber: number = this.number): HttpRequest | Unresolved {
     let unresolved: Unresolved | undefined;
+    const use: Use = { path: "", body: step.body, jars: this.#jars };
     const referred = (whole: string, name: string, part: string, path: string): PlainJson => {
-      const found = lookUp(this.#responses.get(name), name, part, path);
+      const found = lookUp(this.#responses.get(name), name, part, path, use);
       if ("value" in found) return found.value;
       unresolved ??= { missing: whole, why: found.why };
       return null;
@@ -59,6 +67,7 @@ export class Session {
     const path = inText(String(filled(pathOf(step), this.number)), (value, at) =>
       at === 0 ? value.replace(/^https?:\/\/[^/]*/, "") : urlEncoded(value),
     ).replace(/[^!-~]+/g, (text) => urlEncoded(text));
+    use.path = path;
     const headers: { [name: string]: string } = Object.fromEntries(
       Object.entries(step.headers ?? {}).map(([name, value]) => [
         name.toLowerCase(),
@@ -67,13 +76,26 @@ export class Session {
     );
     const cookies = Object.entries(this.#jars.get(step.as ?? "") ?? {}).map(([name, value]) => `${name}=${value}`);
     if (cookies.length > 0) headers["cookie"] = [headers["cookie"] ?? [], cookies].flat().join("; ");
-    const request = { method: methodOf(step), path, headers, ...(step.sign && { sign: step.sign }) };
+    const { sign, redirect } = step;
+    const request = { method: methodOf(step), path, headers, ...(sign && { sign }), ...(redirect && { redirect }) };
     if (step.body === undefined) return unresolved ?? request;
     const isText = typeof step.body === "string";
     headers["content-type"] ??= isText ? "text/plain" : "application/json";
     const value = inValue(filled(step.body, bodyNumber));
+    const fields = (): PlainJson =>
+      Array.isArray(value) ? entriesOf(value).map(([name, each]) => ({ [inText(name)]: each })) : value;
+    if (headers["content-type"] === "multipart/form-data" && Array.isArray(step.body)) {
+      headers["content-type"] += `; boundary=${BOUNDARY}`;
+      const bytes = multipartOf(fields());
+      return (
+        unresolved ?? {
+          ...request,
+          ...(isUtf8(bytes) ? { body: String(bytes) } : { body: bytes.toString("latin1"), isBinary: true }),
+        }
+      );
+    }
     const isForm = headers["content-type"].startsWith("application/x-www-form-urlencoded");
-    const body = isText ? textOf(value) : isForm ? formOf(value) : JSON.stringify(value);
+    const body = isText ? textOf(value) : isForm ? formOf(fields()) : JSON.stringify(value);
     return unresolved ?? { ...request, body };
   }
 
@@ -84,11 +106,27 @@ export class Session {
     const jar = Object.entries({ ...this.#jars.get(step.as ?? ""), ...set }).filter(([, value]) => value !== "");
     const jars = new Map(this.#jars).set(step.as ?? "", Object.fromEntries(jar));
     if (step.name === undefined) return new Session(this.number, this.#responses, jars);
-    const cookies = Object.fromEntries(Object.entries(set).map(([name, value]) => [name, decoded(value)]));
-    let page: PageValues | undefined;
-    const html = (): PageValues =>
-      (page ??= valuesIn(response.text, (this.requestOf(step) as HttpRequest).path ?? "/"));
-    const parts = { body: jsonOrText(response.text), headers: Object.fromEntries(response.headers), cookies, html };
+    const ownPath = (): string => (this.requestOf(step) as HttpRequest).path ?? "/";
+    let page: ReturnType<typeof valuesIn> | undefined;
+    const parts: Parts = {
+      body: jsonOrText(response.text),
+      headers: Object.fromEntries(response.headers),
+      cookies: allDecoded(set),
+      jar: (use) => allDecoded(use.jars.get(step.as ?? "")!),
+      html: ({ path, body }) => {
+        page ??= valuesIn(response.text, ownPath());
+        const { forms, ...values } = page;
+        return { ...values, submitted: submittedAmong(forms, path, body) };
+      },
+      captures: () =>
+        Object.fromEntries(
+          Object.entries(step.captures ?? {}).flatMap(([name, capture]) => {
+            const text = capture.in === "redirect" ? (redirectOf(response, ownPath()) ?? "") : response.text;
+            const value = captured(text, { ...capture, near: String(filled(capture.near ?? "", this.number)) });
+            return value === undefined ? [] : [[name, value]];
+          }),
+        ),
+    };
     return new Session(this.number, new Map(this.#responses).set(step.name, { ...parts, ...response.outgoing }), jars);
   }
 }
@@ -98,11 +136,12 @@ function lookUp(
   name: string,
   part: string,
   path: string,
+  use: Use,
 ): { value: PlainJson } | { why: string } {
   if (parts === undefined) return { why: `the step ${name} has failed` };
   const keys = (part === "headers" ? path.toLowerCase() : path).split(".").slice(1);
   const whole = parts[part as keyof Parts] ?? null;
-  let [value, place] = [(typeof whole === "function" ? whole() : whole) as PlainJson, `${name}.${part}`];
+  let [value, place] = [(typeof whole === "function" ? whole(use) : whole) as PlainJson, `${name}.${part}`];
   if (part === "mail" && value === null) return { why: `no mail has followed the step ${name}` };
   while (keys.length > 0) {
     const fields = typeof value === "object" && value !== null ? (value as Texts) : {};
@@ -138,14 +177,12 @@ export function jsonOrText(text: string): PlainJson {
   }
 }
 
-function textOf(value: PlainJson): string {
-  return typeof value === "string" ? value : JSON.stringify(value);
+function allDecoded(cookies: Texts): Texts {
+  return Object.fromEntries(Object.entries(cookies).map(([name, value]) => [name, decoded(value)]));
 }
 
 function formOf(fields: PlainJson): string {
-  const pairs = Object.entries(fields ?? {}).flatMap(([name, value]) =>
-    [value as PlainJson].flat().map((each): [string, string] => [name, textOf(each as PlainJson)]),
-  );
+  const pairs = entriesOf(fields).map(([name, value]): [string, string] => [name, textOf(value)]);
   return new URLSearchParams(pairs).toString();
 }
 

@@ -1,6 +1,6 @@
 /** What the sources of flows share: the values of a step with their names, and what a name says about its value. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { decoded, methodOf, pathOf, type Step } from "../flows/flow.ts";
+import { type Capture, decoded, methodOf, pathOf, type Step } from "../flows/flow.ts";
 
 export type Field = {
   readonly place: "path" | "query" | "header" | "body";
@@ -14,6 +14,7 @@ export type Field = {
 export const PASSWORD_NAME: RegExp = /pass(?:word|wd|phrase|code)|pwd|(?:^|_)pass$/i;
 export const ACCOUNT_NAME: RegExp =
   /e-?mail(?:_?address)?\]?$|(?:user|nick|login)_?name\]?$|^(?:login|handle|user|identifier)$/i;
+export const PROTOCOL_HEADER: RegExp = /^(?:accept|accept-language|content-type|sec-fetch-site|x-requested-with)$/;
 export const JWT: RegExp = /\beyJ[\w-]+\.[\w-]+\.[\w-]*/;
 
 const LOGIN_PATH =
@@ -40,11 +41,17 @@ export function mapFields(step: Step, change: (field: Field) => string | number)
     name,
     String(change({ place: "header", name, owner: "", value })),
   ]);
+  // A label must change with the value that it repeats.
+  const labelled = ([name, each]: [string, Capture]): [string, Capture] => [
+    name,
+    each.near ? { ...each, near: String(inBody(each.near, "near", "")) } : each,
+  ];
   return {
     ...step,
     request: `${methodOf(step)} ${segments.join("/")}${pairs === undefined ? "" : `?${pairs}`}`,
     ...(step.headers === undefined ? {} : { headers: Object.fromEntries(headers) }),
     ...(step.body === undefined ? {} : { body: inBody(step.body, "", "") }),
+    ...(step.captures && { captures: Object.fromEntries(Object.entries(step.captures).map(labelled)) }),
   };
 }
 

@@ -3,13 +3,14 @@ import { z } from "zod";
 import { demandDocument } from "../../runtime/json-document.ts";
 import { decoded, referencesOf, type Step } from "../flows/flow.ts";
 import type { Placeholders } from "../project/placeholders.ts";
+import { browserSteps, TRANSPORT_PATH } from "./browser.ts";
 import { isLogin, isSignUp } from "./fields.ts";
-import { type Exchange, linked } from "./links.ts";
+import { type Exchange, hasForeignToken } from "./links.ts";
 import { mainOrigin, splitUrl } from "./origins.ts";
 import { accountNotices, type Sourced, withoutRepeats } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { repeatable, signUpAmong } from "./repeatable.ts";
-import { FORM, Omissions } from "./requests.ts";
+import { FOREIGN_TOKEN, FORM, Omissions } from "./requests.ts";
 import { Secrets } from "./secrets.ts";
 
 const text = z.string().nullish();
@@ -37,7 +38,6 @@ const document = z.object({ log: z.object({ entries: z.array(entry) }) });
 const STATIC_PATH =
   /\.(?:[cm]?[jt]sx?|vue|svelte|s?css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest)$|^\/(?:@|_next\/|node_modules\/|__vite|__webpack)/i;
 const STATIC_TYPE = /^(?:image|font|audio|video)\/|css|javascript|event-stream/i;
-const TRANSPORT_PATH = /^\/(?:socket\.io|sockjs-node)\//;
 
 /** `source` begins every message. Throws UsageError. */
 export function harFlows(value: unknown, name: string, source: string, placeholders?: Placeholders): Sourced {
@@ -56,8 +56,15 @@ export function harFlows(value: unknown, name: string, source: string, placehold
   );
   const own = dynamic.filter((each) => each.origin === origin);
   const omissions = new Omissions();
+  const lost = new Set<string>();
+  const usable = browserSteps(own, origin ?? "", omissions, true).filter((step) => {
+    if (!hasForeignToken(step) && !referencesOf(step).some((other) => lost.has(other))) return true;
+    omissions.add(FOREIGN_TOKEN, step.request);
+    lost.add(step.name);
+    return false;
+  });
   // A browser has one cookie jar.
-  const steps = withoutRepeats(linked(own, omissions)).map(({ as: _, ...step }) => step);
+  const steps = withoutRepeats(usable.map(({ as: _, ...step }) => step));
   const hasCredentials = own.some(({ headers }) => headers.some(([key]) => /^(?:authorization|cookie)$/.test(key)));
   const complete = hasCredentials ? steps : withTokens(steps, own);
   const flows =
@@ -108,12 +115,12 @@ function withTokens(steps: readonly Step[], exchanges: readonly Exchange[]): Ste
   let authorization: string | undefined;
   return steps.map((step) => {
     if (isLogin(step) || isSignUp(step)) {
-      const { text } = exchanges[Number(step.name!.slice(1))]!.response; // `linked` names steps by their index
+      const { text } = exchanges[Number(step.name!.slice(1))]!.response; // steps are named by their index
       const key = /"((?:access_?|auth_?)?token|jwt)"\s*:\s*"/i.exec(text)?.[1];
       if (key !== undefined) authorization = `Bearer {{${step.name}.body.${key}}}`;
       return step;
     }
-    const hasToken = referencesOf({ request: "GET /", headers: step.headers ?? {} }).length > 0;
+    const hasToken = referencesOf({ request: "GET /", headers: { ...step.headers, referer: "" } }).length > 0;
     return authorization === undefined || hasToken ? step : { ...step, headers: { ...step.headers, authorization } };
   });
 }

@@ -7,6 +7,8 @@ import type { HeaderList } from "./recorder/log.ts";
 import { FOREIGN_TOKEN, jsonOf, type Omissions, type RawRequest, stepOf } from "./requests.ts";
 
 export type Exchange = RawRequest & {
+  /** The body, if its bytes are known. */
+  readonly bytes?: Buffer;
   readonly status: number;
   /** The names of the headers are in lower case. */
   readonly response: { readonly headers: HeaderList; readonly text: string };
@@ -26,7 +28,7 @@ type Origin = {
 const OWN_KEY = /^(?:_?id|uuid|slug|key|code|number|pk)$/i;
 const IDENTIFIER_KEY = /(?:id|slug|token|key|code|number|ref|reference|etag|cursor|version|secret|hash|location)s?$/i;
 const ENVELOPE = /^(?:|data|results?|items?|payload|body|rows|records?|docs)$/i;
-const SESSION_COOKIE = /sess|sid$|token|auth|jwt/i;
+export const SESSION_COOKIE: RegExp = /sess|sid$|token|auth|jwt/i;
 const LINKED_HEADER =
   /^(?:location|etag|authorization|x-(?!powered|ratelimit|request|response|content|frame).*|.*token)$/;
 const VALUES_MAX = 2_000;
@@ -70,7 +72,7 @@ export function hasForeignToken(step: Step): boolean {
 }
 
 /** Where each value came from. */
-class Origins {
+export class Origins {
   readonly #byValue: Map<string, Origin[]> = new Map();
   /** What the client made up. A response that repeats such a value is not its origin. */
   readonly #sent: Set<string> = new Set();
@@ -176,17 +178,19 @@ function isDistinctive(text: string): boolean {
   return !/^\d{4}-\d\d-\d\d/.test(text) && (/^(?:\w+ )?\S{20,}$/.test(text) || /^(?=.*\d)\S{8,}$/.test(text));
 }
 
-function meaningOf(key: string, owner: string): string {
-  const plain = (word: string): string =>
-    word
-      .toLowerCase()
-      .replace(/[^a-z]/g, "")
-      .replace(/ies$/, "y")
-      .replace(/(?<=ss|x|ch|sh)es$|(?<!s)s$/, "");
-  if (!OWN_KEY.test(key)) return plain(key) || key;
-  return `${plain(owner).replace(/^(?:register|signup|login|signin|me|auth)$/, "user")}id`;
+export function singular(word: string): string {
+  return word
+    .toLowerCase()
+    .replace(/[^a-z]/g, "")
+    .replace(/ies$/, "y")
+    .replace(/(?<=ss|x|ch|sh)es$|(?<!s)s$/, "");
 }
 
-function cookiesIn(header: string): HeaderList {
+function meaningOf(key: string, owner: string): string {
+  if (!OWN_KEY.test(key)) return singular(key) || key;
+  return `${singular(owner).replace(/^(?:register|signup|login|signin|me|auth)$/, "user")}id`;
+}
+
+export function cookiesIn(header: string): HeaderList {
   return [...header.matchAll(/(?:^|;)\s*([^=;\s]+)=([^;]*)/g)].map(([, name, value]) => [name!, value!]);
 }

@@ -3,9 +3,11 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { STEPS_MAX } from "../flows/file.ts";
 import { type Flow, namesOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Placeholders } from "../project/placeholders.ts";
+import { isSecretName } from "../project/harmless.ts";
+import { browserSteps } from "./browser.ts";
 import { barePathOf, fieldsOf, isLogin, isSignUp, isWrite } from "./fields.ts";
-import { type Exchange, type Linked, linked } from "./links.ts";
-import { accountsOf, repeatable, signUpAmong, strangeLogins } from "./repeatable.ts";
+import { type Exchange, hasForeignToken, type Linked, linked } from "./links.ts";
+import { accountsOf, renamed, repeatable, signUpAmong, strangeLogins } from "./repeatable.ts";
 import { Omissions } from "./requests.ts";
 import { Secrets } from "./secrets.ts";
 
@@ -42,6 +44,42 @@ export function recordedFlows(
   );
   const notices = [...omissions.lines, ...accountNotices(flows)];
   return { flows, notices, duplicates: groups.length - kept.length };
+}
+
+/**
+ * One flow, because each page shows the effects of all earlier writes. It is for a database that is prepared as that of
+ * the recording was, so its values stay as they were typed: a seeded account accepts no placeholder.
+ */
+export function clickedFlows(exchanges: readonly Exchange[], host: string, source: string): Sourced {
+  const omissions = new Omissions();
+  const all = browserSteps(exchanges, host, omissions, false);
+  for (const { request } of all.slice(STEPS_MAX)) omissions.add(`after the first ${STEPS_MAX} steps`, request);
+  // Requests before the first cookie belong to the first client.
+  const start = all.findIndex(({ as }) => as !== undefined);
+  const jars = [...new Set(all.slice(start).map(({ as }) => as))];
+  const steps = renamed(all.slice(0, STEPS_MAX)).map(({ as, ...step }, i) =>
+    i < start || as === jars[0] ? step : { ...step, as: `client${jars.indexOf(as) + 1}` },
+  );
+  const secrets = steps
+    .flatMap(fieldsOf)
+    .filter(({ place, name, value }) => place !== "path" && isSecretName(name) && /^[^{]+$/.test(String(value)));
+  const listed = (what: string, names: string[]): string[] =>
+    names.length === 0 ? [] : [`${what}: ${[...new Set(names)].join(", ")}`];
+  const last = steps.findLast(isWrite) ?? steps.at(-1);
+  return {
+    flows: last === undefined ? [] : [{ name: routeOfStep(last), source, steps }],
+    notices: [
+      ...omissions.lines,
+      ...listed(
+        "these may fail in a replay, because no response gave their token",
+        all.filter(hasForeignToken).map(routeOfStep),
+      ),
+      ...listed(
+        "check these fields before you commit the file, which has their real values",
+        secrets.map(({ name }) => name),
+      ),
+    ],
+  };
 }
 
 /** Numbers the flows whose names an earlier one has. */

@@ -86,14 +86,17 @@ async function installRecorder(folder: string, root: string): Promise<NodeJS.Pro
   return { ...env, PATH: `${folder}${path.delimiter}${PATH}` };
 }
 
-function run(
+/** The command shares the terminal. `stop` ends it. Throws UsageError if it cannot start. */
+export function run(
   [program, ...words]: readonly string[],
   env: NodeJS.ProcessEnv,
+  stop?: Promise<unknown>,
 ): Promise<Pick<Recording, "end" | "isInterrupted">> {
   // On Windows, npm is a batch file.
   const isWindows = process.platform === "win32";
   const given = isWindows ? words.map((word) => `"${word.replaceAll('"', '""')}"`) : words;
   const child = spawn(program!, given, { env, stdio: "inherit", shell: isWindows });
+  void stop?.then(() => child.kill("SIGINT"));
   let isInterrupted = false;
   const forward = (signal: NodeJS.Signals): void => {
     isInterrupted = true;

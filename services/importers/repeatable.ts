@@ -1,5 +1,6 @@
 /** Makes the steps of a flow fit to run many times against a new database, and to be committed. */
 import { referencesOf, type Step } from "../flows/flow.ts";
+import { BOUNDARY, multipartOf } from "../flows/form.ts";
 import {
   ACCOUNT_NAME,
   type Field,
@@ -18,7 +19,6 @@ import type { Secrets } from "./secrets.ts";
 const UNIQUE_NAME = /^(?:title|name|slug|sku|(?:x-)?idempotency[_-]?key|(?:x-)?request[_-]?id)$/i;
 /** An account named "admin" must not change `role: "admin"` or `/api/admin`. */
 const FIXED_NAME = /^(?:|api|v\d+|roles?|type|kind|status|scopes?)$/i;
-const BOUNDARY = "seedbed-form-boundary";
 
 /** `signUp` is a request of the same source that creates an account. Names are left only on steps that are referred to. */
 export function repeatable(steps: readonly Step[], signUp: Step | undefined, secrets: Secrets): Step[] {
@@ -101,7 +101,7 @@ function isLiteral({ value }: Field): boolean {
 }
 
 /** Names each step that others refer to by its path. */
-function renamed(steps: readonly Step[]): Step[] {
+export function renamed(steps: readonly Step[]): Step[] {
   const used = new Set(steps.flatMap(referencesOf));
   const names = new Map<string | undefined, string>();
   const counts = new Map<string, number>();
@@ -116,12 +116,7 @@ function renamed(steps: readonly Step[]): Step[] {
 }
 
 function withEncodedParts(step: Step): Step {
-  if (step.headers?.["content-type"] !== MULTIPART) return step;
-  const parts = Object.entries(step.body ?? {}).flatMap(([name, values]) =>
-    [values]
-      .flat()
-      .map((value) => `--${BOUNDARY}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`),
-  );
+  if (step.headers?.["content-type"] !== MULTIPART || Array.isArray(step.body)) return step;
   const headers = { ...step.headers, "content-type": `${MULTIPART}; boundary=${BOUNDARY}` };
-  return { ...step, headers, body: `${parts.join("")}--${BOUNDARY}--\r\n` };
+  return { ...step, headers, body: String(multipartOf(step.body ?? {})) };
 }

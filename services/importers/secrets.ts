@@ -5,7 +5,7 @@ import { Placeholders, UUID } from "../project/placeholders.ts";
 import { withoutSecrets } from "../project/secrets.ts";
 import { ACCOUNT_NAME, type Field, fieldsOf, mapFields, PASSWORD_NAME } from "./fields.ts";
 
-const REFERENCES = /(\{\{[\w-]+\.(?:body|headers|cookies)[^{}]*\}\}|\$(?:id|n|key)\b)/;
+const REFERENCES = /(\{\{[\w-]+\.(?:body|headers|cookies|html|captures|jar)[^{}]*\}\}|\$(?:id|n|key)\b)/;
 const GRAPHQL = /^(?:\s|#.*\n)*(?:(?:query|mutation|subscription|fragment)\b[^{]*)?\{[\s\S]*\}\s*$/;
 /** A string with the name before it, or a comment. */
 const LITERAL = /(?<=(?:(\w+)\s*:\s*)?)(?:"""([\s\S]*?)"""|"((?:[^"\\]|\\.)*)"|#(.*))/g;
@@ -91,6 +91,7 @@ export class Secrets {
     if (place === "path") return this.#ofSegment(name, value);
     if (place !== "body" && this.#declared.has(name.toLowerCase())) return this.of("secret", value);
     if (place !== "header") return this.of(ACCOUNT_NAME.test(name) ? "user" : name, value);
+    if (/^(?:accept-language|sec-fetch-site)$/.test(name)) return value;
     if (name === "cookie") return value.replace(/([^=; ]+)=([^;]*)/g, (_, key, text) => `${key}=${this.of(key, text)}`);
     const [, user, password] = /^(.*?):(.*)$/s.exec(atobOf(/^Basic (\S+)$/i.exec(value)?.[1] ?? "")) ?? [];
     if (user === undefined) return this.of(name, value);
