@@ -7,6 +7,7 @@ export type Match = { readonly at: number; readonly end: number; readonly value:
 export const NEAR_CHARS_MAX = 1_000;
 const VALUE_CHARS_MAX = 50_000;
 const PLACES_MAX = 2_000;
+const JSON_STRING = /^(?:[^"\\\p{Cc}]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})+(?=")/u;
 const END_OF_ROW = /<\/(?:li|tr|option|article)>|\},\s*\{/i;
 
 /** Undefined if the text has no such value. */
@@ -22,6 +23,9 @@ export function matchesIn(text: string, { after, type }: Capture): Match[] {
   return placesOf(text, after).flatMap((place) => {
     const at = place + after.length;
     const rest = text.slice(at, at + VALUE_CHARS_MAX);
+    // In a script or in JSON, but not in an attribute, a string may contain escaped quotes.
+    const string = type === undefined && /[^=\\]"$/.test(after) ? JSON_STRING.exec(rest)?.[0] : undefined;
+    if (string) return { at, end: at + string.length, value: JSON.parse(`"${string}"`) as string };
     const word = type === undefined ? /^[^\s"'`<>&/?#,;)\]}\\]*/ : /^\d*/;
     const isQuoted = opening !== undefined && type === undefined;
     const raw = isQuoted ? rest.split(opening === ">" ? "<" : opening, 1)[0]! : word.exec(rest)![0];

@@ -52,6 +52,8 @@ test.each([
   ['1:["$","li",null,{"id":N,"title":"Milk"}]', "/ [N]"],
   ['<select name="tag"><option value="N">Milk</option>', "/a tag=N&x%5B%5D=3&y=3&x%5B%5D=3"],
   ['<a href="/milk-N">', "/milk-N next=%2Fmilk-N"],
+  ['2:"boundN7xQ"', "/a 1=%22boundN7xQ%22"],
+  ['use("tokenN\\"7\\\\")', "/a t=tokenN%227%5C"],
   ['{"lock_version":N}', '/a {"lock_version":N}'],
 ])("the id in %s is linked, and equal numbers are not", (page, request) => {
   const run = (id) => [

@@ -149,9 +149,9 @@ function linkedStep(visits: readonly Visit[], i: number, pages: Pages, host: str
     }
     const [, scheme = "", core = value, extension = ""] =
       (place === "path" ? /^()(\d+)(\.\w+)$/ : /^((?:Bearer|Token|JWT) )(\S+)$/i).exec(value) ?? [];
-    const whole = pages.inText(i, { ...field, value: core });
+    const whole = core.startsWith('"') ? undefined : pages.inText(i, { ...field, value: core });
     if (whole !== undefined) return scheme + whole + extension;
-    if (jsonOf(value) === undefined) return withIds(value);
+    if (jsonOf(value) === undefined && !/^"[^"]*"$/.test(value)) return withIds(value);
     return value.replace(JSON_VALUE, (all, name = "", text?: string, digits?: string) => {
       const inner = text ?? digits!;
       const at = all.lastIndexOf(inner);

@@ -155,10 +155,11 @@ export class Pages {
   /** Of the occurrences of the value, takes the one that is least ambiguous. */
   #captureIn(text: string, given: string | number, { fits = () => true }: Search): Capture | undefined {
     const value = String(given);
+    if (!text.includes(/[a-z\d]+/i.exec(value)?.[0] ?? "")) return undefined;
     // Any symbol may be escaped.
     const start = value
       .slice(0, CONTEXT_CHARS_MAX)
-      .replace(/[^a-z\d]/giu, "(?:[^a-zA-Z\\d]|&#?\\w+;|\\\\+(?:u....|/)|(?:%..){1,4})");
+      .replace(/[^a-z\d]/giu, '(?:[^a-zA-Z\\d]|&#?\\w+;|\\\\+(?:u....|["/\\\\nrt])|(?:%..){1,4})');
     const pattern = new RegExp(
       `(?<![a-zA-Z\\d])${start}${value.length > CONTEXT_CHARS_MAX ? "" : "(?![a-zA-Z\\d])"}`,
       "g",
@@ -218,7 +219,7 @@ export class Pages {
 
 /** Whether a program has generated the text, so that two equal ones are one value. */
 export function isToken(text: string): boolean {
-  if (/\s|^\d{4}-\d\d-\d\d$|^[a-z]+\d$|^-?\d+\.\d+$/i.test(text) || SMALL_NUMBER.test(text)) return false;
+  if (/\s|^\d{4}-\d\d-\d\d$|^\d\d:[\d:]+$|^[a-z]+\d$|^-?\d+\.\d+$/i.test(text) || SMALL_NUMBER.test(text)) return false;
   return looksRandom(text) || (text.length >= 6 && /\d|[a-z][A-Z]{2,}[a-z]|^[a-f]{8,}$/.test(text));
 }
 
