@@ -1,23 +1,41 @@
-/** Statements that insert, update or delete a whole load of rows. The keys of different loads interleave. */
+/**
+ * Statements that insert, lock, update or delete a whole load of rows, mixed with statements on one of its rows, so that
+ * the batched and the single-row paths meet on the same data. The keys of different loads interleave.
+ */
 import { type Contents, numbersOf, type Schema } from "./audit.ts";
 import type { Workload } from "./workload.ts";
 
-/** Enough for an INSERT to work in batches. */
-const ROWS = 16;
+/** By slot. Both suffice for an INSERT to work in batches, and the first for the engine to prefetch by default. */
+const ROWS = [32, 16];
 const UNIQUE_VIOLATION = "23505";
+const WHOLE_LOAD = 0;
+
+/** `item` is the id of a row in the slot, or WHOLE_LOAD. */
+type Input = { readonly entry: number; readonly slot: number; readonly item: number };
 
 const fill = (slot: number, load: number): string =>
-  `INSERT INTO items SELECT 10 * n + ${slot}, ${slot}, ${load}, 0 FROM generate_series(1, ${ROWS}) AS n`;
+  `INSERT INTO items SELECT 10 * n + ${slot}, ${slot}, ${load}, 0 FROM generate_series(1, ${ROWS[slot]}) AS n`;
+
+function statementOf(f: string, { entry, slot, item }: Input): string {
+  if (f === "fill") return fill(slot, entry);
+  if (f === "clear") return `DELETE FROM items WHERE slot = ${slot}`;
+  const where = item === WHOLE_LOAD ? `slot = ${slot}` : `id = ${item}`;
+  if (f === "lock") return `SELECT id FROM items WHERE ${where} FOR UPDATE`;
+  return `UPDATE items SET amount = amount + 1 WHERE ${where} RETURNING load`;
+}
 
 function problems({ items, changes }: Contents): string[] {
   return [...new Set(items!.map(({ load }) => load))].flatMap((load) => {
-    const amounts = numbersOf(
-      items!.filter((row) => row["load"] === load),
-      "amount",
+    const rows = items!.filter((row) => row["load"] === load);
+    const count = ROWS[numbersOf(rows, "slot")[0]!];
+    if (rows.length !== count) return `The load ${load} has ${rows.length} rows, not ${count}.`;
+    const raises = changes!.filter(({ raised }) => raised === load);
+    const targets = numbersOf(raises, "item");
+    const wanted = numbersOf(rows, "id").map(
+      (id) => targets.filter((item) => item === WHOLE_LOAD || item === id).length,
     );
-    const wanted = changes!.filter(({ raised }) => raised === load).length;
-    if (amounts.length === ROWS && amounts.every((amount) => amount === wanted)) return [];
-    return `The load ${load} has the amounts ${amounts}, not ${ROWS} times ${wanted}.`;
+    const amounts = numbersOf(rows, "amount");
+    return amounts.join() === wanted.join() ? [] : `The load ${load} has the amounts ${amounts}, not ${wanted}.`;
   });
 }
 
@@ -29,7 +47,7 @@ const SCHEMA: Schema = {
       indexes: ["(slot)", "(amount)"],
       lookups: ["slot >= 0", "amount >= 0"],
     },
-    { name: "changes", columns: "id int PRIMARY KEY, raised int", indexes: [], lookups: ["id > 0"] },
+    { name: "changes", columns: "id int PRIMARY KEY, raised int, item int", indexes: [], lookups: ["id > 0"] },
   ],
   setUp: [fill(0, 0)],
   probe: "UPDATE items SET amount = amount",
@@ -39,18 +57,18 @@ const SCHEMA: Schema = {
 
 export const BULK: Workload = {
   schema: () => SCHEMA,
-  operations: (random) => (entry) => ({
-    f: random.pick(["fill", "fill", "raise", "raise", "raise", "clear"]),
-    value: { entry, slot: random.below(2) },
-  }),
+  operations: (random) => (entry) => {
+    const f = random.pick(["fill", "fill", "lock", "lock", "raise", "raise", "raise", "raise", "clear"]);
+    const slot = random.below(ROWS.length);
+    const isSingle = f === "raise" && random.chance(500_000);
+    return { f, value: { entry, slot, item: isSingle ? 10 * random.between(1, ROWS[slot]!) + slot : WHOLE_LOAD } };
+  },
   perform: ({ f, value }, session) =>
     session.run({ expects: f === "fill" ? [UNIQUE_VIOLATION] : [] }, async (transaction) => {
-      const { entry, slot } = value as { readonly entry: number; readonly slot: number };
-      const raise = `UPDATE items SET amount = amount + 1 WHERE slot = ${slot} RETURNING load`;
-      const clear = `DELETE FROM items WHERE slot = ${slot}`;
-      const [row] = await transaction.rows(f === "fill" ? fill(slot, entry) : f === "raise" ? raise : clear);
+      const { entry, item } = value as Input;
+      const [row] = await transaction.rows(statementOf(f, value as Input));
       await transaction.pause();
-      await transaction.change("INSERT INTO changes VALUES ($1, $2)", entry, row?.["load"] ?? -1);
+      await transaction.change("INSERT INTO changes VALUES ($1, $2, $3)", entry, row?.["load"] ?? -1, item);
       return { type: "ok" };
     }),
   reads: () => [],

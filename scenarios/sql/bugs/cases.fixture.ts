@@ -191,4 +191,14 @@ export const CASES: { readonly [id: string]: Case } = {
     "SELECT * FROM t WHERE id % 50 = 5",
   ),
   "SQL-14": { witness: commitAfterLoss, breaks: ["invariants-hold"] },
+  "SQL-15": scripted(
+    "ranges-invariant",
+    inA(
+      "INSERT INTO t SELECT n, 1 FROM generate_series(2, 6) AS n",
+      "SELECT * FROM t FOR UPDATE",
+      "UPDATE t SET v = 2 WHERE id = 4",
+      "INSERT INTO t SELECT id + 10, v FROM t FOR UPDATE",
+    ),
+    "SELECT * FROM t WHERE id = 14 AND v = 1",
+  ),
 };

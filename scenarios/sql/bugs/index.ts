@@ -164,4 +164,15 @@ export const BUGS: readonly Bug[] = [
     checks: CHECKS,
     difficulty: "medium",
   },
+  {
+    id: "SQL-15",
+    title: "Prefetched rows outlive a write by another request",
+    source: "invented: a request with few keys does not replace the prefetched rows",
+    mechanism: "Many rows are locked, one of them is updated alone, and the next request for all gets its old version.",
+    invariant: "the engine returns a row as it was last written",
+    scenario: "sql-single",
+    settings: { workload: "bulk" },
+    checks: [...CHECKS, "ranges-invariant"],
+    difficulty: "medium",
+  },
 ];
