@@ -16,6 +16,7 @@ import { type EpisodeChoice, episodeRuns } from "./episodes.ts";
 import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
 import { compareFlags, lastFailed } from "./last-failed.ts";
 import { directedRuns, narrowToKinds } from "./planned.ts";
+import { realTimeChoice } from "./real-time.ts";
 import { readRepro } from "./repro.ts";
 import { type RunLine, shownRun } from "./run-line.ts";
 import {
@@ -89,9 +90,11 @@ export type ChosenRuns = {
 type Notice = (message: string) => void;
 
 /** `base` is that of a campaign to go on with. Throws UsageError for what no run can be made of. */
-export async function chooseRuns(choice: RunChoice, base: string | null, notice: Notice): Promise<ChosenRuns> {
-  const { plan, kinds, strategy } = choice;
-  const selected = narrowed(await select(choice), kinds, notice);
+export async function chooseRuns(given: RunChoice, base: string | null, notice: Notice): Promise<ChosenRuns> {
+  const { plan, kinds, strategy } = given;
+  const all = await select(given);
+  const choice = realTimeChoice(given, all);
+  const selected = narrowed(all, kinds, notice);
   const isDefault = choice.seeds === null && choice.scenarios.length === 0;
   const count = isDefault ? sharedCount(selected.length) : SEEDS_DEFAULT;
   const seeds: Seeds = choice.seeds ?? { kind: "counted", count };

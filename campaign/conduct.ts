@@ -4,6 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import type { RealTimeOptions } from "../run/real-time.ts";
 import { EXIT, worstExit } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
 import { Campaign } from "./campaign.ts";
@@ -15,6 +16,8 @@ import { Measurement } from "./coverage/measurement.ts";
 import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
 import { validationNotices } from "./job.ts";
+import type { Elsewhere } from "./crew.ts";
+import { realTimeCrewOf } from "./real-time.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
 import type { RunLine } from "./run-line.ts";
 import { withSpareRunner } from "./runner-process.ts";
@@ -43,6 +46,7 @@ export type CampaignRequest = {
   /** The address of a Redis whose workers execute the runs. */
   readonly queue?: string | undefined;
   readonly running: RunningOptions;
+  readonly realTime?: RealTimeOptions;
   /** Measure code coverage of the files that these globs select; with no glob, of the default ones. */
   readonly coverage?: readonly string[] | undefined;
   /** Absent: failures are not shrunk. */
@@ -99,13 +103,14 @@ async function conduct(request: CampaignRequest): Promise<CampaignResult> {
     onNotice("Nothing matched: there is no scenario or seed to run.");
     return NOTHING_MATCHED;
   }
+  const crew = realTimeCrewOf(request, chosen.selected);
   const refs = chosen.selected.map(({ ref }) => ref);
   const measurement = request.coverage === undefined ? undefined : await Measurement.prepare(request.coverage, refs);
   // The queue is opened first, so that a wrong address leaves no folder behind.
   return withQueue(request.queue, chosen, { ...request.running, notice: onNotice }, async (coordinator) => {
     const opened = openStore(request, chosen);
     try {
-      if (chosen.runs.size > 0) return await runAndShrink(request, chosen, opened, { coordinator, measurement });
+      if (chosen.runs.size > 0) return await runAndShrink(request, chosen, opened, { coordinator, measurement, crew });
       storeReport(opened.store, emptyReport(chosen), request.reportFiles);
       onNotice("Nothing matched: this shard has no runs. Its folder was written, because merge needs it.");
       return NOTHING_MATCHED;
@@ -143,11 +148,15 @@ async function runAndShrink(
   request: CampaignRequest,
   chosen: ChosenRuns,
   { store, lines }: OpenStore,
-  { coordinator, measurement }: { coordinator: Coordinator | undefined; measurement: Measurement | undefined },
+  {
+    coordinator,
+    measurement,
+    crew,
+  }: { coordinator: Coordinator | undefined; measurement: Measurement | undefined; crew: Elsewhere | undefined },
 ): Promise<CampaignResult> {
   const { running, signal, onStep } = request;
   const { folder } = store;
-  await onStep?.({ type: "started", folder, base: chosen.base });
+  await onStep?.({ type: "started", folder, base: crew ? null : chosen.base });
   const endMs = performance.now() + (running.timeLimitMs ?? Number.POSITIVE_INFINITY);
   const failures = new FailureKinds();
   let needsLink = request.out === undefined && request.resume === undefined;
@@ -165,6 +174,7 @@ async function runAndShrink(
     measurement,
     ...(signal === undefined ? {} : { signal }),
     ...(coordinator === undefined ? {} : { elsewhere: coordinator }),
+    ...(crew && { elsewhere: crew }),
     onEvent: (event) => {
       if (event.type === "run") {
         // `latest` moves only once there is a result to show.
@@ -184,7 +194,8 @@ async function runAndShrink(
   const exitCode = codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode;
   storeReport(store, report, request.reportFiles);
   await onStep?.({ type: "reported", folder, report });
-  const shrunk = await shrinkAfterwards(request, failures, chosen.selected, endMs - performance.now());
+  // The repro of real processes has only the failing episodes already.
+  const shrunk = crew ? [] : await shrinkAfterwards(request, failures, chosen.selected, endMs - performance.now());
   return { exitCode, shrunk, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
 }
 

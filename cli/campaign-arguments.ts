@@ -41,6 +41,7 @@ export type CampaignArguments = ShrinkFlags & {
   readonly nemesis?: string | undefined;
   readonly episodes?: string | undefined;
   readonly exhaustive?: boolean | undefined;
+  readonly isolation?: boolean | undefined;
   readonly shard?: string | undefined;
   readonly plan?: string | undefined;
   readonly strategy?: string | undefined;

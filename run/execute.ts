@@ -7,6 +7,7 @@ import { installGuards } from "../runtime/guards.ts";
 import { guarded } from "./asked.ts";
 import { invalidVerdict } from "./checks.ts";
 import { Run, type RunOptions } from "./phases.ts";
+import { demandSimulated, withSession } from "./real-time.ts";
 import { resolveParts, type WholeInput } from "./resolve.ts";
 import type { ResolvedInput, RunInput, RunOutcome, RunResult } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
@@ -25,6 +26,14 @@ export async function run(scenario: Scenario, input: RunInput, options: RunOptio
 
 /** Like `run`, but also returns the history, the trace and the evidence. */
 export async function execute(scenario: Scenario, input: RunInput, options: RunOptions = {}): Promise<RunOutcome> {
+  if (scenario.realTime !== undefined) {
+    demandSimulated(scenario, {
+      "A trace": options.isTracing,
+      "A plan": input.plan,
+      "A setting": Object.keys(input.settings ?? {})[0],
+    });
+    return withSession(scenario, options.realTime ?? {}, (session) => session.execute(input));
+  }
   demandSpecification(scenario);
   // Held over the whole of it: to install them costs milliseconds.
   const removeGuards = installGuards();

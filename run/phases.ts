@@ -29,6 +29,7 @@ import { judge } from "./judge.ts";
 import { callSites } from "./place.ts";
 import { chaosEndUs, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
 import type { RunOutcome, RunResult, NodeState } from "./result.ts";
+import type { RealTimeOptions } from "./real-time.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
 import { trafficDecoder } from "../servers/traffic.ts";
@@ -39,6 +40,7 @@ import type { RunValidation, ValidateRun } from "./validation.ts";
 import { Workload } from "./workload.ts";
 
 export type RunOptions = {
+  readonly realTime?: RealTimeOptions;
   readonly isTracing?: boolean;
   /** With `isTracing`, also records message contents and the code that sent them. */
   readonly isTracingContents?: boolean;

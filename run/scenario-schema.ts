@@ -94,6 +94,7 @@ const scenarioSchema = z.strictObject({
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
+  realTime: anyFunction.optional(),
   flows: z.strictObject({ file: text, names: z.array(text), scenarioOf: anyFunction }).optional(),
   routes: z.strictObject({ mustCover: z.boolean(), all: z.array(z.looseObject({})) }).optional(),
   episodes: z

@@ -16,6 +16,7 @@ import type { NetworkOptions } from "../sim/net/network.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
 import type { EpisodeReport, EpisodeRuns, FlowRuns, KnownRoutes } from "./episodes.ts";
+import type { RealTime } from "./real-time.ts";
 import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./scenario-schema.ts";
 import type { Sentences } from "./sentences.ts";
@@ -265,6 +266,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly routes?: KnownRoutes;
   /** Set by `application`: its flows, and the run in which `seedbed flows` sends some of them. */
   readonly flows?: FlowRuns;
+  readonly realTime?: RealTime;
   readonly floors?: Floors;
   readonly limits?: Partial<Limits>;
   /** Options of the simulated network and disks; default: latency from the setting latencyUs. */

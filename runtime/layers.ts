@@ -77,7 +77,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "servers", path: "servers", imports: ["sim", "checkers", "runtime", "runtime/guests"], ...DRIVER },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
   { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
-  { name: "services", path: "services", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },
+  { name: "services", path: "services", imports: [...RUN_IMPORTS, "run", "runtime/guests", "runtime/real"], ...DRIVER },
   // They read a user's project and its requests for `try` and `record`.
   { name: "project", path: "services/project", imports: ["runtime", "servers", "run", "services"], ...TOOL },
   {

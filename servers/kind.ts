@@ -1,6 +1,7 @@
 /** All that the rest of Seedbed knows about one kind of server. CONTRIBUTING.md explains how to add one. */
 import type { Address, Host, Program } from "../sim/host.ts";
 import type { RealServer } from "./kit/real-server.ts";
+import type { Standalone } from "./kit/standalone.ts";
 import type { PostgresEngine } from "./postgres/guest.ts";
 import type { Answer, Executed, Parameter, Query, QueryField } from "./query.ts";
 import type { Store, StoreContext } from "./store.ts";
@@ -22,6 +23,8 @@ export type ServerNode = {
   readonly definition: ServerOptions;
   /** The environment of each of the application's programs. */
   readonly environments: readonly Variables[];
+  /** It is the `standalone` one of its kind. */
+  readonly isStandalone?: true;
 };
 
 export type Start = {
@@ -68,6 +71,8 @@ export type ServerKind = {
   readonly urls?: { readonly [scheme: string]: string };
   /** The installed program that serves such a host; undefined for an emulator. */
   readonly real?: (options: ServerOptions) => RealServer | undefined;
+  /** Without it, real processes cannot use this kind. */
+  readonly standalone?: Standalone;
   /** Null for outside HTTP services, which services/outside/ answers from the state of a run. */
   readonly program: ((server: ServerNode, start: Start) => Program) | null;
   /** Reads and restores its data. Without it, episodes report that data as a gap. */

@@ -34,6 +34,8 @@ export type StoreContext = {
   readonly hasOpenTransaction: () => boolean;
   /** Reports data that episodes do not cover. */
   readonly onGap: (reason: string) => void;
+  /** Names a table with more than ROWS_MAX rows. */
+  readonly onLarge?: (word: string) => void;
   /** Reports data that is not compared, as "place (reason)". */
   readonly onLeftOut: (what: string) => void;
 };

@@ -13,4 +13,6 @@ export type {
   ServerHost,
   SetupStep,
 } from "./definition.ts";
+export type { Processes } from "./processes/definition.ts";
+export { processes } from "./processes/scenario.ts";
 export type { OutsideCall, OutsideContext, OutsideRequest, OutsideResponse } from "./outside/call.ts";

@@ -5,6 +5,7 @@ import { type CampaignResult, type CampaignStep, conductCampaign } from "../../c
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { campaignIn } from "../../campaign/store.ts";
 import { COVERAGE_FOLDER } from "../../campaign/store-files.ts";
+import type { RealTimeOptions } from "../../run/real-time.ts";
 import type { PropertyResult } from "../../run/result.ts";
 import { shellFlag } from "../../runtime/shell.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
@@ -20,7 +21,7 @@ import {
 } from "../campaign-arguments.ts";
 import { writeGithub } from "../github-report.ts";
 import { makeReporters, type Reporter, type Terminal } from "../report/reporters.ts";
-import { progressPrinter } from "../report/progress.ts";
+import { phasePrinter, progressPrinter } from "../report/progress.ts";
 import { shrinkingText, shrunkFailureText } from "../report/shrunk.ts";
 import { counted } from "../report/style.ts";
 import { campaignTerminal } from "../repeat-run.ts";
@@ -33,6 +34,7 @@ export async function campaignCommand(args: CampaignArguments): Promise<number> 
 }
 
 export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisodes"> & {
+  readonly prepared?: RealTimeOptions["prepared"];
   /** Sees every run, also those of shrinking. Returns true to interrupt the campaign. */
   readonly endsAt?: (properties: readonly PropertyResult[]) => boolean;
   /** Prints neither the seed prefix nor, after a pass, the folder of the results. */
@@ -43,7 +45,7 @@ export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisode
 export async function campaignWithShrinking(
   args: CampaignArguments,
   ownReporters?: readonly Reporter[],
-  { endsAt, isBrief = false, ...more }: CampaignExtras = {},
+  { endsAt, isBrief = false, prepared, ...more }: CampaignExtras = {},
 ): Promise<CampaignResult> {
   const terminal = campaignTerminal(makeTerminal(args), args);
   // Every flag is read before a folder is made or anything is printed: a mistyped one must leave no trace.
@@ -65,6 +67,12 @@ export async function campaignWithShrinking(
     if (endsAt?.(properties) === true) interrupt.abort();
   };
   const progress = progressPrinter(terminal);
+  // `try` silences the campaign, but not the phases of real processes.
+  const phases = phasePrinter({
+    ...terminal,
+    isQuiet: dashboard !== null || (terminal.isQuiet && prepared === undefined),
+  });
+  let done = "";
   const onStep = async (step: CampaignStep): Promise<void> => {
     progress.clear();
     if (step.type === "started") {
@@ -75,6 +83,7 @@ export async function campaignWithShrinking(
       return;
     }
     if (step.type === "reported") {
+      phases.stop();
       await dashboard?.close();
       for (const reporter of reporters) reporter.onEnd(step.report);
       if (isBrief && step.report.verdict === "held") return;
@@ -90,13 +99,16 @@ export async function campaignWithShrinking(
       resume: args.resume,
       queue: args.queue,
       running,
+      realTime: { isIsolated: args.isolation, prepared, onProgress: (text) => phases.show(done + text) },
       coverage: coverageOf(args),
       shrinking,
       reportFiles: REPORT_FILES,
       signal: interrupt.signal,
       onNotice: (message) => terminal.err(`${message}\n`),
       onEvent: (event) => {
+        phases.clear();
         print(event);
+        if (event.type === "run") done = `${event.done} of ${event.total} runs done; `;
         if (event.type === "run") onRun(event.line);
       },
       onShrinkRun: onRun,
@@ -122,6 +134,7 @@ export async function campaignWithShrinking(
     }
     return result;
   } finally {
+    phases.stop();
     await dashboard?.close();
     releaseSignals();
   }

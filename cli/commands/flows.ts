@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { accountOf } from "../../campaign/account.ts";
 import { SCENARIO_FILE } from "../../campaign/catalog.ts";
 import { suggestion } from "../../nemesis/issue.ts";
+import { demandRealTime } from "../../run/real-time.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";
@@ -19,7 +20,7 @@ import { prepare } from "../try/prepare.ts";
 import type { TryArguments } from "./try.ts";
 
 type FlowsArguments = Looks &
-  Pick<TryArguments, "env" | "setup" | "files" | "engine"> & {
+  Pick<TryArguments, "env" | "setup" | "files" | "engine" | "isolation"> & {
     readonly targets: readonly string[];
     readonly flow: readonly string[];
     readonly probe: boolean;
@@ -38,8 +39,10 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
   if (SCENARIO.test(target) && fs.existsSync(usual) && addFlows(target, usual))
     terminal.err(`added ${usual} to ${target}\n`);
   const { ref, scenario } = await oneScenario(target);
+  const realTime = { isIsolated: args.isolation };
+  demandRealTime(scenario, realTime);
   const { file = path.resolve(usual), names = [] } = scenario.flows ?? {};
-  const nearby = fs.readdirSync(".").filter((name) => /(?<!generated\.)flows\.json$/i.test(name));
+  const nearby = fs.readdirSync(".").filter((name) => /(?<!(?:generated|processes)\.)flows\.json$/i.test(name));
   for (const other of [...given, ...nearby].filter((each) => path.resolve(each) !== file)) {
     const advice = `${target} does not use ${other}. Name it in the scenario's flows, or move its flows to ${path.relative(".", file)}.`;
     if (given.includes(other)) throw new UsageError(advice);
@@ -55,7 +58,7 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
   const chosen = names.filter((name) => args.flow.length === 0 || args.flow.includes(name));
   const walk = scenario.flows?.scenarioOf(chosen);
   const { history = [], result } =
-    walk === undefined ? {} : (await timed({ ref, scenario: walk }, { seed: "flows" }, {})).outcome;
+    walk === undefined ? {} : (await timed({ ref, scenario: walk }, { seed: "flows" }, { realTime })).outcome;
   const flows: FlowsReport["flows"] = history
     .filter(({ type }) => type === "ok")
     .map(({ key, result }) => ({ name: String(key), steps: JSON.parse(result as string) }));
@@ -107,7 +110,9 @@ function scenarioFor(args: FlowsArguments, terminal: Terminal): string {
       );
     return targets[0]!;
   }
-  const here = fs.readdirSync(".").filter((file) => SCENARIO.test(file) && /\bapplication\(/.test(textOf(file)));
+  const here = fs
+    .readdirSync(".")
+    .filter((file) => SCENARIO.test(file) && /\b(?:application|processes)\(/.test(textOf(file)));
   if (targets.length === 0 && !probes && here.length === 1) return here[0]!;
   const file = path.relative(".", `${projectOf(targets, process.cwd()).stem}.scenario.mjs`);
   if (fs.existsSync(file) && !probes) return file;

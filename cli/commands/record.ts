@@ -17,9 +17,9 @@ import { exchangeOf, recordCommandLine, type Recording, run } from "../../servic
 import { isUneditedRecording, stamped } from "../../services/importers/stamp.ts";
 import { counted } from "../report/style.ts";
 import { makeTerminal } from "../terminal.ts";
-import { manifestOf, packageOf } from "../../services/project/manifest.ts";
+import { packageOf } from "../../services/project/manifest.ts";
 import { Environment } from "../../services/project/environment.ts";
-import { wordsOf } from "../../services/project/project.ts";
+import { projectNameOf } from "../../services/project/project.ts";
 import { commandWithoutSecrets } from "../../services/project/secrets.ts";
 
 export type RecordArguments = {
@@ -95,7 +95,7 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
   const isClicking = words.length === 0;
   const terminal = makeTerminal(args);
   const say: Say = (lines) => terminal.out(lines.map((line) => `${line}\n`).join(""));
-  let file = checkedFile(packageOf(process.cwd()) ?? process.cwd(), args);
+  let file = checkedFile(process.cwd(), args);
   const proxy = new RecordingProxy({
     target,
     port: args.port,
@@ -147,7 +147,7 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
 
 /** The file to write. Throws UsageError, so that a malformed file does not waste a recording. */
 export function checkedFile(root: string, { out }: RecordArguments): string {
-  const file = path.relative(".", out ?? defaultFile(root));
+  const file = path.relative(".", out ?? path.join(root, `${projectNameOf(root)}.flows.json`));
   if (!fs.existsSync(path.dirname(file)))
     throw new UsageError(`--out: there is no folder ${quoted(path.dirname(file))}.`);
   flowsIn(file);
@@ -176,15 +176,6 @@ function failed(end: Recording["end"], isWritten: boolean, say: Say): number {
   const how = typeof end === "number" ? `failed with exit code ${end}` : `was ended by ${end}`;
   say([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);
   return typeof end === "number" ? end : 128 + os.constants.signals[end];
-}
-
-/** Next to the scenario that `try` writes when it takes the programs from package.json. */
-function defaultFile(root: string): string {
-  const { name } = manifestOf(root);
-  return path.join(
-    root,
-    `${wordsOf(typeof name === "string" ? name.replace(/^@.*\//, "") : path.basename(root))}.flows.json`,
-  );
 }
 
 function flowsIn(file: string): readonly Flow[] {

@@ -4,12 +4,15 @@ import { changedPrograms, firstInvalid } from "../../campaign/repro.ts";
 import { divergenceText, printReplay } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
+import { demandRealTime } from "../../run/real-time.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { isValidated } from "../../run/validation.ts";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
 import { unhashed } from "../../runtime/sources.ts";
 import { validationMode } from "../arguments.ts";
-import { isReproFile, millisecondsSince } from "../input.ts";
+import { isReproFile, millisecondsSince, oneScenario } from "../input.ts";
+import { replayProcesses } from "../replay-processes.ts";
 import { type OpenedRepro, openRepro, recordedOptions } from "../open-repro.ts";
 import { runFlags } from "../repeat-run.ts";
 import { runSeed, type SeedArguments } from "../run-seed.ts";
@@ -24,6 +27,8 @@ export type ReplayArguments = Omit<SeedArguments, "scenario"> & {
   readonly scenario?: string | undefined;
   /** --until: a virtual time in milliseconds. */
   readonly until?: string | undefined;
+  readonly times?: string | undefined;
+  readonly isolation?: boolean | undefined;
 };
 
 export async function replayCommand(args: ReplayArguments): Promise<number> {
@@ -32,6 +37,8 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
       throw new UsageError(`--scenario applies only to a repro, and ${args.target} is not a repro.`);
     if (args.seed === undefined)
       throw new UsageError(`replay ${args.target}: give the seed with --seed, or the path of a repro.json.`);
+    const { scenario } = await oneScenario(args.target);
+    if (isRealTime(args, scenario)) return replayProcesses(args, scenario, { seed: args.seed });
     return args.until === undefined
       ? runSeed({ ...args, scenario: args.target })
       : stopSeed({ ...args, scenario: args.target, seed: args.seed, until: args.until });
@@ -45,6 +52,7 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
     if (!args.json) for (const each of found) terminal.err(`${terminal.style.yellow("differs:")} ${each}\n`);
   });
   const { repro, entry } = opened;
+  if (isRealTime(args, entry.scenario)) return replayProcesses(args, entry.scenario, repro.input, repro);
   // As it was when the failure was recorded, unless the user says otherwise: a mismatch ends a run early.
   const recorded = recordedOptions(opened);
   const isValidating =
@@ -63,6 +71,13 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
   } catch (error) {
     throw asUsageError(error, reproPlaces(args.target));
   }
+}
+
+function isRealTime({ times, isolation }: ReplayArguments, scenario: Scenario): boolean {
+  demandRealTime(scenario, { isIsolated: isolation });
+  if (times !== undefined && scenario.realTime === undefined)
+    throw new UsageError(`--times applies to real processes. ${scenario.name} is simulated, and replays exactly.`);
+  return scenario.realTime !== undefined;
 }
 
 function conclude(

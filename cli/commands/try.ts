@@ -15,21 +15,25 @@ import { progressReporter, type Reporter, type Terminal } from "../report/report
 import { counted } from "../report/style.ts";
 import { restartLines, untestedLines } from "../report/untested.ts";
 import { makeTerminal } from "../terminal.ts";
-import { runEpisodes } from "../try/episodes.ts";
+import { hasStart, type LaunchArguments } from "../try/launch.ts";
+import { tryProcesses } from "../try/processes.ts";
+import { CAMPAIGN_FLAGS, runEpisodes } from "../try/episodes.ts";
 import { EngineChoice, refusalIn } from "../try/engine.ts";
 import { memoryLines } from "../try/found.ts";
 import { type PrepareArguments, prepare } from "../try/prepare.ts";
 import { campaignWithShrinking } from "./campaign.ts";
 import { explainCommand } from "./explain.ts";
 
-export type TryArguments = PrepareArguments & {
-  readonly engine?: string | undefined;
-  readonly exhaustive?: boolean | undefined;
-  readonly seeds?: string | undefined;
-  readonly base?: string | undefined;
-  readonly workers?: string | undefined;
-  readonly color?: boolean | undefined;
-};
+export type TryArguments = PrepareArguments &
+  LaunchArguments & {
+    readonly budget?: string | undefined;
+    readonly engine?: string | undefined;
+    readonly exhaustive?: boolean | undefined;
+    readonly seeds?: string | undefined;
+    readonly base?: string | undefined;
+    readonly workers?: string | undefined;
+    readonly color?: boolean | undefined;
+  };
 
 const SEEDS = "30";
 /** Enough for the few operations that a failure of a service usually needs. `seedbed shrink` goes further. */
@@ -40,6 +44,7 @@ const FAILURES_MAX = "1";
 const DURABLE = "remembers";
 
 export function tryCommand(args: TryArguments): Promise<number> {
+  if (hasStart(args, { budget: args.budget })) return tryProcesses(args, makeTerminal(args));
   return tryOnce(args, makeTerminal(args), new EngineChoice(args.engine), false);
 }
 
@@ -53,8 +58,7 @@ async function tryOnce(
   const { scenario, retention, isFailing, failing, record } = prepare(args, terminal, choice, isRepeated);
   if (isFailing) return EXIT.failed;
   const { workers, base, color, seeds = SEEDS } = args;
-  const flags = { bail: false, lastFailed: false, json: false, quiet: true, verbose: false, verifyDeterminism: false };
-  const shared = { ...flags, seed: [], set: [], monitors: true, all: false, scenarios: [scenario], workers, color };
+  const shared = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color };
   const kinds = new FailureKinds();
   let refusal = null as string | null;
   const endsAt = (properties: readonly PropertyResult[]): boolean => {
@@ -63,7 +67,7 @@ async function tryOnce(
   };
   const isAbandoned = (): boolean => refusal !== null;
   const systematic = { ...shared, exhaustive: args.exhaustive };
-  const { exitCode: ofEpisodes, report } = await runEpisodes(systematic, terminal, endsAt, isAbandoned);
+  const { exitCode: ofEpisodes, report } = await runEpisodes(systematic, terminal, { endsAt }, isAbandoned);
   // --durable asks for a check that only random faults have.
   if (refusal === null && (ofEpisodes === EXIT.interrupted || (ofEpisodes === EXIT.failed && !args.durable))) {
     const go = terminal.command(`campaign ${shellPath(scenario)}`);

@@ -1,6 +1,18 @@
 /** The commands that run scenarios and manage campaigns. */
 import { type Command, type CommandGroup, command } from "../../runtime/command/definition.ts";
-import { BASE, OUTPUT, PLAN, queue, RESULTS_FOLDER, RUN_INPUT, SET, STRATEGY, VALIDATE, WORKERS } from "./flags.ts";
+import {
+  BASE,
+  ISOLATION,
+  OUTPUT,
+  PLAN,
+  queue,
+  RESULTS_FOLDER,
+  RUN_INPUT,
+  SET,
+  STRATEGY,
+  VALIDATE,
+  WORKERS,
+} from "./flags.ts";
 import {
   enabled,
   JSON_OUTPUT,
@@ -31,6 +43,7 @@ const CAMPAIGN_INPUT = {
     nemesis: text("inject only these kinds of faults: partition,kill"),
     episodes: text("only: run nothing but a service's episodes; skip: only random faults"),
     exhaustive: toggle("skip no schedule of the episodes, however long that takes"),
+    isolation: ISOLATION,
     plan: PLAN,
     strategy: STRATEGY,
     queue: queue("distribute the runs to `seedbed work` processes through Redis"),

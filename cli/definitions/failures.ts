@@ -1,6 +1,6 @@
 /** The commands that examine one run. */
 import { type CommandGroup, command } from "../../runtime/command/definition.ts";
-import { OUTPUT, RUN_INPUT, TARGET, VALIDATE, WORKERS } from "./flags.ts";
+import { ISOLATION, OUTPUT, RUN_INPUT, TARGET, VALIDATE, WORKERS } from "./flags.ts";
 import { enabled, JSON_OUTPUT, list, optional, required, text, toggle } from "../../runtime/command/flags.ts";
 
 const REPRO = required("a repro file: repro.json or shrunk.json");
@@ -19,6 +19,8 @@ export const DEBUGGING: CommandGroup = {
         validate: VALIDATE,
         ...OUTPUT,
         until: text("stop at this virtual time, in ms, and print each node's state, log and durable files"),
+        times: text("for real processes: the number of replays (default 3)"),
+        isolation: ISOLATION,
       },
       run: async (args) => (await import("../commands/replay.ts")).replayCommand(args),
     }),

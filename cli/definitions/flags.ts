@@ -1,5 +1,6 @@
 /** The flags and positional arguments that several commands of the test tool share. */
 import {
+  enabled,
   type Flag,
   JSON_OUTPUT,
   list,
@@ -59,3 +60,7 @@ export const RUN_INPUT: Readonly<Record<"seed" | "plan" | "strategy", TextFlag> 
 };
 
 export const TARGET: Positional<string> = required("a repro file, or a scenario (with --seed)");
+
+export const ISOLATION: Flag<boolean> = enabled(
+  "run real processes in namespaces (--no-isolation: only in a disposable container)",
+);

@@ -1,7 +1,7 @@
 /** The commands for a first start, and those about the tool itself. */
 import { type Command, type CommandGroup, command } from "../../runtime/command/definition.ts";
 import { START } from "./campaigns.ts";
-import { BASE, QUIET, STRATEGY, WORKERS } from "./flags.ts";
+import { BASE, ISOLATION, QUIET, STRATEGY, WORKERS } from "./flags.ts";
 import { JSON_OUTPUT, list, text, toggle, withDefault, zeroOrMore } from "../../runtime/command/flags.ts";
 
 const PROBING = {
@@ -11,13 +11,21 @@ const PROBING = {
   engine: text("what serves as Postgres: installed, seedbed or pglite (default: the first that can)"),
 };
 
+const PROCESSES = {
+  start: list("run this command as a real process, in any language; repeat it for workers"),
+  prepare: list("with --start: a command that migrates or seeds the private database"),
+  server: list("with --start: a server to provide, and its address if unusual: mysql, postgres@db:5433"),
+  startup: text("with --start: how long the application may take to listen (default 1m)"),
+  isolation: ISOLATION,
+};
+
 export const STARTING: CommandGroup = {
   title: "Get started",
   commands: [
     START,
     command({
       name: "try",
-      summary: "test a Node service and its database under faults",
+      summary: "test a service and its database under faults",
       positionals: { programs: zeroOrMore("entry files, as in `node FILE` (default: from package.json)") },
       flags: {
         client: text("a file that exports invoke(operation) (default: generate one)"),
@@ -29,6 +37,8 @@ export const STARTING: CommandGroup = {
         seeds: text("number of runs (default 30)"),
         base: BASE,
         workers: WORKERS,
+        ...PROCESSES,
+        budget: text("with --start: the time for each group of episodes of a write (default 15s)"),
       },
       run: async (args) => (await import("../commands/try.ts")).tryCommand(args),
     }),
@@ -40,6 +50,7 @@ export const STARTING: CommandGroup = {
         flow: list("run only the flow with this name"),
         probe: toggle("find the servers and routes again, as try does; implied by the next four flags"),
         ...PROBING,
+        isolation: ISOLATION,
         verbose: toggle("show whole bodies, headers and the log of every step"),
         json: JSON_OUTPUT,
       },
@@ -47,10 +58,16 @@ export const STARTING: CommandGroup = {
     }),
     command({
       name: "record",
-      summary: "run your tests, and keep their requests as flows for try",
+      summary: "keep the requests of tests or clicks as flows for try",
       positionals: { command: zeroOrMore("the command and its arguments, after --: seedbed record -- npm test") },
-      flags: { out: text("the flows file (default: <name>.flows.json next to package.json)") },
-      run: async (args) => (await import("../commands/record.ts")).recordCommand(args),
+      flags: {
+        out: text("the flows file (default: <name>.flows.json next to package.json)"),
+        ...PROCESSES,
+        env: list("with --start: an environment variable: NAME=value"),
+        files: list("with --start: a file or directory outside of the project that the commands need"),
+        port: text("with --start: the local port to record at (default: a free one)"),
+      },
+      run: async (args) => (await import("../commands/record-processes.ts")).recordEither(args),
     }),
     command({
       name: "init",

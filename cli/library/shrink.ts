@@ -11,6 +11,7 @@ import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store.ts";
 import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { demandInput, reproPlaces } from "../../run/demand-input.ts";
+import { demandSimulated } from "../../run/real-time.ts";
 import { hasSpecification } from "../../run/validation.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { unhashed } from "../../runtime/sources.ts";
@@ -69,6 +70,7 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
   const { attemptsMax = Number.POSITIVE_INFINITY, timeLimitMs } = options;
   const opened = await openReproFile(target, options);
   const { entry, repro: recorded } = opened;
+  demandSimulated(entry.scenario, { Shrinking: true });
   demandInput(entry.scenario, recorded.input, reproPlaces(target));
   const file = options.out ?? new StoredFailure(path.dirname(target)).path("shrunk");
   // Checked now, because the search may take minutes.

@@ -91,7 +91,8 @@ export function progressReporter(terminal: Terminal): Reporter {
             `${event.line.verdict.padEnd(8)} ${event.line.scenario} ${event.line.seed} ${event.line.digest} ${event.line.wallMs.toFixed(0)} ms\n`,
           );
         }
-        draw(event.done, event.total);
+        // Real processes have no events, and show their phases instead.
+        if (events > 0 || event.line.episodes === undefined) draw(event.done, event.total);
       }
       failures(event);
     },

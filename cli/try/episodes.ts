@@ -13,12 +13,17 @@ import { writeReport } from "../library/report.ts";
 import { episodeLines } from "../report/episodes.ts";
 import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
 
+export const CAMPAIGN_FLAGS: Omit<CampaignArguments, "shrink" | "scenarios"> = {
+  ...{ bail: false, lastFailed: false, json: false, quiet: true, verbose: false, verifyDeterminism: false },
+  ...{ seed: [], set: [], monitors: true, all: false },
+};
+
 /** A scenario without episodes passes. The caller prints the account of coverage, which random runs may add to. */
 export async function runEpisodes(
   campaign: Omit<CampaignArguments, "shrink">,
   terminal: Terminal,
-  endsAt: NonNullable<CampaignExtras["endsAt"]>,
-  isAbandoned: () => boolean,
+  extras: CampaignExtras,
+  isAbandoned: () => boolean = () => false,
 ): Promise<{ readonly exitCode: number; readonly report?: ScenarioReport | undefined }> {
   const [entry] = await selectScenarios({ arguments: campaign.scenarios, isAll: false });
   if (!entry?.scenario.episodes?.count) return { exitCode: EXIT.held };
@@ -42,7 +47,7 @@ export async function runEpisodes(
   const { exitCode, stored } = await campaignWithShrinking(
     { ...campaign, episodes: "only", shrink: false },
     [reporter],
-    { endsAt },
+    extras,
   );
   if (exitCode === EXIT.failed && stored !== undefined && announced.length > 0)
     terminal.out(`report: ${path.relative(process.cwd(), (await writeReport(stored.folder)).file)}\n`);

@@ -1,6 +1,7 @@
 /** Probes an application in a process of its own, since a program may never give the thread back. */
 import { spawnSync } from "node:child_process";
 import type { Looked, LookRequest, Refused } from "../../services/probe/looked.ts";
+import { REAL_PROCESSES } from "../../services/project/project.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 
@@ -24,7 +25,7 @@ export function lookAt(request: LookRequest): Looked | Refused {
     );
   // Ctrl-C reaches the whole process group, but no listener of this process can run while it waits.
   if (signal === "SIGINT" || signal === "SIGTERM" || status === EXIT.interrupted) process.exit(EXIT.interrupted);
-  if (status === EXIT.usage) throw new UsageError(stderr);
+  if (status === EXIT.usage) throw new UsageError(`${stderr.trimEnd()}\n${REAL_PROCESSES}`);
   if (status !== 0) throw new Error(`Probing the application failed with exit code ${status}: ${stderr}`);
   return JSON.parse(stdout) as Looked | Refused;
 }

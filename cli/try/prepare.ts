@@ -22,7 +22,7 @@ import { lookAt, lookAtNumbered } from "./look.ts";
 import { guessAdvice, outsideFilesOf } from "./outside.ts";
 import { projectFilesOf } from "../../services/project/project-files.ts";
 import { programsOf, relative, withDeclaredReplicas } from "../../services/project/programs.ts";
-import { existingFile, projectOf } from "../../services/project/project.ts";
+import { existingFile, projectOf, REAL_PROCESSES } from "../../services/project/project.ts";
 import { scenarioText } from "./scenario-text.ts";
 import { migrated, postgresLines, type Setup } from "../../services/project/setup.ts";
 
@@ -121,7 +121,7 @@ export function prepare(
   const engine = choice.lines(looked);
   if (looked.trouble !== null && looked.missing.length === 0) {
     say(engine);
-    throw new UsageError([...troubleLines(looked), ...advice].join("\n"));
+    throw new UsageError([...troubleLines(looked), ...advice, REAL_PROCESSES].join("\n"));
   }
   const coverage = coverageOf(looked, usesFlows);
   const tests = usesFlows && !flowsFile.own.some(isRecorded) ? commandToRecord(project.root) : null;
@@ -164,8 +164,8 @@ export function prepare(
   if (args.isForFlows) return { scenario, retention: null, isFailing: false, failing: [] };
   const refusals = refusalLines(looked);
   if (refusals.length > 0 && !hasWrites)
-    throw new UsageError([...refusals, `Or do without those routes: ${then.slice(5)}`].join("\n"));
-  say(refusals);
+    throw new UsageError([...refusals, `Or do without those routes: ${then.slice(5)}`, REAL_PROCESSES].join("\n"));
+  say(refusals.length === 0 ? [] : [...refusals, REAL_PROCESSES]);
   const failures = failuresOf(looked).filter((each) => refusalOf(each) === undefined);
   const failing = failures.map(({ route }) => route);
   const fix =
@@ -180,7 +180,9 @@ export function prepare(
   }
   const isHttp = Object.values(looked.spoken).some(({ speaks }) => speaks === "http");
   if (isHttp && !hasWrites && coverage.gaps.size === 0 && Object.keys(draft.application.requests ?? {}).length === 0)
-    throw new UsageError(`No request succeeded, even without faults. Add your requests to ${scenario}, ${then}`);
+    throw new UsageError(
+      `No request succeeded, even without faults. Add your requests to ${scenario}, ${then}\n${REAL_PROCESSES}`,
+    );
   if (args.durable && draft.remembers === null)
     throw new UsageError("--durable has nothing to check: no path returns written data in a later GET.");
   return {

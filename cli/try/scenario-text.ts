@@ -2,6 +2,7 @@
 import { SERVERS } from "../../servers/kinds.ts";
 import { SQL_EXAMPLE } from "../../servers/query.ts";
 import type { Application, Missing } from "../../services/probe/looked.ts";
+import type { Processes } from "../../services/processes/definition.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 
 export type Draft = {
@@ -69,6 +70,21 @@ export function scenarioText({ application, env, failing, missing, remembers }: 
     "",
     ...(hasEnv ? [...block("const env = {", variables, "};"), ""] : []),
     ...block("export default application({", fields, "});"),
+    "",
+  ].join("\n");
+}
+
+export function processesText({ env = {}, routes = {}, ...others }: Processes): string {
+  const members = (all: object): string[] => Object.entries(all).map(([name, value]) => member(name, literal(value)));
+  const fields = [
+    ...members(others),
+    ...block("env: {", members(env), "},"),
+    ...block("routes: {", members(routes), "},"),
+  ];
+  return [
+    'import { processes } from "seedbed/services";',
+    "",
+    ...block("export default processes({", fields, "});"),
     "",
   ].join("\n");
 }

@@ -4,6 +4,7 @@ import { SQL_EXAMPLE } from "../query.ts";
 import { isMysql, mysqlDatabaseIn } from "./decoder.ts";
 import { databaseFor, execute, runScript, selectOnMysql } from "./query.ts";
 import { mysqlServer } from "./real/program.ts";
+import { STANDALONE } from "./standalone.ts";
 import { MysqlStore } from "./store.ts";
 
 export const MYSQL: ServerKind = {
@@ -19,6 +20,7 @@ export const MYSQL: ServerKind = {
   urls: { mysql: "mysql://app@localhost/app" },
   real: () => mysqlServer,
   program: ({ definition }, { image }) => mysqlServer.program(definition.argv ?? [], image),
+  standalone: STANDALONE,
   store: (context, server) => new MysqlStore(context, server),
   query: {
     field: "sql",

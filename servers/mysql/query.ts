@@ -143,7 +143,7 @@ function jsonOf(value: Buffer, column: Column): PlainJson {
   return value.toString(isBytes(column) ? "hex" : "utf8");
 }
 
-function ask(host: Host, to: Address, login: Buffer, queries: readonly string[]): Promise<Result[]> {
+export function ask(host: Host, to: Address, login: Buffer, queries: readonly string[]): Promise<Result[]> {
   return exchange(host, to, Buffer.concat([login, ...queries.map(queryRequest)]), (bytes) =>
     resultsIn(bytes, 1 + queries.length),
   );

@@ -33,6 +33,8 @@ const LOCK_TIMEOUT = 1205;
 /** Without foreign keys, and with times in UTC. A table that a program has locked is not waited for long. */
 const SETTINGS = `SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', foreign_key_checks = 0,
   lock_wait_timeout = 1, wait_timeout = 31536000; SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED`;
+const USER_LOCKS = `SELECT concat_ws('', object_schema, object_name) FROM performance_schema.metadata_locks
+  WHERE object_type = 'USER LEVEL LOCK' AND lock_status = 'GRANTED'`;
 const OWN = `NOT IN (${SYSTEM_DATABASES.map(literal)})`;
 /** The catalogue is read again when these change. */
 const NAMES = [
@@ -53,6 +55,7 @@ const CATALOG = [
 
 export class MysqlStore implements Store<Tables> {
   readonly #line: Line;
+  readonly #locksQuery: string;
   readonly #context: StoreContext;
   /** Whether each table was too large, or absent at the start, when it was first seen. */
   readonly #seen: Map<string, { readonly isLarge: boolean; readonly isLate: boolean }> = new Map();
@@ -60,7 +63,8 @@ export class MysqlStore implements Store<Tables> {
   #main: string | undefined;
   #last: Tables["contents"] = new Map();
 
-  constructor(context: StoreContext, { address }: ServerNode) {
+  constructor(context: StoreContext, { address, isStandalone }: ServerNode) {
+    this.#locksQuery = isStandalone ? USER_LOCKS : NAMED_LOCKS;
     const login = Buffer.concat([loginRequest(), queryRequest(SETTINGS)]);
     this.#line = new Line(context.host, address, () => this.#line.ask(login, (bytes) => resultsIn(bytes, 2)));
     this.#context = context;
@@ -125,7 +129,7 @@ export class MysqlStore implements Store<Tables> {
   }
 
   async locks(): Promise<readonly string[]> {
-    const [result] = await this.#query([NAMED_LOCKS]);
+    const [result] = await this.#query([this.#locksQuery]);
     return textsOf(result!).map(([name]) => `the named lock ${name}`);
   }
 
@@ -171,6 +175,7 @@ export class MysqlStore implements Store<Tables> {
       if (!this.#seen.has(path))
         this.#seen.set(path, { isLarge: Number(textsOf(counts[i]!)[0]![0]) > ROWS_MAX, isLate });
       const { isLarge } = this.#seen.get(path)!;
+      if (isLarge) this.#context.onLarge?.(about.word!);
       if (isLarge)
         this.#context.onGap(
           `the table ${about.name} has more than ${ROWS_MAX} rows, and is neither compared nor restored`,

@@ -175,6 +175,7 @@ export class Database {
     return tables.filter(({ about, path }, i) => {
       if (!this.#seen.has(path)) this.#seen.set(path, { isLarge: Number(counts[i]![0]?.[0]) > ROWS_MAX, isLate });
       const { isLarge } = this.#seen.get(path)!;
+      if (isLarge) this.#context.onLarge?.(about.word!);
       if (isLarge)
         this.#context.onGap(
           `the table ${about.name} has more than ${ROWS_MAX} rows, and is neither compared nor restored`,

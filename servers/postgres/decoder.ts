@@ -17,7 +17,7 @@ import { shownSql } from "../kit/shown-sql.ts";
 import { sqliteStatement } from "../sqlite/statement.ts";
 import { combined, EMPTY, HOUSEKEEPING, UNKNOWN } from "../kit/statement.ts";
 import { postgresStatement } from "./statement.ts";
-import { message, messagesIn, typeOf } from "./wire.ts";
+import { message, messagesIn, textsOf, typeOf } from "./wire.ts";
 
 /** The text of the startup, to which the server responds as to a query. */
 export const CONNECT = "(connect)";
@@ -25,7 +25,7 @@ export const CONNECT = "(connect)";
 /** The text of a request that executes nothing. */
 export const PREPARE = "(prepare)";
 
-const NEGOTIATIONS = [80_877_103, 80_877_104];
+export const NEGOTIATIONS: readonly number[] = [80_877_103, 80_877_104];
 const ROWS_SHOWN = 20;
 const ERRORS: { readonly [code: string]: Response["error"] } = {
   40001: "conflict",
@@ -43,8 +43,11 @@ const FAILURE: Failure = {
       : undefined;
   },
 };
-const WRAPPING: Wrapping = {
-  begin: message("Q", "BEGIN"),
+/** A simple query discards the unnamed statement, so `lost` repeats its Parse if the request does not have it. */
+const wrappingOf = (lost: () => readonly Buffer[]): Wrapping => ({
+  get begin() {
+    return Buffer.concat([message("Q", "BEGIN"), ...lost()]);
+  },
   commit: message("Q", "COMMIT"),
   reply: (received) => {
     const all = [...messagesIn(received)].map(([, start, end]) => received.subarray(start - 5, end));
@@ -52,10 +55,11 @@ const WRAPPING: Wrapping = {
     if (committed === undefined) return undefined;
     // Notifications stay, and so does the error of a deferred constraint.
     const isOwn = (each: Buffer, i: number): boolean =>
-      (i <= begun! || (i >= done! && i < committed)) && "CZ".includes(typeOf(each));
+      ((i <= begun! || (i >= done! && i < committed)) && "CZ".includes(typeOf(each))) ||
+      (i === begun! + lost().length && typeOf(each) === "1");
     return Buffer.concat([...all.filter((each, i) => !isOwn(each, i)), received.subarray(Buffer.concat(all).length)]);
   },
-};
+});
 
 export function isPostgres(bytes: Buffer): boolean {
   if (bytes.length < 8 || bytes.readUInt16BE(0) !== 0) return false;
@@ -70,6 +74,8 @@ export function postgres(): Protocol {
   let [results, rows, columns]: [string[], string[], string[]] = [[], [], []];
   let error: Response["error"];
   let executes = false;
+  /** The Parse of the unnamed statement. `isEarlier`: the client has waited for its reply. */
+  let [unnamed, isEarlier, lost] = [[] as Buffer[], false, [] as Buffer[]];
 
   const request: Parser<Request> = (bytes) => {
     if (!isStarted) {
@@ -82,6 +88,9 @@ export function postgres(): Protocol {
       };
     }
     return framed<Request>(bytes, (type, body) => {
+      if (type === "P" && bytes[5] === 0) [unnamed, isEarlier] = [[bytes.subarray(0, 1 + bytes.readInt32BE(1))], false];
+      if (type === "Q" || type === "B") lost = type === "B" && isEarlier && textsOf(bytes, 2)[1] === "" ? unnamed : [];
+      isEarlier ||= type === "S" || type === "H";
       if (type === "Q") {
         const text = body.text();
         return { text, statement: () => postgresStatement(text) };
@@ -124,7 +133,14 @@ export function postgres(): Protocol {
       return value;
     });
   };
-  return { name: "postgres", request, response, failure: FAILURE, wrapping: WRAPPING, advice: SQL_ADVICE };
+  return {
+    name: "postgres",
+    request,
+    response,
+    failure: FAILURE,
+    wrapping: wrappingOf(() => lost),
+    advice: SQL_ADVICE,
+  };
 }
 
 function framed<T>(bytes: Buffer, read: (type: string, body: Fields) => T | "part" | undefined): ReturnType<Parser<T>> {

@@ -7,6 +7,7 @@ import { selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./invarian
 import { execute } from "./query.ts";
 import { installedPostgresServer } from "./real/program.ts";
 import { runScript } from "./script.ts";
+import { STANDALONE } from "./standalone.ts";
 import { PostgresStore } from "./store.ts";
 
 const SELECTS = { pglite: selectOnPglite, seedbed: selectOnOwnEngine, installed: selectOnInstalled };
@@ -22,6 +23,7 @@ export const POSTGRES: ServerKind = {
     if (engine === "installed") return installedPostgresServer.program(argv, image);
     return postgres(engine === "seedbed" ? { engine, argv, channels } : { argv });
   },
+  standalone: STANDALONE,
   store: (context, server) => new PostgresStore(context, server),
   query: {
     field: "sql",

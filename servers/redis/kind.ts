@@ -4,6 +4,7 @@ import { guest } from "../../runtime/guests/guest.ts";
 import type { ServerKind, Variables } from "../kind.ts";
 import { isRedis } from "./decoder.ts";
 import { askRedis } from "./query.ts";
+import { STANDALONE } from "./standalone.ts";
 import { RedisStore } from "./store.ts";
 
 /** Acknowledged writes survive a crash, so that a failure is the application's and not its configuration's. */
@@ -22,6 +23,7 @@ export const REDIS: ServerKind = {
   detection: { recognizes: isRedis, ports: [6379] },
   urls: { redis: "redis://localhost" },
   program: ({ definition: { argv = [] } }) => guest(redisServer, { argv: [...FLAGS, ...argv] }),
+  standalone: STANDALONE,
   store: (context, server) => new RedisStore(context, server),
   query: {
     field: "redis",

@@ -133,7 +133,11 @@ export function answerOf({ response, log, isCrash }: Outcome): Pick<Known, "stat
   };
 }
 
-async function servedDocuments(call: Call, sources: Sources, declared: readonly DeclaredRoute[]): Promise<Foreign[]> {
+export async function servedDocuments(
+  call: Call,
+  sources: Sources,
+  declared: readonly DeclaredRoute[],
+): Promise<Foreign[]> {
   const paths = declared.filter(({ method }) => method === "GET").map(({ path }) => path);
   for (const path of placesOf(paths, sources.text)) {
     const { response } = await call({ method: "GET", path: encodeURI(path), headers: {} });

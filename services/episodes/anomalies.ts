@@ -4,7 +4,7 @@ import type { Entry } from "../../checkers/states/effect.ts";
 import type { Finding } from "../../run/episodes.ts";
 import type { Anomaly } from "../../servers/kit/advice.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
-import { type Compared, type Execution, hasSucceeded, type Mismatch, messagesOf, statusesOf } from "./bench.ts";
+import { type Compared, type Execution, hasSucceeded, type Mismatch, messagesOf, statusesOf } from "./execution.ts";
 import { adviceOf } from "./causes.ts";
 import { counterpartOf, namesOf, nearestOf, placesOf } from "./evidence.ts";
 import { FILE_ADVICE } from "./file-store.ts";

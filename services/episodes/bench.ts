@@ -3,36 +3,23 @@
  * enough unless the programs keep state in memory. Then they boot for every execution, and the flow is replayed.
  */
 import { type Change, changeOf } from "../../checkers/states/change.ts";
-import { type Difference, differenceOf, type Effect, effectOf, type Masks } from "../../checkers/states/effect.ts";
+import { differenceOf, type Effect, effectOf, type Masks } from "../../checkers/states/effect.ts";
 import { Noise } from "../../checkers/states/noise.ts";
-import { isSuccess } from "../default-client/http-request.ts";
 import { type Flow, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
 import type { Comparison } from "./comparison.ts";
+import {
+  type Compared,
+  type Execution,
+  type Mismatch,
+  messagesOf,
+  type Reference,
+  type Script,
+  statusesOf,
+} from "./execution.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
 import { isLoggedOut, type Point, type Profile, replayed, TOO_MANY_REQUESTS } from "./profile.ts";
-import type { Message, Tap } from "./tap.ts";
-
-/** Sends requests, and returns A and any B. They may still be in progress. */
-export type Script = (session: Session) => Promise<readonly Sent[]>;
-
-export type Execution = {
-  readonly point: Point;
-  readonly sent: readonly Sent[];
-  readonly change: Change;
-  readonly log: Tap["log"];
-  readonly undecoded: Tap["undecoded"];
-  /** Why programs ended. */
-  readonly crashes: readonly string[];
-  /** The message that began a transaction which stays open. */
-  readonly leak: Message | undefined;
-};
-
-/** What another execution is compared with. Those with the same `key` are executed once. */
-export type Reference = { readonly key: string; readonly label: string; readonly script: Script };
-
-export type Compared = { readonly label: string; readonly effect: Effect; readonly difference: Difference };
-export type Mismatch = { readonly found: Effect; readonly references: readonly Compared[] };
+import type { Message } from "./tap.ts";
 
 export type BenchParts = {
   readonly lab: Lab;
@@ -52,6 +39,8 @@ export const POINT_US_MAX = 200_000_000;
 const SHORT_US = 20_000_000;
 /** So that times which are rounded to seconds differ. */
 const APART_US = 1_100_000;
+/** In real time: how often to repeat an execution that goes another way, or a reference for its noise. */
+const RETRIES = 2;
 
 export class Bench {
   readonly lab: Lab;
@@ -75,8 +64,9 @@ export class Bench {
   readonly timeSensitive: Set<string> = new Set();
   readonly #parts: BenchParts;
   readonly #references: Map<string, Execution> = new Map();
-  /** The references whose noise was learned. */
-  readonly #learned: Set<string> = new Set();
+  /** How often the noise of each reference was learned. */
+  readonly #learned: Map<string, number> = new Map();
+  #usual: readonly Message[] = [];
   #point: Point | null;
   #mustBoot: boolean;
   #pointUsMax = POINT_US_MAX;
@@ -90,10 +80,15 @@ export class Bench {
     this.route = routeOfStep(this.step);
     this.profiles = profiles;
     this.profile = profiles[index]!;
-    this.isLate = isConfirming || this.profile.isLate;
+    this.isLate = (isConfirming && !lab.pace) || this.profile.isLate;
     this.#point = this.profile.point;
     this.#mustBoot = isConfirming;
     this.noise.learn(idle, changeOf([], []));
+  }
+
+  /** The wait after a fault that a finding rests on. */
+  get recoveryUs(): number {
+    return this.#parts.isConfirming && this.lab.pace ? this.lab.pace.patienceUs : this.lab.recoveryUs;
   }
 
   /** Executes A alone, finds out what it takes to repeat that, and learns its noise. */
@@ -110,6 +105,10 @@ export class Bench {
       [solo, again] = [await this.execute(this.once.script), await this.execute(this.once.script)];
     }
     this.noise.learn(solo.change, again.change);
+    // Real programs fill their caches first.
+    for (let i = 0; this.lab.pace && i < RETRIES && messagesOf(solo).length !== messagesOf(again).length; i++)
+      [solo, again] = [again, await this.execute(this.once.script)];
+    this.#usual = messagesOf(again);
     this.#references.set(this.once.key, again);
     return again;
   }
@@ -133,6 +132,7 @@ export class Bench {
   async execute(script: Script): Promise<Execution> {
     const startUs = this.lab.nowUs;
     let execution = await this.#executeOnce(script);
+    for (let i = 0; i < RETRIES && execution.missed; i++) execution = await this.#executeOnce(script);
     // A rate limiter counts in memory.
     const isLimited = execution.sent.some(({ response }) => response?.status === TOO_MANY_REQUESTS);
     if (isLimited && !this.alwaysBoots && !this.lab.hasStoredLimit) {
@@ -186,12 +186,17 @@ export class Bench {
     const isUneven = execution.change.changed.some(({ collection }) => this.noise.collections.has(collection.name));
     if ((await compare(isIgnored)) === null && !isUneven) return null;
     const isSerious = (await compare(isExcused)) !== null;
-    for (const each of references.filter(({ key }) => isSerious || !this.#learned.has(key))) {
-      this.#learned.add(each.key);
+    const timesMax = !isSerious ? 1 : this.lab.pace ? RETRIES : Number.POSITIVE_INFINITY;
+    // In real time, a reference from another replay of the flow always has noise left to learn.
+    const isDue = ({ key }: Reference): boolean =>
+      (this.#learned.get(key) ?? 0) < timesMax || (isSerious && this.#references.get(key)?.point !== execution.point);
+    for (const each of references.filter(isDue)) {
+      this.#learned.set(each.key, (this.#learned.get(each.key) ?? 0) + 1);
       const first = await this.reference(each);
       // Each replay of the flow generates other keys.
       if (first.point === this.#point && first.point !== execution.point) this.#point = null;
-      await this.lab.sleep(APART_US);
+      const passedUs = this.lab.pace ? 1000 * (this.lab.nowMs - first.change.span!.endMs) : 0;
+      await this.lab.sleep(Math.max(0, APART_US - passedUs));
       const second = await this.execute(each.script);
       if (statusesOf(first) === statusesOf(second)) this.noise.learn(first.change, second.change);
       this.#references.set(each.key, second);
@@ -216,7 +221,7 @@ export class Bench {
 
   /** Sends A, and waits until its message with this number is held. `tap.held` is null if it has no such message. */
   async sendHeld(session: Session, holdAt: number): Promise<Sent> {
-    this.lab.tap.holdAt = holdAt;
+    this.lab.tap.aim(holdAt, this.#usual);
     const sent = this.lab.send(this.step, session);
     await this.untilHeld(sent);
     return sent;
@@ -235,6 +240,7 @@ export class Bench {
   async settle(): Promise<void> {
     await this.lab.untilQuiet();
     if (this.isLate) await this.lab.sleep(this.lab.settleUs);
+    else if (this.#parts.isConfirming) await this.lab.sleep(this.lab.settleUs >> 3);
     await this.lab.untilUp();
   }
 
@@ -245,18 +251,18 @@ export class Bench {
     lab.tap.begin();
     const sent = await script(point.session);
     lab.tap.holdAt = null;
-    lab.jobSteps.during();
+    lab.jobSteps?.during();
     lab.tap.release();
     for (const each of sent) await lab.responseOf(each);
     await this.settle();
     const [log, undecoded] = [lab.tap.end(), new Map(lab.tap.undecoded)];
-    if (await lab.jobSteps.catchUp(sent)) await this.settle();
+    if (await lab.jobSteps?.catchUp(sent)) await this.settle();
     const leak = (await lab.untilClosed()) ? undefined : lab.tap.transactions.find((each) => log.includes(each));
     if (leak !== undefined) await lab.kill(lab.programs);
     if (!(await lab.untilUp())) this.reboot();
     const change = changeOf(stateOf(point.snapshots), stateOf(await lab.read()), lab.spanOf(point, startMs));
     this.noise.observe(change);
-    return { point, sent, change, log, undecoded, crashes: lab.crashes.slice(crashed), leak };
+    return { point, sent, change, log, undecoded, crashes: lab.crashes.slice(crashed), leak, missed: lab.tap.missed };
   }
 
   async #begin(): Promise<Point> {
@@ -274,23 +280,4 @@ export class Bench {
     if (this.#point === null) this.reboot();
     return this.#point ?? this.#begin();
   }
-}
-
-export function statusesOf({ sent }: Pick<Execution, "sent">): string {
-  return sent
-    .map(({ response }) => ("hasOnlyErrors" in response! ? "errors" : (response!.status ?? "none")))
-    .join(" and ");
-}
-
-export function messagesOf({ log }: Pick<Execution, "log">): Message[] {
-  return log.filter((each) => typeof each !== "string");
-}
-
-/** A 5xx status other than 503, with which a server asks for a retry, or no response to a request that was sent. */
-export function isError({ response }: Sent): boolean {
-  return response!.status === null ? response!.isSent : response!.status >= 500 && response!.status !== 503;
-}
-
-export function hasSucceeded({ response }: Sent): boolean {
-  return response !== undefined && isSuccess(response);
 }

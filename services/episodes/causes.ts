@@ -2,7 +2,7 @@
 import type { Finding } from "../../run/episodes.ts";
 import { type Advice, type Anomaly, SQL_ADVICE } from "../../servers/kit/advice.ts";
 import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
-import { type Execution, messagesOf } from "./bench.ts";
+import { type Execution, messagesOf } from "./execution.ts";
 import { halfDoneCause } from "./episode.ts";
 import { FILE_ADVICE } from "./file-store.ts";
 import { isWriting } from "./footprints.ts";

@@ -8,7 +8,7 @@ import type { Noise } from "../../checkers/states/noise.ts";
 import type { Collection } from "../../checkers/states/state.ts";
 import { ALL } from "../../servers/kit/statement.ts";
 import { isKeyed, isRedelivered, methodOf } from "../flows/flow.ts";
-import type { Mismatch } from "./bench.ts";
+import type { Mismatch } from "./execution.ts";
 import type { Context } from "./episode.ts";
 import { nearestOf } from "./evidence.ts";
 import { isAmong, mayRead, uses } from "./footprints.ts";

@@ -6,7 +6,7 @@ import { changeOf } from "../../checkers/states/change.ts";
 import { differenceOf, type Effect } from "../../checkers/states/effect.ts";
 import { methodOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
-import { type Execution, hasSucceeded, isError, messagesOf } from "./bench.ts";
+import { type Execution, hasSucceeded, isError, messagesOf } from "./execution.ts";
 import { comparisonAfter } from "./comparison.ts";
 import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf, NOT_SENT, placesOf, responseText } from "./evidence.ts";
@@ -38,8 +38,17 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
     context.onGap(
       `${context.bench.route} has ${points.length} partial states, and was killed at the first ${KILLS_MAX}`,
     );
-  for (const point of points.slice(0, killsMax))
-    if (!context.isDone()) await (point.isAcknowledged ? killAcknowledged : killMidway)(context, point);
+  const suspects = context.bench.lab.pace?.suspects;
+  const keyOf = ({ holdAt }: CrashPoint): string => `${context.bench.route} ${holdAt}`;
+  const rank = (point: CrashPoint): number => Number(!suspects?.has(keyOf(point)));
+  for (const point of points.slice(0, killsMax).sort((x, y) => rank(x) - rank(y))) {
+    const onFinding: Context["onFinding"] = (finding) => {
+      suspects?.add(keyOf(point));
+      context.onFinding(finding);
+    };
+    if (!context.isDone())
+      await (point.isAcknowledged ? killAcknowledged : killMidway)({ ...context, onFinding }, point);
+  }
 }
 
 /** One for each state that is neither the one before A nor the one after it, and for lost work after the response. */
@@ -125,6 +134,7 @@ async function sendAndKill(
   tap.instead = "kill";
   const sent = holdAt === null ? lab.send(bench.step, session) : await bench.sendHeld(session, holdAt);
   if (holdAt === null) await lab.responseOf(sent);
+  if (tap.missed) return { sent, isUp: true };
   const message = tap.held?.message ?? tap.killed ?? undefined;
   const names = message === undefined ? lab.programs : [message.from];
   const log = [
@@ -135,7 +145,7 @@ async function sendAndKill(
   tap.holdAt = null;
   await lab.kill(names);
   const isUp = await lab.untilUp();
-  if (isUp) await untilRecovered(lab, { atKill: stateOf(after ?? []), usual: solo.change.after });
+  if (isUp) await untilRecovered(bench, { atKill: stateOf(after ?? []), usual: solo.change.after });
   // What a program does at its start is no part of the story.
   tap.log = [...log, ...tap.log.filter((each) => typeof each === "string").slice(0, 1)];
   return { sent, isUp };

@@ -1,6 +1,7 @@
 /** What all kinds of episodes share. */
 import type { CHECKS, Finding } from "../../run/episodes.ts";
-import { type Bench, type Execution, messagesOf } from "./bench.ts";
+import type { Bench } from "./bench.ts";
+import { type Execution, messagesOf } from "./execution.ts";
 
 export type CheckName = (typeof CHECKS)[number];
 
@@ -42,7 +43,8 @@ export function halfDoneCause(route: string): string {
 /** The numbers of the messages of A that can be held. */
 export function holdsOf({ bench, solo, onGap, isExhaustive }: Context): number[] {
   const holds = messagesOf(solo).flatMap(({ embedded }, i) => (embedded?.isSynchronous ? [] : [i]));
-  if (isExhaustive) return holds;
+  // Real time has a budget instead.
+  if (isExhaustive || bench.lab.pace) return holds;
   const count = holds.length;
   if (count > HOLDS_MAX) onGap(`${bench.route} sends ${count} messages, and was held only at the first ${HOLDS_MAX}`);
   return holds.slice(0, HOLDS_MAX);

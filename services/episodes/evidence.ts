@@ -7,7 +7,8 @@ import type { Collection, Row } from "../../checkers/states/state.ts";
 import type { Finding, FindingStep } from "../../run/episodes.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
 import { isSetup } from "../flows/flow.ts";
-import { type Bench, type Compared, type Execution, hasSucceeded, type Mismatch } from "./bench.ts";
+import type { Bench } from "./bench.ts";
+import { type Compared, type Execution, hasSucceeded, type Mismatch } from "./execution.ts";
 import { isWriting, uses } from "./footprints.ts";
 import type { Sent } from "./lab.ts";
 import type { Message } from "./tap.ts";
@@ -254,6 +255,10 @@ function isTimeField(field: string): boolean {
 
 function shown(value: PlainJson | undefined, max: number = VALUE_MAX): string {
   return cut(typeof value === "string" && value !== "" ? value : JSON.stringify(value ?? null), max);
+}
+
+export function shownStatement(text: string): string {
+  return cut(shortSql(text), REPLY_MAX);
 }
 
 /** Without the lists of columns that query builders write. */

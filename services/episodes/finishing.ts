@@ -1,7 +1,7 @@
 /** Work that a kill leaves undone and another request finishes, as a login creates the session that a sign-up lacks. */
 import { routeOfStep } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
-import { hasSucceeded, type Mismatch } from "./bench.ts";
+import { hasSucceeded, type Mismatch } from "./execution.ts";
 import { choiceFor, comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
 import { partnersOf } from "./plan.ts";

@@ -4,7 +4,7 @@ import type { State } from "../../checkers/states/state.ts";
 import { leavesOf } from "../discovery/accounts.ts";
 import { roleOf } from "../discovery/order.ts";
 import { cookiesOf, jsonOrText } from "../flows/session.ts";
-import { type Execution, hasSucceeded } from "./bench.ts";
+import { type Execution, hasSucceeded } from "./execution.ts";
 import type { Context } from "./episode.ts";
 import type { Sent } from "./lab.ts";
 

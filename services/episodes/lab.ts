@@ -2,21 +2,13 @@
 import type { State } from "../../checkers/states/state.ts";
 import type { Span } from "../../checkers/states/times.ts";
 import { type CatalogEntry, resolverOf } from "../../servers/kit/statement.ts";
-import type { Control } from "../../sim/control.ts";
-import type { Host, Program } from "../../sim/host.ts";
-import { isServer } from "../definition.ts";
-import { isSetup, routeOfStep, type Step } from "../flows/flow.ts";
-import { exchange } from "../flows/exchange.ts";
+import { type Snapshot, type Store, StoreError } from "../../servers/store.ts";
+import type { Host } from "../../sim/host.ts";
+import { routeOfStep, type Step } from "../flows/flow.ts";
 import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Session } from "../flows/session.ts";
-import { runSql } from "../flows/sql.ts";
-import type { Layout, Node } from "../layout.ts";
-import { type Snapshot, type Store, StoreError } from "../../servers/store.ts";
-import { storesOf } from "./stores.ts";
-import type { Supervisor } from "../simulated/supervisor.ts";
-import type { Tap } from "./tap.ts";
-import { isJob, JobSteps } from "../jobs/job-steps.ts";
-import type { Jobs } from "../jobs/jobs.ts";
+import type { Deployment } from "./deployment.ts";
+import type { Message, Tap } from "./tap.ts";
 
 /** One for each store. */
 export type Snapshots = readonly Snapshot[];
@@ -31,13 +23,7 @@ export type Sent = {
 
 export type LabParts = {
   readonly host: Host;
-  readonly control: Control;
-  readonly layout: Layout;
-  readonly supervisor: Supervisor;
-  readonly jobs: Jobs;
-  readonly jobNames: readonly string[];
-  /** The program of a spare replica, if the scenario allows one. */
-  readonly spareOf: ((node: Node) => Program) | null;
+  readonly deployment: Deployment;
   readonly tap: Tap;
   /** How long the application may work after a response. */
   readonly settleUs: number;
@@ -54,6 +40,8 @@ export const QUIET_US = 100_000;
 const BUSY_US_MAX = 1_000_000;
 const START_US_MAX = 120_000_000;
 const POLL_US = { min: 500, max: 250_000 };
+/** In real time. Prisma ends a transaction after 5 s. */
+const OPEN_US_MAX = 6_000_000;
 
 export class Lab {
   readonly tap: Tap;
@@ -68,80 +56,74 @@ export class Lab {
   hasStoredLimit = false;
   /** Why programs have ended by themselves. */
   readonly crashes: string[] = [];
-  readonly jobSteps: JobSteps;
-  readonly parts: LabParts;
-  /** The programs, with the spare replica while it runs. */
-  nodes: readonly Node[];
+  readonly deployment: Deployment;
+  readonly jobSteps: Deployment["jobSteps"];
+  readonly pace: Deployment["pace"];
+  /** Asked before further work. True if the time for this episode is spent; the owner then reports the gap. */
+  isOverdue: () => boolean = () => false;
+  readonly #parts: LabParts;
   #stores: readonly Store[] = [];
   #catalog: readonly CatalogEntry[] = [];
-  #last: { readonly snapshots: Snapshots; readonly activity: number } | null = null;
+  #last: { readonly snapshots: Snapshots; readonly version: number } | null = null;
 
   constructor(parts: LabParts) {
-    const { control, layout, supervisor, tap } = parts;
-    this.parts = parts;
+    const { deployment, tap } = parts;
+    this.#parts = parts;
     this.tap = tap;
-    this.jobSteps = new JobSteps(parts);
-    this.nodes = layout.programs;
+    this.deployment = deployment;
+    this.jobSteps = deployment.jobSteps;
+    this.pace = deployment.pace;
     this.onGap = parts.onGap;
-    tap.eventUs = () => control.nowUs;
     this.settleUs = parts.settleUs;
-    this.recoveryUs = 2 * parts.timeoutUs + parts.settleUs;
-    supervisor.onEnd = (name, reason) => {
+    this.recoveryUs = (this.pace ? 0 : 2 * parts.timeoutUs) + parts.settleUs;
+    const onCrash = (name: string, reason: string): void => {
       this.crashes.push(`${name} ended: ${reason}`);
       tap.log.push(this.crashes.at(-1)!);
     };
-    control.onLifecycle((name) => {
-      if (control.stateOf(name) !== "down" || !this.programs.includes(name)) return;
+    deployment.watch(onCrash, (name) => {
       this.boots++;
       tap.forget(name);
     });
   }
 
   get nowUs(): number {
-    return this.parts.host.clock.monotonicUs();
+    return this.#parts.host.clock.monotonicUs();
   }
 
   get nowMs(): number {
-    return this.parts.host.clock.wallUs() / 1000;
+    return this.#parts.host.clock.wallUs() / 1000;
   }
 
   /** Of an execution that ends now. `madeUs` is an earlier `nowUs`. */
   spanOf({ madeUs }: { readonly madeUs: number }, startMs: number): Span {
     return {
-      sinceMs: (this.parts.host.clock.wallUs() - this.nowUs + madeUs) / 1000,
+      sinceMs: (this.#parts.host.clock.wallUs() - this.nowUs + madeUs) / 1000,
       startMs,
-      endMs: this.nowMs + this.jobSteps.aheadMs,
+      endMs: this.nowMs + (this.jobSteps?.aheadMs ?? 0),
     };
   }
 
-  get programs(): string[] {
-    return this.nodes.map(({ name }) => name);
-  }
-
-  nodesOf({ to = this.parts.layout.front.group }: Step): Node[] {
-    return this.nodes.filter(({ group }) => group === to);
-  }
-
-  get outside(): Supervisor["outside"] {
-    return this.parts.supervisor.outside;
-  }
-
-  get servers(): string[] {
-    return this.parts.layout.nodes.filter(({ definition }) => isServer(definition)).map(({ name }) => name);
+  get programs(): readonly string[] {
+    return this.deployment.programs;
   }
 
   /** Waits for the first start. Throws StoreError if there is none. */
   async open(): Promise<void> {
-    const { host, layout, supervisor, tap, onGap, onLeftOut, compare } = this.parts;
-    if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? supervisor.pending);
+    const { host, deployment, tap, onGap, onLeftOut, compare } = this.#parts;
+    if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? deployment.pending);
     const context = { host, onGap, onLeftOut, compare, hasOpenTransaction: () => tap.transactions.length > 0 };
-    this.#stores = storesOf(context, layout, supervisor, (name) => tap.files.get(name)!);
-    await this.sleep(this.settleUs);
+    this.#stores = deployment.stores(context);
+    await this.observe();
+  }
+
+  /** Waits for work that no response announces. */
+  observe(durationUs: number = this.settleUs): Promise<void> {
+    return this.pace?.observe(durationUs) ?? this.sleep(durationUs);
   }
 
   sleep(durationUs: number): Promise<void> {
-    this.jobSteps.isRecovering = durationUs >= this.recoveryUs;
-    return this.parts.host.timers.sleep(durationUs);
+    if (this.jobSteps) this.jobSteps.isRecovering = durationUs >= this.recoveryUs;
+    return this.#parts.host.timers.sleep(durationUs);
   }
 
   /** False if the condition is still false after that time. */
@@ -150,13 +132,14 @@ export class Lab {
     while (!isTrue()) {
       const waitedUs = this.nowUs - startUs;
       if (waitedUs >= withinUs) return false;
-      await this.sleep(Math.min(POLL_US.max, Math.max(POLL_US.min, waitedUs >> 1)));
+      await this.sleep(Math.min(POLL_US.max, Math.max(POLL_US.min, waitedUs >> (this.pace ? 4 : 1))));
     }
     return true;
   }
 
   /** Waits until the programs fall silent, or the condition is true. */
   async untilQuiet(isDone: () => boolean = () => false): Promise<void> {
+    if (this.pace) return this.pace.untilQuiet(isDone);
     const endUs = this.nowUs + BUSY_US_MAX;
     for (let seen = -1; seen !== this.tap.activity && this.nowUs < endUs; ) {
       seen = this.tap.activity;
@@ -164,21 +147,26 @@ export class Lab {
     }
   }
 
+  /** Waits until B has its response, or waits for A. In simulation, silence shows that. False after a timeout. */
+  async untilBlocked(b: Sent, usual: readonly Message[]): Promise<boolean> {
+    const isDone = (): boolean => b.response !== undefined;
+    if (this.pace) return this.pace.untilBlocked(isDone, usual);
+    await this.untilQuiet(isDone);
+    return true;
+  }
+
   /** False if a transaction stays open. Some drivers end one by a timeout. */
   untilClosed(): Promise<boolean> {
     const open = this.tap.transactions;
     return this.until(
       () => !this.tap.transactions.some((each) => open.includes(each)),
-      this.parts.timeoutUs + this.settleUs,
+      (this.pace ? OPEN_US_MAX : this.#parts.timeoutUs) + this.settleUs,
     );
   }
 
   /** False if a program does not come up. */
   async untilUp(): Promise<boolean> {
-    const { control, supervisor, tap } = this.parts;
-    const isUp = (): boolean =>
-      supervisor.isReady &&
-      this.nodes.every(({ name, port }) => (port === null ? control.stateOf(name) === "up" : tap.listening.has(name)));
+    const isUp = (): boolean => this.deployment.isUp;
     if (isUp()) return true;
     if (!(await this.until(isUp, START_US_MAX))) return false;
     await this.untilQuiet();
@@ -191,20 +179,12 @@ export class Lab {
     session: Session,
     { replica = 0, bodyNumber }: { readonly replica?: number; readonly bodyNumber?: number } = {},
   ): Sent {
-    const { layout, timeoutUs } = this.parts;
     const request = session.requestOf(step, bodyNumber);
     if ("missing" in request) {
       const response = { status: null, error: `${request.missing} has no value: ${request.why}`, isSent: false };
       return { route: routeOfStep(step), request: null, response, abort: () => {} };
     }
-    const nodes = isSetup(step) ? layout.nodes : this.nodesOf(step);
-    const { name, port } = nodes[this.jobSteps.isOverlap ? 0 : replica % nodes.length]!;
-    const { response, abort } = isSetup(step)
-      ? { response: runSql(this.parts, step, request), abort: () => {} }
-      : isJob(step)
-        ? this.jobSteps.send(name)
-        : exchange({ ...this.parts, timeoutUs: timeoutUs + this.settleUs }, { host: name, port: port! }, request);
-    if (!isJob(step)) this.jobSteps.during({ response });
+    const { response, abort } = this.deployment.send(step, request, replica);
     const sent: Sent = { route: routeOfStep(step), request, response: undefined, abort };
     this.tap.activity++;
     this.requests++;
@@ -221,14 +201,14 @@ export class Lab {
 
   /** Null if an open transaction keeps a store from being read. */
   async peek(): Promise<Snapshots | null> {
-    const { activity } = this.tap;
+    const { version } = this.tap;
     const snapshots: Snapshot[] = [];
     for (const store of this.#stores) {
       const snapshot = await store.read();
       if (snapshot === null) return null;
       snapshots.push(snapshot);
     }
-    this.#last = { snapshots, activity };
+    this.#last = { snapshots, version };
     return snapshots;
   }
 
@@ -262,33 +242,28 @@ export class Lab {
 
   /** With `boots`, the programs start afresh on that data. Throws StoreError if they do not. */
   async restore(wanted: Snapshots, boots: boolean): Promise<void> {
-    this.jobSteps.setClock(undefined);
+    this.jobSteps?.setClock(undefined);
     const write = async (): Promise<void> => {
       const now = await this.#current();
       for (const [i, store] of this.#stores.entries()) await store.restore(wanted[i]!, now[i]!);
-      this.#last = { snapshots: wanted, activity: this.tap.activity };
+      this.#last = { snapshots: wanted, version: this.tap.version };
     };
     if (!boots) return write();
-    await this.kill(this.programs, write);
+    await this.kill(this.programs, write, true);
     if (!(await this.untilUp())) throw new StoreError(this.crashes.at(-1) ?? "The application did not start again.");
   }
 
   /** Kills hosts, and boots them again after `meanwhile`. */
-  async kill(names: readonly string[], meanwhile: () => Promise<void> = async () => {}): Promise<void> {
-    const { control } = this.parts;
-    const outside = (act: (name: string) => void): Promise<void> => {
-      control.after(0, () => names.forEach(act));
-      return this.sleep(10_000);
-    };
-    await outside((name) => control.kill(name));
+  async kill(names: readonly string[], meanwhile?: () => Promise<void>, isFresh = false): Promise<void> {
+    await this.deployment.kill(names);
     this.#last = null;
-    await meanwhile();
-    await outside((name) => control.stateOf(name) === "down" && control.boot(name));
+    await meanwhile?.();
+    await this.deployment.boot(names, isFresh);
     this.#last = null;
   }
 
   async #current(): Promise<Snapshots> {
-    return this.#last?.activity === this.tap.activity ? this.#last.snapshots : this.read();
+    return this.#last?.version === this.tap.version ? this.#last.snapshots : this.read();
   }
 }
 

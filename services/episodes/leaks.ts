@@ -1,6 +1,6 @@
 /** `releases-resources`: no transaction, lock or pooled connection stays taken after a failed statement or an abort. */
 import type { Session } from "../flows/session.ts";
-import { type Execution, isError, messagesOf } from "./bench.ts";
+import { type Execution, isError, messagesOf } from "./execution.ts";
 import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf } from "./evidence.ts";
 import { footprintOf } from "./footprints.ts";

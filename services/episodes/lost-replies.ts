@@ -2,7 +2,7 @@
 import type { Effect } from "../../checkers/states/effect.ts";
 import { callRoute } from "../outside/call.ts";
 import type { Done } from "../outside/service.ts";
-import { hasSucceeded, type Mismatch } from "./bench.ts";
+import { hasSucceeded, type Mismatch } from "./execution.ts";
 import { comparisonAfter } from "./comparison.ts";
 import { undisturbed } from "./crashes.ts";
 import type { Context } from "./episode.ts";
@@ -21,7 +21,7 @@ export async function loseReplies(context: Context): Promise<void> {
   for (let number = 0; number < Math.min(count, CALLS_MAX) && !context.isDone(); number++) {
     const isSafe = await lose(context, number, "reset");
     // A program may handle a reset correctly, and still take a 500 as proof that nothing happened.
-    if (isSafe && bench.lab.outside!.isStrict) await lose(context, number, 500);
+    if (isSafe && bench.lab.deployment.outside!.isStrict) await lose(context, number, 500);
   }
 }
 
@@ -30,7 +30,7 @@ async function lose(context: Context, number: number, loss: "reset" | 500): Prom
   const [reply, event] = loss === "reset" ? ["lost", "a lost reply"] : ["500", "a 500 response"];
   const { bench } = context;
   const { lab, route } = bench;
-  const outside = lab.outside!; // A has called it
+  const outside = lab.deployment.outside!; // A has called it
   const seen: Done[] = [];
   const execution = await bench.execute(async (session) => {
     let losses = 0;

@@ -1,5 +1,5 @@
 /** `recovers`: after a server has been down for longer than every timeout, A has its usual effect again. */
-import { type Execution, messagesOf } from "./bench.ts";
+import { type Execution, messagesOf } from "./execution.ts";
 import { comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
 import { evidenceOf, placesOf, responseText } from "./evidence.ts";
@@ -21,7 +21,7 @@ export async function outage(context: Context, isAlways: boolean): Promise<void>
   const earlier = bench.profiles.filter(
     (_, i) => i < bench.profiles.indexOf(bench.profile) && isTested(bench.flow.steps[i]!),
   );
-  for (const server of lab.servers.filter((name) => messages.some(({ to }) => to === name))) {
+  for (const server of lab.deployment.servers.filter((name) => messages.some(({ to }) => to === name))) {
     if (context.isDone()) return;
     const isFirst = !earlier.some((each) => each.messages.some(({ to }) => to === server));
     if (!isAlways && !hasWorker && !isFirst) continue;
@@ -30,7 +30,7 @@ export async function outage(context: Context, isAlways: boolean): Promise<void>
     context.onSchedule("recovers");
     let execution: Execution | undefined;
     for (let tries = 0; tries < TRIES && (execution === undefined || !bench.isAsUsual(execution)); tries++) {
-      await lab.sleep(lab.recoveryUs);
+      await lab.sleep(tries === 1 ? bench.recoveryUs : lab.recoveryUs);
       await lab.untilUp();
       execution = await bench.execute(async (session) => {
         lab.tap.log.push(`${server} was down for ${Math.round(downUs / 1e6)} s, and has been up for at least as long`);

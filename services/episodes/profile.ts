@@ -1,6 +1,6 @@
 /** One pass through a flow without faults, to see what each step touches. */
 import { type Change, changeOf } from "../../checkers/states/change.ts";
-import { type Flow, isExpected, isSetup, routeOfStep, type Step } from "../flows/flow.ts";
+import { type Flow, isExpected, isSetup, isWriteStep, routeOfStep, type Step } from "../flows/flow.ts";
 import type { HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
@@ -40,10 +40,12 @@ const TOKEN_US_MIN = 20_000_000;
 
 /** Whether a step that should be accepted is refused for its credentials. */
 export function isLoggedOut({ status: expected }: Step, response: HttpResponse | undefined): boolean {
+  // An application with forms redirects to its login.
+  if (response !== undefined && response.status === expected && "refusal" in response) return true;
   return (response?.status === 401 || response?.status === 403) && response.status !== expected;
 }
 
-/** Sends the first steps of a flow. With `mindsLimits`, null if a rate limiter refuses one. */
+/** Sends the first steps of a flow. With `mindsLimits`, null if one needs a boot, as after a rate limit. */
 export async function replayed(
   lab: Lab,
   steps: readonly Step[],
@@ -54,12 +56,15 @@ export async function replayed(
   let session = new Session(NUMBER);
   const history: Sent[] = [];
   for (const [i, step] of steps.entries()) {
-    const { isHarmful, isLate, status } = profiles[i]!;
+    const { isHarmful, isLate, status, works } = profiles[i]!;
     // It would end the program again, and the rest of the flow does not need it.
     if (isHarmful && status === null) continue;
     history.push(lab.send(step, session));
     const response = await lab.responseOf(history.at(-1)!);
-    if (response.status === TOO_MANY_REQUESTS && status !== TOO_MANY_REQUESTS && mindsLimits) return null;
+    // Real programs also keep their files until a boot.
+    const isStale = lab.pace !== undefined && works && !isExpected(step, response);
+    if ((isStale || (response.status === TOO_MANY_REQUESTS && status !== TOO_MANY_REQUESTS)) && mindsLimits)
+      return null;
     session = session.after(step, response);
     await lab.untilQuiet();
     if (isLate) await lab.sleep(lab.settleUs);
@@ -98,8 +103,8 @@ export async function profilesOf(
       lab.onGap(`what needs ${routeOfStep(step)}, which fails without any fault`);
     const answered = tap.messages;
     await lab.untilQuiet();
-    const [early, activity] = [await lab.peek(), tap.activity];
-    await lab.sleep(lab.settleUs);
+    const [early, { activity, version }] = [await lab.peek(), tap];
+    await lab.observe(lab.pace && !isWriteStep(step) ? lab.settleUs >> 2 : lab.settleUs);
     const { messages } = tap;
     // In a program that never rests, what follows the response may be the work of a timer.
     const requested = (tap.activity === activity ? tap.messages : answered).filter(({ from }) =>
@@ -107,7 +112,7 @@ export async function profilesOf(
     );
     if (!(await lab.untilClosed())) await lab.kill(lab.programs);
     await lab.untilUp();
-    snapshots = early !== null && tap.activity === activity && lab.boots === point.boots ? early : await lab.read();
+    snapshots = early !== null && tap.version === version && lab.boots === point.boots ? early : await lab.read();
     const isLate = early === null || changeOf(stateOf(early), stateOf(snapshots)).changed.length > 0;
     const change = changeOf(stateOf(point.snapshots), stateOf(snapshots));
     profiles.push({

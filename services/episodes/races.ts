@@ -1,36 +1,30 @@
-/** Holds A at each of its messages while B runs, and compares with the serial orders: `as-if-serial` and `no-new-errors`. */
-import { isSameRequest, methodOf, namesOf, routeOfStep, type Step } from "../flows/flow.ts";
-import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./bench.ts";
-import { anomalyOf } from "./anomalies.ts";
-import { errorOf, remedyOf } from "./causes.ts";
-import { comparisonAfter } from "./comparison.ts";
+/** Holds A at each of its messages while B runs. */
+import { isSameRequest, methodOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Context, holdsOf } from "./episode.ts";
-import { evidenceOf, isTimeSensitive, withHistory } from "./evidence.ts";
+import { withHistory } from "./evidence.ts";
+import { type Execution, hasSucceeded, messagesOf, type Reference } from "./execution.ts";
 import { footprintOf, isWriting } from "./footprints.ts";
-import { doubleGrant } from "./grants.ts";
 import { NUMBER } from "./profile.ts";
+import { judge, type Pair } from "./race-verdict.ts";
 import { areIndependent, areTransparent, equalsPreviousHold, isAwaited, rivalsIn } from "./reduction.ts";
-import { isResponseShared, overwrittenValue, overwrittenWinner } from "./responses.ts";
 import type { Held, Message } from "./tap.ts";
-import { isJob } from "../jobs/job-steps.ts";
 
 /** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. `asOther` is A from another account. */
 export type Partner = { readonly index: number; readonly hasOtherValues: boolean; readonly asOther?: Step | undefined };
 
-type Pair = {
-  readonly other: Step;
-  readonly bodyNumber: number;
-  readonly isSame: boolean;
-  readonly serial: readonly Reference[];
-  readonly alone: Reference;
-};
-
 /** The number of A's message. Without one, both requests are sent at once. */
 type Hold = { readonly at: number | null; readonly instead?: "reply" | "commit" };
-/** `hasWaited`: B could not finish while A was held. */
-type Race = { readonly execution: Execution; readonly held: Held | null; readonly hasWaited: boolean };
+/** `hasWaited`: B could not finish while A was held. `isTimeout`: and nothing showed that it waited for A. */
+type Race = {
+  readonly execution: Execution;
+  readonly held: Held | null;
+  readonly hasWaited: boolean;
+  readonly isTimeout: boolean;
+};
 
-const NOTHING: Reference = { key: "", label: "neither", script: async () => [] };
+/** In real time, the races of a longer request with itself are reduced like those of two routes. */
+const UNREDUCED_MAX = 12;
+const TIMEOUTS_MAX = 3;
 
 export async function race(context: Context, partner: Partner): Promise<void> {
   const { bench } = context;
@@ -40,7 +34,7 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   if (profile !== bench.profile && (profile.status === null || profile.isHarmful))
     return context.onGap(`races with ${routeOfStep(pair.other)}, which fails without any fault`);
   for (const [host, why] of context.solo.undecoded)
-    if (why === "broken") context.onUntested(`its traffic with ${host} could not be decoded`);
+    if (why === "broken" || bench.lab.pace) context.onUntested(`its traffic with ${host} could not be decoded`);
     else context.onGap(`the traffic with ${host} is not decoded, so no request was held there`);
   bench.isLate ||= profile.isLate;
   let { raced, unreached } = await raceAll(context, pair);
@@ -60,11 +54,6 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   Object.assign(bench, { isLate, alwaysBoots });
 }
 
-/** The same for both orders. */
-export function routesOf(...steps: readonly Step[]): string {
-  return [...new Set(steps.flatMap(namesOf))].sort((x, y) => (x < y ? -1 : 1)).join(" and ");
-}
-
 /** With `sharesMemory`, the requests are known to affect each other without any message. */
 async function raceAll(
   context: Context,
@@ -78,12 +67,15 @@ async function raceAll(
   const isReadOnly = !messagesOf(alone).some(isWriting);
   // Requests of one route run the same code, and so share its variables.
   const isRival = isSameRequest(pair.other, bench.step) && hasSucceeded(alone.sent[0]!);
-  const prunes = !context.isExhaustive && !sharesMemory && !isRival && areTransparent(solo, alone);
+  const isLong = bench.lab.pace !== undefined && messages.length > UNREDUCED_MAX;
+  const prunes = !context.isExhaustive && (isLong || (!sharesMemory && !isRival)) && areTransparent(solo, alone);
   if (prunes && areIndependent(solo, alone)) return counts;
+  let timeouts = 0;
   const check = async (hold: Hold): Promise<Race> => {
     const outcome = await interleave(context, pair, hold);
     if (outcome.execution.sent.length === 2) {
-      counts.raced++;
+      if (outcome.isTimeout) timeouts++;
+      else counts.raced++;
       const { history = [] } = outcome.execution.point;
       const onFinding: Context["onFinding"] = (finding) => context.onFinding(withHistory(finding, bench, history));
       await judge(context.searched ? { ...context, onFinding } : context, pair, outcome.execution);
@@ -95,7 +87,7 @@ async function raceAll(
   /** What B has sent at the previous hold; null if that says nothing about the next. */
   let rivals: readonly Message[] | null = null;
   for (const at of holdsOf(context)) {
-    if (context.isDone()) return counts;
+    if (timeouts >= TIMEOUTS_MAX || context.isDone()) return counts;
     if (rivals !== null && equalsPreviousHold(messages, at, rivals)) continue;
     // Before A's only pending message, a B that writes nothing runs as it does alone.
     if (prunes && isReadOnly && at === 0 && isAwaited(messages, 0)) {
@@ -163,10 +155,15 @@ function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner)
 }
 
 /** The execution has only A if that has no such message. */
-async function interleave({ bench, solo }: Context, { other, bodyNumber }: Pair, { at, instead }: Hold): Promise<Race> {
+async function interleave(
+  { bench, solo, onUntested }: Context,
+  { other, bodyNumber, alone }: Pair,
+  { at, instead }: Hold,
+): Promise<Race> {
   const { lab } = bench;
   const { tap } = lab;
-  let [held, hasWaited] = [null as Held | null, false];
+  const usual = messagesOf(await bench.reference(alone));
+  let [held, hasWaited, isTimeout] = [null as Held | null, false, false];
   const execution = await bench.execute(async (session) => {
     tap.instead = instead ?? null;
     const a = at === null ? lab.send(bench.step, session) : await bench.sendHeld(session, at);
@@ -177,107 +174,16 @@ async function interleave({ bench, solo }: Context, { other, bodyNumber }: Pair,
     if (tap.isAtOnce && messagesOf(solo).length > 0) await lab.sleep(10);
     tap.running = ["B"];
     const b = lab.send(other, session, { replica: 1, bodyNumber });
-    // If it falls silent without a response, it waits for a lock or a connection of A.
-    await lab.untilQuiet(() => b.response !== undefined);
+    isTimeout = !(await lab.untilBlocked(b, usual));
+    if (isTimeout)
+      onUntested(
+        tap.messages.some(({ who }) => who === "B")
+          ? `a hold was released by timeout: ${b.route} waited outside of the database, as for a mutex or a pool`
+          : `a hold was released by timeout: ${b.route} did not begin. If the server handles one request at a time, give it two workers or threads`,
+      );
     hasWaited = b.response === undefined || held?.blocksB === true;
     tap.running = b.response === undefined ? ["A", "B"] : ["A"];
     return [a, b];
   });
-  return { execution, held, hasWaited };
-}
-
-async function judge(context: Context, pair: Pair, execution: Execution): Promise<void> {
-  const { bench } = context;
-  const [hasA, hasB] = execution.sent.map(hasSucceeded);
-  // A request that failed may also have had no effect.
-  // That is no excuse if the refusal is what A does alone: a wrong password has to be counted.
-  const [countsA, countsB] = execution.sent.map(
-    (each) =>
-      hasSucceeded(each) ||
-      (context.searched && !bench.profile.works && each.response!.status === bench.profile.status),
-  );
-  const references = [
-    ...(execution.sent.some(isJob) ? await ordersWithJob(context, pair, execution) : pair.serial),
-    ...(countsA ? [] : [pair.alone]),
-    ...(countsB ? [] : [bench.once]),
-    ...(countsA || countsB ? [] : [NOTHING]),
-  ];
-  const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a race", context));
-  const isSelf = isSameRequest(pair.other, bench.step);
-  const again = (pair.other.as ?? "") === (bench.step.as ?? "") ? "twice" : "from two accounts";
-  const [own, other] = [bench.step, pair.other].map((step) => namesOf(step).join(", "));
-  const routes = own === other ? `${own} ${again}` : `${own} and ${other}`;
-  if (mismatch !== null) {
-    // An earlier episode may have emptied the pool, for example. `race` then repeats them with a boot for each.
-    if (!bench.alwaysBoots && !bench.isAsUsual(await bench.execute(bench.once.script))) return;
-    const serial: Execution[] = [];
-    for (const each of pair.serial) serial.push(await bench.reference(each));
-    const { cause, name, remedy } = anomalyOf(execution, mismatch, {
-      route: bench.route,
-      isSelf,
-      namesJobs: context.searchesStates,
-      isAtLimit: context.searched?.isAtLimit === true,
-      serial,
-      alone: [context.solo, await bench.reference(pair.alone)],
-    });
-    if (isTimeSensitive(mismatch)) bench.timeSensitive.add(`as-if-serial: ${name}`);
-    context.onFinding({
-      check: "as-if-serial",
-      cause,
-      accept: `as-if-serial: ${name}`,
-      title: `${routes} at once: ${name.replace(` of ${bench.route}`, "")}`,
-      remedy,
-      ...(context.searchesStates && own !== other ? { pair: routesOf(bench.step, pair.other) } : {}),
-      ...evidenceOf(execution, mismatch),
-    });
-    return;
-  }
-  const report = (anomaly: NonNullable<ReturnType<typeof overwrittenValue>>, prefix = ""): void => {
-    const title = `${routes} at once: ${prefix}${anomaly.cause.replace(` of ${bench.route}`, "")}`;
-    const accept = `as-if-serial: ${anomaly.cause.replace(bench.route, () => routesOf(bench.step, pair.other))}`;
-    context.onFinding({ check: "as-if-serial", title, accept, ...anomaly });
-  };
-  if (pair.isSame && hasA && hasB) {
-    const inTurn = await bench.reference(pair.serial[0]!);
-    const anomaly = overwrittenValue(context, execution, inTurn);
-    if (anomaly !== null) return report(anomaly);
-    if (isResponseShared(context, execution, inTurn))
-      context.onNote(`${routes} at once get the same response, and in turn different ones`);
-  }
-  const serial: Execution[] = [];
-  const grant = (): string | null => (hasA && hasB && isSelf ? doubleGrant(context, execution, serial) : null);
-  for (const each of pair.serial) {
-    serial.push(await bench.reference(each));
-    if (statusesOf(serial.at(-1)!) === statusesOf(execution) && execution.crashes.length === 0 && !grant()) return;
-  }
-  const anomaly = hasA && hasB ? await overwrittenWinner(context, execution, serial, pair.alone) : null;
-  if (anomaly !== null) return report(anomaly, "a stale check with ");
-  if (grant() !== null)
-    return report({
-      cause: `a repeated effect of ${bench.route}: ${grant()}`,
-      remedy: remedyOf("repeatedEffect", messagesOf(execution)),
-      ...evidenceOf(execution),
-    });
-  const isUsual = (i: number): boolean => serial.some(({ sent }) => (pair.isSame ? sent : [sent[i]!]).some(isError));
-  let victim = execution.sent.findIndex((each, i) => isError(each) && !isUsual(i));
-  if (victim < 0 && execution.crashes.length > 0 && serial.every(({ crashes }) => crashes.length === 0)) victim = 0;
-  const swapped = statusesOf({ sent: execution.sent.toReversed() });
-  if (victim >= 0)
-    context.onFinding({
-      check: "no-new-errors",
-      ...errorOf([bench.step, pair.other], execution, victim),
-      ...evidenceOf(execution),
-    });
-  else if (!pair.isSame || swapped !== statusesOf(serial[0]!))
-    context.onNote(
-      `${routes} at once get ${statusesOf(execution)}, which no serial order gives; the compared data does not differ`,
-    );
-}
-
-/** A run that finds a lock taken may do nothing. A request that has succeeded must not end up as if a job had ruled it out. */
-async function ordersWithJob({ bench }: Context, { serial }: Pair, { sent }: Execution): Promise<readonly Reference[]> {
-  if (sent.every(isJob)) return [...serial, bench.once];
-  const fitting: Reference[] = [];
-  for (const each of serial) if ((await bench.reference(each)).sent.every(hasSucceeded)) fitting.push(each);
-  return sent.every(hasSucceeded) && fitting.length > 0 ? fitting : serial;
+  return { execution, held, hasWaited, isTimeout };
 }

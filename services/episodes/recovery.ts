@@ -1,23 +1,26 @@
 /** How long to wait after a kill before the data is compared. */
 import type { Collection } from "../../checkers/states/state.ts";
-import { type Lab, stateOf } from "./lab.ts";
+import type { Bench } from "./bench.ts";
+import { stateOf } from "./lab.ts";
 
 const EXTRA_WAITS = 8;
 
 /**
  * A queue can take several of its timeouts to repeat the job of a killed worker. While more jobs are unfinished than in
  * the `usual` state, this waits for up to one more recovery time.
+ * In real time, it waits for up to three.
  */
 export async function untilRecovered(
-  lab: Lab,
+  { lab, recoveryUs }: Bench,
   { atKill, usual }: { readonly atKill: readonly Collection[]; readonly usual: readonly Collection[] },
 ): Promise<void> {
-  await lab.sleep(lab.recoveryUs);
+  await lab.sleep(recoveryUs);
   if (jobsIn(atKill) === 0) return;
-  for (let i = 0; i < EXTRA_WAITS; i++) {
+  const stepUs = Math.ceil(lab.recoveryUs / EXTRA_WAITS);
+  for (let us = 0; us < (lab.pace ? 3 * lab.pace.patienceUs : lab.recoveryUs); us += stepUs) {
     const now = await lab.peek();
     if (now === null || jobsIn(stateOf(now)) <= jobsIn(usual)) return;
-    await lab.sleep(Math.ceil(lab.recoveryUs / EXTRA_WAITS));
+    await lab.sleep(stepUs);
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { unmatched } from "../../checkers/states/change.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
-import { type Execution, messagesOf } from "./bench.ts";
+import { type Execution, messagesOf } from "./execution.ts";
 import { conflicts, footprintOf, isAmong, isFiles } from "./footprints.ts";
 import type { EpisodeValue } from "./plan.ts";
 import type { Profile } from "./profile.ts";

@@ -1,7 +1,7 @@
 /** Recognizes a call to an outside service that was made more often than the data accounts for. */
 import type { Effect } from "../../checkers/states/effect.ts";
 import { isKeyed, methodOf, type Step } from "../flows/flow.ts";
-import type { Mismatch } from "./bench.ts";
+import type { Mismatch } from "./execution.ts";
 
 export const CALL_REMEDY =
   "send an idempotency key that every retry repeats, such as the id of the order or the client's own key.";

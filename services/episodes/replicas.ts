@@ -1,6 +1,7 @@
 /** Races of a job with itself, and races that need a second replica which the application does not declare. */
 import { isJob } from "../jobs/job-steps.ts";
-import { type Bench, messagesOf, type Reference } from "./bench.ts";
+import type { Bench } from "./bench.ts";
+import { messagesOf, type Reference } from "./execution.ts";
 import { comparisonAfter } from "./comparison.ts";
 import { type Context, holdsOf } from "./episode.ts";
 import { evidenceOf, placesOf } from "./evidence.ts";
@@ -18,9 +19,10 @@ const CLAIM =
 
 export async function raceJob(context: Context, index: number): Promise<void> {
   const { lab, step } = context.bench;
-  const { jobs, active } = lab.jobSteps;
-  const nodes = lab.nodesOf(step);
-  const scheduled = jobs.scheduled.get(nodes[0]!.name)?.get(active!.name);
+  const jobSteps = lab.jobSteps!; // the run is that of a job
+  const { jobs, active } = jobSteps;
+  const nodes = lab.deployment.replicasOf(step);
+  const scheduled = jobs.scheduled.get(nodes[0]!)?.get(active!.name);
   if (scheduled === undefined) return context.onUntested("the program does not schedule it");
   const self = { index, hasOtherValues: false };
   let isFound = false;
@@ -37,10 +39,10 @@ export async function raceJob(context: Context, index: number): Promise<void> {
   };
   if (nodes.length > 1) await onTwo(context);
   if (scheduled.canOverlap && !isFound) {
-    lab.jobSteps.isOverlap = true;
+    jobSteps.isOverlap = true;
     const given = scheduled.periodMs <= HOUR_MS ? context : warning(context, "only if a run takes hours");
     await race(titled(given, "overlaps its next run"), self);
-    lab.jobSteps.isOverlap = false;
+    jobSteps.isOverlap = false;
   }
   if (nodes.length === 1 && !isFound) await withSpare(context, onTwo);
 }
@@ -53,8 +55,8 @@ export async function raceOnReplicas(context: Context, partner: Partner): Promis
   if (
     bench.flow.steps[partner.index] !== step ||
     isJob(step) ||
-    lab.parts.spareOf === null ||
-    lab.nodesOf(step).length > 1
+    lab.deployment.setSpare === undefined ||
+    lab.deployment.replicasOf(step).length > 1
   )
     return;
   const at = messagesOf(solo).findIndex((each) => isWriting(each) || each.statement.locks);
@@ -76,7 +78,8 @@ export async function raceOnReplicas(context: Context, partner: Partner): Promis
 async function withSpare(context: Context, task: (context: Context) => Promise<void>): Promise<void> {
   const { lab, step } = context.bench;
   // Replicas share no files.
-  if (lab.parts.spareOf === null || messagesOf(context.solo).some(({ connection }) => connection === null)) return;
+  if (lab.deployment.setSpare === undefined || messagesOf(context.solo).some(({ connection }) => connection === null))
+    return;
   if (await setSpare(lab, step))
     await task(warning(context, "with two replicas (the scenario has one; see it with try --replicas 2)"));
   else context.onGap("races on a second replica, which does not start");
@@ -131,16 +134,7 @@ function runsOf(bench: Bench, count: number): Reference {
 
 /** Starts a second replica of the step's program, or with null ends it. False if it does not come up. */
 async function setSpare(lab: Lab, step: Step | null): Promise<boolean> {
-  const { control, layout, spareOf } = lab.parts;
-  const node = step === null ? lab.nodes.at(-1)! : lab.nodesOf(step)[0]!;
-  const name = `${node.group}-spare`;
-  control.after(0, () => {
-    if (!control.hosts.some((each) => each.name === name))
-      control.addHost({ name, program: spareOf!({ ...node, name }) });
-    if (step === null) control.kill(name);
-    else control.boot(name);
-    lab.nodes = [...layout.programs, ...(step === null ? [] : [{ ...node, name }])];
-  });
+  lab.deployment.setSpare!(step);
   await lab.sleep(lab.settleUs);
   return lab.untilUp();
 }

@@ -1,23 +1,24 @@
 /** The client of a run of episodes. It carries out each operation, and repeats it in a fresh boot if it finds something. */
-import { type Change, changeOf } from "../../checkers/states/change.ts";
 import type { EpisodeReport, Finding } from "../../run/episodes.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
-import { type Flow, isExpected, namesOf } from "../flows/flow.ts";
+import { type Flow, isExpected, namesOf, type Step } from "../flows/flow.ts";
 import { StoreError } from "../../servers/store.ts";
-import { Bench, type Execution } from "./bench.ts";
+import { Baseline } from "./baseline.ts";
+import { Bench } from "./bench.ts";
+import type { Execution } from "./execution.ts";
 import { leftOutBy } from "./comparison.ts";
 import { crash } from "./crashes.ts";
 import { type CheckName, type Context, halfDoneCause } from "./episode.ts";
 import { acceptedIn, adding, type Found, noteRecurrences, recurrenceOf } from "./found.ts";
 import { evidenceOf, responseText, withSetup } from "./evidence.ts";
 import { isStoring } from "./footprints.ts";
-import { type Lab, type Snapshots, stateOf } from "./lab.ts";
+import type { Lab } from "./lab.ts";
 import { leak, reportTransaction } from "./leaks.ts";
 import { loseReplies } from "./lost-replies.ts";
 import { outage } from "./outages.ts";
 import { asOtherAccount, type EpisodeValue, isTested, partnersOf } from "./plan.ts";
-import { type Profile, profilesOf } from "./profile.ts";
-import { race, routesOf } from "./races.ts";
+import { routesOf } from "./race-verdict.ts";
+import { race } from "./races.ts";
 import { repeatsTestedStep } from "./reduction.ts";
 import { repeat } from "./repeats.ts";
 import { type Conflict, searchStates } from "./states/search.ts";
@@ -59,7 +60,7 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
   other: async (context, { step }) => {
     if (context.solo.change.changed.length === 0 && !context.isExhaustive && !context.searchesStates) return;
     for (const index of [step, ...partnersOf(context.bench.flow, step)])
-      await race(context, { index, hasOtherValues: false });
+      if (!(context.bench.lab.pace && context.isDone())) await race(context, { index, hasOtherValues: false });
   },
 };
 
@@ -78,11 +79,11 @@ export class Runner {
   readonly #judged: Set<string> = new Set();
   /** The pairs of routes with a race. */
   readonly #racing: Set<string> = new Set();
-  readonly #profiles: Map<Flow, readonly Profile[]> = new Map();
-  #start: { readonly initial: Snapshots; readonly idle: Change } | null = null;
+  readonly #baseline: Baseline;
   #station: Station | null = null;
 
-  constructor(rules: Rules) {
+  constructor(rules: Rules, baseline: Baseline = new Baseline()) {
+    this.#baseline = baseline;
     this.#rules = rules;
   }
 
@@ -92,6 +93,10 @@ export class Runner {
 
   onGap(reason: string): void {
     this.#report.gaps.add(reason);
+  }
+
+  onUntested(step: Step, reason: string): void {
+    this.#report.onUntested(step, reason);
   }
 
   onLeftOut(what: string): void {
@@ -124,7 +129,7 @@ export class Runner {
 
   async #perform(lab: Lab, operation: PlannedOperation, flow: Flow, value: EpisodeValue): Promise<void> {
     const { f } = operation;
-    const { change, isHarmful, status, works, requested } = (await this.#profilesOf(lab, flow))[value.step]!;
+    const { change, isHarmful, status, works, requested } = (await this.#baseline.profilesOf(lab, flow))[value.step]!;
     if (f === "search" && (!works || isHarmful || (change.changed.length === 0 && !isTested(flow.steps[value.step]!))))
       return;
     if (f === "other")
@@ -139,14 +144,14 @@ export class Runner {
       this.onGap(`${value.omitted} more of the steps with ${operation.key}: use --exhaustive`);
     if (value.like !== undefined && !works)
       return this.onGap(`a later step with ${operation.key}, which fails without any fault`);
-    if (repeatsTestedStep(value, this.#profiles.get(flow)!)) return;
+    if (repeatsTestedStep(value, this.#baseline.profiles.get(flow)!) || lab.isOverdue()) return;
     if (this.#station?.bench.step !== flow.steps[value.step])
       this.#station = await this.#open(lab, flow, value.step, false);
     const station = this.#station!;
     const { bench, solo } = station;
     if (f === "search")
       return searchStates(this.#contextOf(station, null), {
-        initial: this.#start!.initial,
+        initial: this.#baseline.start!.initial,
         flows: this.#rules.flows,
         isRacing: (a, b) => this.#racing.has(routesOf(a, b)),
         race: (conflict) => this.#raceFrom(lab, conflict, operation),
@@ -174,13 +179,13 @@ export class Runner {
     operation: PlannedOperation,
   ): Promise<void> {
     const value = { flow: flow.name, step: index, with: index + 1 };
-    this.#profiles.set(flow, profiles);
+    this.#baseline.profiles.set(flow, profiles);
     const onUntested = (reason: string): void => this.onGap(`a state of ${operation.key}: ${reason}`);
     await this.#check(await this.#open(lab, flow, index, false), value, operation, async (context) => {
       if (!context.bench.isAsUsual(context.solo)) return onUntested("it could not be reached again");
       await race({ ...context, onUntested, searched: { isAtLimit } }, { index: value.with, hasOtherValues: false });
     });
-    this.#profiles.delete(flow);
+    this.#baseline.profiles.delete(flow);
   }
 
   /** Runs the episode, and confirms what it finds. */
@@ -224,38 +229,19 @@ export class Runner {
     }
   }
 
-  async #profilesOf(lab: Lab, flow: Flow): Promise<readonly Profile[]> {
-    if (this.#start === null) {
-      await lab.open();
-      const startMs = lab.nowMs;
-      const early = await lab.read();
-      await lab.sleep(lab.settleUs);
-      const initial = await lab.read();
-      this.#start = {
-        initial,
-        idle: changeOf(stateOf(early), stateOf(initial), { sinceMs: startMs, startMs, endMs: lab.nowMs }),
-      };
-    }
-    if (!this.#profiles.has(flow)) {
-      if (this.#profiles.size > 0) await lab.restore(this.#start.initial, true);
-      this.#profiles.set(flow, await profilesOf(lab, flow, this.#start.initial));
-    }
-    return this.#profiles.get(flow)!;
-  }
-
   async #open(lab: Lab, flow: Flow, index: number, isConfirming: boolean): Promise<Station> {
     const found: Found = new Map();
     const onFinding = adding(found);
     const onExecution = (execution: Execution): void => {
-      this.#report.episodes++;
+      this.#report.onExecution(bench, execution);
       reportTransaction({ bench, onFinding }, execution);
     };
     const bench = new Bench({
       lab,
       flow,
       index,
-      profiles: this.#profiles.get(flow)!,
-      ...this.#start!,
+      profiles: this.#baseline.profiles.get(flow)!,
+      ...this.#baseline.start!,
       isConfirming,
       onExecution,
     });
@@ -281,7 +267,7 @@ export class Runner {
       searchesStates,
       ignore,
       compare,
-      isDone: () => wanted?.every((key) => found.has(key)) === true,
+      isDone: () => wanted?.every((key) => found.has(key)) ?? bench.lab.isOverdue(),
       onSchedule: (...checks) => {
         if (wanted !== null) return;
         this.#report.schedules++;

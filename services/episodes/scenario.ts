@@ -8,6 +8,7 @@ import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { isServer, type Job } from "../definition.ts";
 import { identifyFlows } from "../flows/of-application.ts";
 import type { Layout, Node } from "../layout.ts";
+import { SimulatedDeployment } from "../simulated/deployment.ts";
 import type { Supervisor } from "../simulated/supervisor.ts";
 import type { CheckName } from "./episode.ts";
 import { Lab, type LabParts } from "./lab.ts";
@@ -40,7 +41,7 @@ type RunState = {
 /** A run ends with its last episode, long before this. */
 const RUN_US_MAX = 500_000_000_000;
 const EVENTS_MAX = 20_000_000;
-const WALK = "flow";
+export const WALK = "flow";
 const LATENCY_US = 200;
 
 export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
@@ -98,7 +99,7 @@ function runsOf(
       identifyFlows(host, parts.flows);
       const onGap = (reason: string): void => runner.onGap(reason);
       const onLeftOut = (what: string): void => runner.onLeftOut(what);
-      const lab = new Lab({
+      const deployment = new SimulatedDeployment({
         host,
         control: control!,
         jobs,
@@ -109,15 +110,13 @@ function runsOf(
         tap,
         settleUs,
         timeoutUs,
-        compare,
-        onLeftOut,
-        onGap,
       });
+      const lab = new Lab({ host, deployment, tap, settleUs, timeoutUs, compare, onLeftOut, onGap });
       const takeLog = (): string[] => control!.world.prints.splice(0).map(({ host, text }) => `${host}: ${text}`);
       if (runs[0]?.[0]?.f === WALK) return walker(lab, parts, takeLog);
       return {
         invoke: (operation) => {
-          lab.jobSteps.active = jobRuns.find(({ flow }) => flow.name === Object(operation.value).flow)?.job;
+          deployment.jobSteps.active = jobRuns.find(({ flow }) => flow.name === Object(operation.value).flow)?.job;
           return runner.perform(lab, operation);
         },
       };
@@ -148,7 +147,7 @@ function runsOf(
   return { count: runs.length, scenarioOf };
 }
 
-function verdictOf(check: CheckName, { report, schedules, trouble }: Runner): Verdict {
+export function verdictOf(check: CheckName, { report, schedules, trouble }: Runner): Verdict {
   const operations = schedules.get(check) ?? 0;
   const findings = report.findings.filter((each) => each.check === check);
   if (findings[0] === undefined)

@@ -36,7 +36,7 @@ export function storesOf(
 }
 
 /** Two servers may have a table of the same name. */
-function withUniqueNames(store: Store, host: string, owners: Map<string, string>): Store {
+export function withUniqueNames(store: Store, host: string, owners: Map<string, string>): Store {
   const read = store.read.bind(store);
   store.read = async () => {
     const snapshot = await read();

@@ -2,6 +2,8 @@
 import type { EpisodeReport, Finding, RouteGap } from "../../run/episodes.ts";
 import { isWriteStep, namesOf, type Step } from "../flows/flow.ts";
 import type { Context } from "./episode.ts";
+import { shownStatement } from "./evidence.ts";
+import { type Execution, messagesOf } from "./execution.ts";
 
 export class Tally {
   readonly routes: Set<string> = new Set();
@@ -19,6 +21,18 @@ export class Tally {
     for (const name of (step.status ?? 200) < 400 ? namesOf(step) : [])
       if (reason === null) this.effective.add(name);
       else this.ineffective.set(name, reason);
+  }
+
+  onExecution({ lab, step, route }: Context["bench"], execution: Execution): void {
+    this.episodes++;
+    const { missed } = execution;
+    const objection = lab.pace?.objectionTo(messagesOf(execution));
+    if (objection) this.onUntested(step, objection);
+    if (missed === undefined) return;
+    const reason = `a hold was not reached: ${shownStatement(missed.text)}`;
+    // A read comes and goes with a cache, and the holds next to it are still tested.
+    if (missed.statement.writes.length > 0 || missed.statement.role === "commit") this.onUntested(step, reason);
+    else this.gaps.add(`${route}: ${reason}`);
   }
 
   onUntested(step: Step, reason: string): void {

@@ -68,6 +68,8 @@ export class Tap {
   undecoded: Map<string, "unknown" | "broken"> = new Map();
   killed: Message | null = null;
   failing: Message | null = null;
+  /** In real time: the message that is to be held, as long as A has not sent it. */
+  missed: Message | undefined;
   /** A and B were sent at once, and neither is held. */
   isAtOnce = false;
   /** The time of the present event. The clock of a host goes on while a call blocks. */
@@ -119,6 +121,21 @@ export class Tap {
       each.who = each.tag ?? (each.statement.role === "begin" ? next?.tag : undefined) ?? each.who;
     }
     return this.log.filter((each) => typeof each === "string" || each.text !== "");
+  }
+
+  /** Changes whenever the data may have. */
+  get version(): number {
+    return this.activity;
+  }
+
+  /** Whether a request of a program is no message. An empty `text` stands for one that is not complete yet. */
+  ignores(_connection: TappedConnection, _text: string, { role }: Statement): boolean {
+    return role === "housekeeping";
+  }
+
+  /** Holds the message with this number among those that A sends alone. */
+  aim(holdAt: number, _usual: readonly Message[]): void {
+    this.holdAt = holdAt;
   }
 
   get isFollowing(): boolean {
@@ -218,7 +235,7 @@ export class Tap {
     const tag =
       this.#isFollowing && draft.embedded === undefined ? (eventHooks().tag?.() as Who | undefined) : undefined;
     const message = { ...draft, who, tag, from: host.name, to, site, connection, sentAt: this.activity++ };
-    if (who !== "A" || this.#count++ !== this.holdAt || this.held !== null) {
+    if (who !== "A" || !this.isWanted(message) || this.held !== null) {
       if (connection?.isHeld !== true) this.list(message);
       else if (who === "B" && this.held !== null) this.held.blocksB = true;
       return message;
@@ -233,13 +250,21 @@ export class Tap {
       this.list(message);
       return message;
     }
-    const held = { message, pass, isReleased: false };
-    // Only an event of the program's own host may use its connections.
+    this.held = { message, pass, isReleased: false };
+    this.passAtRelease(host, this.held);
+    return message;
+  }
+
+  /** Called once for each message of A. */
+  protected isWanted(_message: Message): boolean {
+    return this.#count++ === this.holdAt;
+  }
+
+  /** Only an event of the program's own host may use its connections. */
+  protected passAtRelease(host: Host, held: Held): void {
     const poll = (afterUs: number): void =>
       void host.timers.after(afterUs, () => (held.isReleased ? held.pass() : poll(Math.min(POLL_US.max, 2 * afterUs))));
     poll(POLL_US.min);
-    this.held = held;
-    return message;
   }
 
   list(message: Message): void {

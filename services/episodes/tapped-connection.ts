@@ -14,6 +14,7 @@ const MESSAGE_BYTES_MAX = 64 << 20;
 
 export class TappedConnection {
   readonly from: string;
+  readonly to: string;
   /** The message that began the transaction that is open. */
   transaction: Message | null = null;
   readonly #tap: Tap;
@@ -34,6 +35,7 @@ export class TappedConnection {
 
   constructor(tap: Tap, host: Host, connection: Connection) {
     this.from = host.name;
+    this.to = connection.remote.host;
     this.#tap = tap;
     this.#host = host;
     this.#connection = connection;
@@ -121,21 +123,21 @@ export class TappedConnection {
     }
     for (const { text, session, isUnacknowledged, ...request } of this.#decoder?.requests.read(bytes) ?? []) {
       const statement = request.statement();
-      const message = this.#partial ?? (statement.role === "housekeeping" ? null : this.#send(text, statement));
+      const message = this.#partial ?? (this.#tap.ignores(this, text, statement) ? null : this.#send(text, statement));
       if (message !== null) Object.assign(message, { text, statement });
       this.#partial = null;
       if (isUnacknowledged !== true) this.#waiting.push({ message, session });
     }
-    if (this.#decoder?.requests.isMidway) this.#partial ??= this.#send("", UNKNOWN);
-    const { host } = this.#connection.remote;
-    if (this.#decoder === null) this.#tap.undecoded.set(host, "unknown");
-    else if (this.#decoder.requests.isBroken) this.#tap.undecoded.set(host, "broken");
+    if (this.#decoder?.requests.isMidway && !this.#tap.ignores(this, "", UNKNOWN))
+      this.#partial ??= this.#send("", UNKNOWN);
+    if (this.#decoder === null) this.#tap.undecoded.set(this.to, "unknown");
+    else if (this.#decoder.requests.isBroken) this.#tap.undecoded.set(this.to, "broken");
   }
 
   #send(text: string, statement: Statement): Message {
     const tap = this.#tap;
     const draft = {
-      to: this.#connection.remote.host,
+      to: this.to,
       connection: this,
       text,
       statement,
@@ -172,7 +174,7 @@ export class TappedConnection {
     }
     // The state of transactions is lost with the replies.
     if (this.#decoder.responses.isBroken && this.#decoder.failure !== undefined)
-      this.#tap.undecoded.set(this.#connection.remote.host, "broken");
+      this.#tap.undecoded.set(this.to, "broken");
     return bytes;
   }
 

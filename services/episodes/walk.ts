@@ -37,7 +37,7 @@ export function walker(lab: Lab, { flows, ignore }: Rules, takeLog: () => string
     if (initial === undefined) {
       await lab.open();
       const early = await lab.read();
-      await lab.sleep(lab.settleUs);
+      await lab.observe();
       initial = await lab.read();
       idle = changeOf(stateOf(early), stateOf(initial));
     } else await lab.restore(initial, true);
@@ -95,6 +95,6 @@ function errorOf(step: Step, sent: Sent, { works, isHarmful }: Profile): string 
   if (works) return null;
   if (isSetup(step)) return response.text;
   return response.hasOnlyErrors
-    ? "the response has only errors"
+    ? (response.refusal ?? "the response has only errors")
     : `expected a status ${step.status === undefined ? "below 400" : `of ${step.status}`}`;
 }

@@ -29,20 +29,27 @@ export function runSql(
   { sql, to }: Step,
   request: HttpRequest,
 ): Promise<HttpResponse> {
-  const params = (JSON.parse(request.body ?? "[]") as unknown[]).map((value) =>
-    typeof value === "object" && value !== null ? JSON.stringify(value) : (value as Parameter),
-  );
-  const execute = async (): Promise<Executed> => {
+  return responseOfSql({ host, timeoutUs }, request, async (params) => {
     const node = databaseOf(layout, to);
     if (node === undefined) return { error: NO_DATABASE };
     const { name, definition } = node;
     if (isServer(definition)) return SERVERS[definition.server].execute!(host, layout.server(name), sql!, params);
     return runOnSqlite(host, supervisor.disks.get(name)!, definition.sqlite!, sql!, params);
-  };
+  });
+}
+
+export function responseOfSql(
+  { host, timeoutUs }: Pick<SqlContext, "host" | "timeoutUs">,
+  request: HttpRequest,
+  execute: (params: readonly Parameter[]) => Promise<Executed>,
+): Promise<HttpResponse> {
+  const params = (JSON.parse(request.body ?? "[]") as unknown[]).map((value) =>
+    typeof value === "object" && value !== null ? JSON.stringify(value) : (value as Parameter),
+  );
   return new Promise((resolve) => {
     const fail = (error: string): void => resolve({ status: null, error, isSent: true });
     const timer = host.timers.after(timeoutUs, () => fail(`no response within ${timeoutUs / 1000} ms`));
-    execute()
+    execute(params)
       .then((result) => {
         const text = "error" in result ? result.error : JSON.stringify(result.rows);
         resolve({ status: "error" in result ? 400 : 200, headers: [], text });

@@ -1,7 +1,8 @@
 /** Jobs as steps of episodes: the flows and runs that race them, and how the lab sends such a step. */
 import type { PlannedOperation } from "../../run/scenario.ts";
 import type { Job } from "../definition.ts";
-import type { LabParts, Sent } from "../episodes/lab.ts";
+import type { Sent } from "../episodes/lab.ts";
+import type { SimulatedParts } from "../simulated/deployment.ts";
 import { partnersOf } from "../episodes/plan.ts";
 import { type Flow, isWriteStep, namesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Pending } from "../flows/http.ts";
@@ -54,12 +55,12 @@ export class JobSteps {
   isOverlap = false;
   /** While the application recovers from a fault, its jobs run by themselves. */
   isRecovering = false;
-  readonly #parts: LabParts;
+  readonly #parts: SimulatedParts;
   #clock: Job["clock"];
   #request: Pick<Pending, "response"> | undefined;
 
   /** A rare job would otherwise change the data in the middle of some other episode. */
-  constructor(parts: LabParts) {
+  constructor(parts: SimulatedParts) {
     this.#parts = parts;
     this.jobs = parts.jobs;
     this.jobs.isMuted = (name, periodMs) =>

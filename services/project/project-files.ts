@@ -50,7 +50,8 @@ export function codeSearchOf(root: string): (text: string) => boolean {
   return (text) => known.get(text) ?? known.set(text, contains(text)).get(text)!;
 }
 
-function codeOf(root: string): string {
+/** Each file ends with a zero. */
+export function codeOf(root: string): string {
   const names = filesIn(root)
     .map((file) => path.relative(root, file))
     .filter((name) => (CODE.test(name) || DOCUMENT.test(path.basename(name))) && !GENERATED.test(name));

@@ -6,6 +6,9 @@ import { isFile, manifestOf, packageOf, scriptsOf, workspacesOf } from "./manife
 import { commandsOf } from "./scripts.ts";
 import { sourceOf } from "./sources.ts";
 
+export const REAL_PROCESSES: string =
+  'What cannot be simulated can run as a real process: seedbed try --start "COMMAND" --prepare "MIGRATIONS"';
+
 export type Project = {
   /** The directory of the nearest package.json, or else of the first program. */
   readonly root: string;
@@ -38,7 +41,7 @@ export function projectOf(files: readonly string[], folder: string): Project {
   }
   if (started.length === 0)
     throw new UsageError(
-      `Found no entry point in ${path.join(root, "package.json")}: it has no start script or main file that exists. Name it: seedbed try FILE`,
+      `Found no entry point in ${path.join(root, "package.json")}: it has no start script or main file that exists. Name it: seedbed try FILE\n${REAL_PROCESSES}`,
     );
   const workers = [...new Set([root, ...started.map((launch) => launch.folder)])].flatMap((each) =>
     [...scriptsOf(each).keys()]
@@ -95,4 +98,10 @@ export function existingFile(text: string, advice: string): string {
 /** Lower-case words joined by "-", as names of scenarios and hosts must be. */
 export function wordsOf(text: string): string {
   return (text.toLowerCase().match(/[a-z0-9]+/g) ?? ["service"]).join("-");
+}
+
+/** That of its package, or else of its folder. */
+export function projectNameOf(root: string): string {
+  const { name } = manifestOf(root);
+  return wordsOf(typeof name === "string" ? name.replace(/^@.*\//, "") : path.basename(root));
 }

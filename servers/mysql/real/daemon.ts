@@ -21,8 +21,8 @@ export type Wait = {
 const SLOW_START_MS = 3_000;
 const START_MS_MAX = 60_000;
 /** MariaDB reads its locks again only if nothing has asked for them this long. */
-const LOCKS_CACHED_MS = 105;
-const WAITS = {
+export const LOCKS_CACHED_MS = 105;
+export const WAITS: { readonly mariadb: string; readonly mysql: string } = {
   mariadb: `SELECT waiter.trx_mysql_thread_id, holder.trx_mysql_thread_id FROM information_schema.innodb_lock_waits
     JOIN information_schema.innodb_trx waiter ON waiter.trx_id = requesting_trx_id
     JOIN information_schema.innodb_trx holder ON holder.trx_id = blocking_trx_id`,
@@ -38,6 +38,12 @@ const WAITS = {
 export function imageName(installed: InstalledMysql): string {
   const recipe = JSON.stringify([installed.server, flagsFor(installed)]);
   return `mysql-${installed.version}-${createHash("sha256").update(recipe).digest("hex").slice(0, 16)}`;
+}
+
+export function initializerOf({ server, installer }: InstalledMysql): string[] {
+  return installer === null
+    ? [server, "--no-defaults", "--initialize-insecure"]
+    : [installer, "--no-defaults", "--auth-root-authentication-method=normal", "--skip-test-db"];
 }
 
 export class Daemon {
@@ -132,12 +138,9 @@ export class Daemon {
   }
 
   #initialize(): void {
-    const { server, installer, folder } = this.installed;
+    const { folder } = this.installed;
     this.#data.remove();
-    const program =
-      installer === null
-        ? [server, "--no-defaults", "--initialize-insecure"]
-        : [installer, "--no-defaults", "--auth-root-authentication-method=normal", "--skip-test-db"];
+    const program = initializerOf(this.installed);
     if (this.#keeper.run([...program, ...this.#places(), ...flagsFor(this.installed)])) return;
     const user = this.#keeper.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
     throw new ServerError(

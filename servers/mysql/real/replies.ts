@@ -24,11 +24,12 @@ export const PASSED_MARIADB_FLAGS = 8;
 const REAL_TIMES = /^(?:(?:create|update|check)_time|created|modified|last_altered)$/i;
 
 /** The server's greeting with a fixed challenge, since any password is accepted. */
-export function greetingOf(real: Buffer): Buffer {
+export function greetingOf(real: Buffer, offersTls: boolean = true): Buffer {
   const greeting = Buffer.from(real);
   const at = greeting.indexOf(0) + 5;
   const flags =
-    ((greeting.readUInt16LE(at + 9) | (greeting.readUInt16LE(at + 14) << 16)) & PASSED_FLAGS) | CAPABILITY.tls;
+    ((greeting.readUInt16LE(at + 9) | (greeting.readUInt16LE(at + 14) << 16)) & PASSED_FLAGS) |
+    (offersTls ? CAPABILITY.tls : 0);
   greeting.fill("s", at, at + 8);
   greeting.writeUInt16LE(flags & 0xffff, at + 9);
   greeting.writeUInt16LE(flags >> 16, at + 14);

@@ -62,6 +62,7 @@ export async function searchStates(context: Context, parts: Parts): Promise<void
       await stage();
     } catch (error) {
       if (!(error instanceof BudgetError)) throw error;
+      if (bench.lab.isOverdue()) break;
       onGap(
         `the states of ${route} beyond a search of ${requestsMax} requests${isExhaustive ? "" : ": use --exhaustive"}`,
       );

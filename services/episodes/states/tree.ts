@@ -1,7 +1,8 @@
 /** Executes sequences of steps without faults. Sequences with a common beginning share its execution. */
 import { changeOf } from "../../../checkers/states/change.ts";
 import { Session } from "../../flows/session.ts";
-import { hasSucceeded, POINT_US_MAX } from "../bench.ts";
+import { POINT_US_MAX } from "../bench.ts";
+import { hasSucceeded } from "../execution.ts";
 import { type Lab, type Snapshots, stateOf } from "../lab.ts";
 import { NUMBER, type Point, type Profile, TOO_MANY_REQUESTS } from "../profile.ts";
 import { codePathOf } from "./behaviour.ts";
@@ -39,7 +40,7 @@ export class Tree {
   /** One profile for each step. Throws BudgetError once the budget is spent. */
   async walk(moves: readonly Move[]): Promise<Profile[]> {
     const lab = this.#lab;
-    if (this.#cost > this.#costMax) throw new BudgetError();
+    if (this.#cost > this.#costMax || lab.isOverdue()) throw new BudgetError();
     if (lab.boots !== this.#since.boots || lab.nowUs - this.#since.madeUs > POINT_US_MAX) {
       this.#root.next.clear();
       this.#since = { boots: lab.boots, madeUs: lab.nowUs };

@@ -1,0 +1,42 @@
+/** `seedbed record --start`: runs the application in a sandbox while a browser or a test suite uses it. */
+import { integerOf } from "../../runtime/command/values.ts";
+import { prepare } from "../../services/processes/prepare.ts";
+import { Programs } from "../../services/processes/programs.ts";
+import { Stack } from "../../services/processes/stack.ts";
+import { withPhases } from "../report/progress.ts";
+import { makeTerminal } from "../terminal.ts";
+import { hasStart, type LaunchArguments, launchOf, launchText } from "../try/launch.ts";
+import { checkedFile, type RecordArguments, recordCommand, recordThrough } from "./record.ts";
+
+type Arguments = Omit<RecordArguments, "port"> & LaunchArguments & { readonly port?: string | undefined };
+
+/** Without `--start`, it records a command's own servers. */
+export async function recordEither({ port: given, ...args }: Arguments): Promise<number> {
+  if (!hasStart(args, { port: given, env: args.env, files: args.files })) return recordCommand(args);
+  const port = given === undefined ? undefined : integerOf("--port", given, 1, 65_535);
+  const [launch, terminal] = [launchOf(args), makeTerminal(args)];
+  checkedFile(launch.root, args);
+  const prepared = await withPhases(terminal, (onProgress) =>
+    prepare(launch, { isIsolated: args.isolation, onProgress }),
+  );
+  const stack = new Stack(launch, prepared);
+  try {
+    const programs = new Programs(stack);
+    await withPhases(terminal, (onProgress) => programs.start(onProgress));
+    const ended = new Promise<string>((resolve) => {
+      programs.onCrash = (name, reason) =>
+        resolve([`${name}: ${reason}.`, ...stack.sandbox.lastOutputOf(name)].join("\n"));
+      stack.failed.catch(({ message }) => resolve(message));
+    });
+    const own = programs.all[0]!.port;
+    const target = {
+      connect: () => stack.sandbox.ask("connect", own),
+      port: own,
+      ended,
+      tryArguments: launchText(args),
+    };
+    return await recordThrough(target, { ...args, port });
+  } finally {
+    await stack.close();
+  }
+}

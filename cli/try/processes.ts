@@ -1,0 +1,140 @@
+/** `seedbed try --start`: probes real processes, writes their scenario, and runs its episodes. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { millisecondsOf } from "../../runtime/command/values.ts";
+import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { SERVERS } from "../../servers/kinds.ts";
+import { findFlows } from "../../services/importers/find.ts";
+import { kindsOf, type Processes } from "../../services/processes/definition.ts";
+import { prepare } from "../../services/processes/prepare.ts";
+import { requireInstalled } from "../../services/processes/private-server.ts";
+import { probe } from "../../services/processes/probe.ts";
+import { flowsIn } from "../../services/processes/scenario.ts";
+import { Placeholders } from "../../services/project/placeholders.ts";
+import { relative } from "../../services/project/programs.ts";
+import { projectNameOf } from "../../services/project/project.ts";
+import { codeOf, projectFilesOf } from "../../services/project/project-files.ts";
+import { withoutPasswords } from "../../services/project/secrets.ts";
+import { workerCount } from "../arguments.ts";
+import type { TryArguments } from "../commands/try.ts";
+import { accountLines } from "../report/account.ts";
+import { withPhases } from "../report/progress.ts";
+import type { Terminal } from "../report/reporters.ts";
+import { coverageOf, failingLines, failuresOf, flowLines } from "./coverage.ts";
+import { CAMPAIGN_FLAGS, runEpisodes } from "./episodes.ts";
+import { FlowsFile } from "./flows-file.ts";
+import { demandUnedited, writeGenerated } from "./generated-files.ts";
+import { launchOf, launchText, refuseFlags } from "./launch.ts";
+import { processesText } from "./scenario-text.ts";
+
+export async function tryProcesses(args: TryArguments, terminal: Terminal): Promise<number> {
+  const {
+    client,
+    replicas,
+    setup,
+    engine,
+    durable,
+    seeds,
+    base,
+    budget,
+    workers,
+    color,
+    exhaustive,
+    isolation = true,
+  } = args;
+  if (args.programs.length > 0)
+    throw new UsageError('--start takes no entry files. Quote the whole command: --start "npm start"');
+  refuseFlags(
+    { client, replicas, setup, engine, durable, seeds, base },
+    "applies to a simulation, and --start runs real processes.",
+  );
+  if (budget !== undefined) millisecondsOf("--budget", budget);
+  workerCount(workers);
+  const launch = launchOf(args);
+  const { root, files, env, ...commands } = launch;
+  const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
+  const name = projectNameOf(root);
+  const scenario = `${name}.processes.scenario.mjs`;
+  demandUnedited([scenario]);
+
+  // Files of flows are used where they are. All other requests are imported into one of this mode's own.
+  const generated = new FlowsFile(path.resolve(`${name}.processes`));
+  const given = (args.flows ?? []).filter((file) => path.resolve(file) !== generated.file);
+  const own =
+    given.length > 0
+      ? given.filter((file) => /flows\.json$/i.test(file))
+      : [`${name}.flows.json`].filter(fs.existsSync);
+  const others = given.filter((file) => !own.includes(file));
+  // The seeds are real, so the passwords in the requests must stay as they are.
+  const imported =
+    given.length > 0 && others.length === 0 ? undefined : findFlows(root, others, new Placeholders(() => true));
+  const [flows, drafts] = [flowsIn(own), generated.newAmong(imported?.flows ?? [])];
+  const { documents } = projectFilesOf(root);
+  say(imported?.notices ?? []);
+
+  const { prepared, probed } = await withPhases(terminal, async (onProgress) => {
+    const prepared = await prepare(launch, { isIsolated: isolation, onProgress });
+    const request = {
+      flows: [...flows, ...generated.own],
+      drafts,
+      documents,
+      sources: () => codeOf(root).split("\0"),
+      onProgress,
+    };
+    return { prepared, probed: await probe(launch, prepared, request) };
+  });
+  const { servers, port, documented, replayed } = probed;
+  const coverage = coverageOf(probed, true);
+  const failures = failuresOf(probed);
+  say(kindsOf(probed).map((kind) => `${kind}: a private ${SERVERS[kind].title} ${requireInstalled(kind).version}`));
+  say([...flowLines(probed), ...failingLines(failures)]);
+  const record = terminal.command(`record ${launchText(args)}`);
+  if (coverage.reached.size === 0) {
+    const next = `No write request works, so nothing can be tested. Check --prepare, or record what you do in a browser:\n  ${record}`;
+    throw new UsageError([...probed.output, next].join("\n"));
+  }
+  if (servers.length === 0)
+    throw new UsageError(
+      "The application connected to none of the private servers, so Seedbed cannot see its data. Point it at $DATABASE_URL or $REDIS_URL. SQLite, MongoDB and files can only be simulated.",
+    );
+
+  const kept = generated.flowsAfter(replayed.slice(flows.length));
+  const routes = { ...Object.fromEntries(documented.map((route) => [route, {}])), ...coverage.routes };
+  const placeholders = new Placeholders();
+  const definition: Processes = {
+    name: `${name}-processes`,
+    ...commands,
+    servers,
+    ...(port !== undefined && { port }),
+    ...(env && {
+      env: Object.fromEntries(Object.entries(env).map(([key, value]) => [key, withoutPasswords(value, placeholders)])),
+    }),
+    ...(files && { files: files.map((file) => relative(root, file)) }),
+    flows: [...own, ...(kept.length === 0 ? [] : [generated.file]), generated.generatedFor(kept) ?? []]
+      .flat()
+      .map((file) => relative(root, path.resolve(file))),
+    ...(budget !== undefined && { budget }),
+    routes,
+  };
+  writeGenerated({ [scenario]: processesText(definition) }, "processes");
+  say([`wrote ${scenario}`, ...generated.write(kept)]);
+
+  const campaign = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color, exhaustive, isolation };
+  const { exitCode, report } = await runEpisodes(campaign, terminal, { prepared });
+  say(accountLines(report?.account));
+  if (exitCode === EXIT.interrupted) return exitCode;
+  const next =
+    exitCode === EXIT.failed
+      ? "fix or accept the findings, and run"
+      : exitCode === EXIT.held
+        ? "run this in CI:"
+        : "close or accept the gaps, and run";
+  say([
+    "",
+    `next: ${next}`,
+    `  ${terminal.command(`campaign ${shellPath(scenario)}${isolation ? "" : " --no-isolation"}`)}`,
+  ]);
+  if (coverage.gaps.size > 0) say(["To reach more routes, record them:", `  ${record}`]);
+  return failures.length > 0 ? EXIT.failed : exitCode;
+}

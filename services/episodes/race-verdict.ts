@@ -1,0 +1,122 @@
+/** Compares one race with the serial orders: `as-if-serial` and `no-new-errors`. */
+import { isSameRequest, namesOf, type Step } from "../flows/flow.ts";
+import { isJob } from "../jobs/job-steps.ts";
+import { anomalyOf } from "./anomalies.ts";
+import { errorOf, remedyOf } from "./causes.ts";
+import { comparisonAfter } from "./comparison.ts";
+import type { Context } from "./episode.ts";
+import { evidenceOf, isTimeSensitive } from "./evidence.ts";
+import { type Execution, hasSucceeded, isError, messagesOf, type Reference, statusesOf } from "./execution.ts";
+import { doubleGrant } from "./grants.ts";
+import { isResponseShared, overwrittenValue, overwrittenWinner } from "./responses.ts";
+
+export type Pair = {
+  readonly other: Step;
+  readonly bodyNumber: number;
+  readonly isSame: boolean;
+  readonly serial: readonly Reference[];
+  readonly alone: Reference;
+};
+
+const NOTHING: Reference = { key: "", label: "neither", script: async () => [] };
+
+/** The same for both orders. */
+export function routesOf(...steps: readonly Step[]): string {
+  return [...new Set(steps.flatMap(namesOf))].sort((x, y) => (x < y ? -1 : 1)).join(" and ");
+}
+
+export async function judge(context: Context, pair: Pair, execution: Execution): Promise<void> {
+  const { bench } = context;
+  const [hasA, hasB] = execution.sent.map(hasSucceeded);
+  // A request that failed may also have had no effect.
+  // That is no excuse if the refusal is what A does alone: a wrong password has to be counted.
+  const [countsA, countsB] = execution.sent.map(
+    (each) =>
+      hasSucceeded(each) ||
+      (context.searched && !bench.profile.works && each.response!.status === bench.profile.status),
+  );
+  const references = [
+    ...(execution.sent.some(isJob) ? await ordersWithJob(context, pair, execution) : pair.serial),
+    ...(countsA ? [] : [pair.alone]),
+    ...(countsB ? [] : [bench.once]),
+    ...(countsA || countsB ? [] : [NOTHING]),
+  ];
+  const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a race", context));
+  const isSelf = isSameRequest(pair.other, bench.step);
+  const again = (pair.other.as ?? "") === (bench.step.as ?? "") ? "twice" : "from two accounts";
+  const [own, other] = [bench.step, pair.other].map((step) => namesOf(step).join(", "));
+  const routes = own === other ? `${own} ${again}` : `${own} and ${other}`;
+  if (mismatch !== null) {
+    // An earlier episode may have emptied the pool, for example. `race` then repeats them with a boot for each.
+    if (!bench.alwaysBoots && !bench.isAsUsual(await bench.execute(bench.once.script))) return;
+    const serial: Execution[] = [];
+    for (const each of pair.serial) serial.push(await bench.reference(each));
+    const { cause, name, remedy } = anomalyOf(execution, mismatch, {
+      route: bench.route,
+      isSelf,
+      namesJobs: context.searchesStates,
+      isAtLimit: context.searched?.isAtLimit === true,
+      serial,
+      alone: [context.solo, await bench.reference(pair.alone)],
+    });
+    if (isTimeSensitive(mismatch)) bench.timeSensitive.add(`as-if-serial: ${name}`);
+    context.onFinding({
+      check: "as-if-serial",
+      cause,
+      accept: `as-if-serial: ${name}`,
+      title: `${routes} at once: ${name.replace(` of ${bench.route}`, "")}`,
+      remedy,
+      ...(context.searchesStates && own !== other ? { pair: routesOf(bench.step, pair.other) } : {}),
+      ...evidenceOf(execution, mismatch),
+    });
+    return;
+  }
+  const report = (anomaly: NonNullable<ReturnType<typeof overwrittenValue>>, prefix = ""): void => {
+    const title = `${routes} at once: ${prefix}${anomaly.cause.replace(` of ${bench.route}`, "")}`;
+    const accept = `as-if-serial: ${anomaly.cause.replace(bench.route, () => routesOf(bench.step, pair.other))}`;
+    context.onFinding({ check: "as-if-serial", title, accept, ...anomaly });
+  };
+  if (pair.isSame && hasA && hasB) {
+    const inTurn = await bench.reference(pair.serial[0]!);
+    const anomaly = overwrittenValue(context, execution, inTurn);
+    if (anomaly !== null) return report(anomaly);
+    if (isResponseShared(context, execution, inTurn))
+      context.onNote(`${routes} at once get the same response, and in turn different ones`);
+  }
+  const serial: Execution[] = [];
+  const grant = (): string | null => (hasA && hasB && isSelf ? doubleGrant(context, execution, serial) : null);
+  for (const each of pair.serial) {
+    serial.push(await bench.reference(each));
+    if (statusesOf(serial.at(-1)!) === statusesOf(execution) && execution.crashes.length === 0 && !grant()) return;
+  }
+  const anomaly = hasA && hasB ? await overwrittenWinner(context, execution, serial, pair.alone) : null;
+  if (anomaly !== null) return report(anomaly, "a stale check with ");
+  if (grant() !== null)
+    return report({
+      cause: `a repeated effect of ${bench.route}: ${grant()}`,
+      remedy: remedyOf("repeatedEffect", messagesOf(execution)),
+      ...evidenceOf(execution),
+    });
+  const isUsual = (i: number): boolean => serial.some(({ sent }) => (pair.isSame ? sent : [sent[i]!]).some(isError));
+  let victim = execution.sent.findIndex((each, i) => isError(each) && !isUsual(i));
+  if (victim < 0 && execution.crashes.length > 0 && serial.every(({ crashes }) => crashes.length === 0)) victim = 0;
+  const swapped = statusesOf({ sent: execution.sent.toReversed() });
+  if (victim >= 0)
+    context.onFinding({
+      check: "no-new-errors",
+      ...errorOf([bench.step, pair.other], execution, victim),
+      ...evidenceOf(execution),
+    });
+  else if (!pair.isSame || swapped !== statusesOf(serial[0]!))
+    context.onNote(
+      `${routes} at once get ${statusesOf(execution)}, which no serial order gives; the compared data does not differ`,
+    );
+}
+
+/** A run that finds a lock taken may do nothing. A request that has succeeded must not end up as if a job had ruled it out. */
+async function ordersWithJob({ bench }: Context, { serial }: Pair, { sent }: Execution): Promise<readonly Reference[]> {
+  if (sent.every(isJob)) return [...serial, bench.once];
+  const fitting: Reference[] = [];
+  for (const each of serial) if ((await bench.reference(each)).sent.every(hasSucceeded)) fitting.push(each);
+  return sent.every(hasSucceeded) && fitting.length > 0 ? fitting : serial;
+}

@@ -1,0 +1,195 @@
+/**
+ * The first process of a sandbox. It starts and kills the programs, and hands the sockets of its network to Seedbed.
+ * The sandbox has no other file of Seedbed, so this one imports only from Node, and has no object spread to compile.
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import * as net from "node:net";
+import * as path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+export type Verbs = {
+  start(name: string, argv: readonly string[], cwd: string, env: NodeJS.ProcessEnv): void;
+  signal(name: string, signal: NodeJS.Signals): void;
+  /** Returns when all of its processes are gone. */
+  kill(name: string): Promise<void>;
+  /** On a port of loopback, or a Unix socket. Returns the port. */
+  listen(label: string, at: number | string): Promise<number>;
+  connect(port: number): Promise<net.Socket>;
+  /** The TCP ports on which it listens. */
+  ports(name: string): number[];
+  /** Whether any thread of a program runs, or waits for a processor or the disk. */
+  isBusy(): boolean;
+};
+
+export type AgentEvent =
+  | { readonly type: "output"; readonly name: string; readonly text: string }
+  | { readonly type: "exit"; readonly name: string; readonly end: number | string }
+  /** `name` is the program that has connected, if that is known. */
+  | { readonly type: "connection"; readonly label: string; readonly name: string | undefined };
+
+export type AgentMessage =
+  | AgentEvent
+  | { readonly type: "reply"; readonly id: number; readonly value?: unknown; readonly error?: string };
+
+type Program = { readonly child: ChildProcess; readonly log: number; read: number };
+
+const OUTPUT = { everyMs: 50, bytesMax: 16_384, fileBytesMax: 1 << 22 };
+const [mode, logFolder, owner] = process.argv.slice(2) as [string, string, string?];
+const programs = new Map<string, Program>();
+
+const verbs: Verbs = {
+  start: (name, [command, ...args], cwd, env) => {
+    // A file, since a program cannot open /dev/stdout if that is a socket.
+    const file = path.join(logFolder, `output-${process.pid}`);
+    const log = fs.openSync(file, "a+");
+    fs.unlinkSync(file);
+    const uid = owner === undefined ? undefined : Number(owner);
+    const child = spawn(command!, args, { cwd, env, uid, gid: uid, stdio: ["ignore", log, log], detached: true });
+    programs.set(name, { child, log, read: 0 });
+    const onEnd = (end: number | string): void => void verbs.kill(name).then(() => tell({ type: "exit", name, end }));
+    child.on("exit", (code, signal) => onEnd(code ?? signal!)).on("error", ({ message }) => onEnd(message));
+  },
+  signal: (name, signal) => void programs.get(name)?.child.kill(signal),
+  kill: async (name) => {
+    const program = programs.get(name);
+    if (program === undefined) return;
+    const { child } = program;
+    const isRunning = (): boolean => child.pid !== undefined && child.exitCode === null && child.signalCode === null;
+    child.removeAllListeners("exit");
+    // In a PID namespace, a daemon that belongs to no other program is taken to be this one's.
+    const own = (): number[] => [...owners()].flatMap(([pid, of = name]) => (of === name ? [pid] : []));
+    let pids = own();
+    do {
+      for (const pid of [-child.pid!, ...pids]) attempt(() => process.kill(pid, "SIGKILL"));
+      await sleep(2);
+      pids = own();
+    } while (pids.length > 0 || isRunning());
+    sendOutput();
+    if (programs.get(name) === program && programs.delete(name)) fs.closeSync(program.log);
+  },
+  listen: async (label, at) => {
+    const listening = async (where: net.ListenOptions): Promise<number> => {
+      const server = net.createServer({ pauseOnConnect: true, noDelay: true }, (socket) =>
+        tell({ type: "connection", label, name: programs.size > 1 ? peerOf(socket) : undefined }, socket),
+      );
+      await once(server.listen(where), "listening");
+      return (server.address() as net.AddressInfo).port;
+    };
+    if (typeof at === "string") {
+      fs.mkdirSync(path.dirname(at), { recursive: true });
+      fs.rmSync(at, { force: true });
+      return listening({ path: at });
+    }
+    const port = await listening({ host: "127.0.0.1", port: at });
+    return listening({ host: "::1", port }).catch(() => port); // the kernel may have no IPv6
+  },
+  connect: (port) => {
+    const connected = async (host: string): Promise<net.Socket> => {
+      const socket = net.connect({ host, port, noDelay: true });
+      await once(socket, "connect");
+      return socket;
+    };
+    return connected("127.0.0.1").catch((error) => connected("::1").catch(() => Promise.reject(error)));
+  },
+  ports: (name) => {
+    const inodes = socketsOf(name);
+    return sockets().flatMap(({ port, isListening, inode }) => (isListening && inodes.has(inode) ? [port] : []));
+  },
+  isBusy: () =>
+    (mode === "isolated" ? pids() : [...owners().keys()]).some((pid) =>
+      entriesOf(`/proc/${pid}/task`).some((thread) => /^[RD]$/.test(statusOf(`${pid}/task/${thread}`)[0]!)),
+    ),
+};
+
+function tell(message: AgentMessage, socket?: net.Socket): void {
+  process.send!(message, socket, {}, () => {});
+}
+
+/** A process can end at any moment, and only Linux has /proc. */
+function attempt<T>(act: () => T): T | undefined {
+  try {
+    return act();
+  } catch {
+    return undefined;
+  }
+}
+
+function entriesOf(folder: string): string[] {
+  return attempt(() => fs.readdirSync(folder)) ?? [];
+}
+
+/** The state, the parent, the group and the session. */
+function statusOf(place: number | string): string[] {
+  const text = attempt(() => fs.readFileSync(`/proc/${place}/stat`, "utf8")) ?? ") Z";
+  return text.slice(text.lastIndexOf(")") + 2).split(" ", 4);
+}
+
+function pids(): number[] {
+  return entriesOf("/proc")
+    .map(Number)
+    .filter((pid) => pid > 1 && pid !== process.pid);
+}
+
+/** The program of each living process. Those of no program are listed only in a PID namespace. */
+function owners(): Map<number, string | undefined> {
+  const all = new Map(pids().map((pid) => [pid, statusOf(pid)]));
+  const sessions = new Map([...programs].map(([name, { child }]) => [String(child.pid), name]));
+  const ownerOf = (status?: string[]): string | undefined =>
+    status && (sessions.get(status[3]!) ?? ownerOf(all.get(Number(status[1]))));
+  const living = [...all].flatMap(([pid, status]) => (status[0] === "Z" ? [] : [[pid, ownerOf(status)] as const]));
+  return new Map(living.filter(([, name]) => name !== undefined || mode === "isolated"));
+}
+
+function socketsOf(name: string): Set<string | undefined> {
+  const folders = [...owners()].flatMap(([pid, of]) => (of === name ? [`/proc/${pid}/fd`] : []));
+  return new Set(
+    folders.flatMap((each) => entriesOf(each).map((fd) => attempt(() => fs.readlinkSync(`${each}/${fd}`)))),
+  );
+}
+
+function sockets(): { port: number; peer: number; isListening: boolean; inode: string }[] {
+  const lines = ["tcp", "tcp6"].flatMap(
+    (name) => attempt(() => fs.readFileSync(`/proc/net/${name}`, "utf8").trim().split("\n").slice(1)) ?? [],
+  );
+  return lines.map((line) => {
+    const fields = line.trim().split(/\s+/);
+    const portAt = (i: number): number => Number.parseInt(fields[i]!.slice(-4), 16);
+    return { port: portAt(1), peer: portAt(2), isListening: fields[3] === "0A", inode: `socket:[${fields[9]}]` };
+  });
+}
+
+function peerOf({ remotePort, localPort }: net.Socket): string | undefined {
+  const inode = sockets().find(({ port, peer }) => port === remotePort && peer === localPort)?.inode;
+  return inode && [...programs.keys()].find((name) => socketsOf(name).has(inode));
+}
+
+function sendOutput(): void {
+  for (const [name, program] of programs) {
+    const { size } = fs.fstatSync(program.log);
+    // The program may have truncated it.
+    const bytes = Buffer.alloc(Math.min(size - (size < program.read ? 0 : program.read), OUTPUT.bytesMax));
+    if (bytes.length === 0) continue;
+    fs.readSync(program.log, bytes, 0, bytes.length, size - bytes.length);
+    tell({ type: "output", name, text: bytes.toString() });
+    if (size > OUTPUT.fileBytesMax) fs.ftruncateSync(program.log);
+    program.read = size > OUTPUT.fileBytesMax ? 0 : size;
+  }
+}
+
+// A project's script may end all processes named node.
+process.title = "seedbed-agent";
+setInterval(sendOutput, OUTPUT.everyMs);
+process.on("message", async ({ id, verb, args }: { id: number; verb: keyof Verbs; args: unknown[] }) => {
+  try {
+    const value = await (verbs[verb] as (...given: unknown[]) => unknown)(...args);
+    if (value instanceof net.Socket) tell({ type: "reply", id }, value);
+    else tell({ type: "reply", id, value });
+  } catch (error) {
+    tell({ type: "reply", id, error: (error as NodeJS.ErrnoException).code ?? String(error) });
+  }
+});
+const leave = (): void => void Promise.all([...programs.keys()].map(verbs.kill)).then(() => process.exit());
+process.on("disconnect", leave).on("SIGTERM", leave);
+if (!process.connected) leave();

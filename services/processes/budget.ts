@@ -1,0 +1,35 @@
+/** Real time is too short for all schedules of a large application. The likeliest come first; the rest is reported. */
+import type { PlannedOperation } from "../../run/scenario.ts";
+import { type EpisodeValue, isTested } from "../episodes/plan.ts";
+import type { Flow } from "../flows/flow.ts";
+
+export type Group = {
+  /** As in "not all of the … of POST /orders". */
+  readonly title: string;
+  /** A route counts as tested only if this group is finished. It gets several budgets. */
+  readonly isEssential: boolean;
+  readonly operations: readonly PlannedOperation[];
+};
+
+export const ESSENTIAL_BUDGETS = 6;
+
+const TITLES = ["races with itself", "races with other requests", "crashes", "errors, outages and other states"];
+
+export function groupsOf(operations: readonly PlannedOperation[], flows: readonly Flow[]): Group[] {
+  const groupOf = ({ f, value }: PlannedOperation): number => {
+    const { step, with: other, like } = value as EpisodeValue;
+    if (like === undefined && (f === "repeat" || (f === "race" && other === step))) return 0;
+    return f === "crash" ? 2 : ["race", "repeat", "other"].includes(f) ? 1 : 3;
+  };
+  // Two writes can lose data; a write and a read can at most fail.
+  const rank = ({ value }: PlannedOperation): number => {
+    const { flow, step, with: other = step, like } = value as EpisodeValue;
+    const partner = flows.find(({ name }) => name === flow)?.steps[other];
+    return like !== undefined ? 2 : partner === undefined || isTested(partner) ? 0 : 1;
+  };
+  return TITLES.map((title, i) => ({
+    title,
+    isEssential: i === 0,
+    operations: operations.filter((each) => groupOf(each) === i).sort((x, y) => rank(x) - rank(y)),
+  }));
+}

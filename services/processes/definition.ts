@@ -1,0 +1,96 @@
+/** The scenario of an application that runs as real processes (docs/services/processes.md). */
+import { z } from "zod";
+import { parseDuration } from "../../runtime/duration.ts";
+import { demandDocument } from "../../runtime/json-document.ts";
+import { SERVER_NAMES, SERVERS, type ServerName } from "../../servers/kinds.ts";
+import type { Application, Duration } from "../definition.ts";
+
+export type Processes = Pick<Application, "name" | "title" | "ignore" | "compare" | "accept" | "routes"> & {
+  /** Shell commands that stay in the foreground. The first one serves HTTP; a copy of it is a replica. */
+  readonly start: readonly string[];
+  /** Shell commands to run once, in order, against the empty servers. */
+  readonly prepare?: readonly string[];
+  /** Such as "postgres", or "mysql@db:3307" for one that the programs look for at that address. */
+  readonly servers: readonly string[];
+  /** A value may use the variables that Seedbed sets, as in "$DATABASE_URL". */
+  readonly env?: { readonly [name: string]: string };
+  /** The port of the first command, if it does not take it from `PORT`. */
+  readonly port?: number;
+  /** The folder in which the commands run, relative to the scenario. Default: the scenario's. */
+  readonly root?: string;
+  /** Files and folders outside of the project that the commands need. */
+  readonly files?: readonly string[];
+  /** Files of flows (docs/services/flows.md). */
+  readonly flows: readonly string[];
+  /** The time for each group of episodes of one write. What does not fit is listed as not covered. Default: "15s". */
+  readonly budget?: Duration;
+  /** How long the application may take to listen. Default: "1m". */
+  readonly startup?: Duration;
+  /** How long it may work after a response. Default: "1s". */
+  readonly settle?: Duration;
+  /** How long it may take to finish or undo its work after a crash or an outage. Default: "30s". */
+  readonly recovery?: Duration;
+};
+
+/** What it takes to start the application. Paths are absolute. */
+export type Launch = Pick<Processes, "start" | "prepare" | "servers" | "env" | "port" | "files" | "startup"> & {
+  readonly root: string;
+};
+
+export type ServerPlace = { readonly kind: ServerName; readonly host: string; readonly port: number };
+
+export const KINDS: readonly ServerName[] = SERVER_NAMES.filter((kind) => SERVERS[kind].standalone !== undefined);
+export const SERVER_FORM: string = `expected one of ${KINDS.join(", ")}, with an optional address as in postgres@db:5433`;
+
+const PORT_MAX = 65_535;
+const PROGRAMS_MAX = 16;
+const text = z
+  .string()
+  .refine((each) => each.trim() !== "" && !each.includes("\0"), "expected a text that is not empty");
+const texts = z.array(text);
+const duration = z.string().refine((each) => (parseDuration(each) ?? 0) > 0, 'expected a duration such as "30s"');
+const launch = {
+  start: texts.min(1).max(PROGRAMS_MAX),
+  prepare: texts.optional(),
+  servers: z.array(z.string().refine((each) => placeOf(each) !== null, SERVER_FORM)).min(1),
+  env: z.record(z.string(), z.string()).optional(),
+  port: z.int().min(1).max(PORT_MAX).optional(),
+  root: text.optional(),
+  files: texts.optional(),
+  startup: duration.optional(),
+};
+const schema = z.strictObject({
+  name: text,
+  title: text.optional(),
+  ...launch,
+  flows: texts.min(1),
+  routes: z.record(z.string(), z.strictObject({ gap: z.string().optional() })).optional(),
+  ...{ ignore: texts.optional(), compare: texts.optional(), accept: texts.optional() },
+  ...{ budget: duration.optional(), settle: duration.optional(), recovery: duration.optional() },
+});
+
+/** Throws UsageError that names the first unknown or invalid field. */
+export function requireProcesses(definition: Processes): void {
+  demandDocument(schema, definition, "processes()", "See docs/services/processes.md.");
+}
+
+export function requireLaunch(given: Launch): void {
+  demandDocument(z.object(launch), given, "the flags", "");
+}
+
+/** Null if it is no entry of `servers`. */
+export function placeOf(entry: string): ServerPlace | null {
+  const [, name, host = "localhost", port] = /^(\w+)(?:@([\w.-]+)(?::([1-9]\d*))?)?$/.exec(entry) ?? [];
+  const kind = KINDS.find((each) => each === name);
+  return kind === undefined || Number(port) > PORT_MAX
+    ? null
+    : { kind, host, port: Number(port ?? SERVERS[kind].port) };
+}
+
+export function kindsOf({ servers }: Pick<Launch, "servers">): ServerName[] {
+  return [...new Set(servers.map((each) => placeOf(each)!.kind))];
+}
+
+export function microseconds(duration: Duration): number {
+  return Math.round(parseDuration(duration)! * 1000); // the definition is valid
+}

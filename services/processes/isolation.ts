@@ -1,0 +1,88 @@
+/** The arguments with which bubblewrap makes a sandbox: new namespaces, and a root with few of this machine's folders. */
+import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { UsageError } from "../../runtime/errors.ts";
+import { scratchFolder } from "./scratch.ts";
+import { isWithin, outermost, SYSTEM, toolchainOf } from "./visible.ts";
+
+export type Mount = { readonly at: string; readonly args: readonly string[] };
+
+const NAMESPACES = ["user", "net", "pid", "ipc", "uts"].map((each) => `--unshare-${each}`);
+const BASE = [...NAMESPACES, "--die-with-parent", "--new-session", "--hostname", "localhost", "--cap-drop", "ALL"];
+/** Servers refuse to run as root, so root is an ordinary user inside. */
+const USER = { name: "seedbed", uid: process.getuid?.() || 1000, gid: process.getgid?.() || 1000 };
+
+/** Throws UsageError, with the next step, if this machine cannot make a sandbox. */
+export function requireIsolation(): void {
+  const why = process.platform === "linux" ? failureOf([]) : "only Linux has namespaces";
+  if (why === null) return;
+  throw new UsageError(
+    [
+      `Seedbed cannot isolate the project's commands here, so it has run none: ${why}.`,
+      "Without isolation, a migration could change your own databases and files.",
+      "Install bubblewrap (apt install bubblewrap) and allow user namespaces, or use a Linux virtual machine.",
+      "In a disposable container, pass --no-isolation (docs/services/processes.md#isolation).",
+    ].join("\n"),
+  );
+}
+
+/** Needs bubblewrap 0.11 and Linux 5.11, a folder without other mounts in it, and suitable file systems. */
+export function canOverlay(folder: string): boolean {
+  const layers = ["--overlay-src", folder, "--overlay", scratchFolder(), scratchFolder(), "/tmp"];
+  return fs.statSync(folder).isDirectory() && failureOf(layers) === null;
+}
+
+/** These and all that any sandbox needs. */
+export function withSystem(files: readonly string[]): string[] {
+  return outermost([...SYSTEM, toolchainOf(process.execPath), ...files]).filter((each) => !isSystemLink(each));
+}
+
+/** Unlike an overlay, a read-only mount does not block a socket, so those in it are covered. */
+export function readOnly(file: string): Mount[] {
+  const real = fs.realpathSync(file);
+  const sockets = [...new Set(fs.readFileSync("/proc/net/unix", "utf8").match(/(?<= )\/.*/g))]
+    .flatMap((each) => (fs.existsSync(each) ? [fs.realpathSync(each)] : []))
+    .filter((each) => isWithin(each, real))
+    .map((each) => path.join(file, path.relative(real, each)));
+  return [bound("--ro-bind", real, file), ...sockets.map((each) => bound("--ro-bind", "/dev/null", each))];
+}
+
+export function bound(flag: "--bind" | "--ro-bind", from: string, at: string): Mount {
+  return { at, args: [flag, from, at] };
+}
+
+/** `hosts` are further names of loopback. */
+export function bubblewrapArguments(mounts: readonly Mount[], hosts: readonly string[]): string[] {
+  const { name, uid, gid } = USER;
+  const folder = scratchFolder();
+  const replaced = Object.entries({
+    hosts: `127.0.0.1 ${[...new Set(["localhost", ...hosts])].join(" ")}\n`,
+    passwd: `${name}:x:${uid}:${gid}::${os.homedir()}:/bin/sh\n${fs.readFileSync("/etc/passwd", "utf8")}`,
+    group: `${name}:x:${gid}:\n${fs.readFileSync("/etc/group", "utf8")}`,
+  }).flatMap(([file, text]) => {
+    fs.writeFileSync(path.join(folder, file), text);
+    return fs.existsSync(`/etc/${file}`) ? ["--ro-bind", path.join(folder, file), fs.realpathSync(`/etc/${file}`)] : [];
+  });
+  return [
+    ...[...BASE, "--uid", `${uid}`, "--gid", `${gid}`, "--proc", "/proc", "--dev", "/dev", "--chdir", "/"],
+    ...["--ro-bind-try", "/sys/devices/system/cpu", "/sys/devices/system/cpu"],
+    ...["/run", "/tmp", "/var/tmp", "/var/log"].flatMap((each) => ["--dir", each]),
+    ...["--symlink", "/run", "/var/run"],
+    ...SYSTEM.filter(isSystemLink).flatMap((each) => ["--symlink", fs.readlinkSync(each), each]),
+    ...mounts.toSorted((x, y) => x.at.length - y.at.length).flatMap(({ args }) => args),
+    ...replaced,
+  ];
+}
+
+function isSystemLink(file: string): boolean {
+  return SYSTEM.includes(file) && fs.lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+}
+
+/** Null if bubblewrap can run a program with these mounts. */
+function failureOf(mounts: readonly string[]): string | null {
+  const args = [...BASE, "--ro-bind", "/", "/", "--proc", "/proc", "--dev", "/dev", ...mounts, "/bin/sh", "-c", ":"];
+  const { status, error, stderr } = spawnSync("bwrap", args, { encoding: "utf8", cwd: "/" });
+  return status === 0 ? null : error ? "bubblewrap is not installed" : stderr.trim().replace(/\.$/, "");
+}

@@ -1,0 +1,47 @@
+/** Runs a project's own migrations and seeds, and keeps the data and files that they leave. */
+import type { RealTimeOptions } from "../../run/real-time.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { commandError } from "./advice.ts";
+import type { Launch } from "./definition.ts";
+import { firstPortOf } from "./programs.ts";
+import { endText } from "./sandbox.ts";
+import { type Prepared, Stack } from "./stack.ts";
+import { workspaceOf } from "./workspace.ts";
+
+const MINUTES_MAX = 15;
+
+/** Rejects with UsageError. */
+export async function prepare(
+  launch: Launch,
+  { isIsolated = true, onProgress, signal }: RealTimeOptions & { readonly signal?: AbortSignal },
+): Promise<Prepared> {
+  onProgress?.("setting up the sandbox and the servers");
+  const workspace = await workspaceOf(launch, isIsolated);
+  const stack = new Stack(launch, { workspace, isIsolated });
+  const work = async (): Promise<Prepared> => {
+    await stack.renew(["prepare"]);
+    // The others start at their first connection.
+    await [...stack.servers.values()][0]!.start();
+    for (const command of launch.prepare ?? []) {
+      onProgress?.(`running ${command}`);
+      const timeout = stack.host.timers.sleep(MINUTES_MAX * 60_000_000);
+      const end = await Promise.race([stack.run("prepare", command, firstPortOf(launch)), timeout]);
+      const what = end === undefined ? `did not end within ${MINUTES_MAX} minutes` : endText(end);
+      if (end !== 0) throw commandError(stack, { name: "prepare", command }, what);
+    }
+    if (!isIsolated && launch.prepare?.length && stack.proxy.used.size === 0)
+      throw new UsageError(
+        "--prepare did not connect to a private server, so it may have used another. Let it use $DATABASE_URL.",
+      );
+    const images = new Map<string, string | undefined>();
+    for (const [kind, server] of stack.servers) images.set(kind, await server.save());
+    return { workspace, isIsolated, images };
+  };
+  try {
+    signal?.throwIfAborted();
+    signal?.addEventListener("abort", () => stack.fail(signal.reason));
+    return await Promise.race([work(), stack.failed]);
+  } finally {
+    await stack.close();
+  }
+}

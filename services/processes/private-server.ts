@@ -1,0 +1,146 @@
+/** One installed server with data of its own, in a sandbox of its own. It starts when it is first needed. */
+import * as fs from "node:fs";
+import * as net from "node:net";
+import * as path from "node:path";
+import { UsageError } from "../../runtime/errors.ts";
+import type { Installed } from "../../runtime/installed.ts";
+import { SERVERS, type ServerName } from "../../servers/kinds.ts";
+import { APP, type Rows, type Standalone } from "../../servers/kit/standalone.ts";
+import type { Address, ConnectionHandlers, Host } from "../../sim/host.ts";
+import { bound, readOnly, withSystem } from "./isolation.ts";
+import { type Link, linkOver } from "./link.ts";
+import { endText, Sandbox } from "./sandbox.ts";
+import { copy, remove, scratchFolder } from "./scratch.ts";
+import { inheritedVariables, toolchainOf } from "./visible.ts";
+
+/** `image` is what `save` has returned. */
+type Options = { readonly host: Host; readonly isIsolated: boolean; readonly image: string | undefined };
+
+const NOBODY = 65_534;
+const START = { pollUs: 10_000, pollsMax: 6_000 };
+
+export class PrivateServer {
+  readonly address: Address;
+  readonly standalone: Standalone;
+  readonly #kind: ServerName;
+  readonly #options: Options;
+  readonly #folder: string = scratchFolder();
+  readonly #statements: Map<string, Promise<unknown>> = new Map();
+  /** For each database that a program has named, the one that it gets. */
+  readonly #databases: Map<string, Promise<string>> = new Map();
+  #sandbox: Promise<Sandbox> | undefined;
+  #started: Promise<void> | undefined;
+  #ended: Promise<unknown> | undefined;
+  #waitsAskedUs = 0;
+
+  constructor(kind: ServerName, options: Options) {
+    this.#kind = kind;
+    this.#options = options;
+    this.address = { host: kind, port: SERVERS[kind].port };
+    this.standalone = SERVERS[kind].standalone!;
+  }
+
+  /** Rejects with UsageError. */
+  start(): Promise<void> {
+    this.#started ??= this.#start();
+    return this.#started;
+  }
+
+  /** `isOwn`: the client is Seedbed, which gets the application's database if it names none. */
+  async connect(make: (link: Link) => ConnectionHandlers, isOwn: boolean): Promise<Link> {
+    await this.start();
+    const socket = net.connect(path.join(this.#folder, this.standalone.socket));
+    const once = (sql: string): Promise<unknown> =>
+      this.#statements.get(sql) ?? this.#statements.set(sql, this.#ask(sql)).get(sql)!;
+    return linkOver(socket, this.address, make, (wires) =>
+      this.standalone.logIn({ ...wires, once, databaseFor: (named) => this.#databaseFor(named, isOwn) }),
+    );
+  }
+
+  /** Pairs of sessions: the first waits for a lock of the second. */
+  async waits(): Promise<number[][]> {
+    const [{ sql }, { clock, timers }] = [this.standalone, this.#options.host];
+    if (sql === undefined) return [];
+    await timers.sleep(Math.max(0, this.#waitsAskedUs + sql.waitsApartUs - clock.monotonicUs()));
+    const rows = await this.#ask(sql.waits());
+    this.#waitsAskedUs = clock.monotonicUs();
+    return rows.map((row) => row.map(Number));
+  }
+
+  /** Shuts it down, and returns an image of its data. Undefined if it has never started. */
+  async save(): Promise<string | undefined> {
+    if (this.#started === undefined) return undefined;
+    await this.#started;
+    await (await this.#sandbox)!.ask("signal", "serve", this.standalone.stopSignal);
+    await this.#ended;
+    const image = scratchFolder();
+    fs.renameSync(path.join(this.#folder, "data"), path.join(image, "data"));
+    return image;
+  }
+
+  async close(): Promise<void> {
+    this.#started = Promise.resolve();
+    await (await this.#sandbox)?.close();
+    await remove(this.#folder);
+  }
+
+  async #start(): Promise<void> {
+    const [{ host, isIsolated, image }, folder] = [this.#options, this.#folder];
+    const visible = withSystem([toolchainOf(requireInstalled(this.#kind).folder)]);
+    const uid = !isIsolated && process.getuid?.() === 0 ? NOBODY : undefined;
+    const mounts = isIsolated ? [...visible.flatMap(readOnly), bound("--bind", folder, folder)] : null;
+    this.#sandbox = Sandbox.open({ mounts, uid });
+    const sandbox = await this.#sandbox;
+    if (image !== undefined) await copy(image, folder);
+    if (uid !== undefined) fs.chownSync(folder, uid, uid);
+    const env = { ...inheritedVariables(), LANG: "C" };
+    const run = (name: "initialize" | "serve"): Promise<number | string> =>
+      sandbox.run(name, this.standalone.commands(folder)[name], folder, env);
+    const failure = (name: string, what: string): UsageError =>
+      new UsageError([`The private ${SERVERS[this.#kind].title} ${what}.`, ...sandbox.lastOutputOf(name)].join("\n"));
+    if (image === undefined && (await run("initialize")) !== 0) throw failure("initialize", "could not be initialized");
+    let end: string | undefined;
+    this.#ended = run("serve")
+      .then(endText, String)
+      .then((text) => {
+        end = text;
+      });
+    for (let polls = 0; !this.standalone.ready.test(sandbox.outputOf("serve")); polls++) {
+      if (end !== undefined || polls > START.pollsMax) throw failure("serve", end ?? "did not start");
+      await host.timers.sleep(START.pollUs);
+    }
+  }
+
+  #ask(sql: string): Promise<Rows> {
+    return this.standalone.sql!.ask(this.#options.host, this.address, sql);
+  }
+
+  async #databaseFor(named: string, isOwn: boolean): Promise<string> {
+    const { systemDatabases, databases, creation } = this.standalone.sql!;
+    const existing = async (): Promise<string[]> =>
+      (await this.#ask(databases)).map(([name]) => name!).filter((name) => !systemDatabases.includes(name));
+    if (isOwn && named === "") return [...this.#databases.values()][0] ?? (await existing())[0] ?? "";
+    if (isOwn || named === "" || systemDatabases.includes(named)) return named;
+    const choose = async (isFirst: boolean): Promise<string> => {
+      const all = await existing();
+      if (all.includes(named)) return named;
+      // The migrations have used DATABASE_URL, and the program has a name of its own in its code.
+      if (isFirst && this.#options.image !== undefined && all.includes(APP)) return APP;
+      for (const sql of creation(named)) await this.#ask(sql);
+      return named;
+    };
+    if (!this.#databases.has(named)) this.#databases.set(named, choose(this.#databases.size === 0));
+    return this.#databases.get(named)!;
+  }
+}
+
+/** Throws UsageError if there is none. */
+export function requireInstalled(kind: ServerName): Installed {
+  const { title, standalone } = SERVERS[kind];
+  const installed = standalone!.installed();
+  if (installed !== null) return installed;
+  throw new UsageError(
+    `The application needs the server programs of ${title}. Install them (apt install ${standalone!.packages}), ` +
+      `or set SEEDBED_${kind.toUpperCase()}_BIN to their directory.`,
+  );
+}

@@ -1,0 +1,98 @@
+/** Starts real processes without faults, to find their servers, their port, and the steps of their flows that work. */
+import type { Call } from "../discovery/caller.ts";
+import { discover, type Service, servedDocuments } from "../discovery/discover.ts";
+import { withFittingPaths } from "../discovery/fit.ts";
+import { operationsOf } from "../discovery/openapi.ts";
+import { replay } from "../discovery/replay.ts";
+import { Sources } from "../discovery/sources.ts";
+import { NUMBER } from "../episodes/profile.ts";
+import type { Flow, Step } from "../flows/flow.ts";
+import type { Looked, Replayed } from "../probe/looked.ts";
+import { type Launch, placeOf } from "./definition.ts";
+import { RealDeployment } from "./real-deployment.ts";
+import type { Prepared } from "./stack.ts";
+
+export type ProbeRequest = Pick<Service, "documents"> & {
+  readonly flows: readonly Flow[];
+  /** Their paths and references may be corrected. */
+  readonly drafts: readonly Flow[];
+  /** The project's code, from which requests are guessed if there is no flow. */
+  readonly sources: () => readonly string[];
+  readonly onProgress: (text: string) => void;
+};
+
+export type Probed = Pick<Looked, "spoken" | "replayed"> &
+  Pick<Launch, "servers" | "port"> & {
+    /** The routes in OpenAPI documents. */
+    readonly documented: readonly string[];
+    /** The last lines of the first program, for an error. */
+    readonly output: readonly string[];
+  };
+
+/** Later flows share the last start. */
+const STARTS_MAX = 4;
+
+/** `replayed` has `flows` and `drafts` in order, or else the discovered flow. Rejects with UsageError. */
+export async function probe(launch: Launch, prepared: Prepared, request: ProbeRequest): Promise<Probed> {
+  const { flows, drafts, onProgress } = request;
+  const used = new Set<string>();
+  const found = { spoken: {}, replayed: [] as Replayed[], documented: [] as string[], output: [] as string[] };
+  let moved: Pick<Launch, "port"> = {};
+  const started = async (task: (callOf: (step?: Step) => Call) => Promise<void>): Promise<void> => {
+    const deployment = new RealDeployment({ ...launch, ...moved }, prepared);
+    try {
+      await deployment.start(onProgress);
+      const { port, offered } = deployment.processes.all[0]!;
+      if (port !== offered) moved = { port };
+      await Promise.race([task((step) => callerOf(deployment, step)), deployment.stack.failed]);
+      for (const kind of deployment.stack.proxy.used) used.add(kind);
+      found.output = deployment.stack.sandbox.lastOutputOf(deployment.programs[0]!, "The application");
+    } finally {
+      await deployment.stack.close();
+    }
+  };
+  const waiting = [...flows, ...drafts];
+  const send = async (callOf: (step: Step) => Call, count: number): Promise<void> => {
+    for (const [i, flow] of waiting.splice(0, count).entries()) {
+      onProgress(`sending the flow ${flow.name} without faults`);
+      const isDraft = drafts.includes(flow);
+      const fitted = isDraft ? withFittingPaths(flow, found.documented) : flow;
+      const result = await replay(fitted, callOf, found.documented, NUMBER + i, isDraft);
+      found.replayed.push(isDraft || flows.includes(flow) ? result : { ...result, isDiscovered: true });
+    }
+  };
+  await started(async (callOf) => {
+    const documents = [...(await servedDocuments(callOf(), new Sources(["openapi"]), [])), ...request.documents];
+    found.documented = documents.flatMap(operationsOf).map(({ method, prefix, path }) => `${method} ${prefix}${path}`);
+    if (waiting.length > 0) return send(callOf, 1);
+    onProgress("looking for requests that work");
+    const app = await discover(callOf(), {
+      sources: new Sources(request.sources(), [], launch.env),
+      declared: [],
+      documents,
+    });
+    found.spoken = { app };
+    if (app.speaks === "http" && app.steps.length > 0) waiting.push({ name: "discovered", steps: app.steps });
+  });
+  for (let starts = 2; waiting.length > 0; starts++)
+    await started((callOf) => send(callOf, starts < STARTS_MAX ? 1 : waiting.length));
+  return { ...found, ...moved, servers: launch.servers.filter((each) => used.has(placeOf(each)!.kind)) };
+}
+
+function callerOf(deployment: RealDeployment, step: Step = { request: "GET /" }): Call {
+  const { stack, tap, pace, processes } = deployment;
+  return async (request) => {
+    const crashes: string[] = [];
+    processes.onCrash = (name, reason) => void crashes.push(`${name}: ${reason}`);
+    stack.lines.length = 0;
+    tap.begin();
+    const response = await deployment.send(step, request, 0).response;
+    await pace.untilQuiet(() => false);
+    // For the output, and for the restart of a program that has ended.
+    for (let i = 0; i < 600 && (!deployment.isUp || (i === 0 && (response.status ?? 500) >= 500)); i++)
+      await stack.host.timers.sleep(100_000);
+    const errors = tap.messages.flatMap(({ error, reply }) => (error ? reply!.replace(/^ERROR \w+: /, "") : []));
+    const reads = { isParsed: false, isListed: false, paths: [] };
+    return { request, response, reads, log: [...crashes, ...stack.lines], errors, isCrash: crashes.length > 0 };
+  };
+}

@@ -1,0 +1,152 @@
+/** Decides when real programs have finished, and whether one request waits for another. */
+import { mayWrite } from "../../servers/kit/statement.ts";
+import { ROWS_MAX } from "../../servers/store.ts";
+import type { Pace } from "../episodes/deployment.ts";
+import type { Message } from "../episodes/tap.ts";
+import type { Pending } from "../flows/http.ts";
+import type { RealTap } from "./real-tap.ts";
+import type { Stack } from "./stack.ts";
+
+export const REQUEST_US_MAX = 30_000_000;
+
+const POLL_US = 1_000;
+/** Only Linux shows whether a program computes. */
+const QUIET_US = process.platform === "linux" ? 3_000 : 50_000;
+/** Work after a longer silence is late, and waited for with the scenario's `settle`. */
+const LAG_US_MAX = 150_000;
+/** A program may never rest, and a compiler's thread may go on after the work. */
+const BUSY_US_MAX = { statements: 1_000_000, processor: 100_000 };
+const TIMEOUT = { factor: 10, usMin: 1_000_000 };
+const LOCK_ROUNDS = 3;
+
+export class RealPace implements Pace {
+  readonly patienceUs: number;
+  readonly suspects: Set<string> = new Set();
+  /** The tables that are too large to be restored. */
+  readonly large: Set<string> = new Set();
+  readonly #stack: Stack;
+  readonly #tap: RealTap;
+  /** For each route: its shortest response time, and the longest silence before its work after a response. */
+  readonly #routes: Map<string, { fastestUs: number; lagUs: number }> = new Map();
+  #last = { fastestUs: 0, lagUs: 0 };
+  /** The silence that the requests since the last quiet period may have. */
+  #lagUs = 0;
+
+  constructor(stack: Stack, tap: RealTap, patienceUs: number) {
+    this.#stack = stack;
+    this.#tap = tap;
+    this.patienceUs = patienceUs;
+  }
+
+  /** Call it for every request. */
+  timed(route: string, { response, abort }: Pending): Pending {
+    const [times, startUs] = [this.#routes.get(route) ?? { fastestUs: REQUEST_US_MAX, lagUs: 0 }, this.#nowUs];
+    this.#routes.set(route, times);
+    this.#tap.idle = null;
+    this.#last = times;
+    this.#lagUs = Math.max(this.#lagUs, times.lagUs);
+    void response.then(({ status }) => {
+      if (status !== null && status < 400) times.fastestUs = Math.min(times.fastestUs, this.#nowUs - startUs);
+      // The handler goes on without its client.
+      else if (status === null) this.#lagUs = Math.max(this.#lagUs, times.fastestUs % REQUEST_US_MAX);
+    });
+    return { response, abort };
+  }
+
+  async observe(durationUs: number): Promise<void> {
+    const [silenceUs, endUs] = [this.#silence(), this.#nowUs + durationUs];
+    for (let beforeUs = 0; this.#nowUs < endUs; ) {
+      await this.#stack.host.timers.sleep(5 * POLL_US);
+      const nowUs = silenceUs();
+      if (nowUs === 0 && beforeUs < LAG_US_MAX) this.#last.lagUs = Math.max(this.#last.lagUs, beforeUs + 20 * POLL_US);
+      beforeUs = nowUs;
+    }
+  }
+
+  async untilQuiet(isDone: () => boolean): Promise<void> {
+    const [silenceUs, quietUs, startUs] = [this.#silence(), QUIET_US + 1.5 * this.#lagUs, this.#nowUs];
+    for (; this.#nowUs - startUs < quietUs + BUSY_US_MAX.statements; await this.#poll(startUs)) {
+      if (isDone()) return;
+      if (silenceUs() < quietUs || this.#unanswered().length > 0) continue;
+      const isBusy = await this.#stack.sandbox.ask("isBusy");
+      if (silenceUs() >= quietUs + (isBusy ? BUSY_US_MAX.processor : 0)) break;
+    }
+    this.#lagUs = 0;
+  }
+
+  async untilBlocked(isDone: () => boolean, usual: readonly Message[]): Promise<boolean> {
+    const [tap, silenceUs, startUs] = [this.#tap, this.#silence(), this.#nowUs];
+    const limitUs = Math.max(TIMEOUT.usMin, TIMEOUT.factor * (this.#last.fastestUs % REQUEST_US_MAX));
+    // A is held meanwhile, and must not reach its own timeout.
+    for (let askUs = QUIET_US; this.#nowUs - startUs < REQUEST_US_MAX / 2; await this.#poll(startUs)) {
+      if (isDone() || tap.held === null || tap.held.blocksB) return true;
+      if (silenceUs() === 0) askUs = QUIET_US;
+      const pending = this.#unanswered().filter(({ who }) => who === "B");
+      if (pending.some(({ connection }) => connection === tap.held!.message.connection) || this.#polls(usual))
+        return true;
+      if (pending.length > 0 && silenceUs() > askUs) {
+        askUs *= 2;
+        if (await this.#waitsForA(pending)) return true;
+      }
+      if (pending.length === 0 && silenceUs() > limitUs && !(await this.#stack.sandbox.ask("isBusy"))) break;
+    }
+    return isDone();
+  }
+
+  objectionTo(messages: readonly Message[]): string | null {
+    const table = messages.flatMap(({ statement }) => statement.writes).find((name) => this.large.has(name));
+    return table === undefined
+      ? null
+      : `the table ${table} was written, which has over ${ROWS_MAX} rows and is not restored`;
+  }
+
+  get #nowUs(): number {
+    return this.#stack.host.clock.monotonicUs();
+  }
+
+  #poll(startUs: number): Promise<void> {
+    return this.#stack.host.timers.sleep(Math.max(POLL_US, (this.#nowUs - startUs) >> 4));
+  }
+
+  /** Returns a function that measures the time since the last message or reply. */
+  #silence(): () => number {
+    let [seen, sinceUs] = [this.#tap.activity, this.#nowUs];
+    return () => {
+      if (seen === this.#tap.activity) return this.#nowUs - sinceUs || 1;
+      [seen, sinceUs] = [this.#tap.activity, this.#nowUs];
+      return 0;
+    };
+  }
+
+  #unanswered(): Message[] {
+    const { messages, connections } = this.#tap;
+    return messages.filter(({ answeredAt, connection }) => answeredAt === undefined && connections.has(connection!));
+  }
+
+  /** Whether B keeps asking for a lock, and gets the same refusal. */
+  #polls(usual: readonly Message[]): boolean {
+    const tap = this.#tap;
+    const own = tap.messages.filter(({ who, reply }) => who === "B" && reply !== undefined);
+    const last = own.findLast(({ statement }) => statement.locks || mayWrite(statement));
+    if (last === undefined || !(last.statement.locks || last.statement.isUnknown)) return false;
+    const countIn = (messages: readonly Message[]): number =>
+      messages.filter((each) => each.reply === last.reply && tap.shapeOf(each) === tap.shapeOf(last)).length;
+    return countIn(own) >= countIn(usual) + LOCK_ROUNDS;
+  }
+
+  async #waitsForA(pending: readonly Message[]): Promise<boolean> {
+    const { servers, proxy } = this.#stack;
+    const ofA = [this.#tap.held!.message, ...this.#tap.messages.filter(({ who }) => who === "A")];
+    for (const server of new Set(pending.map(({ to }) => to))) {
+      const sessionsOf = (messages: readonly Message[]): number[] =>
+        messages.flatMap(({ to, connection }) => (to === server ? [proxy.links.get(connection!)!.session] : []));
+      const waits = await servers.get(server)!.waits();
+      const holdersOf = (session: number): number[] =>
+        waits.flatMap(([waiter, holder]) => (waiter === session ? holder! : []));
+      const holders = new Set(sessionsOf(pending).flatMap(holdersOf));
+      for (const each of holders) for (const next of holdersOf(each)) holders.add(next);
+      if (sessionsOf(ofA).some((session) => holders.has(session))) return true;
+    }
+    return false;
+  }
+}

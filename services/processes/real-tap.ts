@@ -1,0 +1,121 @@
+/**
+ * The tap for real processes. Their statements do not repeat exactly, so a hold is addressed by the statement without
+ * its values, and by its occurrence. Statements that programs keep sending by themselves are no messages.
+ */
+import { SERVERS, type ServerName } from "../../servers/kinds.ts";
+import { endsTransaction, type Statement } from "../../servers/kit/statement.ts";
+import type { Host } from "../../sim/host.ts";
+import { type Draft, type Message, Tap } from "../episodes/tap.ts";
+import type { TappedConnection } from "../episodes/tapped-connection.ts";
+
+/** A statement that is sent again after at least this long, without any request, belongs to a poller. */
+const POLL_MS_MIN = 100;
+
+export class RealTap extends Tap {
+  /** The text of a poller's statement, by its shape. */
+  readonly background: Map<string, string> = new Map();
+  /** From the start to the first request: when each shape was first seen. */
+  idle: Map<string, number> | null = null;
+  #traffic = 0;
+  #addresses: readonly string[] = [];
+  #wanted: Message | undefined;
+  #caught: Message | undefined;
+  #takesAny = false;
+  /** Those whose open transaction has only polled. */
+  readonly #polling: WeakSet<TappedConnection> = new WeakSet();
+  readonly #shapes: WeakMap<Message, string> = new WeakMap();
+
+  onTraffic(): void {
+    this.#traffic++;
+  }
+
+  override get version(): number {
+    return this.#traffic;
+  }
+
+  override begin(): void {
+    super.begin();
+    this.missed = undefined;
+  }
+
+  override ignores(connection: TappedConnection, text: string, statement: Statement): boolean {
+    const { from, to, transaction } = connection;
+    if (super.ignores(connection, text, statement) || text === "") return true;
+    if (SERVERS[to as ServerName].standalone!.untracked?.test(text)) return true;
+    if (endsTransaction(statement)) return this.#polling.delete(connection);
+    if (statement.role !== "data" || (this.idle === null && this.background.size === 0)) return false;
+    const shape = shapeOf({ from, to, text });
+    if (this.idle?.has(shape) === false) this.idle.set(shape, performance.now());
+    if (this.idle !== null && performance.now() - this.idle.get(shape)! > POLL_MS_MIN) this.background.set(shape, text);
+    if (!this.background.has(shape)) {
+      this.#polling.delete(connection);
+      return false;
+    }
+    if (transaction !== null && this.messages.findLast((each) => each.connection === connection) === transaction) {
+      // The hold may have caught its BEGIN in place of A's.
+      if (this.#caught === transaction) this.missed = this.#wanted;
+      this.log.splice(this.log.indexOf(transaction), 1);
+      this.#polling.add(connection);
+    }
+    return true;
+  }
+
+  override aim(holdAt: number, usual: readonly Message[]): void {
+    super.aim(holdAt, usual);
+    this.#addresses = usual.map((each, i) => this.#addressOf(each, usual.slice(0, i)));
+    this.#wanted = this.missed = usual[holdAt];
+    this.#takesAny = holdAt === 0;
+  }
+
+  override step(): void {
+    [this.#takesAny, this.#wanted] = [true, undefined];
+    this.release();
+  }
+
+  override release(): void {
+    const { held } = this;
+    super.release();
+    held?.pass();
+  }
+
+  /** A transaction keeps its owner, unless its connection is shared and the owner is held. */
+  override send(host: Host, draft: Draft, pass: (() => void) | null): Message {
+    const { transaction, isHeld } = draft.connection!;
+    const isOwned = transaction !== null && !isHeld && this.running.length > 1 && this.log.includes(transaction);
+    return super.send(host, isOwned ? { ...draft, who: transaction.who } : draft, pass);
+  }
+
+  shapeOf(message: Message): string {
+    return this.#shapes.get(message) ?? this.#shapes.set(message, shapeOf(message)).get(message)!;
+  }
+
+  protected override isWanted(message: Message): boolean {
+    if (this.holdAt === null || this.held !== null || (this.missed === undefined && !this.#takesAny)) return false;
+    const earlier = this.messages.filter(({ who }) => who === "A");
+    const number = this.#addresses.indexOf(this.#addressOf(message, earlier));
+    if (this.#takesAny ? number < 0 : number !== this.holdAt) return false;
+    [this.holdAt, this.missed, this.#takesAny, this.#caught] = [number, undefined, false, message];
+    return true;
+  }
+
+  /** `release` does that. */
+  protected override passAtRelease(): void {}
+
+  #addressOf(message: Message, earlier: readonly Message[]): string {
+    const shape = this.shapeOf(message);
+    return `${earlier.filter((each) => this.shapeOf(each) === shape).length} ${shape}`;
+  }
+}
+
+/** The words of a statement without its values. Their order does not count, since some languages shuffle columns. */
+export function shapeOf({ from, to, text }: Pick<Message, "from" | "to" | "text">): string {
+  const isSql = SERVERS[to as ServerName].standalone!.sql !== undefined;
+  // Of a command, only the name and the keys with a prefix are no values.
+  const code = isSql
+    ? text.replace(/'(?:[^'\\]|\\.)*(?:'|\\?$)|\/\*.*?\*\/|\S*…$/g, " ")
+    : (
+        text.replace(/^EVALSHA/, "EVAL").match(/^\S+|(?<= )[\w{}.-]+:(?:[\w{}.:-]*:)?(?:[a-z]{1,12}(?!\S))?/g) ?? []
+      ).join(" ");
+  const words = code.split(isSql ? /\W+/ : /[ :]/).filter((word) => !/\d|^(?:null|true|false|default|)$/i.test(word));
+  return [from, to, ...[...new Set(words)].sort()].join(" ");
+}

@@ -1,0 +1,133 @@
+/** One running copy of an application with its servers, which executes runs of episodes one after the other. */
+import { episodeNumber, episodeSeed } from "../../run/episodes.ts";
+import type { RunInput, RunOutcome } from "../../run/result.ts";
+import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { StoreError } from "../../servers/store.ts";
+import { Baseline } from "../episodes/baseline.ts";
+import { shownStatement } from "../episodes/evidence.ts";
+import { Lab } from "../episodes/lab.ts";
+import { type EpisodeValue, planEpisodes } from "../episodes/plan.ts";
+import { type Rules, Runner } from "../episodes/runner.ts";
+import { WALK } from "../episodes/scenario.ts";
+import { walker } from "../episodes/walk.ts";
+import { ESSENTIAL_BUDGETS, type Group, groupsOf } from "./budget.ts";
+import { type Launch, microseconds, type Processes } from "./definition.ts";
+import { outcomeOf } from "./outcome.ts";
+import { RealDeployment } from "./real-deployment.ts";
+import { REQUEST_US_MAX } from "./real-pace.ts";
+import type { Prepared } from "./stack.ts";
+
+export type Subject = { readonly definition: Processes & Launch; readonly rules: Rules };
+
+export class Rig {
+  readonly deployment: RealDeployment;
+  readonly #subject: Subject;
+  readonly #lab: Lab;
+  readonly #baseline: Baseline = new Baseline();
+  readonly #onProgress: (text: string) => void;
+  #runner!: Runner;
+  #hasStarted = false;
+
+  constructor(subject: Subject, prepared: Prepared, onProgress: (text: string) => void = () => {}) {
+    const deployment = new RealDeployment(subject.definition, prepared);
+    this.deployment = deployment;
+    this.#subject = subject;
+    this.#onProgress = onProgress;
+    this.#lab = new Lab({
+      host: deployment.stack.host,
+      deployment,
+      tap: deployment.tap,
+      settleUs: microseconds(subject.definition.settle ?? "1s"),
+      timeoutUs: REQUEST_US_MAX,
+      compare: subject.rules.compare,
+      onGap: (reason) => this.#runner.onGap(reason),
+      onLeftOut: (what) => this.#runner.onLeftOut(what),
+    });
+  }
+
+  /** After such a run, its state is unknown. */
+  get isBroken(): boolean {
+    return this.#runner.trouble !== null;
+  }
+
+  /** A given workload has no budget. Rejects with UsageError if the application does not start. */
+  execute(input: RunInput): Promise<RunOutcome> {
+    return Promise.race([this.#execute(input), this.deployment.stack.failed]);
+  }
+
+  async #execute(input: RunInput): Promise<RunOutcome> {
+    const { definition, rules } = this.#subject;
+    const { operations, isExhaustive } = planOf(this.#subject, input);
+    this.#runner = new Runner({ ...rules, isExhaustive }, this.#baseline);
+    if (!this.#hasStarted) await this.deployment.start(this.#onProgress);
+    this.#hasStarted = true;
+    const outcomes = new Map<PlannedOperation, Outcome>();
+    if (operations[0]?.f === WALK) {
+      const client = walker(this.#lab, rules, () => this.deployment.stack.lines.splice(0));
+      for (const operation of operations) outcomes.set(operation, await client.invoke(operation));
+    } else {
+      await this.#profile(operations);
+      for (const group of groupsOf(operations, rules.flows))
+        await this.#perform(group, isExhaustive || input.workload !== undefined, outcomes);
+      this.#reportLimits();
+    }
+    return outcomeOf(definition, input.seed, this.#runner, outcomes);
+  }
+
+  /** Before any budget begins. */
+  async #profile([first]: readonly PlannedOperation[]): Promise<void> {
+    const flow = this.#subject.rules.flows.find(({ name }) => name === Object(first?.value).flow);
+    if (flow === undefined || this.#baseline.profiles.has(flow)) return;
+    this.#onProgress(`watching the flow ${flow.name} without faults`);
+    await this.#baseline.profilesOf(this.#lab, flow).catch((error) => {
+      if (!(error instanceof StoreError)) throw error;
+      this.#runner.trouble = error.message;
+    });
+  }
+
+  async #perform(group: Group, isUnlimited: boolean, outcomes: Map<PlannedOperation, Outcome>): Promise<void> {
+    const [lab, runner, { budget = "15s" }] = [this.#lab, this.#runner, this.#subject.definition];
+    const endUs = lab.nowUs + microseconds(budget) * (group.isEssential ? ESSENTIAL_BUDGETS : 1);
+    for (const operation of group.operations) {
+      const { flow, step } = operation.value as EpisodeValue;
+      lab.isOverdue = () => {
+        if (isUnlimited || lab.nowUs < endUs) return false;
+        const steps = this.#subject.rules.flows.find(({ name }) => name === flow)!.steps;
+        if (group.isEssential) runner.onUntested(steps[step]!, `its ${group.title} did not finish: raise the budget`);
+        else runner.onGap(`${operation.key} (${group.title} beyond the budget of ${budget})`);
+        return true;
+      };
+      this.#onProgress(`${operation.key}: ${group.title}`);
+      outcomes.set(operation, await runner.perform(lab, operation));
+    }
+  }
+
+  #reportLimits(): void {
+    const [runner, { tap, stack }] = [this.#runner, this.deployment];
+    const [polled, ...others] = tap.background.values();
+    if (polled !== undefined)
+      runner.onGap(
+        `races with what the programs poll for by themselves: ${shownStatement(polled)}${others.length === 0 ? "" : `, and ${others.length} more`}`,
+      );
+    runner.onGap("any route that is in no flow and no OpenAPI document");
+    runner.onLeftOut(
+      `files${stack.prepared.workspace.isCopy ? ", which are never reset" : ""}, mail and outside calls (real processes)`,
+    );
+  }
+}
+
+/** Throws UsageError for a seed that names no run. */
+export function planOf(
+  { definition, rules }: Subject,
+  { seed, workload }: RunInput,
+): { readonly operations: readonly PlannedOperation[]; readonly isExhaustive: boolean } {
+  const number = episodeNumber(seed) ?? 0;
+  const isExhaustive = seed === episodeSeed(number, true);
+  const runs = planEpisodes(rules.flows, isExhaustive, true);
+  const operations = workload ?? runs[number - 1];
+  if (operations !== undefined) return { operations, isExhaustive };
+  throw new UsageError(
+    `${definition.name} runs real processes. Its only seeds are episodes/1 to episodes/${runs.length}.`,
+  );
+}

@@ -1,0 +1,130 @@
+/** A set of namespaces with programs in it, seen from outside. All of them end with this process. */
+import { type ChildProcess, spawn } from "node:child_process";
+import * as fs from "node:fs";
+import type { Socket } from "node:net";
+import * as path from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { UsageError } from "../../runtime/errors.ts";
+import { escapeControls } from "../../runtime/printable.ts";
+import type { AgentEvent, AgentMessage, Verbs } from "./agent.ts";
+import { bound, bubblewrapArguments, type Mount } from "./isolation.ts";
+import { scratchFolder } from "./scratch.ts";
+
+export type SandboxOptions = {
+  /** Null for no isolation. */
+  readonly mounts: readonly Mount[] | null;
+  readonly hosts?: readonly string[];
+  /** Without isolation: the user who runs the programs. */
+  readonly uid?: number | undefined;
+  readonly onEvent?: (event: AgentEvent, socket: Socket | undefined) => void;
+};
+
+const OUTPUT = { charsMax: 20_000, lines: 20, widthMax: 240 };
+const AGENT = "/run/seedbed-agent.mjs";
+
+const living = new Set<ChildProcess>();
+let agentFile: Promise<string> | undefined;
+
+export class Sandbox {
+  readonly #child: ChildProcess;
+  readonly #exited: Promise<unknown>;
+  readonly #replies: Map<number, (value: unknown, error?: Error) => void> = new Map();
+  readonly #ends: Map<string, (end: number | string) => void> = new Map();
+  readonly #outputs: Map<string, string> = new Map();
+  #count = 0;
+  #failure: Error | undefined;
+
+  static async open(options: SandboxOptions): Promise<Sandbox> {
+    agentFile ??= writeAgent();
+    return new Sandbox(options, await agentFile);
+  }
+
+  private constructor({ mounts, hosts = [], uid, onEvent }: SandboxOptions, agent: string) {
+    const isolating = mounts && bubblewrapArguments([...mounts, bound("--ro-bind", agent, AGENT)], hosts);
+    const [command, ...args] = isolating
+      ? ["bwrap", ...isolating, process.execPath, AGENT, "isolated", "/run"]
+      : [process.execPath, agent, "plain", path.dirname(agent), ...(uid === undefined ? [] : [`${uid}`])];
+    const env = { PATH: process.env["PATH"] };
+    // Detached, so that Ctrl-C reaches only this process.
+    const child = spawn(command!, args, { env, cwd: "/", stdio: ["ignore", "ignore", "pipe", "ipc"], detached: true });
+    this.#child = child;
+    living.add(child);
+    let errors = "";
+    child.stderr!.on("data", (bytes) => {
+      errors += bytes;
+    });
+    // The last process of the sandbox closes it.
+    this.#exited = new Promise((resolve) => child.on("error", resolve).stderr!.on("close", resolve)).then(() => {
+      living.delete(child);
+      this.#failure = new UsageError(`The sandbox has ended: ${errors.trim() || "its first process was killed."}`);
+      for (const reply of this.#replies.values()) reply(undefined, this.#failure);
+      for (const end of this.#ends.values()) end("SIGKILL");
+    });
+    child.on("message", (message: AgentMessage, handle) => {
+      const socket = (handle as Socket | undefined)?.on("error", () => {});
+      if (message.type === "reply") {
+        const { id, value, error: code } = message;
+        this.#replies.get(id)!(
+          socket ?? value,
+          code === undefined ? undefined : Object.assign(new Error(code), { code }),
+        );
+        this.#replies.delete(id);
+        return;
+      }
+      if (message.type === "output")
+        this.#outputs.set(message.name, (this.outputOf(message.name) + message.text).slice(-OUTPUT.charsMax));
+      if (message.type === "exit") this.#ends.get(message.name)?.(message.end);
+      onEvent?.(message, socket);
+    });
+  }
+
+  ask<V extends keyof Verbs>(verb: V, ...args: Parameters<Verbs[V]>): Promise<Awaited<ReturnType<Verbs[V]>>> {
+    return new Promise((resolve, reject) => {
+      if (this.#failure !== undefined) return reject(this.#failure);
+      this.#replies.set(++this.#count, (value, error) => (error ? reject(error) : resolve(value as never)));
+      this.#child.send({ id: this.#count, verb, args }, () => {});
+    });
+  }
+
+  /** Resolves to the exit code or the signal if the program ends by itself, and never after a `kill`. */
+  run(...args: Parameters<Verbs["start"]>): Promise<number | string> {
+    this.#outputs.delete(args[0]);
+    const end = new Promise<number | string>((resolve) => this.#ends.set(args[0], resolve));
+    return this.ask("start", ...args).then(() => end);
+  }
+
+  outputOf(name: string): string {
+    return this.#outputs.get(name) ?? "";
+  }
+
+  /** For an error message. A long stack trace must not push out the error above it. */
+  lastOutputOf(name: string, who: string = "It"): string[] {
+    const isFrame = (line = ""): boolean => /^\s+(?:at|from) |^\S+:\d+:in /.test(line);
+    const lines = stripVTControlCharacters(this.outputOf(name))
+      .split(/[\r\n]+/)
+      .filter((line, i, all) => line.trim() !== "" && !(isFrame(line) && isFrame(all[i - 1])))
+      .map((line) => `  ${escapeControls(line.replaceAll("\t", "  ").slice(0, OUTPUT.widthMax))}`);
+    return lines.length === 0 ? [`${who} printed nothing.`] : [`${who} printed last:`, ...lines.slice(-OUTPUT.lines)];
+  }
+
+  async close(): Promise<void> {
+    if (this.#child.connected) this.#child.disconnect();
+    await this.#exited;
+  }
+}
+
+export function endText(end: number | string): string {
+  return typeof end === "number" ? `exited with code ${end}` : `was ended by ${end}`;
+}
+
+async function writeAgent(): Promise<string> {
+  const isSource = import.meta.url.endsWith(".ts");
+  const text = fs.readFileSync(new URL(isSource ? "agent.ts" : "agent.js", import.meta.url), "utf8");
+  const file = path.join(scratchFolder(), "agent.mjs");
+  fs.writeFileSync(file, isSource ? (await (await import("esbuild")).transform(text, { loader: "ts" })).code : text);
+  // Before the scratch folder is removed.
+  process.prependOnceListener("exit", () => {
+    for (const child of living) child.kill();
+  });
+  return file;
+}

@@ -1,0 +1,117 @@
+/** Makes the definition of real processes into a scenario that campaigns can run. */
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import type { EpisodeRuns } from "../../run/episodes.ts";
+import type { RealTimeOptions, RealTimeSession } from "../../run/real-time.ts";
+import type { RunInput } from "../../run/result.ts";
+import { type Scenario, scenario } from "../../run/scenario.ts";
+import { callerIn } from "../../runtime/caller.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { isTested, planEpisodes } from "../episodes/plan.ts";
+import { WALK } from "../episodes/scenario.ts";
+import { readFlows } from "../flows/file.ts";
+import { type Flow, isSetup } from "../flows/flow.ts";
+import { knownRoutesOf } from "../known-routes.ts";
+import { kindsOf, type Processes, requireProcesses } from "./definition.ts";
+import { prepare } from "./prepare.ts";
+import { requireInstalled } from "./private-server.ts";
+import { planOf, Rig, type Subject } from "./rig.ts";
+import type { Prepared } from "./stack.ts";
+
+const HERE = fileURLToPath(import.meta.url);
+
+/**
+ * Returns the scenario that tests an application in any language, as real processes with private servers. File names
+ * are relative to the calling file. Throws an error that names the first unknown or invalid field.
+ */
+export function processes(given: Processes): Scenario {
+  requireProcesses(given);
+  const caller = callerIn(new Error("where").stack ?? "", (file) => file === HERE);
+  const placed = (file: string): string => path.resolve(caller === null ? "." : path.dirname(caller), file);
+  const definition = { ...given, root: placed(given.root ?? "."), files: (given.files ?? []).map(placed) };
+  const { name, title = `${name} as real processes`, ignore = [], compare = [], accept = [] } = definition;
+  const flows = flowsIn(given.flows.map(placed));
+  if (!flows.some(({ steps }) => steps.some(isTested)))
+    throw new UsageError(`The flows of ${name} have no write to test.`);
+  const routes = knownRoutesOf(
+    { name, hosts: {}, routes: given.routes ?? {}, accept, episodes: true, mustCover: true },
+    flows,
+  );
+  const skipped = routes.all.flatMap(({ inEpisodes }) => inEpisodes);
+  const subject = { definition, rules: { flows, ignore, compare, accept, skipped, searchesStates: true } };
+  const refuse = (): never => {
+    throw new UsageError(`${name} runs real processes, and cannot be simulated.`);
+  };
+  const scenarioWith = (fixed: Partial<RunInput>): Scenario => ({
+    ...{
+      name,
+      title,
+      routes,
+      node: refuse,
+      client: refuse,
+      watch: refuse,
+      operations: () => [],
+      faults: { kinds: [] },
+      checks: [],
+    },
+    realTime: (options) => sessionOf(subject, options, fixed),
+  });
+  const runsOf = (isExhaustive: boolean): EpisodeRuns => ({
+    count: planEpisodes(flows, isExhaustive, true).length,
+    scenarioOf: () => scenarioWith({}),
+  });
+  return scenario({
+    ...scenarioWith({}),
+    episodes: { ...runsOf(false), exhaustive: () => runsOf(true) },
+    flows: {
+      file: placed(given.flows[0]!),
+      names: flows.map((flow) => flow.name),
+      scenarioOf: (names) =>
+        scenarioWith({ workload: names.map((key) => ({ process: 0, afterUs: 0, f: WALK, key, value: null })) }),
+    },
+  });
+}
+
+/** Of flows with the same name, that of the earlier file counts. */
+export function flowsIn(files: readonly string[]): Flow[] {
+  const all = files.flatMap((file) =>
+    readFlows(file, (step) =>
+      step.to === undefined || isSetup(step) ? null : "real processes get all requests at the first command.",
+    ),
+  );
+  return all.filter(({ name }, i) => all.findIndex((other) => other.name === name) === i);
+}
+
+/** Runs that overlap get a copy of the application each, unless they would share its files. */
+function sessionOf(subject: Subject, options: RealTimeOptions, fixed: Partial<RunInput>): RealTimeSession {
+  const [all, idle] = [new Set<Rig>(), [] as Rig[]];
+  const stop = new AbortController();
+  let preparing: Promise<Prepared> | undefined;
+  let queue: Promise<unknown> = Promise.resolve();
+  return {
+    execute: async (given) => {
+      const input = { ...given, ...fixed };
+      planOf(subject, input);
+      kindsOf(subject.definition).forEach(requireInstalled);
+      preparing ??= options.prepared
+        ? Promise.resolve(options.prepared as Prepared)
+        : prepare(subject.definition, { ...options, signal: stop.signal });
+      const prepared = await preparing;
+      const outcome = queue.then(async () => {
+        stop.signal.throwIfAborted();
+        const rig = idle.pop() ?? new Rig(subject, prepared, options.onProgress);
+        all.add(rig);
+        const result = await rig.execute(input);
+        if (rig.isBroken) await rig.deployment.stack.close();
+        else idle.push(rig);
+        return result;
+      });
+      if (prepared.workspace.isCopy) queue = outcome;
+      return outcome;
+    },
+    close: async () => {
+      stop.abort();
+      await Promise.allSettled([preparing, ...[...all].map(({ deployment }) => deployment.stack.close())]);
+    },
+  };
+}

@@ -1,0 +1,47 @@
+/** The one temporary folder of this process's sandboxes. It is removed however the process ends. */
+import { execFile, spawn, spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import type { Socket } from "node:net";
+import * as os from "node:os";
+import * as path from "node:path";
+import { promisify } from "node:util";
+
+/** Overlays leave folders without any permission, and a dying server may still create a file. */
+const REMOVAL = 'for i in 1 2 3 4 5 6 7 8; do chmod -R u+rwX "$0"; rm -rf "$0" && break; sleep 0.2; done';
+/** It holds Unix sockets, whose paths have at most 103 bytes, and overlays, whose options have separators. */
+const USABLE = /^\/[\w./-]{1,40}$/;
+
+let root: string | undefined;
+
+export function scratchParent(): string {
+  return fs.realpathSync(USABLE.test(os.tmpdir()) && fs.existsSync(os.tmpdir()) ? os.tmpdir() : "/tmp");
+}
+
+export function scratchFolder(): string {
+  if (root === undefined) {
+    const folder = fs.mkdtempSync(path.join(scratchParent(), "seedbed-real-"));
+    // Without isolation, root runs the servers as another user.
+    fs.chmodSync(folder, 0o711);
+    const janitor = spawn("/bin/sh", ["-c", `read -r _; ${REMOVAL}`, folder], {
+      cwd: "/",
+      stdio: ["pipe", "ignore", "ignore"],
+      detached: true,
+    });
+    janitor.unref();
+    (janitor.stdin as Socket).unref();
+    process.once("exit", () => {
+      if (spawnSync("/bin/sh", ["-c", REMOVAL, folder]).status === 0) janitor.kill();
+    });
+    root = folder;
+  }
+  return fs.mkdtempSync(`${root}/`);
+}
+
+export async function remove(folder: string): Promise<void> {
+  await promisify(execFile)("/bin/sh", ["-c", REMOVAL, folder]);
+}
+
+/** Copies the contents of a folder into another. Links stay links. */
+export async function copy(from: string, to: string): Promise<void> {
+  await promisify(execFile)("cp", ["-a", `${from}/.`, to]);
+}

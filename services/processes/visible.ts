@@ -1,0 +1,100 @@
+/** What a project's commands see of this machine: which folders, and which variables. */
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { ancestorsOf } from "../../runtime/guests/project/project.ts";
+import type { Variables } from "../../servers/kind.ts";
+import type { Launch } from "./definition.ts";
+import { scratchParent } from "./scratch.ts";
+
+/** Some of them are links into /usr. */
+export const SYSTEM: readonly string[] = [
+  ...["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc", "/opt", "/nix/store"],
+  ...["/var/lib/gems", "/var/lib/php"],
+];
+/** Where package managers keep a user's packages. */
+const IN_HOME = [
+  ...[".local/lib", ".local/share/gem", ".local/share/virtualenvs", ".local/share/uv", ".gem", ".m2/repository"],
+  ...[".cache/pypoetry/virtualenvs", ".cache/node/corepack", ".cache/deno", ".nuget/packages", ".rustup", "go/pkg"],
+];
+/** These locate a toolchain. Any other variable may name a real server, or hold a secret. */
+const TOOLCHAIN =
+  /^(?:(?:|GEM_|BUNDLE_|NODE_|PYTHON|GO|LD_LIBRARY_)PATH|(?:GEM|JAVA|CARGO|RUSTUP|VOLTA|PNPM|COREPACK)_HOME|(?:PYENV_|RBENV_|DOTNET_|GO)ROOT|(?:PYENV|RBENV)_VERSION|ASDF_DATA_DIR|VIRTUAL_ENV|CONDA_PREFIX)$/;
+const PRIVATE = /^\/(?:proc|sys|dev|run)(?:\/|$)|^\/(?:home|var|var\/lib|var\/tmp|mnt)$/;
+const LINK_SEARCH = { depthMax: 3, entriesMax: 20_000 };
+
+export function inheritedVariables(): Variables {
+  const kept = Object.entries(process.env as Variables).filter(([name]) => TOOLCHAIN.test(name));
+  return { ...Object.fromEntries(kept), LANG: "C.UTF-8", TZ: "UTC" };
+}
+
+export function isWithin(file: string, folder: string): boolean {
+  return `${file}/`.startsWith(folder === "/" ? "/" : `${folder}/`);
+}
+
+/** Whether a folder holds more than a project or a toolchain, as a home directory does. */
+export function isTooWide(folder: string): boolean {
+  return PRIVATE.test(folder) || [os.homedir(), scratchParent(), "/tmp"].some((each) => isWithin(each, folder));
+}
+
+/** The installation that a program or a folder of programs belongs to, as `~/.rbenv` for `~/.rbenv/shims`. */
+export function toolchainOf(file: string): string {
+  const prefix = /^(.+)\/(?:s?bin|shims|\.bin)(?:\/[^/]*)?$/.exec(file)?.[1];
+  return prefix === undefined || isTooWide(prefix) || prefix.endsWith("/.local") ? file : prefix;
+}
+
+/** The project with its repository, its toolchains, and what its links and `files` lead to. */
+export function visibleTo({ root, start, prepare = [], env = {}, files = [] }: Launch): string[] {
+  const above = ancestorsOf(root).filter((folder) => !isTooWide(folder));
+  const pathsIn = (text: string): string[] => text.match(/(?<![^\s"'=:])\/[^\s"':;&|)]+/g) ?? [];
+  const named = [...Object.values({ ...inheritedVariables(), ...env }).flatMap((value) => value.split(":"))];
+  const programs = [...start, ...prepare].flatMap(pathsIn).filter((file) => toolchainOf(file) !== file);
+  const tools = [...named.filter((each) => each.startsWith("/")), ...programs];
+  return [
+    root,
+    ...above.filter((folder) => fs.existsSync(path.join(folder, ".git"))).slice(0, 1),
+    ...ancestorsOf(root).map((folder) => path.join(folder, "node_modules")),
+    ...files,
+    ...IN_HOME.map((each) => path.join(os.homedir(), each)),
+    // A virtual environment links to its interpreter.
+    ...[...tools, ...tools.flatMap((each) => linksIn(each, /\/bin$/.test(each) && !isSystem(each) ? 1 : 0))].map(
+      toolchainOf,
+    ),
+    ...linksIn(root, LINK_SEARCH.depthMax).map(toolchainOf),
+  ];
+}
+
+/** Those that exist, each also under its real name, without those that another one contains. */
+export function outermost(files: readonly string[]): string[] {
+  const existing = files.map((each) => path.resolve(each)).filter((each) => fs.existsSync(each));
+  const usable = existing.filter((each) => !isTooWide(fs.realpathSync(each)) && isPlain(fs.statSync(each)));
+  const all = [...new Set(usable.flatMap((each) => [each, fs.realpathSync(each)]))].filter((each) => !isTooWide(each));
+  return all.filter((each) => !all.some((other) => other !== each && isWithin(each, other)));
+}
+
+function isPlain(stats: fs.Stats): boolean {
+  return stats.isFile() || stats.isDirectory();
+}
+
+function isSystem(file: string): boolean {
+  return SYSTEM.some((folder) => isWithin(file, folder));
+}
+
+/** Where the links near the top of a folder lead, if that is outside of it. */
+function linksIn(root: string, depthMax: number): string[] {
+  const targets: string[] = [];
+  let [folders, count] = [[root], 0];
+  for (let depth = 0; depth < depthMax; depth++)
+    folders = folders.flatMap((folder) => {
+      try {
+        const entries = count < LINK_SEARCH.entriesMax ? fs.readdirSync(folder, { withFileTypes: true }) : [];
+        count += entries.length;
+        for (const { name } of entries.filter((each) => each.isSymbolicLink()))
+          targets.push(path.resolve(folder, fs.readlinkSync(path.join(folder, name))));
+        return entries.filter((each) => each.isDirectory()).map(({ name }) => path.join(folder, name));
+      } catch {
+        return []; // it is missing, or another user's
+      }
+    });
+  return targets.filter((each) => !isWithin(each, root));
+}
