@@ -141,6 +141,7 @@ export class ConfirmationRules {
   }
 
   #answeredRound({ node, before }: Turn): number {
+    if (this.#confirmedRound === this.#roundsUs.length) return this.#confirmedRound;
     const { followers } = this.#leadership;
     const roundOf = (id: number): number => (id === node ? this.#roundsUs.length : (followers.get(id)?.round ?? 0));
     this.#confirmedRound = Math.max(this.#confirmedRound, reachedByQuorum(before.configuration, roundOf));
@@ -177,9 +178,10 @@ export class ConfirmationRules {
   }
 
   #judgeWaiting(turn: Turn): void {
+    // Counted even if no read waits: a round stays answered when a later configuration needs other voters.
+    const round = this.#answeredRound(turn);
     const [first] = this.#waiting;
     if (first === undefined) return;
-    const round = this.#answeredRound(turn);
     if (first.round < round || round === this.#roundsUs.length)
       turn.report(
         "raft.reads",
