@@ -7,6 +7,9 @@ import type { CatalogEntry } from "./kit/statement.ts";
 /** It may hold more than the state: whatever the store needs to restore it. */
 export type Snapshot = { readonly state: State };
 
+/** The next value of each counter of generated keys. */
+export type Counts = ReadonlyMap<string, bigint>;
+
 /** Its methods run on the client's host, one at a time. They throw StoreError. */
 export type Store<S extends Snapshot = Snapshot> = {
   /** The committed data. A program's transaction may be open meanwhile; null if that keeps the data from being read. */
@@ -17,6 +20,8 @@ export type Store<S extends Snapshot = Snapshot> = {
   needsBoot?(wanted: S, now: S): boolean;
   /** What the schema adds to statements, as of the last `read`. Without it, those that need it are unknown. */
   catalog?(): Promise<readonly CatalogEntry[]>;
+  counters?(): Promise<Counts>;
+  setCounters?(counts: Counts): Promise<void>;
   /** The locks that programs hold outside of transactions, as phrases such as "an advisory lock". */
   locks?(): Promise<readonly string[]>;
 };

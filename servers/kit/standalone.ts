@@ -14,6 +14,8 @@ export type Handshake = {
   fromServer(lengthOf: (bytes: Buffer) => number | undefined): Promise<Buffer>;
   toClient(bytes: Buffer): void;
   toServer(bytes: Buffer): void;
+  /** Gets what the client sends after its login, in place of the server. */
+  divert(onBytes: (bytes: Buffer) => void): void;
   /** The database for a login that names this one. It exists afterwards. */
   databaseFor(named: string): Promise<string>;
   /** Runs a statement as the administrator, unless an earlier login has. */

@@ -7,7 +7,7 @@ import { greetingOf, PASSED_FLAGS, PASSED_MARIADB_FLAGS } from "./real/replies.t
 import { SYSTEM_DATABASES } from "./real/server.ts";
 import { flagsFor } from "./real/settings.ts";
 import { valuesIn } from "./reply.ts";
-import { CAPABILITY, framed, identifier, loginIn, loginPayload, packetIn } from "./wire.ts";
+import { CAPABILITY, COMMAND, command, framed, identifier, loginIn, loginPayload, packetIn } from "./wire.ts";
 
 const FLAGS = [
   "--innodb-deadlock-detect=1",
@@ -48,6 +48,7 @@ export const STANDALONE: Standalone = {
     while (at < bytes.length) at += packetIn(bytes.subarray(at))?.length ?? bytes.length + 1;
     return at === bytes.length;
   },
+  untracked: /^USE /,
   logIn,
   sql: {
     ask: async (host, to, sql) => {
@@ -85,5 +86,13 @@ async function logIn(wires: Handshake): Promise<number> {
     reply = await next("fromServer");
   }
   wires.toClient(framed([reply], 2));
+  // Such a client selects its database with a command, and waits for the reply.
+  if (database === "")
+    wires.divert(async (bytes) => {
+      const { payload, length } = packetIn(bytes) ?? {};
+      if (length !== bytes.length || payload![0] !== COMMAND.initDatabase) return wires.toServer(bytes);
+      const named = payload!.toString("utf8", 1);
+      wires.toServer(framed([command(COMMAND.initDatabase, await wires.databaseFor(named).catch(() => named))], 0));
+    });
   return greeting.readUInt32LE(greeting.indexOf(0) + 1);
 }

@@ -8,7 +8,7 @@ import { identifier } from "./wire.ts";
 import type { ServerNode } from "../kind.ts";
 import { isBytes, loginRequest, queryRequest, resultsIn } from "./query.ts";
 import { Line } from "../kit/line.ts";
-import { ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
+import { type Counts, ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
 
 type Field = { readonly name: string; readonly isFloat: boolean; readonly isGenerated: boolean };
 /** `sql` creates it, with the settings that it had. */
@@ -41,6 +41,8 @@ const NAMES = [
   `SELECT schema_name FROM information_schema.schemata WHERE schema_name ${OWN} ORDER BY 1`,
   `SELECT table_schema, table_name, count(*) FROM information_schema.columns WHERE table_schema ${OWN} GROUP BY 1, 2 ORDER BY 1, 2`,
 ];
+const COUNTERS = `SELECT table_schema, table_name, auto_increment FROM information_schema.tables
+  WHERE auto_increment IS NOT NULL AND table_schema ${OWN}`;
 const CATALOG = [
   "SELECT database()",
   `SELECT table_schema, table_name, table_type FROM information_schema.tables
@@ -126,6 +128,17 @@ export class MysqlStore implements Store<Tables> {
 
   async catalog(): Promise<readonly CatalogEntry[]> {
     return (await this.#query(CATALOG_QUERIES)).flatMap(textsOf);
+  }
+
+  async counters(): Promise<Counts> {
+    const rows = textsOf((await this.#query([COUNTERS]))[0]!);
+    return new Map(
+      rows.map(([schema, table, next]) => [`${identifier(schema!)}.${identifier(table!)}`, BigInt(next!)]),
+    );
+  }
+
+  async setCounters(counts: Counts): Promise<void> {
+    await this.#query([...counts].map(([path, next]) => `ALTER TABLE ${path} AUTO_INCREMENT = ${next}`));
   }
 
   async locks(): Promise<readonly string[]> {

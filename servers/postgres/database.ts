@@ -228,7 +228,7 @@ function unguarded(all: readonly Contents[]): string[] {
   ];
 }
 
-function literal(value: string | null): string {
+export function literal(value: string | null): string {
   return value === null ? "NULL" : `'${value.replaceAll("'", "''")}'`;
 }
 

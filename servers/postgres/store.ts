@@ -2,8 +2,8 @@
 import { uniquelyNamed } from "../../checkers/states/state.ts";
 import type { ServerNode } from "../kind.ts";
 import type { CatalogEntry } from "../kit/statement.ts";
-import { type Snapshot, type Store, type StoreContext, StoreError } from "../store.ts";
-import { Database, EMPTY, quoted, type Tables } from "./database.ts";
+import { type Counts, type Snapshot, type Store, type StoreContext, StoreError } from "../store.ts";
+import { Database, EMPTY, literal, quoted, type Tables } from "./database.ts";
 import { CREATED_AT_LOGIN, OWN_DATABASE } from "./real/catalog.ts";
 import { CATALOG_QUERY, ENGINE_CATALOG_QUERY } from "./statement.ts";
 
@@ -13,6 +13,8 @@ type Databases = Snapshot & { readonly databases: ReadonlyMap<string, Listed & {
 
 const DATABASES = `SELECT oid, datname, shobj_description(oid, 'pg_database'), datname = current_database()
   FROM pg_database WHERE datallowconn AND datname NOT IN ('template1', '${OWN_DATABASE}') ORDER BY 4 DESC, 2`;
+const SEQUENCES = `SELECT format('%I.%I', schemaname, sequencename), increment_by FROM pg_sequences
+  WHERE increment_by > 0 AND NOT cycle AND schemaname !~ '^pg_'`;
 const ADVISORY = "SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND granted ORDER BY 1";
 
 export class PostgresStore implements Store<Databases> {
@@ -75,6 +77,18 @@ export class PostgresStore implements Store<Databases> {
     const entries: CatalogEntry[][] = [];
     for (const each of this.#listed) entries.push(...(await this.#use(each, (database) => database.rows([query]))));
     return entries.flat();
+  }
+
+  async counters(): Promise<Counts> {
+    const all = (await this.#current.rows([SEQUENCES]))[0]!;
+    const nexts = await this.#current.rows(
+      all.map(([name, by]) => `SELECT last_value + is_called::int * ${by} FROM ${name}`),
+    );
+    return new Map(all.map(([name], i) => [name!, BigInt(nexts[i]![0]![0]!)]));
+  }
+
+  async setCounters(counts: Counts): Promise<void> {
+    await this.#current.rows([...counts].map(([name, next]) => `SELECT setval(${literal(name)}, ${next}, false)`));
   }
 
   async locks(): Promise<readonly string[]> {

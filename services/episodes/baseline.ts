@@ -15,12 +15,12 @@ export class Baseline {
       const startMs = lab.nowMs;
       const early = await lab.read();
       await lab.observe();
-      const initial = await lab.read();
+      const initial = await lab.readInitial();
       const idle = changeOf(stateOf(early), stateOf(initial), { sinceMs: startMs, startMs, endMs: lab.nowMs });
       this.start = { initial, idle };
     }
     if (!this.profiles.has(flow)) {
-      if (this.profiles.size > 0) await lab.restore(this.start.initial, true);
+      if (this.profiles.size > 0) await lab.restore(this.start.initial, true, "to replay");
       this.profiles.set(flow, await profilesOf(lab, flow, this.start.initial));
     }
     return this.profiles.get(flow)!;

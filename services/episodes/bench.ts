@@ -275,8 +275,9 @@ export class Bench {
       await lab.restore(point.snapshots, false);
       return point;
     }
-    await lab.restore(initial, boots);
+    await lab.restore(initial, boots, "to replay");
     this.#point = await replayed(lab, flow.steps.slice(0, index), profiles, !boots);
+    await lab.counters.moveTo("highest");
     if (this.#point === null) this.reboot();
     return this.#point ?? this.#begin();
   }

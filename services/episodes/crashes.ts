@@ -41,13 +41,18 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
   const suspects = context.bench.lab.pace?.suspects;
   const keyOf = ({ holdAt }: CrashPoint): string => `${context.bench.route} ${holdAt}`;
   const rank = (point: CrashPoint): number => Number(!suspects?.has(keyOf(point)));
+  const failed = new Set<boolean>();
   for (const point of points.slice(0, killsMax).sort((x, y) => rank(x) - rank(y))) {
     const onFinding: Context["onFinding"] = (finding) => {
+      failed.add(point.isAcknowledged);
       suspects?.add(keyOf(point));
       context.onFinding(finding);
     };
-    if (!context.isDone())
-      await (point.isAcknowledged ? killAcknowledged : killMidway)({ ...context, onFinding }, point);
+    // In real time, all points are tried until one fails, whatever the budget. More of its kind would only repeat it.
+    const isDue = suspects
+      ? failed.size === 0 || !(failed.has(point.isAcknowledged) || context.isDone())
+      : !context.isDone();
+    if (isDue) await (point.isAcknowledged ? killAcknowledged : killMidway)({ ...context, onFinding }, point);
   }
 }
 

@@ -7,6 +7,7 @@ import type { Host } from "../../sim/host.ts";
 import { routeOfStep, type Step } from "../flows/flow.ts";
 import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Session } from "../flows/session.ts";
+import { Counters } from "./counters.ts";
 import type { Deployment } from "./deployment.ts";
 import type { Message, Tap } from "./tap.ts";
 
@@ -61,6 +62,7 @@ export class Lab {
   readonly pace: Deployment["pace"];
   /** Asked before further work. True if the time for this episode is spent; the owner then reports the gap. */
   isOverdue: () => boolean = () => false;
+  readonly counters: Counters = new Counters();
   readonly #parts: LabParts;
   #stores: readonly Store[] = [];
   #catalog: readonly CatalogEntry[] = [];
@@ -222,6 +224,13 @@ export class Lab {
     return this.read();
   }
 
+  /** Reads the data that flows start from. */
+  async readInitial(): Promise<Snapshots> {
+    const initial = await this.read();
+    if (this.pace) await this.counters.remember(this.#stores);
+    return initial;
+  }
+
   /** Call it after `read`. What the catalogues have listed earlier stays in force. */
   async readCatalogs(): Promise<void> {
     for (const store of this.#stores) this.#catalog = this.#catalog.concat((await store.catalog?.()) ?? []);
@@ -241,11 +250,12 @@ export class Lab {
   }
 
   /** With `boots`, the programs start afresh on that data. Throws StoreError if they do not. */
-  async restore(wanted: Snapshots, boots: boolean): Promise<void> {
+  async restore(wanted: Snapshots, boots: boolean, purpose?: "to replay"): Promise<void> {
     this.jobSteps?.setClock(undefined);
     const write = async (): Promise<void> => {
       const now = await this.#current();
       for (const [i, store] of this.#stores.entries()) await store.restore(wanted[i]!, now[i]!);
+      if (purpose) await this.counters.moveTo("initial");
       this.#last = { snapshots: wanted, version: this.tap.version };
     };
     if (!boots) return write();

@@ -92,7 +92,7 @@ export async function profilesOf(
     let response = await lab.responseOf(sent);
     if (isLoggedOut(step, response) && lab.nowUs - madeUs > TOKEN_US_MIN) {
       // Its token may have expired while this pass waited after each step.
-      await lab.restore(initial, await lab.needsBoot(initial));
+      await lab.restore(initial, await lab.needsBoot(initial), "to replay");
       point = (await replayed(lab, flow.steps.slice(0, i), profiles, false))!;
       ({ session, madeUs } = point);
       tap.begin();
@@ -129,6 +129,7 @@ export async function profilesOf(
     onStep?.(step, sent, profiles[i]!);
     session = session.after(step, response);
   }
+  await lab.counters.moveTo("highest");
   // A step may have changed the schema.
   await lab.readCatalogs();
   for (const each of profiles.flatMap(({ messages }) => messages)) each.statement = tap.resolve(each.statement);

@@ -38,9 +38,9 @@ export function walker(lab: Lab, { flows, ignore }: Rules, takeLog: () => string
       await lab.open();
       const early = await lab.read();
       await lab.observe();
-      initial = await lab.read();
+      initial = await lab.readInitial();
       idle = changeOf(stateOf(early), stateOf(initial));
-    } else await lab.restore(initial, true);
+    } else await lab.restore(initial, true, "to replay");
     const ignored = [...ignore, ...idle.changed.map(({ collection }) => collection.name)];
     const reports: StepReport[] = [];
     takeLog();

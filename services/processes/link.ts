@@ -10,7 +10,7 @@ export type Link = Connection & {
   readonly closed: Promise<unknown>;
 };
 
-export type Wires = Pick<Handshake, "fromClient" | "fromServer" | "toClient" | "toServer">;
+export type Wires = Omit<Handshake, "databaseFor" | "once">;
 
 /** `logIn` gets the first bytes of both directions. If it rejects, the connection ends. */
 export function linkOver(
@@ -43,7 +43,11 @@ export function linkOver(
   const toServer = (bytes: Buffer): void => void (socket.writable && socket.write(bytes));
   socket.on("data", (bytes: Buffer) => incoming.add(bytes)).on("error", () => {});
   socket.on("end", () => isClosed || handlers.onEnd?.()).on("close", () => isClosed || handlers.onClose?.(null));
+  let onRequest = toServer;
   logIn({
+    divert: (given) => {
+      onRequest = given;
+    },
     fromClient: (length) => outgoing.take(length),
     fromServer: (length) => incoming.take(length),
     toClient,
@@ -51,7 +55,7 @@ export function linkOver(
   }).then(
     (session) => {
       link.session = session;
-      outgoing.drainTo(toServer);
+      outgoing.drainTo(onRequest);
       incoming.drainTo(toClient);
     },
     () => socket.destroy(),

@@ -54,7 +54,7 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
   const waiting = [...flows, ...drafts];
   const send = async (callOf: (step: Step) => Call, count: number): Promise<void> => {
     for (const [i, flow] of waiting.splice(0, count).entries()) {
-      onProgress(`sending the flow ${flow.name} without faults`);
+      onProgress(`sending the ${flow.steps.length} steps of a flow without faults`);
       const isDraft = drafts.includes(flow);
       const fitted = isDraft ? withFittingPaths(flow, found.documented) : flow;
       const result = await replay(fitted, callOf, found.documented, NUMBER + i, isDraft);

@@ -79,7 +79,7 @@ export class Rig {
   async #profile([first]: readonly PlannedOperation[]): Promise<void> {
     const flow = this.#subject.rules.flows.find(({ name }) => name === Object(first?.value).flow);
     if (flow === undefined || this.#baseline.profiles.has(flow)) return;
-    this.#onProgress(`watching the flow ${flow.name} without faults`);
+    this.#onProgress(`watching the ${flow.steps.length} steps of a flow without faults`);
     await this.#baseline.profilesOf(this.#lab, flow).catch((error) => {
       if (!(error instanceof StoreError)) throw error;
       this.#runner.trouble = error.message;
