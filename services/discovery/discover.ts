@@ -136,7 +136,7 @@ export function answerOf({ response, log, isCrash }: Outcome): Pick<Known, "stat
 export async function servedDocuments(
   call: Call,
   sources: Sources,
-  declared: readonly DeclaredRoute[],
+  declared: readonly Pick<DeclaredRoute, "method" | "path">[],
 ): Promise<Foreign[]> {
   const paths = declared.filter(({ method }) => method === "GET").map(({ path }) => path);
   for (const path of placesOf(paths, sources.text)) {

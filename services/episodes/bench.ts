@@ -49,6 +49,7 @@ export class Bench {
   readonly route: string;
   readonly profiles: readonly Profile[];
   readonly profile: Profile;
+  readonly isConfirming: boolean;
   readonly noise: Noise = new Noise();
   readonly once: Reference = { key: "A", label: "A alone", script: (session) => this.inTurn(session, [this.step]) };
   readonly twice: Reference = {
@@ -82,13 +83,14 @@ export class Bench {
     this.profile = profiles[index]!;
     this.isLate = (isConfirming && !lab.pace) || this.profile.isLate;
     this.#point = this.profile.point;
+    this.isConfirming = isConfirming;
     this.#mustBoot = isConfirming;
     this.noise.learn(idle, changeOf([], []));
   }
 
   /** The wait after a fault that a finding rests on. */
   get recoveryUs(): number {
-    return this.#parts.isConfirming && this.lab.pace ? this.lab.pace.patienceUs : this.lab.recoveryUs;
+    return this.isConfirming && this.lab.pace ? this.lab.pace.patienceUs : this.lab.recoveryUs;
   }
 
   /** Executes A alone, finds out what it takes to repeat that, and learns its noise. */
@@ -240,7 +242,7 @@ export class Bench {
   async settle(): Promise<void> {
     await this.lab.untilQuiet();
     if (this.isLate) await this.lab.sleep(this.lab.settleUs);
-    else if (this.#parts.isConfirming) await this.lab.sleep(this.lab.settleUs >> 3);
+    if (this.isConfirming) await this.lab.pace?.untilPolled(this.isLate ? 0 : this.lab.settleUs >> 3);
     await this.lab.untilUp();
   }
 

@@ -1,32 +1,19 @@
 /**
  * Kills the program wherever A has committed a part of its work: `all-or-nothing` before the response, and
- * `acknowledged-survives` after it. The committed state at each message shows where a real kill is worth its time.
+ * `acknowledged-survives` after it.
  */
-import { changeOf } from "../../checkers/states/change.ts";
-import { differenceOf, type Effect } from "../../checkers/states/effect.ts";
-import { methodOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
+import { isExpected, methodOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
-import { type Execution, hasSucceeded, isError, messagesOf } from "./execution.ts";
+import { type Execution, hasSucceeded, isError, messagesOf, type Reference } from "./execution.ts";
 import { comparisonAfter } from "./comparison.ts";
-import { type Context, holdsOf } from "./episode.ts";
+import { type CrashPoint, crashPointsOf, KILLS_MAX } from "./crash-points.ts";
+import type { Context } from "./episode.ts";
 import { evidenceOf, NOT_SENT, placesOf, responseText } from "./evidence.ts";
-import { isWriting } from "./footprints.ts";
 import { isFinishedLater } from "./finishing.ts";
-import { type Sent, type Snapshots, stateOf } from "./lab.ts";
+import { type Sent, stateOf } from "./lab.ts";
 import { isLoggedOut } from "./profile.ts";
 import { untilRecovered } from "./recovery.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
-import type { Message } from "./tap.ts";
-
-/** `holdAt` is null for the moment of the response. `after` is the data at that point. */
-type CrashPoint = {
-  readonly holdAt: number | null;
-  readonly isAcknowledged: boolean;
-  readonly isComplete?: true;
-  readonly after?: Snapshots | null;
-};
-
-const KILLS_MAX = 8;
 
 /** With `isAlways` it also kills after A is complete, which shows a program that loses its data when it starts. */
 export async function crash(context: Context, isAlways: boolean): Promise<void> {
@@ -40,92 +27,18 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
     );
   const suspects = context.bench.lab.pace?.suspects;
   const keyOf = ({ holdAt }: CrashPoint): string => `${context.bench.route} ${holdAt}`;
-  const rank = (point: CrashPoint): number => Number(!suspects?.has(keyOf(point)));
-  const failed = new Set<boolean>();
-  for (const point of points.slice(0, killsMax).sort((x, y) => rank(x) - rank(y))) {
+  const again = context.bench.isConfirming ? points.filter((each) => suspects?.has(keyOf(each))) : [];
+  let hasFailedMidway = false;
+  for (const point of again.length > 0 ? again : points.slice(0, killsMax)) {
     const onFinding: Context["onFinding"] = (finding) => {
-      failed.add(point.isAcknowledged);
+      // A route has one such finding, and in real time more kills are not free.
+      hasFailedMidway ||= suspects !== undefined && !point.isAcknowledged;
       suspects?.add(keyOf(point));
       context.onFinding(finding);
     };
-    // In real time, all points are tried until one fails, whatever the budget. More of its kind would only repeat it.
-    const isDue = suspects
-      ? failed.size === 0 || !(failed.has(point.isAcknowledged) || context.isDone())
-      : !context.isDone();
-    if (isDue) await (point.isAcknowledged ? killAcknowledged : killMidway)({ ...context, onFinding }, point);
+    if ((point.isAcknowledged || !hasFailedMidway) && !context.isDone())
+      await (point.isAcknowledged ? killAcknowledged : killMidway)({ ...context, onFinding }, point);
   }
-}
-
-/** One for each state that is neither the one before A nor the one after it, and for lost work after the response. */
-async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
-  const { bench, solo } = context;
-  const { lab } = bench;
-  const { tap } = lab;
-  const holds = holdsOf(context);
-  const seen: (CrashPoint & { readonly after: Snapshots | null })[] = [];
-  const stepped = await bench.execute(async (session) => {
-    const sent = await bench.sendHeld(session, 0);
-    while (tap.held !== null && seen.length < holds.length) {
-      seen.push({ holdAt: tap.holdAt, isAcknowledged: hasSucceeded(sent), after: await lab.peek() });
-      tap.step();
-      await bench.untilHeld(sent);
-    }
-    return [sent];
-  });
-  const states = seen.map((each) => ({ ...each, change: stepped.change }));
-  for (const holdAt of synchronousPointsOf(context)) {
-    let after: (typeof states)[number]["after"] = null;
-    const { sent, change } = await bench.execute(async (session) => {
-      tap.instead = "kill";
-      const killed = await bench.sendHeld(session, holdAt);
-      after = await lab.peek();
-      return [killed];
-    });
-    states.push({ holdAt, isAcknowledged: hasSucceeded(sent[0]!), after, change });
-  }
-  // A timer may write a file without any message that could be held.
-  if (bench.profile.isLate && !seen.some(({ isAcknowledged }) => isAcknowledged))
-    return [...distinct(), { holdAt: null, isAcknowledged: true }];
-  context.onSchedule("all-or-nothing", "acknowledged-survives");
-  return distinct();
-
-  function distinct(): CrashPoint[] {
-    const lasting = comparisonAfter("a fault", context).isIgnored;
-    const whole = [stepped, solo].map(({ change }) => bench.effectOf(change, lasting));
-    const [midway, acknowledged]: [Effect[], Effect[]] = [[[], ...whole], whole];
-    return states.filter(({ after, change, holdAt, isAcknowledged }, i) => {
-      context.onSchedule(isAcknowledged ? "acknowledged-survives" : "all-or-nothing");
-      if (context.isExhaustive) return true;
-      // An open transaction hides the data. It is that of the previous point, unless A has written outside of it.
-      if (after === null) {
-        const before = messagesOf(solo)[holdAt! - 1];
-        const hasWritten =
-          before !== undefined && (before.isInTransaction ? before.statement.role === "commit" : isWriting(before));
-        return hasWritten || (isAcknowledged && states[i - 1]?.isAcknowledged !== true);
-      }
-      const effect = bench.effectOf(changeOf(change.before, stateOf(after), change.span), lasting);
-      const known = isAcknowledged ? acknowledged : midway;
-      if (known.some((each) => differenceOf(effect, each) === null)) return false;
-      known.push(effect);
-      return true;
-    });
-  }
-}
-
-/** A cannot be held at a synchronous statement. These are the first ones after each commit or other message. */
-function synchronousPointsOf({ bench, solo, onGap, isExhaustive }: Context): number[] {
-  const messages = messagesOf(solo);
-  const mayChange = ({ embedded }: Message): boolean => embedded === undefined || embedded.commits === true;
-  const isPoint = (i: number): boolean =>
-    i > 0 &&
-    messages[i]!.embedded?.isSynchronous === true &&
-    mayChange(messages[i - 1]!) &&
-    messages.slice(i).some(mayChange);
-  if (isExhaustive) return [...messages.keys()].filter((i) => messages[i]!.embedded?.isSynchronous);
-  const points = [...messages.keys()].filter(isPoint);
-  if (points.length > KILLS_MAX)
-    onGap(`${bench.route} commits more than ${KILLS_MAX} times, and was not killed after the later ones`);
-  return points.slice(0, KILLS_MAX);
 }
 
 /** Sends A, kills the program at the point, and lets it recover. False in `isUp` if it does not start again. */
@@ -181,6 +94,14 @@ async function killAcknowledged(context: Context, point: CrashPoint): Promise<vo
 
 /** Whether a restart before or after a whole A has the same effect, because the program changes data when it starts. */
 async function isOfRestart(context: Context, execution: Execution, when: "before" | "after"): Promise<boolean> {
+  const [{ bench }, restart, comparison] = [context, restartOf(context, when), comparisonAfter("a fault", context)];
+  // Learning the noise of a restart takes real time, and most restarts change nothing.
+  if (bench.lab.pace && (await bench.mismatchOf(await bench.reference(restart), [bench.once], comparison)) === null)
+    return false;
+  return (await bench.mismatchOf(execution, [restart], comparison)) === null;
+}
+
+function restartOf(context: Context, when: "before" | "after"): Reference {
   const { bench } = context;
   const { lab } = bench;
   const script = async (session: Session): Promise<readonly Sent[]> => {
@@ -189,13 +110,7 @@ async function isOfRestart(context: Context, execution: Execution, when: "before
     if (await lab.untilUp()) await lab.sleep(lab.recoveryUs);
     return sent ?? bench.once.script(session);
   };
-  return (
-    (await bench.mismatchOf(
-      execution,
-      [{ key: `a restart ${when} A`, label: "", script }],
-      comparisonAfter("a fault", context),
-    )) === null
-  );
+  return { key: `a restart ${when} A`, label: "", script };
 }
 
 /** A alone, with as much time afterwards as a program gets after a kill. */
@@ -254,7 +169,13 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   );
   if (broken.length > 0 && !(await failsAnyway(context, broken[0]![0])))
     return report(`${routeOfStep(broken[0]![0])} then fails`, mismatch ?? undefined);
-  if (mismatch === null || (await isOfRestart(context, execution, "before"))) return;
+  if (mismatch === null) return;
+  const restarted = lab.pace && (await bench.reference(restartOf(context, "before"))).sent[0]!;
+  if (restarted && !isExpected(bench.step, restarted.response!))
+    return context.onNote(
+      `a kill in the middle of ${route} leaves a part of its work. A retry was not tested: any restart makes it fail, as with a session in memory`,
+    );
+  if (await isOfRestart(context, execution, "before")) return;
   const call = repeatedCallIn(mismatch, bench.step);
   if (call !== undefined) return report(`a retry makes ${call} twice`, mismatch, CALL_REMEDY);
   const retry = execution.sent[1]!;

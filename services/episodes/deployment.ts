@@ -35,10 +35,12 @@ export type Deployment = {
 export type Pace = {
   /** The wait after a fault before a finding is confirmed. All other waits after faults are short. */
   readonly patienceUs: number;
-  /** The crash points that have shown something. A confirmation begins with them, since each costs that wait. */
+  /** The holds that have shown something. A confirmation begins with them. */
   readonly suspects: Set<string>;
   /** Waits until the programs have finished their work, or the condition is true. */
   untilQuiet(isDone: () => boolean): Promise<void>;
+  /** Waits for at least this long, and until the pollers have seen the data. */
+  untilPolled(durationUs: number): Promise<void>;
   /** Waits until B is done, or known to wait for the held A. False after a timeout. `usual`: what B sends alone. */
   untilBlocked(isDone: () => boolean, usual: readonly Message[]): Promise<boolean>;
   /** Waits, and learns what the programs do after the last response or, before the first one, by themselves. */

@@ -34,6 +34,12 @@ export type Context = {
 };
 
 const HOLDS_MAX = 60;
+const CHEAP_MESSAGES_MAX = 12;
+
+/** In real time, such a request is raced with itself like with another route, and an episode ends at its first finding. */
+export function isCostly({ bench, solo }: Pick<Context, "bench" | "solo">): boolean {
+  return bench.lab.pace !== undefined && (bench.alwaysBoots || messagesOf(solo).length > CHEAP_MESSAGES_MAX);
+}
 
 /** Of reads that fail on what a route has half done. */
 export function halfDoneCause(route: string): string {

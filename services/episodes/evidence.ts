@@ -168,9 +168,16 @@ export function responseText({ response }: Sent): string {
 function requestOf(sent: Sent): Finding["requests"][number] {
   const { method = "", path = "", body = "" } = sent.request ?? {};
   return {
-    text: method === "JOB" ? sent.route : cut(`${method} ${path} ${body}`, TEXT_MAX),
+    text: method === "JOB" ? sent.route : cut(`${method} ${path} ${shortBody(body)}`, TEXT_MAX),
     response: responseText(sent),
   };
+}
+
+/** A form without its boundaries, and without the fields that frameworks add. */
+function shortBody(body: string): string {
+  const parts = body.startsWith("--") ? [...body.matchAll(/; name="([^"]*)".*?\r\n\r\n(.*?)\r\n--/gs)] : [];
+  const fields = parts.map(([, name, value]) => `${name}=${value}`);
+  return parts.length === 0 ? body : fields.filter((each) => !/^[^=]*(?:\$|token|utf8)|=$/i.test(each)).join("&");
 }
 
 function rowsOf({ found, references }: Mismatch): Finding["rows"] {

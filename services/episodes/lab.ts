@@ -53,6 +53,8 @@ export class Lab {
   /** Counts the ends of programs, which lose what they had in memory. */
   boots = 0;
   requests = 0;
+  /** The waits after kills, which no budget counts. */
+  recoveringUs = 0;
   /** A 429 has outlasted a boot, so it does not come from a rate limiter in memory. */
   hasStoredLimit = false;
   /** Why programs have ended by themselves. */

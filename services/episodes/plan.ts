@@ -32,6 +32,8 @@ export type EpisodeValue = {
 const FORMS_MAX = 3;
 /** Of the other steps with that route in its flow, a run tests the last ones, which are nearest to any limit. */
 const REPEATS_MAX = 2;
+/** It belongs to a session, unlike the ids in a form. */
+const FORM_TOKEN = /\{\{[\w-]+\.(?:jar\.|html\.submitted\.[^{}]*(?:token|[cx]srf|nonce))[^{}]*\}\}/gi;
 
 export function planEpisodes(flows: readonly Flow[], isExhaustive = false, searches = false): PlannedOperation[][] {
   const forms = new Map<string, Set<string>>();
@@ -111,9 +113,10 @@ export function asOtherAccount({ steps }: Flow, index: number): Step | undefined
     });
   const headers = Object.entries(step.headers ?? {}).map(([name, value]) => [
     name,
-    /idempoten/i.test(name) ? `other-${value}` : swapped(value),
+    /idempoten/i.test(name) ? `other-${value}` : name === "referer" ? value : swapped(value),
   ]);
-  const { as: _own, ...rest } = step;
+  const body = JSON.stringify(step.body)?.replace(FORM_TOKEN, swapped);
+  const { as: _own, ...rest } = { ...step, ...(body && { body: JSON.parse(body) }) };
   return isComplete
     ? { ...rest, ...(as.as === undefined ? {} : { as: as.as }), headers: Object.fromEntries(headers) }
     : undefined;

@@ -1,6 +1,6 @@
 /** Holds A at each of its messages while B runs. */
 import { isSameRequest, methodOf, routeOfStep, type Step } from "../flows/flow.ts";
-import { type Context, holdsOf } from "./episode.ts";
+import { type Context, holdsOf, isCostly } from "./episode.ts";
 import { withHistory } from "./evidence.ts";
 import { type Execution, hasSucceeded, messagesOf, type Reference } from "./execution.ts";
 import { footprintOf, isWriting } from "./footprints.ts";
@@ -22,9 +22,8 @@ type Race = {
   readonly isTimeout: boolean;
 };
 
-/** In real time, the races of a longer request with itself are reduced like those of two routes. */
-const UNREDUCED_MAX = 12;
 const TIMEOUTS_MAX = 3;
+const SHIFTS = [0, 1, -1, 2, -2];
 
 export async function race(context: Context, partner: Partner): Promise<void> {
   const { bench } = context;
@@ -67,18 +66,23 @@ async function raceAll(
   const isReadOnly = !messagesOf(alone).some(isWriting);
   // Requests of one route run the same code, and so share its variables.
   const isRival = isSameRequest(pair.other, bench.step) && hasSucceeded(alone.sent[0]!);
-  const isLong = bench.lab.pace !== undefined && messages.length > UNREDUCED_MAX;
-  const prunes = !context.isExhaustive && (isLong || (!sharesMemory && !isRival)) && areTransparent(solo, alone);
+  const isLong = isCostly(context);
+  const prunes = !context.isExhaustive && !sharesMemory && (isLong || !isRival) && areTransparent(solo, alone);
   if (prunes && areIndependent(solo, alone)) return counts;
   let timeouts = 0;
+  const suspects = bench.lab.pace?.suspects;
+  const keyOf = (at: number | null): string => `${bench.route} ${pair.alone.key} ${at}`;
   const check = async (hold: Hold): Promise<Race> => {
     const outcome = await interleave(context, pair, hold);
     if (outcome.execution.sent.length === 2) {
       if (outcome.isTimeout) timeouts++;
       else counts.raced++;
       const { history = [] } = outcome.execution.point;
-      const onFinding: Context["onFinding"] = (finding) => context.onFinding(withHistory(finding, bench, history));
-      await judge(context.searched ? { ...context, onFinding } : context, pair, outcome.execution);
+      const onFinding: Context["onFinding"] = (finding) => {
+        if (!bench.isConfirming) suspects?.add(keyOf(hold.at));
+        context.onFinding(context.searched ? withHistory(finding, bench, history) : finding);
+      };
+      await judge({ ...context, onFinding }, pair, outcome.execution);
     }
     // Otherwise A has done its work with fewer messages, or a timer had sent this one.
     else if (!bench.isAsUsual(outcome.execution)) counts.unreached++;
@@ -86,9 +90,12 @@ async function raceAll(
   };
   /** What B has sent at the previous hold; null if that says nothing about the next. */
   let rivals: readonly Message[] | null = null;
-  for (const at of holdsOf(context)) {
+  // In real time, a confirmation goes to the holds that have failed. A cache may have shifted their numbers.
+  const holds = holdsOf(context);
+  const near = bench.isConfirming ? SHIFTS.flatMap((by) => holds.filter((at) => suspects?.has(keyOf(at - by)))) : [];
+  for (const at of near.length > 0 ? new Set(near) : holds) {
     if (timeouts >= TIMEOUTS_MAX || context.isDone()) return counts;
-    if (rivals !== null && equalsPreviousHold(messages, at, rivals)) continue;
+    if (near.length === 0 && rivals !== null && equalsPreviousHold(messages, at, rivals)) continue;
     // Before A's only pending message, a B that writes nothing runs as it does alone.
     if (prunes && isReadOnly && at === 0 && isAwaited(messages, 0)) {
       rivals = messagesOf(alone);
@@ -97,6 +104,11 @@ async function raceAll(
     const { execution, held, hasWaited } = await check({ at });
     const isAligned = held !== null && footprintOf(held.message) === footprintOf(messages[at]!);
     rivals = prunes && isAligned && !hasWaited ? [...messagesOf(alone), ...rivalsIn(execution, solo)] : null;
+    // While A's transaction goes on, B gets no further than this.
+    if (isLong && prunes && isAligned && hasWaited && held.message.isInTransaction) {
+      const log = messagesOf(execution);
+      rivals = log.slice(0, log.indexOf(held.message)).filter(({ who }) => who === "B");
+    }
     // B cannot overtake A on a connection that they share. It can while A waits for a slow reply on another.
     const before = messages[at - 1];
     if (before === undefined || !(hasWaited || context.isExhaustive)) continue;

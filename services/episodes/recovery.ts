@@ -15,12 +15,14 @@ export async function untilRecovered(
   { atKill, usual }: { readonly atKill: readonly Collection[]; readonly usual: readonly Collection[] },
 ): Promise<void> {
   await lab.sleep(recoveryUs);
+  lab.recoveringUs += recoveryUs;
   if (jobsIn(atKill) === 0) return;
   const stepUs = Math.ceil(lab.recoveryUs / EXTRA_WAITS);
   for (let us = 0; us < (lab.pace ? 3 * lab.pace.patienceUs : lab.recoveryUs); us += stepUs) {
     const now = await lab.peek();
     if (now === null || jobsIn(stateOf(now)) <= jobsIn(usual)) return;
     await lab.sleep(stepUs);
+    lab.recoveringUs += stepUs;
   }
 }
 

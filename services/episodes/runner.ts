@@ -8,7 +8,7 @@ import { Bench } from "./bench.ts";
 import type { Execution } from "./execution.ts";
 import { leftOutBy } from "./comparison.ts";
 import { crash } from "./crashes.ts";
-import { type CheckName, type Context, halfDoneCause } from "./episode.ts";
+import { type CheckName, type Context, halfDoneCause, isCostly } from "./episode.ts";
 import { acceptedIn, adding, type Found, noteRecurrences, recurrenceOf } from "./found.ts";
 import { evidenceOf, responseText, withSetup } from "./evidence.ts";
 import { isStoring } from "./footprints.ts";
@@ -201,6 +201,7 @@ export class Runner {
     if (value.with !== undefined && [...found.values()].some(({ check }) => check === "as-if-serial"))
       this.#racing.add(routesOf(bench.step, flow.steps[value.with]!));
     for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.onLeftOut(what);
+    const [isCut, count] = [this.#hasEnough(station), this.#findings.length];
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
     const accepted = acceptedIn(found, this.#rules.accept);
     if (this.#rules.searchesStates) noteRecurrences(this.#findings, found);
@@ -216,7 +217,8 @@ export class Runner {
     await episode(this.#contextOf(fresh, open));
     lab.tap.wantsSites = false;
     // What it leaves in memory must not show in later episodes.
-    if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
+    if (fresh.bench.alwaysBoots && lab.pace) bench.reboot();
+    else if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
     const acceptedAgain = acceptedIn(fresh.found, this.#rules.accept);
     for (const key of open) {
       const again = recurrenceOf(key, fresh.found, (other) => this.#judged.has(other) || acceptedAgain.includes(other));
@@ -227,6 +229,14 @@ export class Runner {
         this.#report.onUntested(bench.step, `a race that depends on the clock could not be confirmed (${key})`);
       else this.#report.notes.add(`did not recur in a fresh boot: ${key}`);
     }
+    if (isCut && this.#findings.length === count) return this.#check(station, value, operation, episode);
+    if (isCut) this.onGap("the later schedules of an episode with a finding: fix or accept it, or use --exhaustive");
+  }
+
+  #hasEnough(station: Station): boolean {
+    const accepted = acceptedIn(station.found, this.#rules.accept);
+    const isNew = (key: string): boolean => !this.#judged.has(key) && !accepted.includes(key);
+    return !this.#rules.isExhaustive && isCostly(station) && [...station.found.keys()].some(isNew);
   }
 
   async #open(lab: Lab, flow: Flow, index: number, isConfirming: boolean): Promise<Station> {
@@ -267,7 +277,8 @@ export class Runner {
       searchesStates,
       ignore,
       compare,
-      isDone: () => wanted?.every((key) => found.has(key)) ?? bench.lab.isOverdue(),
+      isDone: () =>
+        wanted?.every((key) => found.has(key)) ?? (this.#hasEnough({ bench, solo, found }) || bench.lab.isOverdue()),
       onSchedule: (...checks) => {
         if (wanted !== null) return;
         this.#report.schedules++;

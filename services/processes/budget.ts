@@ -4,16 +4,19 @@ import { type EpisodeValue, isTested } from "../episodes/plan.ts";
 import type { Flow } from "../flows/flow.ts";
 
 export type Group = {
-  /** As in "not all of the … of POST /orders". */
   readonly title: string;
-  /** A route counts as tested only if this group is finished. It gets several budgets. */
+  /** A route counts as tested only if this group is finished. */
   readonly isEssential: boolean;
+  readonly budgets: number;
   readonly operations: readonly PlannedOperation[];
 };
 
-export const ESSENTIAL_BUDGETS = 6;
-
-const TITLES = ["races with itself", "races with other requests", "crashes", "errors, outages and other states"];
+const GROUPS = [
+  { title: "races with itself", budgets: 6, isEssential: true },
+  { title: "races with other requests", budgets: 1, isEssential: false },
+  { title: "crashes", budgets: 2, isEssential: false },
+  { title: "errors, outages and other states", budgets: 1, isEssential: false },
+];
 
 export function groupsOf(operations: readonly PlannedOperation[], flows: readonly Flow[]): Group[] {
   const groupOf = ({ f, value }: PlannedOperation): number => {
@@ -27,9 +30,8 @@ export function groupsOf(operations: readonly PlannedOperation[], flows: readonl
     const partner = flows.find(({ name }) => name === flow)?.steps[other];
     return like !== undefined ? 2 : partner === undefined || isTested(partner) ? 0 : 1;
   };
-  return TITLES.map((title, i) => ({
-    title,
-    isEssential: i === 0,
+  return GROUPS.map((group, i) => ({
+    ...group,
     operations: operations.filter((each) => groupOf(each) === i).sort((x, y) => rank(x) - rank(y)),
   }));
 }

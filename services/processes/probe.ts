@@ -6,7 +6,7 @@ import { operationsOf } from "../discovery/openapi.ts";
 import { replay } from "../discovery/replay.ts";
 import { Sources } from "../discovery/sources.ts";
 import { NUMBER } from "../episodes/profile.ts";
-import type { Flow, Step } from "../flows/flow.ts";
+import { type Flow, pathOf, type Step } from "../flows/flow.ts";
 import type { Looked, Replayed } from "../probe/looked.ts";
 import { type Launch, placeOf } from "./definition.ts";
 import { RealDeployment } from "./real-deployment.ts";
@@ -41,7 +41,7 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
   const started = async (task: (callOf: (step?: Step) => Call) => Promise<void>): Promise<void> => {
     const deployment = new RealDeployment({ ...launch, ...moved }, prepared);
     try {
-      await deployment.start(onProgress);
+      await deployment.processes.start(onProgress);
       const { port, offered } = deployment.processes.all[0]!;
       if (port !== offered) moved = { port };
       await Promise.race([task((step) => callerOf(deployment, step)), deployment.stack.failed]);
@@ -62,7 +62,11 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
     }
   };
   await started(async (callOf) => {
-    const documents = [...(await servedDocuments(callOf(), new Sources(["openapi"]), [])), ...request.documents];
+    const prefixes = waiting.flatMap(({ steps }) =>
+      steps.flatMap((step) => /^(?:\/api|\/v\d+)+/.exec(pathOf(step)) ?? []),
+    );
+    const places = [...new Set(prefixes)].map((prefix) => ({ method: "GET", path: `${prefix}/openapi.json` }));
+    const documents = [...(await servedDocuments(callOf(), new Sources(["openapi"]), places)), ...request.documents];
     found.documented = documents.flatMap(operationsOf).map(({ method, prefix, path }) => `${method} ${prefix}${path}`);
     if (waiting.length > 0) return send(callOf, 1);
     onProgress("looking for requests that work");

@@ -29,12 +29,6 @@ export class RealDeployment implements Deployment {
     this.servers = kindsOf(launch);
   }
 
-  /** Rejects with UsageError. */
-  async start(onProgress: (text: string) => void): Promise<void> {
-    await this.processes.start(onProgress);
-    this.tap.idle = new Map();
-  }
-
   get programs(): string[] {
     return this.processes.names;
   }

@@ -17,6 +17,7 @@ const LAG_US_MAX = 150_000;
 /** A program may never rest, and a compiler's thread may go on after the work. */
 const BUSY_US_MAX = { statements: 1_000_000, processor: 100_000 };
 const TIMEOUT = { factor: 10, usMin: 1_000_000 };
+const PERIOD_US_MAX = 3_000_000;
 const LOCK_ROUNDS = 3;
 
 export class RealPace implements Pace {
@@ -42,7 +43,7 @@ export class RealPace implements Pace {
   timed(route: string, { response, abort }: Pending): Pending {
     const [times, startUs] = [this.#routes.get(route) ?? { fastestUs: REQUEST_US_MAX, lagUs: 0 }, this.#nowUs];
     this.#routes.set(route, times);
-    this.#tap.idle = null;
+    this.#tap.hasHadRequest = true;
     this.#last = times;
     this.#lagUs = Math.max(this.#lagUs, times.lagUs);
     void response.then(({ status }) => {
@@ -57,10 +58,17 @@ export class RealPace implements Pace {
     const [silenceUs, endUs] = [this.#silence(), this.#nowUs + durationUs];
     for (let beforeUs = 0; this.#nowUs < endUs; ) {
       await this.#stack.host.timers.sleep(5 * POLL_US);
+      this.#tap.isIdle = durationUs - (endUs - this.#nowUs) > LAG_US_MAX;
       const nowUs = silenceUs();
       if (nowUs === 0 && beforeUs < LAG_US_MAX) this.#last.lagUs = Math.max(this.#last.lagUs, beforeUs + 20 * POLL_US);
       beforeUs = nowUs;
     }
+    this.#tap.isIdle = false;
+  }
+
+  async untilPolled(durationUs: number): Promise<void> {
+    await this.#stack.host.timers.sleep(durationUs + Math.min(PERIOD_US_MAX, Math.ceil(1100 * this.#tap.periodMs)));
+    await this.untilQuiet(() => false);
   }
 
   async untilQuiet(isDone: () => boolean): Promise<void> {

@@ -8,14 +8,19 @@ import type { Host } from "../../sim/host.ts";
 import { type Draft, type Message, Tap } from "../episodes/tap.ts";
 import type { TappedConnection } from "../episodes/tapped-connection.ts";
 
-/** A statement that is sent again after at least this long, without any request, belongs to a poller. */
+/** A statement from before the first request belongs to a poller if it recurs this much later, while no request runs. */
 const POLL_MS_MIN = 100;
 
 export class RealTap extends Tap {
   /** The text of a poller's statement, by its shape. */
   readonly background: Map<string, string> = new Map();
-  /** From the start to the first request: when each shape was first seen. */
-  idle: Map<string, number> | null = null;
+  /** The longest time between two rounds of a poller. */
+  periodMs = 0;
+  hasHadRequest = false;
+  /** No request is in progress, or has just ended. */
+  isIdle = false;
+  /** The shapes from before the first request, and when each was last sent. */
+  readonly #unasked: Map<string, number> = new Map();
   #traffic = 0;
   #addresses: readonly string[] = [];
   #wanted: Message | undefined;
@@ -43,10 +48,15 @@ export class RealTap extends Tap {
     if (super.ignores(connection, text, statement) || text === "") return true;
     if (SERVERS[to as ServerName].standalone!.untracked?.test(text)) return true;
     if (endsTransaction(statement)) return this.#polling.delete(connection);
-    if (statement.role !== "data" || (this.idle === null && this.background.size === 0)) return false;
-    const shape = shapeOf({ from, to, text });
-    if (this.idle?.has(shape) === false) this.idle.set(shape, performance.now());
-    if (this.idle !== null && performance.now() - this.idle.get(shape)! > POLL_MS_MIN) this.background.set(shape, text);
+    if (statement.role !== "data") return false;
+    const [shape, nowMs] = [shapeOf({ from, to, text }), performance.now()];
+    const apartMs = nowMs - (this.#unasked.get(shape) ?? nowMs);
+    if (this.isIdle && this.#unasked.has(shape) && !this.background.has(shape) && apartMs > POLL_MS_MIN) {
+      this.background.set(shape, text);
+      this.periodMs = Math.max(this.periodMs, apartMs);
+    }
+    // A fast poller keeps the time of an earlier round.
+    if (apartMs > POLL_MS_MIN || (apartMs === 0 && !this.hasHadRequest)) this.#unasked.set(shape, nowMs);
     if (!this.background.has(shape)) {
       this.#polling.delete(connection);
       return false;

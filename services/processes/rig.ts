@@ -11,7 +11,7 @@ import { type EpisodeValue, planEpisodes } from "../episodes/plan.ts";
 import { type Rules, Runner } from "../episodes/runner.ts";
 import { WALK } from "../episodes/scenario.ts";
 import { walker } from "../episodes/walk.ts";
-import { ESSENTIAL_BUDGETS, type Group, groupsOf } from "./budget.ts";
+import { type Group, groupsOf } from "./budget.ts";
 import { type Launch, microseconds, type Processes } from "./definition.ts";
 import { outcomeOf } from "./outcome.ts";
 import { RealDeployment } from "./real-deployment.ts";
@@ -60,7 +60,7 @@ export class Rig {
     const { definition, rules } = this.#subject;
     const { operations, isExhaustive } = planOf(this.#subject, input);
     this.#runner = new Runner({ ...rules, isExhaustive }, this.#baseline);
-    if (!this.#hasStarted) await this.deployment.start(this.#onProgress);
+    if (!this.#hasStarted) await this.deployment.processes.start(this.#onProgress);
     this.#hasStarted = true;
     const outcomes = new Map<PlannedOperation, Outcome>();
     if (operations[0]?.f === WALK) {
@@ -88,11 +88,12 @@ export class Rig {
 
   async #perform(group: Group, isUnlimited: boolean, outcomes: Map<PlannedOperation, Outcome>): Promise<void> {
     const [lab, runner, { budget = "15s" }] = [this.#lab, this.#runner, this.#subject.definition];
-    const endUs = lab.nowUs + microseconds(budget) * (group.isEssential ? ESSENTIAL_BUDGETS : 1);
+    const spentUs = (): number => lab.nowUs - lab.recoveringUs;
+    const endUs = spentUs() + microseconds(budget) * group.budgets;
     for (const operation of group.operations) {
       const { flow, step } = operation.value as EpisodeValue;
       lab.isOverdue = () => {
-        if (isUnlimited || lab.nowUs < endUs) return false;
+        if (isUnlimited || spentUs() < endUs) return false;
         const steps = this.#subject.rules.flows.find(({ name }) => name === flow)!.steps;
         if (group.isEssential) runner.onUntested(steps[step]!, `its ${group.title} did not finish: raise the budget`);
         else runner.onGap(`${operation.key} (${group.title} beyond the budget of ${budget})`);

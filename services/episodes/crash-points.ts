@@ -1,0 +1,91 @@
+/** Finds where a kill is worth its time, from the committed state at each message of A. */
+import { changeOf } from "../../checkers/states/change.ts";
+import { differenceOf, type Effect } from "../../checkers/states/effect.ts";
+import { comparisonAfter } from "./comparison.ts";
+import { type Context, holdsOf } from "./episode.ts";
+import { hasSucceeded, messagesOf } from "./execution.ts";
+import { isWriting } from "./footprints.ts";
+import { type Snapshots, stateOf } from "./lab.ts";
+import type { Message } from "./tap.ts";
+
+/** `holdAt` is null for the moment of the response. `after` is the data at that point. */
+export type CrashPoint = {
+  readonly holdAt: number | null;
+  readonly isAcknowledged: boolean;
+  readonly isComplete?: true;
+  readonly after?: Snapshots | null;
+};
+
+export const KILLS_MAX = 8;
+
+/** One for each state that is neither the one before A nor the one after it, and for lost work after the response. */
+export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
+  const { bench, solo } = context;
+  const { lab } = bench;
+  const { tap } = lab;
+  const holds = holdsOf(context);
+  const seen: (CrashPoint & { readonly after: Snapshots | null })[] = [];
+  const stepped = await bench.execute(async (session) => {
+    const sent = await bench.sendHeld(session, 0);
+    while (tap.held !== null && seen.length < holds.length) {
+      seen.push({ holdAt: tap.holdAt, isAcknowledged: hasSucceeded(sent), after: await lab.peek() });
+      tap.step();
+      await bench.untilHeld(sent);
+    }
+    return [sent];
+  });
+  const states = seen.map((each) => ({ ...each, change: stepped.change }));
+  for (const holdAt of synchronousPointsOf(context)) {
+    let after: (typeof states)[number]["after"] = null;
+    const { sent, change } = await bench.execute(async (session) => {
+      tap.instead = "kill";
+      const killed = await bench.sendHeld(session, holdAt);
+      after = await lab.peek();
+      return [killed];
+    });
+    states.push({ holdAt, isAcknowledged: hasSucceeded(sent[0]!), after, change });
+  }
+  // A timer may write a file without any message that could be held.
+  if (bench.profile.isLate && !seen.some(({ isAcknowledged }) => isAcknowledged))
+    return [...distinct(), { holdAt: null, isAcknowledged: true }];
+  context.onSchedule("all-or-nothing", "acknowledged-survives");
+  return distinct();
+
+  function distinct(): CrashPoint[] {
+    const lasting = comparisonAfter("a fault", context).isIgnored;
+    const whole = [stepped, solo].map(({ change }) => bench.effectOf(change, lasting));
+    const [midway, acknowledged]: [Effect[], Effect[]] = [[[], ...whole], whole];
+    return states.filter(({ after, change, holdAt, isAcknowledged }, i) => {
+      context.onSchedule(isAcknowledged ? "acknowledged-survives" : "all-or-nothing");
+      if (context.isExhaustive) return true;
+      // An open transaction hides the data. It is that of the previous point, unless A has written outside of it.
+      if (after === null) {
+        const before = messagesOf(solo)[holdAt! - 1];
+        const hasWritten =
+          before !== undefined && (before.isInTransaction ? before.statement.role === "commit" : isWriting(before));
+        return hasWritten || (isAcknowledged && states[i - 1]?.isAcknowledged !== true);
+      }
+      const effect = bench.effectOf(changeOf(change.before, stateOf(after), change.span), lasting);
+      const known = isAcknowledged ? acknowledged : midway;
+      if (known.some((each) => differenceOf(effect, each) === null)) return false;
+      known.push(effect);
+      return true;
+    });
+  }
+}
+
+/** A cannot be held at a synchronous statement. These are the first ones after each commit or other message. */
+function synchronousPointsOf({ bench, solo, onGap, isExhaustive }: Context): number[] {
+  const messages = messagesOf(solo);
+  const mayChange = ({ embedded }: Message): boolean => embedded === undefined || embedded.commits === true;
+  const isPoint = (i: number): boolean =>
+    i > 0 &&
+    messages[i]!.embedded?.isSynchronous === true &&
+    mayChange(messages[i - 1]!) &&
+    messages.slice(i).some(mayChange);
+  if (isExhaustive) return [...messages.keys()].filter((i) => messages[i]!.embedded?.isSynchronous);
+  const points = [...messages.keys()].filter(isPoint);
+  if (points.length > KILLS_MAX)
+    onGap(`${bench.route} commits more than ${KILLS_MAX} times, and was not killed after the later ones`);
+  return points.slice(0, KILLS_MAX);
+}
