@@ -3,7 +3,7 @@
  * its values, and by its occurrence. Statements that programs keep sending by themselves are no messages.
  */
 import { SERVERS, type ServerName } from "../../servers/kinds.ts";
-import { endsTransaction, type Statement } from "../../servers/kit/statement.ts";
+import { mayWrite, type Statement } from "../../servers/kit/statement.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Draft, type Message, Tap } from "../episodes/tap.ts";
 import type { TappedConnection } from "../episodes/tapped-connection.ts";
@@ -23,11 +23,9 @@ export class RealTap extends Tap {
   readonly #unasked: Map<string, number> = new Map();
   #traffic = 0;
   #addresses: readonly string[] = [];
-  #wanted: Message | undefined;
-  #caught: Message | undefined;
   #takesAny = false;
-  /** Those whose open transaction has only polled. */
-  readonly #polling: WeakSet<TappedConnection> = new WeakSet();
+  /** The programs that poll in transactions. A transaction of theirs begins with its first other statement. */
+  readonly #pollers: Set<string> = new Set();
   readonly #shapes: WeakMap<Message, string> = new WeakMap();
 
   onTraffic(): void {
@@ -47,8 +45,8 @@ export class RealTap extends Tap {
     const { from, to, transaction } = connection;
     if (super.ignores(connection, text, statement) || text === "") return true;
     if (SERVERS[to as ServerName].standalone!.untracked?.test(text)) return true;
-    if (endsTransaction(statement)) return this.#polling.delete(connection);
-    if (statement.role !== "data") return false;
+    if (statement.role !== "data")
+      return this.#pollers.has(`${from} ${to}`) && transaction === null && !mayWrite(statement);
     const [shape, nowMs] = [shapeOf({ from, to, text }), performance.now()];
     const apartMs = nowMs - (this.#unasked.get(shape) ?? nowMs);
     if (this.isIdle && this.#unasked.has(shape) && !this.background.has(shape) && apartMs > POLL_MS_MIN) {
@@ -57,28 +55,19 @@ export class RealTap extends Tap {
     }
     // A fast poller keeps the time of an earlier round.
     if (apartMs > POLL_MS_MIN || (apartMs === 0 && !this.hasHadRequest)) this.#unasked.set(shape, nowMs);
-    if (!this.background.has(shape)) {
-      this.#polling.delete(connection);
-      return false;
-    }
-    if (transaction !== null && this.messages.findLast((each) => each.connection === connection) === transaction) {
-      // The hold may have caught its BEGIN in place of A's.
-      if (this.#caught === transaction) this.missed = this.#wanted;
-      this.log.splice(this.log.indexOf(transaction), 1);
-      this.#polling.add(connection);
-    }
-    return true;
+    if (this.background.has(shape) && transaction !== null) this.#pollers.add(`${from} ${to}`);
+    return this.background.has(shape);
   }
 
   override aim(holdAt: number, usual: readonly Message[]): void {
     super.aim(holdAt, usual);
     this.#addresses = usual.map((each, i) => this.#addressOf(each, usual.slice(0, i)));
-    this.#wanted = this.missed = usual[holdAt];
+    this.missed = usual[holdAt];
     this.#takesAny = holdAt === 0;
   }
 
   override step(): void {
-    [this.#takesAny, this.#wanted] = [true, undefined];
+    this.#takesAny = true;
     this.release();
   }
 
@@ -104,7 +93,7 @@ export class RealTap extends Tap {
     const earlier = this.messages.filter(({ who }) => who === "A");
     const number = this.#addresses.indexOf(this.#addressOf(message, earlier));
     if (this.#takesAny ? number < 0 : number !== this.holdAt) return false;
-    [this.holdAt, this.missed, this.#takesAny, this.#caught] = [number, undefined, false, message];
+    [this.holdAt, this.missed, this.#takesAny] = [number, undefined, false];
     return true;
   }
 

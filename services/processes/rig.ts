@@ -11,6 +11,7 @@ import { type EpisodeValue, planEpisodes } from "../episodes/plan.ts";
 import { type Rules, Runner } from "../episodes/runner.ts";
 import { WALK } from "../episodes/scenario.ts";
 import { walker } from "../episodes/walk.ts";
+import { namesOf } from "../flows/flow.ts";
 import { type Group, groupsOf } from "./budget.ts";
 import { type Launch, microseconds, type Processes } from "./definition.ts";
 import { outcomeOf } from "./outcome.ts";
@@ -91,26 +92,24 @@ export class Rig {
     const spentUs = (): number => lab.nowUs - lab.recoveringUs;
     const endUs = spentUs() + microseconds(budget) * group.budgets;
     for (const operation of group.operations) {
-      const { flow, step } = operation.value as EpisodeValue;
+      const { flow, step: index } = operation.value as EpisodeValue;
+      const step = this.#subject.rules.flows.find(({ name }) => name === flow)?.steps[index];
+      const route = step === undefined ? operation.key : namesOf(step).join(", ");
       lab.isOverdue = () => {
         if (isUnlimited || spentUs() < endUs) return false;
-        const steps = this.#subject.rules.flows.find(({ name }) => name === flow)!.steps;
-        if (group.isEssential) runner.onUntested(steps[step]!, `its ${group.title} did not finish: raise the budget`);
-        else runner.onGap(`${operation.key} (${group.title} beyond the budget of ${budget})`);
+        if (group.isEssential) runner.onUntested(step!, `its ${group.title} did not finish: raise the budget`);
+        else runner.onGap(`${route} (${group.title} beyond the budget of ${budget})`);
         return true;
       };
-      this.#onProgress(`${operation.key}: ${group.title}`);
+      this.#onProgress(`${route}: ${group.title}`);
       outcomes.set(operation, await runner.perform(lab, operation));
     }
   }
 
   #reportLimits(): void {
     const [runner, { tap, stack }] = [this.#runner, this.deployment];
-    const [polled, ...others] = tap.background.values();
-    if (polled !== undefined)
-      runner.onGap(
-        `races with what the programs poll for by themselves: ${shownStatement(polled)}${others.length === 0 ? "" : `, and ${others.length} more`}`,
-      );
+    for (const text of tap.background.values())
+      runner.onGap(`races with a poller's ${shownStatement(text.replace(/'[^']*'|\b\d[\w.]*/g, "?"))}`);
     runner.onGap("any route that is in no flow and no OpenAPI document");
     runner.onLeftOut(
       `files${stack.prepared.workspace.isCopy ? ", which are never reset" : ""}, mail and outside calls (real processes)`,

@@ -2,7 +2,7 @@
  * `seedbed try` on a payments service with Postgres, from the command to its finding, and the speed of episodes. The package is built and
  * installed in a temporary project, so this needs the npm registry. Memory and processor time are read from Linux's /proc.
  */
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -32,6 +32,22 @@ for (let i = 0; i < 11; i++) {
 }
 console.log(JSON.stringify(runs));`;
 
+/** A faulty service would measure the waits of its confirmation, so the finding is accepted. */
+const RACES = `import * as fs from "node:fs";
+import { processes } from "seedbed/services";
+const [{ accept, operation }] = JSON.parse(fs.readFileSync(".seedbed/runs/latest/report.json")).scenarios[0].episodes.findings;
+const definition = { name: "races", start: [process.argv[2]], servers: ["postgres"], flows: ["./payments.flows.json"] };
+const session = processes({ ...definition, accept: [accept] }).realTime({});
+const runs = [];
+for (const count of [1, 1, 30]) {
+  const startMs = performance.now();
+  const { result } = await session.execute({ seed: "episodes/1", workload: Array.from({ length: count }, () => ({ ...operation })) });
+  runs.push({ episodes: result.episodes.episodes, ms: performance.now() - startMs });
+}
+await session.close();
+console.log(JSON.stringify(runs));`;
+const START = "tsx src/index.ts";
+
 type Usage = { readonly isWorker: boolean; readonly processorMs: number; readonly peakBytes: number };
 
 export async function benchTry(): Promise<void> {
@@ -41,6 +57,7 @@ export async function benchTry(): Promise<void> {
     const project = installed(folder);
     await measure(project);
     measureEpisodes(project);
+    measureProcesses(project);
     benchPostgresEngines(project);
   } finally {
     fs.rmSync(folder, { recursive: true });
@@ -117,6 +134,37 @@ function measureEpisodes(project: string): void {
     `${cold!.episodes} in a run, with its finding`,
   );
   row("  in a worker's first run", rate(cold!).toFixed(0));
+}
+
+/** The same service and flow as real processes, in wall time. */
+function measureProcesses(project: string): void {
+  const options = {
+    cwd: project,
+    env: { ...plainEnv(), SEEDBED_POSTGRES_BIN: process.env["SEEDBED_POSTGRES_BIN"] ?? "" },
+    encoding: "utf8",
+  } as const;
+  const startMs = performance.now();
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    ["node_modules/seedbed/dist/cli/main.js", "try", "--start", START],
+    options,
+  );
+  if (status !== EXIT.failed) throw new Error(`try --start did not find the double payment:\n${stdout}${stderr}`);
+  const seconds = (performance.now() - startMs) / 1000;
+  headline(
+    "real processes: the whole command, with that finding",
+    `${seconds.toFixed(1)} s`,
+    /\d+ episodes/.exec(stdout)![0],
+  );
+  fs.writeFileSync(path.join(project, "races.mjs"), RACES);
+  const [, once, often] = JSON.parse(execFileSync(process.execPath, ["races.mjs", START], options)).map(
+    ({ episodes, ms }: { readonly episodes: number; readonly ms: number }) => ((1000 * episodes) / ms).toFixed(0),
+  );
+  headline(
+    "real processes: episodes of races a second on one worker",
+    often,
+    `one race 30 times; ${once} for the first time, which waits to learn the noise`,
+  );
 }
 
 /** Of a process and all its descendants. */
