@@ -27,6 +27,8 @@ export type LaunchArguments = {
   readonly isolation?: boolean;
 };
 
+const UNPRIVILEGED_PORT_MIN = 1024;
+
 /** Throws UsageError with `why` for the first of these flags that is given. */
 export function refuseFlags(flags: { readonly [name: string]: unknown }, why: string): void {
   const [name] = Object.entries(flags).find(([, value]) => (Array.isArray(value) ? value.length > 0 : value)) ?? [];
@@ -70,7 +72,9 @@ export function launchOf({
           return isUsual ? kind : `${kind}@${host}${port === undefined ? "" : `:${port}`}`;
         }),
   );
-  const chosen = [...new Set([...server, ...named.filter(placeOf)])];
+  const chosen = [
+    ...new Set([...server, ...named.filter((each) => (placeOf(each)?.port ?? 0) >= UNPRIVILEGED_PORT_MIN)]),
+  ];
   const launch = {
     start,
     ...(prepare.length > 0 && { prepare }),

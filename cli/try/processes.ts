@@ -6,7 +6,7 @@ import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { findFlows } from "../../services/importers/find.ts";
-import { kindsOf, type Processes } from "../../services/processes/definition.ts";
+import { kindsOf, type Processes, placeOf } from "../../services/processes/definition.ts";
 import { prepare } from "../../services/processes/prepare.ts";
 import { requireInstalled } from "../../services/processes/private-server.ts";
 import { probe } from "../../services/processes/probe.ts";
@@ -105,7 +105,9 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   const definition: Processes = {
     name: `${name}-processes`,
     ...commands,
-    servers,
+    servers: launch.servers.filter(
+      (each) => [...servers, ...(args.server ?? [])].includes(each) || prepared.used!.has(placeOf(each)!.kind),
+    ),
     ...(port !== undefined && { port }),
     ...(env && {
       env: Object.fromEntries(Object.entries(env).map(([key, value]) => [key, withoutPasswords(value, placeholders)])),
@@ -125,7 +127,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   say(accountLines(report?.account));
   if (exitCode === EXIT.interrupted) return exitCode;
   const next =
-    exitCode === EXIT.failed
+    exitCode === EXIT.failed || failures.length > 0
       ? "fix or accept the findings, and run"
       : exitCode === EXIT.held
         ? "run this in CI:"

@@ -46,7 +46,8 @@ export const STANDALONE: Standalone = {
       return answer.rows;
     },
     systemDatabases: ["postgres", "template0", "template1"],
-    databases: "SELECT datname FROM pg_database ORDER BY oid",
+    // A login for CREATE DATABASE leaves an empty one, which must not be taken for the application's.
+    databases: "SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY pg_database_size(oid) DESC, oid",
     creation: (name) => [
       `CREATE DATABASE ${quoted(name)}`,
       `COMMENT ON DATABASE ${quoted(name)} IS '${CREATED_AT_LOGIN}'`,

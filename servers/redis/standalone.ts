@@ -33,13 +33,13 @@ export const STANDALONE: Standalone = {
   variables: (port) => ({ REDIS_URL: `redis://127.0.0.1:${port}` }),
   isWhole: (bytes) => {
     let at = 0;
-    while (at < bytes.length) at = respAt(bytes, at, LEAVES, 1)?.end ?? bytes.length + 1;
-    return at === bytes.length || bytes.toString("latin1", 0, 1) !== "*";
+    while (at < bytes.length) at = commandEnd(bytes, at) ?? bytes.length + 1;
+    return at === bytes.length;
   },
   untracked: /^(?:B[LRZ](?:M?POP|MOVE)|XREAD.* BLOCK |[PS]?(?:UN)?SUBSCRIBE|SCRIPT )/i,
   logIn: async (wires) => {
-    const first = await wires.fromClient((bytes) => respAt(bytes, 0, LEAVES, 1)?.end);
-    const words = [respAt(first, 0, LEAVES, 1)!.value].flat().map(String);
+    const first = await wires.fromClient((bytes) => commandEnd(bytes, 0));
+    const words = [respAt(first, 0, LEAVES, 1)?.value].flat().map(String);
     // The default user has no password, and so accepts any.
     const at = /^hello$/i.test(words[0]!) ? 2 : 0;
     const login = commandOf(words.toSpliced(at + 1, 2, "default", "any"), "latin1");
@@ -47,3 +47,9 @@ export const STANDALONE: Standalone = {
     return 0;
   },
 };
+
+/** Undefined while it is incomplete. What is no array, such as an inline command, is left to the server as it is. */
+function commandEnd(bytes: Buffer, at: number): number | undefined {
+  const isArray = at === bytes.length || /^\*\d*(?:\r\n|\r?$)/.test(bytes.toString("latin1", at, at + 16));
+  return isArray ? respAt(bytes, at, LEAVES, 1)?.end : bytes.length;
+}

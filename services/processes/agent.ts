@@ -36,6 +36,7 @@ export type AgentMessage =
 type Program = { readonly child: ChildProcess; readonly log: number; read: number };
 
 const OUTPUT = { everyMs: 50, bytesMax: 16_384, fileBytesMax: 1 << 22 };
+const SHUTDOWN_MS_MAX = 2_000;
 const [mode, logFolder, owner] = process.argv.slice(2) as [string, string, string?];
 const programs = new Map<string, Program>();
 
@@ -190,6 +191,12 @@ process.on("message", async ({ id, verb, args }: { id: number; verb: keyof Verbs
     tell({ type: "reply", id, error: (error as NodeJS.ErrnoException).code ?? String(error) });
   }
 });
-const leave = (): void => void Promise.all([...programs.keys()].map(verbs.kill)).then(() => process.exit());
+const leave = async (): Promise<void> => {
+  // Outside of an IPC namespace, the shared memory of a killed Postgres would remain.
+  const server = mode === "isolated" ? undefined : programs.get("serve")?.child;
+  if (server?.kill("SIGINT")) await Promise.race([once(server, "exit"), sleep(SHUTDOWN_MS_MAX)]);
+  await Promise.all([...programs.keys()].map(verbs.kill));
+  process.exit();
+};
 process.on("disconnect", leave).on("SIGTERM", leave);
-if (!process.connected) leave();
+if (!process.connected) void leave();

@@ -39,10 +39,23 @@ export function withSystem(files: readonly string[]): string[] {
   return outermost([...SYSTEM, toolchainOf(process.execPath), ...files]).filter((each) => !isSystemLink(each));
 }
 
+/** The kernel's list lacks the sockets of containers, and those that were bound by a relative path or moved. */
+export function socketsIn(files: readonly string[]): string[] {
+  const folders = files.filter((each) => !SYSTEM.includes(each));
+  if (folders.length === 0) return [];
+  const { stdout, error } = spawnSync("find", ["-H", ...folders, "-type", "s", "-print0"], {
+    encoding: "utf8",
+    cwd: "/",
+  });
+  if (error) throw new UsageError(`The sandbox's folders cannot be searched for sockets: ${error.message}.`);
+  return stdout.split("\0");
+}
+
 /** Unlike an overlay, a read-only mount does not block a socket, so those in it are covered. */
-export function readOnly(file: string): Mount[] {
+export function readOnly(file: string, knownSockets: readonly string[] = []): Mount[] {
   const real = fs.realpathSync(file);
-  const sockets = [...new Set(fs.readFileSync("/proc/net/unix", "utf8").match(/(?<= )\/.*/g))]
+  const listed = fs.readFileSync("/proc/net/unix", "utf8").match(/(?<= )\/.*/g) ?? [];
+  const sockets = [...new Set([...listed, ...knownSockets])]
     .flatMap((each) => (fs.existsSync(each) ? [fs.realpathSync(each)] : []))
     .filter((each) => isWithin(each, real))
     .map((each) => path.join(file, path.relative(real, each)));

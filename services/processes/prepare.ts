@@ -35,7 +35,7 @@ export async function prepare(
       );
     const images = new Map<string, string | undefined>();
     for (const [kind, server] of stack.servers) images.set(kind, await server.save());
-    return { workspace, isIsolated, images };
+    return { workspace, isIsolated, images, used: stack.proxy.used };
   };
   try {
     signal?.throwIfAborted();

@@ -88,7 +88,7 @@ export class PrivateServer {
     const [{ host, isIsolated, image }, folder] = [this.#options, this.#folder];
     const visible = withSystem([toolchainOf(requireInstalled(this.#kind).folder)]);
     const uid = !isIsolated && process.getuid?.() === 0 ? NOBODY : undefined;
-    const mounts = isIsolated ? [...visible.flatMap(readOnly), bound("--bind", folder, folder)] : null;
+    const mounts = isIsolated ? [...visible.flatMap((each) => readOnly(each)), bound("--bind", folder, folder)] : null;
     this.#sandbox = Sandbox.open({ mounts, uid });
     const sandbox = await this.#sandbox;
     if (image !== undefined) await copy(image, folder);

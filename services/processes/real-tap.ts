@@ -21,6 +21,8 @@ export class RealTap extends Tap {
   isIdle = false;
   /** The shapes from before the first request, and when each was last sent. */
   readonly #unasked: Map<string, number> = new Map();
+  /** The writes that A has sent before a hold, although it usually does not. No hold is aimed at them. */
+  readonly strays: Message[] = [];
   #traffic = 0;
   #addresses: readonly string[] = [];
   #takesAny = false;
@@ -92,6 +94,7 @@ export class RealTap extends Tap {
     if (this.holdAt === null || this.held !== null || (this.missed === undefined && !this.#takesAny)) return false;
     const earlier = this.messages.filter(({ who }) => who === "A");
     const number = this.#addresses.indexOf(this.#addressOf(message, earlier));
+    if (number < 0 && this.missed !== undefined && message.statement.writes.length > 0) this.strays.push(message);
     if (this.#takesAny ? number < 0 : number !== this.holdAt) return false;
     [this.holdAt, this.missed, this.#takesAny] = [number, undefined, false];
     return true;

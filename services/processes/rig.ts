@@ -103,6 +103,8 @@ export class Rig {
       };
       this.#onProgress(`${route}: ${group.title}`);
       outcomes.set(operation, await runner.perform(lab, operation));
+      for (const { statement } of this.deployment.tap.strays.splice(0))
+        runner.onGap(`${route}: a write to ${statement.writes[0]} that it sends only sometimes`);
     }
   }
 
@@ -110,6 +112,7 @@ export class Rig {
     const [runner, { tap, stack }] = [this.#runner, this.deployment];
     for (const text of tap.background.values())
       runner.onGap(`races with a poller's ${shownStatement(text.replace(/'[^']*'|\b\d[\w.]*/g, "?"))}`);
+    for (const gap of stack.gaps) runner.onGap(gap);
     runner.onGap("any route that is in no flow and no OpenAPI document");
     runner.onLeftOut(
       `files${stack.prepared.workspace.isCopy ? ", which are never reset" : ""}, mail and outside calls (real processes)`,

@@ -22,6 +22,8 @@ export type Prepared = {
   readonly isIsolated: boolean;
   /** The data of each server. Absent while it is being prepared. */
   readonly images?: ReadonlyMap<string, string | undefined>;
+  /** The servers that those commands have connected to. */
+  readonly used?: ReadonlySet<string>;
 };
 
 const LINES_MAX = 200;
@@ -37,6 +39,7 @@ export class Stack {
   readonly failed: Promise<never>;
   /** The last lines that the programs have printed. */
   readonly lines: string[] = [];
+  readonly gaps: Set<string> = new Set();
   sandbox!: Sandbox;
   readonly #life: Life;
   readonly #timers: RealTimers;
@@ -124,6 +127,8 @@ export class Stack {
     }
     if (event.type !== "connection" || socket === undefined) return;
     const [kind, name] = event.label.split(" ") as [string, string];
+    if (socket.localPort === undefined && this.launch.start.length > 1)
+      this.gaps.add(`crashes of other programs than ${name} that use the Unix socket of ${kind}: connect by TCP`);
     this.proxy.join(socket, event.name ?? name, this.servers.get(kind)!).catch((error) => {
       socket.destroy();
       this.fail(error);

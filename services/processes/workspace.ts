@@ -6,9 +6,9 @@ import { UsageError } from "../../runtime/errors.ts";
 import { ancestorsOf } from "../../runtime/guests/project/project.ts";
 import type { Variables } from "../../servers/kind.ts";
 import type { Launch } from "./definition.ts";
-import { bound, canOverlay, type Mount, readOnly, requireIsolation, withSystem } from "./isolation.ts";
+import { bound, canOverlay, type Mount, readOnly, requireIsolation, socketsIn, withSystem } from "./isolation.ts";
 import { copy, scratchFolder } from "./scratch.ts";
-import { isTooWide, isWithin, visibleTo } from "./visible.ts";
+import { isTooWide, isWithin, outermost, visibleTo } from "./visible.ts";
 
 export type Workspace = {
   readonly cwd: string;
@@ -29,7 +29,8 @@ export async function workspaceOf(launch: Launch, isIsolated: boolean): Promise<
   }
   if (!isIsolated) return unisolated(root);
   requireIsolation();
-  const visible = withSystem(visibleTo(launch));
+  const wanted = visibleTo(launch);
+  const visible = withSystem(wanted);
   const overlaid = visible.filter(canOverlay);
   const fixed = visible.filter((each) => !overlaid.includes(each));
   // A repository may have other mounts in it, where the project itself has none.
@@ -44,8 +45,10 @@ export async function workspaceOf(launch: Launch, isIsolated: boolean): Promise<
   const copies = isCopy ? empty.map((at) => bound("--bind", scratchFolder(), at)) : [];
   for (const at of isCopy ? [root, ...files].filter((each) => fs.statSync(each).isDirectory()) : [])
     copies.push(bound("--bind", await copied(at, scratchFolder()), at));
+  // A repository may lie in a system folder, which is too large to search.
+  const sockets = socketsIn(outermost(wanted).filter((each) => fixed.some((folder) => isWithin(each, folder))));
   const mountsFor = (isPreparing: boolean): Mount[] => [
-    ...fixed.flatMap(readOnly),
+    ...fixed.flatMap((each) => readOnly(each, sockets)),
     ...layers.map(({ at, lower, upper }) => {
       const top = isPreparing ? ["--overlay", upper, scratchFolder()] : ["--overlay-src", upper, "--tmp-overlay"];
       return { at, args: ["--overlay-src", lower, ...top, at] };
