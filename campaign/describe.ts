@@ -9,6 +9,7 @@ import { resolveSettings, type SettingsSpec, settingsSpec } from "../run/setting
 import { partsOf, specificationFolder } from "../run/specification-files.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { chaosEndsUs } from "./given-plan.ts";
+import { demandSimulated } from "../run/real-time.ts";
 
 /** The hosts of the largest run. Every run has the first `countMin` of them. */
 export type Hosts = { readonly names: readonly string[]; readonly countMin: number };
@@ -37,6 +38,7 @@ const SEEDS = ["1", "2", "3", "4", "5", "6", "7", "8"];
 
 /** Throws UsageError if the scenario cannot set up a run. */
 export async function describeScenario(scenario: Scenario): Promise<ScenarioDescription> {
+  demandSimulated(scenario, { "A list of hosts and faults": true });
   const { monitors, recovery } = await watchedBy(scenario);
   const [nodes, clients] = [boundsOf(scenario, "nodes"), boundsOf(scenario, "clients")];
   const largest = contextOf(resolveSettings(scenario, "1", { nodes: nodes.at(-1), clients: clients.at(-1) }), scenario);

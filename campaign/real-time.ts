@@ -79,7 +79,7 @@ class RealTimeCrew implements Elsewhere {
   }
 
   stop(reason: StopReason): void {
-    this.#stopReason = reason;
+    if (this.#stopReason !== "interrupted") this.#stopReason = reason;
     if (reason === "interrupted") this.#interrupt();
   }
 }

@@ -24,6 +24,7 @@ export async function replayProcesses(
     "--until": args.until,
     "--validate": args.validate,
     "--plan": args.plan,
+    "--strategy": args.strategy,
     "--set": args.set[0],
   });
   const times = integerOf("--times", args.times ?? TIMES.usual, 1, TIMES.max);

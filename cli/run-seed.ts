@@ -6,6 +6,7 @@ import { exitOfVerdict } from "../runtime/errors.ts";
 import { validationMode } from "./arguments.ts";
 import { commandFor, type InputArguments, inputOf, oneScenario, timed } from "./input.ts";
 import { makeTerminal } from "./terminal.ts";
+import { demandSimulated } from "../run/real-time.ts";
 
 export type SeedArguments = InputArguments & {
   readonly scenario: string;
@@ -15,6 +16,7 @@ export type SeedArguments = InputArguments & {
 export async function runSeed(args: SeedArguments): Promise<number> {
   const terminal = makeTerminal(args);
   const entry = await oneScenario(args.scenario);
+  demandSimulated(entry.scenario, { "Unlike campaign and replay, run": true });
   const seed = args.seed ?? "1";
   const input = inputOf(args, seed);
   const options = {

@@ -1,5 +1,18 @@
-/** How the user calls the tool: inside the repository through npm, elsewhere by name. */
+/** How the user calls the tool: inside the repository through npm, in a project that has it through npx. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { shellPath } from "../runtime/shell.ts";
+
 export function toolCommand(): string {
-  const isInRepository = import.meta.url.endsWith(".ts") && (process.argv[1] ?? "").endsWith("main.ts");
-  return isInRepository ? "npm run -s seedbed --" : "npx seedbed";
+  const [, program = ""] = process.argv;
+  if (import.meta.url.endsWith(".ts") && program.endsWith("main.ts")) return "npm run -s seedbed --";
+  if (path.basename(program) !== "seedbed" || process.env["npm_command"] === "exec" || isInstalledIn(process.cwd()))
+    return "npx seedbed";
+  // It is installed elsewhere, and npx would ask the registry for a package of this name.
+  return process.env["PATH"]?.split(path.delimiter).includes(path.dirname(program)) ? "seedbed" : shellPath(program);
+}
+
+function isInstalledIn(folder: string): boolean {
+  const parent = path.dirname(folder);
+  return fs.existsSync(path.join(folder, "node_modules", "seedbed")) || (parent !== folder && isInstalledIn(parent));
 }

@@ -51,10 +51,10 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
     throw asUsageError(error, reproPlaces(target));
   });
   const { verdict } = outcome.result;
+  const { findings = [] } = outcome.result.episodes ?? {};
+  if (verdict === "failed" && findings.length > 0) return explanationOfFindings(findings);
   if (failingIn(outcome) === null)
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
-  const { findings = [] } = outcome.result.episodes ?? {};
-  if (findings.length > 0) return explanationOfFindings(findings);
   const run = {
     outcome,
     scenario,

@@ -53,6 +53,8 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
     `  ops: ${ok} ok, ${fail} fail (no effect), ${info} info (outcome unknown) in ${isLive ? `${seconds} s` : `${seconds} virtual s; trace digest ${result.digest}`}`,
     `  ${isLive ? "run the plan again" : "replay"}: ${style.bold(failure.replay)}`,
   ];
+  // Episodes against real processes have no fault plan, virtual time or digest.
+  if (result.episodes !== undefined && result.digest === null) tail.splice(0, 2);
   const room = LINES_MAX - head.length - tail.length;
   const shown = atMost(reasons, room, (more) => `… ${more} more lines in verdict.json`);
   return [...head, ...shown.map((line) => cut(`    ${line}`)), ...tail.map((line) => line)];

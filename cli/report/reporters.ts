@@ -88,7 +88,7 @@ export function progressReporter(terminal: Terminal): Reporter {
         if (terminal.isVerbose) {
           clear();
           terminal.err(
-            `${event.line.verdict.padEnd(8)} ${event.line.scenario} ${event.line.seed} ${event.line.digest} ${event.line.wallMs.toFixed(0)} ms\n`,
+            `${event.line.verdict.padEnd(8)} ${event.line.scenario} ${event.line.seed} ${event.line.digest ?? "-"} ${event.line.wallMs.toFixed(0)} ms\n`,
           );
         }
         // Real processes have no events, and show their phases instead.

@@ -37,7 +37,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
     if (account !== undefined && scenarios.length > 1) lines.push(`coverage of ${name}:`);
     lines.push(...accountLines(account));
   }
-  lines.push("", ...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND));
+  lines.push("", ...(isRealTime(report) ? [] : [...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND)]));
   if (isDetailed) {
     lines.push(...faultLines(scenarios), ...scenarios.flatMap(planLines), ...scenarios.flatMap(restartLines));
     if (wish.isVerbose) lines.push(...scenarios.flatMap(floorLines));
@@ -84,7 +84,12 @@ function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
   return [
     `${report.interrupted === true ? "interrupted: " : ""}${word}: ${countsLine(report)}`,
     `${compact(totals.eventsPerSecond)} events/s, ${grouped(totals.virtualSecondsPerSecond)} virtual seconds per second, ${counted(report.workers, "worker")}`,
-  ];
+  ].slice(0, isRealTime(report) ? 1 : 2);
+}
+
+/** Only real processes have episodes without events. */
+function isRealTime({ totals, scenarios }: CampaignReport): boolean {
+  return totals.events === 0 && scenarios.some(({ episodes }) => episodes !== undefined);
 }
 
 /** What to do now: look at what went wrong, or look further. */
@@ -97,7 +102,7 @@ function nextLine(report: CampaignReport, { command, replayCommand }: SummaryWis
     const [first] = unknowns;
     if (first !== undefined) return [`next: ${replayCommand(first.repro, name, first.seed)}`];
   }
-  if (report.verdict !== "held" || report.scenarios.length <= 1) return [];
+  if (report.verdict !== "held" || report.scenarios.length <= 1 || isRealTime(report)) return [];
   return [`next: --seeds N for more runs, --verbose for details, or ${command("list")}`];
 }
 

@@ -16,7 +16,7 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
           <span class={`verdict ${verdict}`}>{verdict}</span> {counted(runs, "run")}{" "}
           <small hidden={scenarios.length === 0}>
             {base === null ? "" : `base seed ${base}, `}
-            {(wallMs / 1000).toFixed(0)} s, {grouped(eventsPerSecond)} events/s
+            {(wallMs / 1000).toFixed(0)} s{eventsPerSecond > 0 && `, ${grouped(eventsPerSecond)} events/s`}
           </small>
         </h1>
         {page.vacuous?.map((reason) => (
