@@ -9,6 +9,7 @@ import { endsTransaction } from "../../servers/kit/statement.ts";
 import { isSetup } from "../flows/flow.ts";
 import type { Bench } from "./bench.ts";
 import { type Compared, type Execution, hasSucceeded, type Mismatch } from "./execution.ts";
+import { aroundTurns } from "./excerpt.ts";
 import { isWriting, uses } from "./footprints.ts";
 import type { Sent } from "./lab.ts";
 import type { Message } from "./tap.ts";
@@ -24,12 +25,11 @@ const VALUE_MAX = 36;
 const TOKEN = /\$(?:2[aby]|argon2\w+)\$[\w$./+=,]+|eyJ[\w.-]{20,}|[A-Za-z\d][A-Za-z\d-]{27,}/g;
 const PAGE_MAX = 5_000;
 const SHORT_STEPS = 6;
-const STEPS_MAX = 24;
 const ROWS_MAX = 6;
 
 export function evidenceOf(execution: Execution, mismatch?: Mismatch): Pick<Finding, "requests" | "steps" | "rows"> {
   const { sent } = execution;
-  const steps = relevantLog(execution, mismatch).map((each): FindingStep => {
+  const steps = aroundTurns(relevantLog(execution, mismatch)).map((each): FindingStep => {
     if (typeof each === "string") return { text: cut(each, 2 * TEXT_MAX) };
     const { who, text, reply, site } = each;
     const replyMax = reply?.startsWith("ERROR") ? TEXT_MAX : REPLY_MAX;
@@ -40,10 +40,6 @@ export function evidenceOf(execution: Execution, mismatch?: Mismatch): Pick<Find
       ...(site === undefined ? {} : { site }),
     };
   });
-  if (steps.length > STEPS_MAX) {
-    const count = steps.length - STEPS_MAX;
-    steps.splice(STEPS_MAX / 2, count, { text: `${count} more messages` });
-  }
   return { requests: sent.map(requestOf), steps, rows: mismatch === undefined ? [] : rowsOf(mismatch) };
 }
 
@@ -160,7 +156,7 @@ export function responseText({ response }: Sent): string {
   if (response === undefined || response.status === null) return response?.error ?? "no response";
   const isPage = /^\s*<(?:!doctype|html)/i.test(response.text);
   const text = isPage
-    ? response.text.slice(0, PAGE_MAX).replace(/<head>.*?<\/head>|<[^<>]*>|&nbsp;/gis, " ")
+    ? response.text.slice(0, PAGE_MAX).replace(/<(head|script|style)\b.*?(?:<\/\1>|$)|<[^<>]*>|&nbsp;/gis, " ")
     : response.text;
   return cut(`${response.status} ${text}`, REPLY_MAX);
 }
