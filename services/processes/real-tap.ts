@@ -21,8 +21,8 @@ export class RealTap extends Tap {
   isIdle = false;
   /** The shapes from before the first request, and when each was last sent. */
   readonly #unasked: Map<string, number> = new Map();
-  /** The writes that A has sent before a hold, although it usually does not. No hold is aimed at them. */
-  readonly strays: Message[] = [];
+  /** The writes that A has sent before a hold, although it usually does not. True if it then missed a hold at a write. */
+  readonly strays: Map<Message, boolean> = new Map();
   #traffic = 0;
   #addresses: readonly string[] = [];
   #takesAny = false;
@@ -39,6 +39,8 @@ export class RealTap extends Tap {
   }
 
   override begin(): void {
+    if (this.missed?.statement.writes.length)
+      for (const each of this.messages) if (this.strays.has(each)) this.strays.set(each, true);
     super.begin();
     this.missed = undefined;
   }
@@ -94,7 +96,7 @@ export class RealTap extends Tap {
     if (this.holdAt === null || this.held !== null || (this.missed === undefined && !this.#takesAny)) return false;
     const earlier = this.messages.filter(({ who }) => who === "A");
     const number = this.#addresses.indexOf(this.#addressOf(message, earlier));
-    if (number < 0 && this.missed !== undefined && message.statement.writes.length > 0) this.strays.push(message);
+    if (number < 0 && this.missed !== undefined && message.statement.writes.length > 0) this.strays.set(message, false);
     if (this.#takesAny ? number < 0 : number !== this.holdAt) return false;
     [this.holdAt, this.missed, this.#takesAny] = [number, undefined, false];
     return true;

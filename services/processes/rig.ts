@@ -97,14 +97,20 @@ export class Rig {
       const route = step === undefined ? operation.key : namesOf(step).join(", ");
       lab.isOverdue = () => {
         if (isUnlimited || spentUs() < endUs) return false;
-        if (group.isEssential) runner.onUntested(step!, `its ${group.title} did not finish: raise the budget`);
+        // A route with a finding has its verdict, and the confirmation may have used up the time.
+        if (group.isEssential && runner.report.findings.length === 0)
+          runner.onUntested(step!, `its ${group.title} did not finish: raise the budget`);
         else runner.onGap(`${route} (${group.title} beyond the budget of ${budget})`);
         return true;
       };
       this.#onProgress(`${route}: ${group.title}`);
       outcomes.set(operation, await runner.perform(lab, operation));
-      for (const { statement } of this.deployment.tap.strays.splice(0))
-        runner.onGap(`${route}: a write to ${statement.writes[0]} that it sends only sometimes`);
+      for (const [{ statement }, isInstead] of this.deployment.tap.strays) {
+        const what = `a write to ${statement.writes[0]} that it sends only sometimes`;
+        if (isInstead) runner.onUntested(step!, `a hold was not reached, after ${what}`);
+        else runner.onGap(`${route}: ${what}`);
+      }
+      this.deployment.tap.strays.clear();
     }
   }
 
