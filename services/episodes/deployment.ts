@@ -35,7 +35,7 @@ export type Deployment = {
 export type Pace = {
   /** The wait after a fault before a finding is confirmed. All other waits after faults are short. */
   readonly patienceUs: number;
-  /** The holds that have shown something. A confirmation begins with them. */
+  /** The holds that have shown something, and what they have shown. A confirmation goes by them. */
   readonly suspects: Set<string>;
   /** Waits until the programs have finished their work, or the condition is true. */
   untilQuiet(isDone: () => boolean): Promise<void>;

@@ -72,17 +72,23 @@ async function raceAll(
   let timeouts = 0;
   const suspects = bench.lab.pace?.suspects;
   const keyOf = (at: number | null): string => `${bench.route} ${pair.alone.key} ${at}`;
-  const check = async (hold: Hold): Promise<Race> => {
+  const check = async (hold: Hold, isRepeated = false): Promise<Race> => {
     const outcome = await interleave(context, pair, hold);
     if (outcome.execution.sent.length === 2) {
       if (outcome.isTimeout) timeouts++;
       else counts.raced++;
       const { history = [] } = outcome.execution.point;
+      let isDoubtful = false;
       const onFinding: Context["onFinding"] = (finding) => {
-        if (!bench.isConfirming) suspects?.add(keyOf(hold.at));
-        context.onFinding(context.searched ? withHistory(finding, bench, history) : finding);
+        const name = `${bench.route} ${finding.accept ?? finding.cause}`;
+        // Real programs draw real random numbers, so the same difference has to show twice.
+        isDoubtful = bench.isConfirming && suspects?.has(name) === false;
+        suspects?.add(name).add(keyOf(hold.at));
+        if (!isDoubtful) context.onFinding(context.searched ? withHistory(finding, bench, history) : finding);
       };
       await judge({ ...context, onFinding }, pair, outcome.execution);
+      if (isDoubtful) bench.forgetReferences();
+      if (isDoubtful && !isRepeated) return check(hold, true);
     }
     // Otherwise A has done its work with fewer messages, or a timer had sent this one.
     else if (!bench.isAsUsual(outcome.execution)) counts.unreached++;
