@@ -53,7 +53,12 @@ const launch = {
   start: texts.min(1).max(PROGRAMS_MAX),
   prepare: texts.optional(),
   servers: z.array(z.string().refine((each) => placeOf(each) !== null, SERVER_FORM)).min(1),
-  env: z.record(z.string(), z.string()).optional(),
+  env: z
+    .record(
+      text,
+      z.string().refine((each) => !each.includes("\0"), "expected no NUL character"),
+    )
+    .optional(),
   port: z.int().min(1).max(PORT_MAX).optional(),
   root: text.optional(),
   files: texts.optional(),

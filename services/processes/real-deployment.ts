@@ -72,6 +72,7 @@ export class RealDeployment implements Deployment {
       return { response: Promise.resolve({ status: null, error, isSent: false }), abort: () => {} };
     }
     this.tap.listening.add(name);
+    this.tap.sender = step;
     const whole = sign === undefined ? request : signed(request, sign, secret!, Date.now());
     return this.pace.timed(routeOfStep(step), sendHttp(host, { host: name, port }, whole, REQUEST_US_MAX));
   }

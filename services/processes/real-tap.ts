@@ -7,6 +7,7 @@ import { mayWrite, type Statement } from "../../servers/kit/statement.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Draft, type Message, Tap } from "../episodes/tap.ts";
 import type { TappedConnection } from "../episodes/tapped-connection.ts";
+import type { Step } from "../flows/flow.ts";
 
 /** A statement from before the first request belongs to a poller if it recurs this much later, while no request runs. */
 const POLL_MS_MIN = 100;
@@ -23,6 +24,11 @@ export class RealTap extends Tap {
   readonly #unasked: Map<string, number> = new Map();
   /** The writes that A has sent before a hold, although it usually does not. True if it then missed a hold at a write. */
   readonly strays: Map<Message, boolean> = new Map();
+  /** That of the latest request. */
+  sender: Step | undefined;
+  /** By their shapes: the writes that have followed each step, and the statements that holds can address. */
+  readonly #writes: WeakMap<Step, Map<string, Message>> = new WeakMap();
+  readonly #addressable: Set<string> = new Set();
   #traffic = 0;
   #addresses: readonly string[] = [];
   #takesAny = false;
@@ -65,6 +71,7 @@ export class RealTap extends Tap {
 
   override aim(holdAt: number, usual: readonly Message[]): void {
     super.aim(holdAt, usual);
+    for (const each of usual) this.#addressable.add(this.shapeOf(each));
     this.#addresses = usual.map((each, i) => this.#addressOf(each, usual.slice(0, i)));
     this.missed = usual[holdAt];
     this.#takesAny = holdAt === 0;
@@ -85,7 +92,17 @@ export class RealTap extends Tap {
   override send(host: Host, draft: Draft, pass: (() => void) | null): Message {
     const { transaction, isHeld } = draft.connection!;
     const isOwned = transaction !== null && !isHeld && this.running.length > 1 && this.log.includes(transaction);
-    return super.send(host, isOwned ? { ...draft, who: transaction.who } : draft, pass);
+    const [message, { sender }] = [super.send(host, isOwned ? { ...draft, who: transaction.who } : draft, pass), this];
+    if (sender !== undefined && message.statement.writes.length > 0)
+      this.#writes.set(sender, (this.#writes.get(sender) ?? new Map()).set(this.shapeOf(message), message));
+    return message;
+  }
+
+  /** The writes that a step sends only sometimes. Empty if it had no holds at all. */
+  unusualWritesOf(step: Step): Message[] {
+    const all = [...(this.#writes.get(step)?.values() ?? [])];
+    const unusual = all.filter((each) => !this.#addressable.has(this.shapeOf(each)));
+    return unusual.length < all.length ? unusual : [];
   }
 
   shapeOf(message: Message): string {

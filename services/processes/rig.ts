@@ -108,16 +108,17 @@ export class Rig {
       for (const [{ statement }, isInstead] of this.deployment.tap.strays) {
         const what = `a write to ${statement.writes[0]} that it sends only sometimes`;
         if (isInstead) runner.onUntested(step!, `a hold was not reached, after ${what}`);
-        else runner.onGap(`${route}: ${what}`);
       }
       this.deployment.tap.strays.clear();
+      const [unusual] = step === undefined ? [] : this.deployment.tap.unusualWritesOf(step);
+      if (unusual)
+        runner.onGap(`${route}: races of writes that it sends only sometimes, such as ${withoutValues(unusual.text)}`);
     }
   }
 
   #reportLimits(): void {
     const [runner, { tap, stack }] = [this.#runner, this.deployment];
-    for (const text of tap.background.values())
-      runner.onGap(`races with a poller's ${shownStatement(text.replace(/'[^']*'|\b\d[\w.]*/g, "?"))}`);
+    for (const text of tap.background.values()) runner.onGap(`races with a poller's ${withoutValues(text)}`);
     for (const gap of stack.gaps) runner.onGap(gap);
     runner.onGap("any route that is in no flow and no OpenAPI document");
     runner.onLeftOut(
@@ -139,4 +140,8 @@ export function planOf(
   throw new UsageError(
     `${definition.name} runs real processes. Its only seeds are episodes/1 to episodes/${runs.length}.`,
   );
+}
+
+function withoutValues(text: string): string {
+  return shownStatement(text.replace(/'[^']*'|\b\d[\w.]*/g, "?"));
 }
