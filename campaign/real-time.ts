@@ -17,7 +17,7 @@ export function realTimeChoice(choice: RunChoice, selected: readonly Cataloged[]
       `${real.name} runs in real time, and ${simulated.name} is simulated. Give each a campaign of its own.`,
     );
   demandSimulated(real, {
-    "A count of seeds": choice.seeds?.kind === "counted",
+    "A count of seeds, as in --seeds N or mutate,": choice.seeds?.kind === "counted",
     "--plan": choice.plan,
     "--nemesis": choice.kinds,
     "--strategy": choice.strategy,

@@ -54,12 +54,14 @@ export class RedisStore implements Store<Keys> {
       )[1] as string[];
       if (names.length > KEYS_MAX) throw new StoreError(`Redis has more than ${KEYS_MAX} keys.`);
       const types = (await this.#ask(names.map((name) => ["TYPE", name]))) as string[];
-      const readOf = (name: string, i: number): string[] => (TYPES[types[i]!]?.[0] ?? ["GET"]).toSpliced(1, 0, name);
+      const readOf = (name: string, i: number): string[] =>
+        (TYPES[types[i]!]?.[0] ?? [types[i] === "none" ? "EXISTS" : "GET"]).toSpliced(1, 0, name);
       const replies = await this.#ask(names.flatMap((name, i) => [readOf(name, i), ["PTTL", name]]));
       for (const [i, name] of names.entries()) {
         const [value, ttlMs] = [replies[2 * i]!, replies[2 * i + 1] as number];
-        // -2: it has expired meanwhile.
-        if (ttlMs !== -2) keys.set(`${db} ${name}`, { db: db!, name, type: types[i]!, ttlMs, value });
+        // It may have gone meanwhile, and a poller may have created it again.
+        if (ttlMs !== -2 && types[i] !== "none")
+          keys.set(`${db} ${name}`, { db: db!, name, type: types[i]!, ttlMs, value });
       }
     }
     this.#last = keys;
