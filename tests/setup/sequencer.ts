@@ -5,6 +5,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 /** The long tests that take over a minute. Those that mostly wait are spread among those that compute. */
 const SLOWEST: readonly string[] = [
   "tests/acceptance/vitest",
+  "tests/acceptance/processes",
   "scenarios/guests/packages",
   "tests/cli/queue",
   "tests/acceptance/layouts",
