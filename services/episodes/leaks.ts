@@ -140,6 +140,8 @@ async function failAt(
       return false;
     }
     if (connection === null || failed.has(connection) || !lab.tap.connections.has(connection)) break;
+    // A boot fills the pool again.
+    if (lab.pace && (bench.alwaysBoots || context.isDone())) break;
     failed.add(connection);
     first ??= execution;
   }

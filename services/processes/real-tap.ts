@@ -59,7 +59,8 @@ export class RealTap extends Tap {
       return this.#pollers.has(`${from} ${to}`) && transaction === null && !mayWrite(statement);
     const [shape, nowMs] = [shapeOf({ from, to, text }), performance.now()];
     const apartMs = nowMs - (this.#unasked.get(shape) ?? nowMs);
-    if (this.isIdle && this.#unasked.has(shape) && !this.background.has(shape) && apartMs > POLL_MS_MIN) {
+    // Once a program has had a request, this may be its late work.
+    if (this.isIdle && !this.listening.has(from) && !this.background.has(shape) && apartMs > POLL_MS_MIN) {
       this.background.set(shape, text);
       this.periodMs = Math.max(this.periodMs, apartMs);
     }
