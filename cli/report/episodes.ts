@@ -4,6 +4,7 @@ import type { CampaignFinding } from "../../campaign/episodes.ts";
 import { type EpisodeReport, type Finding, findingLines } from "../../run/episodes.ts";
 import { remarkLines } from "./account.ts";
 import { counted } from "./style.ts";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
 
 export type EpisodeWish = {
   readonly style: ChalkInstance;
@@ -39,4 +40,9 @@ export function episodeRemarks(report: EpisodeReport): string[] {
 
 function gapsOf({ gaps, untested = [], ineffective = [] }: EpisodeReport): string[] {
   return [...gaps, ...[...untested, ...ineffective].map(({ route, reason }) => `${route}: ${reason}`)];
+}
+
+/** Only real processes have episodes without events. */
+export function isRealTime({ totals, scenarios }: CampaignReport): boolean {
+  return totals.events === 0 && scenarios.some(({ episodes }) => episodes !== undefined);
 }

@@ -10,7 +10,7 @@ import type { CampaignFinding } from "../../campaign/episodes.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { accountLines } from "./account.ts";
-import { episodeLines } from "./episodes.ts";
+import { episodeLines, isRealTime } from "./episodes.ts";
 import { aimedLines, noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table } from "./style.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
@@ -85,11 +85,6 @@ function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
     `${report.interrupted === true ? "interrupted: " : ""}${word}: ${countsLine(report)}`,
     `${compact(totals.eventsPerSecond)} events/s, ${grouped(totals.virtualSecondsPerSecond)} virtual seconds per second, ${counted(report.workers, "worker")}`,
   ].slice(0, isRealTime(report) ? 1 : 2);
-}
-
-/** Only real processes have episodes without events. */
-function isRealTime({ totals, scenarios }: CampaignReport): boolean {
-  return totals.events === 0 && scenarios.some(({ episodes }) => episodes !== undefined);
 }
 
 /** What to do now: look at what went wrong, or look further. */
