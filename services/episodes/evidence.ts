@@ -154,6 +154,8 @@ function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | unde
 
 export function responseText({ response }: Sent): string {
   if (response === undefined || response.status === null) return response?.error ?? "no response";
+  if (response.refusal !== undefined && response.status < 400)
+    return cut(`${response.status}: ${response.refusal}`, TEXT_MAX);
   const isPage = /^\s*<(?:!doctype|html)/i.test(response.text);
   const text = isPage
     ? response.text.slice(0, PAGE_MAX).replace(/<(head|script|style)\b.*?(?:<\/\1>|$)|<[^<>]*>|&nbsp;/gis, " ")

@@ -148,8 +148,6 @@ function lookUp(
     // A name may contain dots, as the cookie connect.sid does.
     const key = Object.hasOwn(fields, keys[0]!) ? keys.shift()! : keys.splice(0).join(".");
     if (!Object.hasOwn(fields, key)) {
-      // A form may have a hidden field only sometimes, as after a Referer. The application decides whether it needs it.
-      if (place === `${name}.html.submitted` && Object.keys(fields).length > 0) return { value: "" };
       const names = Array.isArray(value) ? "" : Object.keys(fields).join(", ");
       const why = `${place} ${names === "" ? `is ${JSON.stringify(value)}` : `has ${names}`}`;
       return { why: why.length > SHOWN_MAX ? `${why.slice(0, SHOWN_MAX)}…` : why };

@@ -122,8 +122,9 @@ function plainStepOf(exchange: Exchange, host: string): Step | string {
   if (accept) headers["accept"] = accept.replace(/^text\/html,application\/xhtml.*\*\/\*.*/, "text/html,*/*;q=0.8");
   if (!/^(?:en|\*)/.test(language)) headers["accept-language"] = language;
   if (method !== "GET" && site) headers["sec-fetch-site"] = site;
-  if ((method !== "GET" || status >= 300) && referer !== "" && splitUrl(referer).origin === host)
-    headers["referer"] = referer;
+  // A page may put it into a form, as the place to return to.
+  const usesReferer = method !== "GET" || status >= 300 || exchange.response.text.includes(`value="${referer}`);
+  if (usesReferer && referer !== "" && splitUrl(referer).origin === host) headers["referer"] = referer;
   return {
     request: step.request,
     ...(Object.keys(headers).length > 0 && { headers }),

@@ -22,8 +22,8 @@ export class RealTap extends Tap {
   isIdle = false;
   /** The shapes from before the first request, and when each was last sent. */
   readonly #unasked: Map<string, number> = new Map();
-  /** The writes that A has sent before a hold, although it usually does not. True if it then missed a hold at a write. */
-  readonly strays: Map<Message, boolean> = new Map();
+  /** The unusual writes that A has sent in place of one that was to be held. A retry must not hide them. */
+  readonly detours: Message[] = [];
   /** That of the latest request. */
   sender: Step | undefined;
   /** By their shapes: the writes that have followed each step, and the statements that holds can address. */
@@ -45,8 +45,9 @@ export class RealTap extends Tap {
   }
 
   override begin(): void {
-    if (this.missed?.statement.writes.length)
-      for (const each of this.messages) if (this.strays.has(each)) this.strays.set(each, true);
+    const isUnusual = (each: Message): boolean =>
+      each.statement.writes.length > 0 && !this.#addressable.has(this.shapeOf(each));
+    if (this.missed?.statement.writes.length) this.detours.push(...this.messages.filter(isUnusual));
     super.begin();
     this.missed = undefined;
   }
@@ -114,7 +115,6 @@ export class RealTap extends Tap {
     if (this.holdAt === null || this.held !== null || (this.missed === undefined && !this.#takesAny)) return false;
     const earlier = this.messages.filter(({ who }) => who === "A");
     const number = this.#addresses.indexOf(this.#addressOf(message, earlier));
-    if (number < 0 && this.missed !== undefined && message.statement.writes.length > 0) this.strays.set(message, false);
     if (this.#takesAny ? number < 0 : number !== this.holdAt) return false;
     [this.holdAt, this.missed, this.#takesAny] = [number, undefined, false];
     return true;

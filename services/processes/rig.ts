@@ -105,11 +105,8 @@ export class Rig {
       };
       this.#onProgress(`${route}: ${group.title}`);
       outcomes.set(operation, await runner.perform(lab, operation));
-      for (const [{ statement }, isInstead] of this.deployment.tap.strays) {
-        const what = `a write to ${statement.writes[0]} that it sends only sometimes`;
-        if (isInstead) runner.onUntested(step!, `a hold was not reached, after ${what}`);
-      }
-      this.deployment.tap.strays.clear();
+      for (const { text } of this.deployment.tap.detours.splice(0))
+        runner.onUntested(step!, `a hold was not reached: it sometimes sends ${withoutValues(text)} instead`);
       const [unusual] = step === undefined ? [] : this.deployment.tap.unusualWritesOf(step);
       if (unusual)
         runner.onGap(`${route}: races of writes that it sends only sometimes, such as ${withoutValues(unusual.text)}`);
