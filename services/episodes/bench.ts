@@ -18,7 +18,7 @@ import {
   statusesOf,
 } from "./execution.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
-import { isLoggedOut, type Point, type Profile, replayed, TOO_MANY_REQUESTS } from "./profile.ts";
+import { cachesFilledBy, isLoggedOut, type Point, type Profile, replayed, TOO_MANY_REQUESTS } from "./profile.ts";
 import type { Message } from "./tap.ts";
 
 export type BenchParts = {
@@ -96,12 +96,14 @@ export class Bench {
   /** Executes A alone, finds out what it takes to repeat that, and learns its noise. */
   async open(): Promise<Execution> {
     let solo = await this.execute(this.once.script);
+    this.#excuseCaches(solo);
     if (!this.isAsUsual(solo)) {
       this.#point = null;
       solo = await this.execute(this.once.script);
     }
     await this.lab.sleep(APART_US);
     let again = await this.execute(this.once.script);
+    this.#excuseCaches(again);
     if (!this.isAsUsual(solo) || !this.isAsUsual(again)) {
       this.alwaysBoots = true;
       [solo, again] = [await this.execute(this.once.script), await this.execute(this.once.script)];
@@ -244,6 +246,11 @@ export class Bench {
     if (this.isLate) await this.lab.sleep(this.lab.settleUs);
     if (this.isConfirming) await this.lab.pace?.untilPolled(this.isLate ? 0 : this.lab.settleUs >> 3);
     await this.lab.untilUp();
+  }
+
+  /** Filling a cache once is not worth a real boot for every execution. */
+  #excuseCaches({ change }: Execution): void {
+    for (const name of this.lab.pace ? cachesFilledBy(this.profile, change) : []) this.noise.collections.add(name);
   }
 
   async #executeOnce(script: Script): Promise<Execution> {

@@ -1,8 +1,9 @@
 /** One pass through a flow without faults, to see what each step touches. */
-import { type Change, changeOf } from "../../checkers/states/change.ts";
+import { type Change, type Changed, changeOf } from "../../checkers/states/change.ts";
 import { type Flow, isExpected, isSetup, isWriteStep, routeOfStep, type Step } from "../flows/flow.ts";
 import type { HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
+import { uses } from "./footprints.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
 import type { Message } from "./tap.ts";
 
@@ -43,6 +44,16 @@ export function isLoggedOut({ status: expected }: Step, response: HttpResponse |
   // An application with forms redirects to its login.
   if (response !== undefined && response.status === expected && "refusal" in response) return true;
   return (response?.status === 401 || response?.status === 403) && response.status !== expected;
+}
+
+/** The keys that a request wrote at first and not `later`, although it still changed its tables. */
+export function cachesFilledBy({ change, messages }: Profile, later: Change): string[] {
+  const isKeys = ({ collection }: Changed): boolean =>
+    messages.some((each) => each.advice?.isKeyValue && uses(each, collection));
+  const names = (later.changed.every(isKeys) ? [] : change.changed.filter(isKeys)).map(
+    ({ collection }) => collection.name,
+  );
+  return names.filter((name) => !later.changed.some(({ collection }) => collection.name === name));
 }
 
 /** Sends the first steps of a flow. With `mindsLimits`, null if one needs a boot, as after a rate limit. */

@@ -256,6 +256,8 @@ export class Runner {
       onExecution,
     });
     const solo = await bench.open();
+    if (lab.pace && bench.alwaysBoots)
+      this.#report.notes.add(`${bench.route} depends on memory or files, so each execution needs a slow restart`);
     if (solo.crashes.length > 0)
       onFinding({
         check: "no-new-errors",
