@@ -106,7 +106,10 @@ export class Project {
 
   /** Runs a command, asserts its exit code, and returns its stdout and stderr. */
   async expect(command: string, code: number = 0): Promise<string> {
-    const result = await this.run(command);
+    let result = await this.run(command);
+    // The cached list of a package's versions may be older than a new package that depends on it.
+    if (command.includes("--prefer-offline") && /ETARGET|NO_MATCHING_VERSION/.test(result.output))
+      result = await this.run(command.replaceAll(" --prefer-offline", ""));
     expect(result.code, `${command}\n${result.output}`).toBe(code);
     return result.output;
   }
