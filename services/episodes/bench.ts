@@ -236,7 +236,8 @@ export class Bench {
     const isHeld = (): boolean => lab.tap.held !== null;
     await lab.until(() => isHeld() || sent.response !== undefined, Number.POSITIVE_INFINITY);
     if (!isHeld()) await lab.untilQuiet(isHeld);
-    if (this.profile.isLate) await lab.until(isHeld, lab.settleUs);
+    // A real worker may be slow to send the write that is to be held.
+    if (this.profile.isLate || lab.tap.missed?.statement.writes.length) await lab.until(isHeld, lab.settleUs);
     // What does not wait for the held message goes on, such as a response.
     if (isHeld()) await lab.sleep(5_000);
   }

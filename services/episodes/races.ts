@@ -73,7 +73,9 @@ async function raceAll(
   const suspects = bench.lab.pace?.suspects;
   const keyOf = (at: number | null): string => `${bench.route} ${pair.alone.key} ${at}`;
   const check = async (hold: Hold, isRepeated = false): Promise<Race> => {
-    const outcome = await interleave(context, pair, hold);
+    let outcome = await interleave({ ...context, onUntested: () => {} }, pair, hold);
+    // A mutex blocks B again; a stall of the machine does not.
+    if (outcome.isTimeout && timeouts === 0) outcome = await interleave(context, pair, hold);
     if (outcome.execution.sent.length === 2) {
       if (outcome.isTimeout) timeouts++;
       else counts.raced++;

@@ -16,7 +16,7 @@ const QUIET_US = process.platform === "linux" ? 3_000 : 50_000;
 const LAG_US_MAX = 150_000;
 /** A program may never rest, and a compiler's thread may go on after the work. */
 const BUSY_US_MAX = { statements: 1_000_000, processor: 100_000 };
-const TIMEOUT = { factor: 10, usMin: 1_000_000 };
+const TIMEOUT = { factor: 10, usMin: 1_000_000, idlePolls: 3 };
 const PERIOD_US_MAX = 3_000_000;
 const LOCK_ROUNDS = 3;
 
@@ -86,7 +86,7 @@ export class RealPace implements Pace {
     const [tap, silenceUs, startUs] = [this.#tap, this.#silence(), this.#nowUs];
     const limitUs = Math.max(TIMEOUT.usMin, TIMEOUT.factor * (this.#last.fastestUs % REQUEST_US_MAX));
     // A is held meanwhile, and must not reach its own timeout.
-    for (let askUs = QUIET_US; this.#nowUs - startUs < REQUEST_US_MAX / 2; await this.#poll(startUs)) {
+    for (let askUs = QUIET_US, idle = 0; this.#nowUs - startUs < REQUEST_US_MAX / 2; await this.#poll(startUs)) {
       if (isDone() || tap.held === null || tap.held.blocksB) return true;
       if (silenceUs() === 0) askUs = QUIET_US;
       const pending = this.#unanswered().filter(({ who }) => who === "B");
@@ -96,7 +96,9 @@ export class RealPace implements Pace {
         askUs *= 2;
         if (await this.#waitsForA(pending)) return true;
       }
-      if (pending.length === 0 && silenceUs() > limitUs && !(await this.#stack.sandbox.ask("isBusy"))) break;
+      // A program is also idle just after it has sent something, which the next poll shows.
+      idle = pending.length === 0 && silenceUs() > limitUs && !(await this.#stack.sandbox.ask("isBusy")) ? idle + 1 : 0;
+      if (idle === TIMEOUT.idlePolls) break;
     }
     return isDone();
   }
