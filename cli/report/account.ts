@@ -4,7 +4,7 @@ import { escapeControls } from "../../runtime/printable.ts";
 
 /** Of more routes, those with the same reason share a line. The other reports list them all. */
 const ROUTES_SHOWN_MAX = 12;
-const OVER_BUDGET = / \([^()]* beyond the budget of [^()]*\)$/;
+const SHARED_REASON = / \((?:[^()]* beyond the budget of [^()]*|races of writes .*)\)$/;
 
 export function accountLines(account: Account | undefined, shownMax: number = ROUTES_SHOWN_MAX): string[] {
   if (account === undefined) return [];
@@ -28,9 +28,9 @@ export function sectionsOf(account: Account): { title: string; routes: RouteCove
 export function remarkLines({ gaps, leftOut, warnings }: Pick<Account, "gaps" | "leftOut" | "warnings">): string[] {
   const parts = leftOut.map((each) => /^(.*?)( \(.*\))?$/s.exec(each)!);
   return [
-    ...groupsOf(gaps, (gap) => OVER_BUDGET.exec(gap)?.[0] ?? gap).map(
+    ...groupsOf(gaps, (gap) => SHARED_REASON.exec(gap)?.[0] ?? gap).map(
       (same) =>
-        `not covered: ${same.map((gap, i) => (i === same.length - 1 ? gap : gap.replace(OVER_BUDGET, ""))).join(", ")}`,
+        `not covered: ${same.map((gap, i) => (i === same.length - 1 ? gap : gap.replace(SHARED_REASON, ""))).join(", ")}`,
     ),
     ...groupsOf(parts, ([whole, , why]) => why ?? whole).map(
       (same) => `not compared: ${same.map(([, place]) => place).join(", ")}${same[0]![2] ?? ""}`,

@@ -79,6 +79,8 @@ export class RealDeployment implements Deployment {
 
   /** A server goes on running, and the proxy ends its connections. */
   kill(names: readonly string[]): Promise<void> {
+    // What a program sends when it starts again belongs to no step.
+    this.tap.sender = undefined;
     for (const name of this.servers) if (names.includes(name)) this.stack.proxy.down.add(name);
     return this.processes.kill(names);
   }

@@ -23,6 +23,7 @@ export type Subject = { readonly definition: Processes & Launch; readonly rules:
 
 export class Rig {
   readonly deployment: RealDeployment;
+  progress = "";
   readonly #subject: Subject;
   readonly #lab: Lab;
   readonly #baseline: Baseline = new Baseline();
@@ -34,7 +35,10 @@ export class Rig {
     const deployment = new RealDeployment(subject.definition, prepared);
     this.deployment = deployment;
     this.#subject = subject;
-    this.#onProgress = onProgress;
+    this.#onProgress = (text) => {
+      this.progress = text;
+      onProgress(text);
+    };
     this.#lab = new Lab({
       host: deployment.stack.host,
       deployment,
@@ -109,7 +113,7 @@ export class Rig {
         runner.onUntested(step!, `a hold was not reached: it sometimes sends ${withoutValues(text)} instead`);
       const [unusual] = step === undefined ? [] : this.deployment.tap.unusualWritesOf(step);
       if (unusual)
-        runner.onGap(`${route}: races of writes that it sends only sometimes, such as ${withoutValues(unusual.text)}`);
+        runner.onGap(`${route} (races of writes that are sent only sometimes, such as ${withoutValues(unusual.text)})`);
     }
   }
 

@@ -104,6 +104,7 @@ function sessionOf(subject: Subject, options: RealTimeOptions, fixed: Partial<Ru
         const result = await rig.execute(input);
         if (rig.isBroken) await rig.deployment.stack.close();
         else idle.push(rig);
+        for (const each of all) if (!idle.includes(each) && !each.isBroken) options.onProgress?.(each.progress);
         return result;
       });
       if (prepared.workspace.isCopy) queue = outcome;
