@@ -35,6 +35,8 @@ export type Deployment = {
 export type Pace = {
   /** The wait after a fault before a finding is confirmed. All other waits after faults are short. */
   readonly patienceUs: number;
+  /** How long a program may take to start again. */
+  readonly restartUs: number;
   /** The holds that have shown something, and what they have shown. A confirmation goes by them. */
   readonly suspects: Set<string>;
   /** Waits until the programs have finished their work, or the condition is true. */

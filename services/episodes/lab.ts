@@ -66,6 +66,8 @@ export class Lab {
   isOverdue: () => boolean = () => false;
   readonly counters: Counters = new Counters();
   readonly #parts: LabParts;
+  /** A program has failed to start since the last kill. Real time is too short to wait for it again. */
+  #staysDown = false;
   #stores: readonly Store[] = [];
   #catalog: readonly CatalogEntry[] = [];
   #last: { readonly snapshots: Snapshots; readonly version: number } | null = null;
@@ -171,8 +173,10 @@ export class Lab {
   /** False if a program does not come up. */
   async untilUp(): Promise<boolean> {
     const isUp = (): boolean => this.deployment.isUp;
+    if (this.pace && this.#staysDown) return false;
     if (isUp()) return true;
-    if (!(await this.until(isUp, START_US_MAX))) return false;
+    this.#staysDown = !(await this.until(isUp, this.pace?.restartUs ?? START_US_MAX));
+    if (this.#staysDown) return false;
     await this.untilQuiet();
     return true;
   }
@@ -268,6 +272,7 @@ export class Lab {
   /** Kills hosts, and boots them again after `meanwhile`. */
   async kill(names: readonly string[], meanwhile?: () => Promise<void>, isFresh = false): Promise<void> {
     await this.deployment.kill(names);
+    this.#staysDown = false;
     this.#last = null;
     await meanwhile?.();
     await this.deployment.boot(names, isFresh);

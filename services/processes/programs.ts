@@ -20,6 +20,8 @@ export type Program = {
   changes: number;
 };
 
+export const STARTUP = "1m";
+
 const PORT = 3000;
 const POLL_US = 20_000;
 /** A port for metrics or debugging may open before the one that was asked for. */
@@ -115,7 +117,7 @@ export class Programs {
 
   async #untilServing(program: Program, isCurrent: () => boolean): Promise<void> {
     const { host, sandbox, launch } = this.#stack;
-    const { startup = "1m" } = launch;
+    const { startup = STARTUP } = launch;
     const endUs = host.clock.monotonicUs() + microseconds(startup);
     // Any status will do. A path that does not exist runs the least of the application.
     const request = { method: "GET", path: "/favicon.ico", headers: {} };

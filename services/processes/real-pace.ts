@@ -4,6 +4,8 @@ import { ROWS_MAX } from "../../servers/store.ts";
 import type { Pace } from "../episodes/deployment.ts";
 import type { Message } from "../episodes/tap.ts";
 import type { Pending } from "../flows/http.ts";
+import { microseconds } from "./definition.ts";
+import { STARTUP } from "./programs.ts";
 import type { RealTap } from "./real-tap.ts";
 import type { Stack } from "./stack.ts";
 
@@ -22,6 +24,7 @@ const LOCK_ROUNDS = 3;
 
 export class RealPace implements Pace {
   readonly patienceUs: number;
+  readonly restartUs: number;
   readonly suspects: Set<string> = new Set();
   /** The tables that are too large to be restored. */
   readonly large: Set<string> = new Set();
@@ -37,6 +40,7 @@ export class RealPace implements Pace {
     this.#stack = stack;
     this.#tap = tap;
     this.patienceUs = patienceUs;
+    this.restartUs = microseconds(stack.launch.startup ?? STARTUP) + patienceUs;
   }
 
   /** Call it for every request. */
