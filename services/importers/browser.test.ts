@@ -135,3 +135,12 @@ test("the proxy passes on what it cannot record, and reports it", async () => {
   const notices = [...proxy.omissions.lines, ...clickedFlows(proxy.exchanges, "", "").notices];
   expect(notices.join()).toMatch(/no response: GET \/dead.*WebSocket.*large body: POST \/big/);
 });
+
+test.each(["http://app/list", "/list", "%2Flist"])(
+  "a page that puts its Referer into a form as %s keeps it",
+  (back) => {
+    const page = `<form action=/a><input type=hidden name=back value="${back}"><input type=hidden name=v value=7>`;
+    const [read] = stepsOf([exchange("GET /new", page, { referer: "http://app/list" }), exchange("POST /a v=7")]);
+    expect(read.headers.referer).toMatch(/\/list$/);
+  },
+);

@@ -123,7 +123,10 @@ function plainStepOf(exchange: Exchange, host: string): Step | string {
   if (!/^(?:en|\*)/.test(language)) headers["accept-language"] = language;
   if (method !== "GET" && site) headers["sec-fetch-site"] = site;
   // A page may put it into a form, as the place to return to.
-  const usesReferer = method !== "GET" || status >= 300 || exchange.response.text.includes(`value="${referer}`);
+  const hasReferer = (value: string): boolean =>
+    decoded(value).includes(decoded(splitUrl(referer).target.split("?")[0]!));
+  const usesReferer =
+    method !== "GET" || status >= 300 || exchange.response.text.match(/value=[^\s>]+/g)?.some(hasReferer);
   if (usesReferer && referer !== "" && splitUrl(referer).origin === host) headers["referer"] = referer;
   return {
     request: step.request,
