@@ -2,8 +2,9 @@
  * The etcd store while an operator replaces its members. A voter whose disk is wiped, damaged beyond repair or in
  * quarantine has to be out of the group in the end, with another one in its place.
  */
+import { EtcdMembersMonitor } from "../../checkers/etcd/members-monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
-import { listenTo } from "../../run/monitors.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, Scenario } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Listing } from "../listed.ts";
@@ -41,7 +42,12 @@ export function operatedVariant({ isOpen }: { readonly isOpen: boolean }): Omit<
     },
     watch: (control, context, options) => {
       const watch = watchEtcd(control, context, options, VOTERS, !isOpen);
-      return { ...watch, eventually: [votersReplaced(control), ...(watch.eventually ?? [])] };
+      const { monitors } = watchMonitors(control, context.nodes, options, [new EtcdMembersMonitor()]);
+      return {
+        ...watch,
+        monitors: [...(watch.monitors ?? []), ...monitors],
+        eventually: [votersReplaced(control), ...(watch.eventually ?? [])],
+      };
     },
   };
 }

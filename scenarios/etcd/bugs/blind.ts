@@ -9,7 +9,7 @@ export const ETCD_BLIND_BUGS: readonly Bug[] = [
     mechanism: "Replica.configuration returns the configuration at the end of the log, not the applied one.",
     invariant: "an acknowledged membership change is durable; the member list is linearizable",
     scenario: "kv-operator",
-    checks: ["etcd.members"],
+    checks: ["etcd.members", "etcd.members-committed"],
     difficulty: "medium",
   },
   {
