@@ -1,6 +1,7 @@
 /** No response lists members from a configuration that is not committed yet. Clients notice that only after a rollback. */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { RaftConfigurationRecord, RaftRecords } from "../raft/record.ts";
+import { votersIn } from "./group.ts";
 import type { ListedMember } from "./member-lists.ts";
 import type { EtcdRecords } from "./record.ts";
 
@@ -37,8 +38,9 @@ export class EtcdMembersMonitor implements Monitor<EtcdRecords & RaftRecords> {
 
   #note(configuration: RaftConfigurationRecord | undefined, index: number): void {
     if (configuration === undefined) return;
-    const { voters, outgoing, learners } = configuration;
-    const list = listOf([...voters, ...outgoing, ...learners.map((id) => `${id} (learner)`)].map(String));
+    const list = listOf(
+      [...votersIn(configuration), ...configuration.learners.map((id) => `${id} (learner)`)].map(String),
+    );
     if (list !== "") this.#indexes.set(list, Math.min(index, this.#indexes.get(list) ?? index));
   }
 }

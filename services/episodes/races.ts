@@ -14,12 +14,12 @@ export type Partner = { readonly index: number; readonly hasOtherValues: boolean
 
 /** The number of A's message. Without one, both requests are sent at once. */
 type Hold = { readonly at: number | null; readonly instead?: "reply" | "commit" };
-/** `hasWaited`: B could not finish while A was held. `isTimeout`: and nothing showed that it waited for A. */
+/** `hasWaited`: B could not finish while A was held. `timeout`: the gap, if nothing showed that it waited for A. */
 type Race = {
   readonly execution: Execution;
   readonly held: Held | null;
   readonly hasWaited: boolean;
-  readonly isTimeout: boolean;
+  readonly timeout: string | null;
 };
 
 const TIMEOUTS_MAX = 3;
@@ -73,12 +73,12 @@ async function raceAll(
   const suspects = bench.lab.pace?.suspects;
   const keyOf = (at: number | null): string => `${bench.route} ${pair.alone.key} ${at}`;
   const check = async (hold: Hold, isRepeated = false): Promise<Race> => {
-    let outcome = await interleave({ ...context, onUntested: () => {} }, pair, hold);
+    let outcome = await interleave(context, pair, hold);
     // A mutex blocks B again; a stall of the machine does not.
-    if (outcome.isTimeout && timeouts === 0) outcome = await interleave(context, pair, hold);
+    if (outcome.timeout !== null && timeouts === 0) outcome = await interleave(context, pair, hold);
     if (outcome.execution.sent.length === 2) {
-      if (outcome.isTimeout) timeouts++;
-      else counts.raced++;
+      if (outcome.timeout === null) counts.raced++;
+      else if (++timeouts === 1) context.onUntested(outcome.timeout);
       const { history = [] } = outcome.execution.point;
       let isDoubtful = false;
       const onFinding: Context["onFinding"] = (finding) => {
@@ -176,14 +176,14 @@ function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner)
 
 /** The execution has only A if that has no such message. */
 async function interleave(
-  { bench, solo, onUntested }: Context,
+  { bench, solo }: Context,
   { other, bodyNumber, alone }: Pair,
   { at, instead }: Hold,
 ): Promise<Race> {
   const { lab } = bench;
   const { tap } = lab;
   const usual = messagesOf(await bench.reference(alone));
-  let [held, hasWaited, isTimeout] = [null as Held | null, false, false];
+  let [held, hasWaited, timeout] = [null as Held | null, false, null as string | null];
   const execution = await bench.execute(async (session) => {
     tap.instead = instead ?? null;
     const a = at === null ? lab.send(bench.step, session) : await bench.sendHeld(session, at);
@@ -194,16 +194,13 @@ async function interleave(
     if (tap.isAtOnce && messagesOf(solo).length > 0) await lab.sleep(10);
     tap.running = ["B"];
     const b = lab.send(other, session, { replica: 1, bodyNumber });
-    isTimeout = !(await lab.untilBlocked(b, usual));
-    if (isTimeout)
-      onUntested(
-        tap.messages.some(({ who }) => who === "B")
-          ? `a hold was released by timeout: ${b.route} waited outside of the database, as for a mutex or a pool`
-          : `a hold was released by timeout: ${b.route} did not begin. If the server handles one request at a time, give it two workers or threads`,
-      );
+    if (!(await lab.untilBlocked(b, usual)))
+      timeout = tap.messages.some(({ who }) => who === "B")
+        ? `a hold was released by timeout: ${b.route} waited outside of the database, as for a mutex or a pool`
+        : `a hold was released by timeout: ${b.route} did not begin. If the server handles one request at a time, give it two workers or threads`;
     hasWaited = b.response === undefined || held?.blocksB === true;
     tap.running = b.response === undefined ? ["A", "B"] : ["A"];
     return [a, b];
   });
-  return { execution, held, hasWaited, isTimeout };
+  return { execution, held, hasWaited, timeout };
 }

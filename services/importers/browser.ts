@@ -122,12 +122,14 @@ function plainStepOf(exchange: Exchange, host: string): Step | string {
   if (accept) headers["accept"] = accept.replace(/^text\/html,application\/xhtml.*\*\/\*.*/, "text/html,*/*;q=0.8");
   if (!/^(?:en|\*)/.test(language)) headers["accept-language"] = language;
   if (method !== "GET" && site) headers["sec-fetch-site"] = site;
-  // A page may put it into a form, as the place to return to.
-  const hasReferer = (value: string): boolean =>
-    decoded(value).includes(decoded(splitUrl(referer).target.split("?")[0]!));
-  const usesReferer =
-    method !== "GET" || status >= 300 || exchange.response.text.match(/value=[^\s>]+/g)?.some(hasReferer);
-  if (usesReferer && referer !== "" && splitUrl(referer).origin === host) headers["referer"] = referer;
+  const from = splitUrl(referer);
+  if (referer !== "" && from.origin === host) {
+    // A page may put it into a form, as the place to return to.
+    const path = decoded(from.target.split("?")[0]!);
+    const hasPath = (value: string): boolean => decoded(value).includes(path);
+    if (method !== "GET" || status >= 300 || exchange.response.text.match(/value=[^\s>]+/g)?.some(hasPath))
+      headers["referer"] = referer;
+  }
   return {
     request: step.request,
     ...(Object.keys(headers).length > 0 && { headers }),
