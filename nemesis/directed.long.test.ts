@@ -21,8 +21,10 @@ function effectsOf(kind: FaultKind, seed: string): Promise<number> {
   });
 }
 
-// The chatter has no streams; reader-stall.test.ts runs that plan, and the tests of the outside host run its own.
-test.each(KNOWN_KINDS.filter((kind) => kind !== "reader-stall" && !kind.startsWith("http-")))(
+// The chatter has no streams. The tests of these kinds, and of the outside host, run their plans.
+const ON_STREAMS = ["reader-stall", "reset", "blackhole"];
+
+test.each(KNOWN_KINDS.filter((kind) => !ON_STREAMS.includes(kind) && !kind.startsWith("http-")))(
   "the directed plan of %s shows its effect",
   async (kind) => {
     for (const seed of ["a", "b"]) expect(await effectsOf(kind, seed)).toBeGreaterThan(0);

@@ -193,6 +193,7 @@ export class Nemesis {
     const matches = (host: string): boolean => this.#aim.watched(when.target).includes(host);
     const counted = this.#triggers.add(when, struck?.at ?? null, matches, (at, sender) => {
       strike.sender = sender;
+      strike.connection = stage.connectionAtPoint?.();
       this.#fired.add(strike);
       if (when.delayUs === undefined) this.#attempt(strike, at, null);
       else stage.schedule(stage.nowUs() + when.delayUs, () => this.#attempt(strike, at, null));
@@ -225,7 +226,7 @@ export class Nemesis {
       this.#refuse(strike, found.hosts);
       return;
     }
-    const where = { ...found, hosts };
+    const where = { ...found, hosts, connection: strike.connection };
     const isDummy = fault.isDummy === true;
     if (!isDummy && this.#aim.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
     this.#aim.occupy(strike, hosts);

@@ -24,6 +24,8 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   corrupt: { perMillion: 1_000_000 },
   hold: {},
   "slow-link": { bytesPerSecond: 1, latencyTimes: 100, capacityPackets: 1 },
+  reset: {},
+  blackhole: {},
   kill: { hosts: ["n1"] },
   "power-loss": { hosts: ["n1"] },
   pause: { hosts: ["n1"] },

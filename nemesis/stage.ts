@@ -31,6 +31,8 @@ export type FaultStage = {
   quarantine(host: string): void;
   /** Reports the points that triggers wait for. */
   onPoint(listener: PointListener): void;
+  /** During the point of a message, the connection on which it arrived. */
+  connectionAtPoint?(): number | undefined;
   /** Mixes a word into the digest. */
   note(word: number): void;
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
@@ -83,6 +85,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
         listener(on, name, incarnation, sender);
       };
     },
+    connectionAtPoint: () => control.network.connectionAtPoint,
     note: (word) => world.note(word),
     trace: (action, host, data) => world.trace(action, host, data),
   };

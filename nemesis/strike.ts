@@ -20,6 +20,8 @@ export type Strike = {
   struck: StrikePoint | null;
   /** The sender of the message that fired its trigger. */
   sender: string | null;
+  /** The connection on which that message arrived. */
+  connection?: number | undefined;
   endUs: number;
   heal: () => void;
   /** Why it was refused or missed. */

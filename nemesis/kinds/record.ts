@@ -132,6 +132,8 @@ export type Where = {
   readonly hosts: readonly string[];
   readonly order: readonly string[];
   readonly links: readonly string[];
+  /** The connection whose message fired the trigger. */
+  readonly connection?: number | undefined;
 };
 
 export type Hosts = { readonly nodes: readonly string[]; readonly clients: readonly string[] };

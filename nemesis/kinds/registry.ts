@@ -2,6 +2,7 @@
 import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
 import { type ClockFaults, clockKinds } from "./clock.ts";
+import { type ConnectionFaults, connectionKinds } from "./connections.ts";
 import { type DiskFaults, diskKinds } from "./disk.ts";
 import type { CommonFields } from "./fields.ts";
 import { type LinkFaults, linkKinds } from "./links.ts";
@@ -21,7 +22,13 @@ import type {
   Where,
 } from "./record.ts";
 
-type FieldsOfKinds = PartitionFaults & LinkFaults & ProcessFaults & ClockFaults & DiskFaults & OutsideFaults;
+type FieldsOfKinds = PartitionFaults &
+  LinkFaults &
+  ConnectionFaults &
+  ProcessFaults &
+  ClockFaults &
+  DiskFaults &
+  OutsideFaults;
 
 export type FaultKind = keyof FieldsOfKinds;
 
@@ -32,6 +39,7 @@ export type FaultOf<Kind extends FaultKind> = { [K in Kind]: FaultFrom<K, Fields
 export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...partitionKind,
   ...linkKinds,
+  ...connectionKinds,
   ...processKinds,
   ...clockKinds,
   ...diskKinds,
@@ -41,11 +49,11 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
 export const KNOWN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
 
 /**
- * All kinds but those that need an outside service or a second version. Scenarios list these, so a kind that is added
- * here changes their plans.
+ * All kinds but those that break connections, or need an outside service or a second version. Scenarios list these, so
+ * a kind that is added here changes their plans.
  */
 export const EVERY_KIND: readonly FaultKind[] = KNOWN_KINDS.filter(
-  (kind) => !(kind in outsideKinds) && kind !== "upgrade",
+  (kind) => !(kind in outsideKinds) && !(kind in connectionKinds) && kind !== "upgrade",
 );
 
 /** The kinds that apply to any program. A scenario must list the others, such as `stop`, explicitly. */

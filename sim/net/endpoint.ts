@@ -112,6 +112,10 @@ export class Endpoint {
     return this.#sendSide.bufferedBytes;
   }
 
+  get hasKeepAlive(): boolean {
+    return this.#keepAlive !== null;
+  }
+
   // ---- What the process asks for ----
 
   /** Sends the SYN: of a connect, or of the answer to one. */
@@ -207,13 +211,17 @@ export class Endpoint {
     else this.#fail("ECONNRESET", "was replaced by a new one after the peer had lost its memory");
   }
 
+  receiveReset(): void {
+    if (this.#state === "syn-sent") this.#fail("ECONNREFUSED", "was refused");
+    else if (this.#state !== "time-wait") this.#fail("ECONNRESET", "was reset by the peer");
+  }
+
   receive(segment: Segment): void {
     const { kind } = segment;
     this.#heardUs = this.#context.kernel.nowUs;
     this.#keepAlive?.heard();
     if (kind === "rst") {
-      if (this.#state === "syn-sent") this.#fail("ECONNREFUSED", "was refused");
-      else if (this.#state !== "time-wait") this.#fail("ECONNRESET", "was reset by the peer");
+      this.receiveReset();
       return;
     }
     if (this.#state === "time-wait") {

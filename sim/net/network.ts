@@ -6,6 +6,7 @@
  */
 import type { Net } from "../host.ts";
 import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
+import type { BreakOptions } from "./breaks.ts";
 import { keepingContexts } from "./contexts.ts";
 import { Datagrams, type Oversized } from "./datagrams.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
@@ -114,6 +115,27 @@ export class Network {
   /** Connections that the process of the host keeps open although their other end is gone. */
   deadConnections(machine: { readonly index: number }): number {
     return this.#streams.countDead(this.#topology.hostAt(machine.index));
+  }
+
+  /** TCP connections established so far between different hosts. */
+  get connectionsOpened(): number {
+    return this.#streams.breaks.openedCount;
+  }
+
+  /** Those of them that a fault, a timeout or the end of the peer's process broke while a program used them. */
+  get connectionsBroken(): number {
+    return this.#streams.breaks.brokenCount;
+  }
+
+  /** During the `message` point of a connection, its number for `breakConnections`. */
+  get connectionAtPoint(): number | undefined {
+    const { offered, breaks } = this.#streams;
+    return offered === null ? undefined : breaks.numberOf(offered);
+  }
+
+  /** Resets connections or drops their traffic, and returns the function that ends the fault. */
+  breakConnections(options: BreakOptions): () => void {
+    return this.#streams.breaks.start(options);
   }
 
   /** Keeps the host's process from reading its connections, and returns the function that lets it read again. */

@@ -15,6 +15,7 @@ import {
 } from "../host.ts";
 import type { ActiveFault, EventId, EventKind, Incarnation, Kernel } from "../kernel.ts";
 import { assertInteger } from "./assert.ts";
+import { Breaks } from "./breaks.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
 import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX } from "./net-host.ts";
@@ -42,6 +43,9 @@ export type ListenerState = {
 export class Streams implements Protocol, EndpointContext {
   readonly kernel: Kernel;
   readonly options: StreamOptions;
+  readonly breaks: Breaks;
+  /** The connection whose data the triggers are being offered. */
+  offered: Endpoint | null = null;
   readonly #topology: Topology;
   readonly #wire: Wire;
   /** The upper limit of what a listener may ask for. */
@@ -59,6 +63,7 @@ export class Streams implements Protocol, EndpointContext {
     }
     this.kernel = kernel;
     this.options = options;
+    this.breaks = new Breaks(kernel);
     this.#backlogLimit = given.backlogMax ?? Number.MAX_SAFE_INTEGER;
     this.#topology = topology;
     this.#wire = wire;
@@ -130,6 +135,7 @@ export class Streams implements Protocol, EndpointContext {
 
   /** kill: the system closes what the process had open. power-loss: all of it is gone without a word. */
   endProcess(host: NetHost, how: "kill" | "power-loss"): void {
+    for (const endpoint of host.endpoints.values()) this.breaks.crashing(endpoint);
     const listeners = [...host.listeners.values()];
     host.listeners.clear();
     if (how === "kill") for (const listener of listeners) this.#resetPending(listener);
@@ -146,11 +152,8 @@ export class Streams implements Protocol, EndpointContext {
    */
   countDead(host: NetHost): number {
     let count = 0;
-    for (const { state, process, start } of host.endpoints.values()) {
-      if (state !== "open" || process === null) continue;
-      const { peer, localPort, remotePort, connection } = start;
-      const other = peer.endpoints.get(endpointKey(remotePort, host.index, localPort));
-      if (other === undefined || other.start.connection !== connection) count++;
+    for (const endpoint of host.endpoints.values()) {
+      if (endpoint.state === "open" && endpoint.process !== null && otherEnd(endpoint) === undefined) count++;
     }
     return count;
   }
@@ -200,7 +203,9 @@ export class Streams implements Protocol, EndpointContext {
   }
 
   opened(endpoint: Endpoint): void {
-    const { host, localPort } = endpoint.start;
+    const { host, localPort, state } = endpoint.start;
+    const accepting = state === "syn-sent" ? otherEnd(endpoint) : undefined;
+    if (accepting !== undefined) this.breaks.opened(endpoint, accepting);
     if (endpoint.process === null) {
       const listener = host.listeners.get(localPort);
       if (listener === undefined || !listener.pending.has(endpoint)) {
@@ -238,6 +243,7 @@ export class Streams implements Protocol, EndpointContext {
   }
 
   forget(endpoint: Endpoint): void {
+    this.breaks.closed(endpoint);
     const { host, peer, localPort, remotePort } = endpoint.start;
     const key = endpointKey(localPort, peer.index, remotePort);
     if (host.endpoints.get(key) === endpoint) host.endpoints.delete(key);
@@ -261,7 +267,9 @@ export class Streams implements Protocol, EndpointContext {
     side.isScheduled = false;
     let telling = nextTelling(endpoint, side);
     if (telling === "data") {
+      this.offered = endpoint;
       this.kernel.point("message", "stream", side.incarnation, endpoint.start.peer.name);
+      this.offered = null;
       if (side.incarnation.isPaused) {
         this.wake(endpoint);
         endpoint.afterTelling();
@@ -306,6 +314,14 @@ export class Streams implements Protocol, EndpointContext {
     if (packet.isDamaged) {
       this.kernel.mark("net.checksum");
       this.#wire.dropBy(packet, "damaged", packet.damageFault);
+      return;
+    }
+    const broken = this.breaks.intercept(packet.flow, segment.kind === "data");
+    if (broken !== null) {
+      // Not `dropBy`: the loss of single packets cannot replace this fault in a shrunk run.
+      this.kernel.effect(broken.fault);
+      this.#wire.drop(packet, "broken");
+      if (broken.isRefused && segment.kind !== "rst") this.#refuse(link.to, link.from, segment);
       return;
     }
     this.kernel.note(link.key);
@@ -393,6 +409,11 @@ export class Streams implements Protocol, EndpointContext {
     if (port !== null) host.nextStreamPort = port + 1;
     return port;
   }
+}
+
+function otherEnd({ start }: Endpoint): Endpoint | undefined {
+  const other = start.peer.endpoints.get(endpointKey(start.remotePort, start.host.index, start.localPort));
+  return other?.start.connection === start.connection ? other : undefined;
 }
 
 /** Below 2^53: 16 bits each for the two ports and the host. */

@@ -30,7 +30,8 @@ export type DropReason =
   | "waiting-overflow"
   | "crash"
   | "no-host"
-  | "choice";
+  | "choice"
+  | "broken";
 
 /** What goes into the digest for a packet that does not arrive; never renumbered. */
 const DROP_CODE: { readonly [reason in DropReason]: number } = {
@@ -44,6 +45,7 @@ const DROP_CODE: { readonly [reason in DropReason]: number } = {
   crash: 8,
   "no-host": 9,
   choice: 10,
+  broken: 11,
 };
 
 const LATENCY: LatencyPurposes = { usual: PURPOSE.netLatency, tail: PURPOSE.netLatencyTail };

@@ -1,0 +1,75 @@
+/** Faults that break established TCP connections. sim/net/breaks.ts carries them out. */
+import { z } from "zod";
+import type { Random } from "../../sim/random.ts";
+import { drawHost } from "./draw-targets.ts";
+import { type CommonFields, type LinkEntry, links, type OnHosts, onHosts } from "./fields.ts";
+import type { DrawContext, Executor, RecordsOf } from "./record.ts";
+
+type OnConnections = OnHosts & {
+  readonly links?: readonly LinkEntry[];
+  /** Waits for data to ("request") or from ("reply") the side that accepted a connection, and loses that data. */
+  readonly loses?: "request" | "reply";
+  /** Hits one connection instead of all: the one at this position, modulo their number, in the order of opening. */
+  readonly pick?: number;
+};
+
+export type ConnectionFaults = { reset: OnConnections; blackhole: OnConnections };
+
+/** More than the connections that a host usually has. */
+const PICKS = 1_000;
+
+/** Most faults may hit any connection, because a chosen host may have none. */
+function draw(random: Random, context: DrawContext, allPerMillion: number): OnConnections {
+  const scope = random.chance(700_000) ? {} : { hosts: drawHost(random, context) };
+  if (random.chance(allPerMillion)) return scope;
+  const loses = random.pick([null, "request", "reply", "reply"] as const);
+  return { ...scope, ...(loses === null ? {} : { loses }), pick: random.below(PICKS) };
+}
+
+const strike: Executor<CommonFields & OnConnections & { readonly kind: keyof ConnectionFaults }> = (
+  { kind, loses, pick },
+  where,
+  active,
+  { control },
+) => {
+  const isBetween = (host: string, peer: string): boolean =>
+    where.links.length > 0
+      ? where.links.includes(`${host}>${peer}`)
+      : where.hosts.length === 0 || where.hosts.includes(host);
+  const { connection } = where;
+  return control.network.breakConnections({ how: kind, isBetween, loses, pick, connection, fault: active });
+};
+
+const ofConnections = {
+  family: "network",
+  harm: "passing",
+  isOptIn: true,
+  lane: null,
+  fields: () => ({
+    ...onHosts,
+    links: links.exactOptional(),
+    loses: z.enum(["request", "reply"]).exactOptional(),
+    pick: z.int().min(0).exactOptional(),
+  }),
+  directed: () => ({ loses: "reply", forUs: 2_000_000 }) as const,
+  strike,
+} as const;
+
+export const connectionKinds: RecordsOf<ConnectionFaults> = {
+  reset: {
+    ...ofConnections,
+    does: "Resets established TCP connections. Both ends get ECONNRESET, and data in flight is lost.",
+    effective: "a program's connection was reset",
+    // The duration only limits the wait for data.
+    frequency: { perMille: 2_000, minUs: 500_000, maxUs: 2_000_000 },
+    draw: (random, context) => draw(random, context, 250_000),
+  },
+
+  blackhole: {
+    ...ofConnections,
+    does: "Silently drops all packets of established TCP connections, as a NAT that has lost their entries does.",
+    effective: "a packet was dropped, or a program's connection was reset",
+    frequency: { perMille: 1_000, minUs: 500_000, maxUs: 4_000_000 },
+    draw: (random, context) => draw(random, context, 0),
+  },
+};

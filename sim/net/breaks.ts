@@ -1,0 +1,156 @@
+/**
+ * Breaks established connections for the faults `reset` and `blackhole`, and counts how connections ended.
+ * docs/simulation/faults.md describes both faults. Loopback connections are neither broken nor counted.
+ */
+import type { ActiveFault, Kernel } from "../kernel.ts";
+import type { Endpoint } from "./endpoint.ts";
+import type { Flow } from "./link.ts";
+
+export type BreakOptions = {
+  readonly how: "reset" | "blackhole";
+  /** Whether connections between these hosts may be hit. It is called for both orders. */
+  readonly isBetween: (host: string, peer: string) => boolean;
+  /** Waits for data to ("request") or from ("reply") the end that accepted a connection, and loses that data. */
+  readonly loses?: "request" | "reply" | undefined;
+  /** Hits only the connection at this position, modulo their number, in the order of opening. */
+  readonly pick?: number | undefined;
+  /** Hits only the connection with this number, if it is open and between such hosts. */
+  readonly connection?: number | undefined;
+  readonly fault: ActiveFault;
+};
+
+type Established = {
+  /** Counts from 1 in a run. */
+  readonly number: number;
+  readonly ends: readonly [connecting: Endpoint, accepting: Endpoint];
+  isBroken: boolean;
+  blackhole: Break | null;
+};
+
+type Break = BreakOptions & {
+  /** The connection that `connection` names. */
+  readonly only: Established | undefined;
+  readonly hit: Established[];
+  isOver: boolean;
+};
+
+/** What happens to a segment of a broken connection: it is dropped, and perhaps answered with a reset. */
+export type Interception = { readonly fault: ActiveFault; readonly isRefused: boolean };
+
+export class Breaks {
+  openedCount = 0;
+  brokenCount = 0;
+  readonly #kernel: Kernel;
+  /** Both directions of each connection. A segment can outlive both ends. */
+  readonly #byFlow: WeakMap<Flow, Established> = new WeakMap();
+  /** Those of which neither end has closed, in the order of opening. */
+  readonly #open: Set<Established> = new Set();
+  /** The faults that wait for data. */
+  readonly #waiting: Set<Break> = new Set();
+
+  constructor(kernel: Kernel) {
+    this.#kernel = kernel;
+  }
+
+  opened(connecting: Endpoint, accepting: Endpoint): void {
+    if (connecting.start.host === accepting.start.host) return;
+    const ends = [connecting, accepting] as const;
+    const connection: Established = { number: ++this.openedCount, ends, isBroken: false, blackhole: null };
+    for (const end of ends) this.#byFlow.set(end.start.flow, connection);
+    this.#open.add(connection);
+  }
+
+  closed(end: Endpoint): void {
+    const connection = this.#byFlow.get(end.start.flow);
+    if (connection === undefined) return;
+    this.#open.delete(connection);
+    if (end.closeError?.code === "ETIMEDOUT" && end.process !== null) this.#countBroken(connection);
+  }
+
+  /** Call it before the process at this end loses its connections. */
+  crashing(end: Endpoint): void {
+    const connection = this.#byFlow.get(end.start.flow);
+    if (connection?.ends.every(isInUse) === true) this.#countBroken(connection);
+  }
+
+  numberOf(end: Endpoint): number | undefined {
+    return this.#byFlow.get(end.start.flow)?.number;
+  }
+
+  /** Starts a fault, and returns the function that ends it. */
+  start(options: BreakOptions): () => void {
+    const only = this.#candidates(options).find(({ number }) => number === options.connection);
+    const fault: Break = { ...options, only, hit: [], isOver: false };
+    if (options.loses === undefined) this.#hitIdle(fault, options.pick);
+    if (fault.hit.length === 0) this.#waiting.add(fault);
+    return () => {
+      if (this.#waiting.delete(fault)) this.#hitIdle(fault, options.pick ?? 0);
+      fault.isOver = true;
+      // Keep-alive would find out, but its default interval is two hours, which no run waits for.
+      for (const end of fault.hit.flatMap(({ ends }) => ends)) {
+        if (end.hasKeepAlive) this.#reset(end, fault);
+      }
+    };
+  }
+
+  /** Null if the arriving segment passes. */
+  intercept(flow: Flow, isData: boolean): Interception | null {
+    const connection = this.#byFlow.get(flow);
+    if (connection === undefined) return null;
+    if (isData && this.#waiting.size > 0) {
+      const data = flow === connection.ends[0].start.flow ? "request" : "reply";
+      for (const fault of this.#waiting) {
+        if ((fault.loses ?? data) !== data || (fault.only ?? connection) !== connection) continue;
+        if (!this.#canHit(fault, connection)) continue;
+        this.#waiting.delete(fault);
+        this.#hit(fault, connection);
+        return { fault: fault.fault, isRefused: false };
+      }
+    }
+    const { blackhole } = connection;
+    return blackhole === null ? null : { fault: blackhole.fault, isRefused: blackhole.isOver };
+  }
+
+  #canHit({ isBetween }: BreakOptions, { ends, blackhole }: Established): boolean {
+    const [host, peer] = [ends[0].start.host.name, ends[0].start.peer.name];
+    if (blackhole !== null || !ends.some(isInUse) || ends.some((end) => end.closeError !== undefined)) return false;
+    return isBetween(host, peer) || isBetween(peer, host);
+  }
+
+  #candidates(options: BreakOptions): Established[] {
+    return [...this.#open].filter((connection) => this.#canHit(options, connection));
+  }
+
+  /** Hits connections without waiting for their data. */
+  #hitIdle(fault: Break, pick: number | undefined): void {
+    const all = this.#candidates(fault).filter((connection) => (fault.only ?? connection) === connection);
+    for (const [i, connection] of all.entries()) {
+      if (pick === undefined || i === pick % all.length) this.#hit(fault, connection);
+    }
+  }
+
+  #hit(fault: Break, connection: Established): void {
+    const { host, peer, localPort, remotePort } = connection.ends[0].start;
+    const ports = { port: localPort, peer: peer.name, peerPort: remotePort };
+    this.#kernel.trace("net.break", host.name, { how: fault.how, fault: fault.fault.index, ...ports });
+    this.#kernel.note(connection.number);
+    this.#countBroken(connection);
+    fault.hit.push(connection);
+    if (fault.how === "blackhole") connection.blackhole = fault;
+    else for (const end of connection.ends) this.#reset(end, fault);
+  }
+
+  #reset(end: Endpoint, { fault }: Break): void {
+    if (isInUse(end)) this.#kernel.effect(fault);
+    end.receiveReset();
+  }
+
+  #countBroken(connection: Established): void {
+    if (!connection.isBroken) this.brokenCount++;
+    connection.isBroken = true;
+  }
+}
+
+function isInUse(end: Endpoint): boolean {
+  return end.process !== null && end.closeError === undefined;
+}
