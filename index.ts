@@ -64,6 +64,7 @@ export {
   type RunData,
   type Scenario,
   type ScenarioContext,
+  type ScenarioDefinition,
   scenario,
   type Specification,
   type RunEnd,

@@ -199,5 +199,6 @@ async function loadFile(file: string): Promise<Cataloged[]> {
 }
 
 function isScenarioLike(value: unknown): value is Scenario {
-  return typeof value === "object" && value !== null && "name" in value && "node" in value && "checks" in value;
+  if (typeof value !== "object" || value === null) return false;
+  return "name" in value && "node" in value && ("checks" in value || "watch" in value);
 }

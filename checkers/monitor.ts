@@ -54,7 +54,7 @@ export type Monitor<Records> = {
   forgive?(host: string, incarnation: number, timeUs: number): void;
   /** Checks what is still in progress when the run ends. Called once, after the last record. */
   finish?(timeUs: number): void;
-  /** The number of operations or records checked. */
+  /** The number of operations or records checked. Default: the number of records that the monitor heard. */
   judged?(): number;
   /** Explains why the monitor had nothing to check, which makes its verdict unknown. Otherwise null. */
   idle?(): string | null;

@@ -76,6 +76,7 @@ export function requireOutcome(value: unknown, part: string): Outcome {
   if (type !== "fail" && type !== "info") return complain(`${part}.type`, '"ok", "fail" or "info"', type);
   requireFields(found, part, ["type", "error"]);
   const { error } = found;
+  if (error === undefined) return { type };
   return { type, error: typeof error === "string" ? error : complain(`${part}.error`, "a string", error) };
 }
 

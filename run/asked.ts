@@ -9,6 +9,7 @@ import { STREAM_DEFAULT } from "../sim/net/segment.ts";
 import * as answers from "./answers.ts";
 import type { Check, Eventually, FaultPolicy, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import { requireEpisodes, requireTiming } from "./faults-answers.ts";
+import { isGiven } from "./optional-parts.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
 /** Asks, and says of whatever is thrown which function threw it. */
@@ -47,10 +48,12 @@ export function guarded(scenario: Scenario): Scenario {
     ...scenario,
     node: guardedProgram("node", node),
     ...(upgrade && { upgrade: { ...upgrade, from: guardedProgram("upgrade.from", upgrade.from) } }),
-    client: guard("client()", client, answers.requireClient),
-    operations: guard("operations()", operations, (list, part, [, { clients }]) =>
-      answers.requireOperations(list, part, clients.length),
-    ),
+    client: isGiven(client) ? guard("client()", client, answers.requireClient) : client,
+    operations: isGiven(operations)
+      ? guard("operations()", operations, (list, part, [, { clients }]) =>
+          answers.requireOperations(list, part, clients.length),
+        )
+      : operations,
     faults: guardedFaults(scenario.faults),
     checks: scenario.checks.map(guardedCheck),
     ...(watch === undefined

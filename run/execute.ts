@@ -6,6 +6,7 @@ import { withNodeEngine } from "../runtime/engine.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { guarded } from "./asked.ts";
 import { invalidVerdict } from "./checks.ts";
+import { malformedOperations } from "./malformed-operations.ts";
 import { Run, type RunOptions } from "./phases.ts";
 import { demandSimulated, withSession } from "./real-time.ts";
 import { resolveParts, type WholeInput } from "./resolve.ts";
@@ -38,8 +39,7 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
   // Held over the whole of it: to install them costs milliseconds.
   const removeGuards = installGuards();
   try {
-    const once = (mayBatch: boolean): Promise<RunOutcome> =>
-      executeGuarded(guarded(underGuards(scenario, input.seed)), input, options, mayBatch);
+    const once = (mayBatch: boolean): Promise<RunOutcome> => executeGuarded(scenario, input, options, mayBatch);
     // Runs that are traced or shrunk mostly fail, and so would mostly be executed twice.
     const mayBatch =
       scenario.specification?.isBatched === true && options.isTracing !== true && options.soughtProperty === undefined;
@@ -58,13 +58,18 @@ function hasMismatch({ result: { specification } }: RunOutcome): boolean {
 }
 
 async function executeGuarded(
-  sound: Scenario,
+  scenario: Scenario,
   input: RunInput,
   options: RunOptions,
   mayBatch: boolean,
 ): Promise<RunOutcome> {
+  const sound = guarded(underGuards(scenario, input.seed));
   const { parts, trouble } = resolveParts(sound, input);
   if (trouble !== null) return outcomeWithout(sound, parts, trouble);
+  // A stored input has its workload, and runs as it was recorded.
+  const { workload: _, ...unstarted } = parts;
+  const malformed = input.workload === undefined ? malformedOperations(scenario, parts) : null;
+  if (malformed !== null) return outcomeWithout(sound, unstarted, malformed);
   const engineOptions = {
     ...(options.yieldPolicy === undefined ? {} : { yieldPolicy: options.yieldPolicy }),
     isTracingContents: options.isTracing === true && options.isTracingContents === true,

@@ -9,6 +9,7 @@ import type { Undecided } from "../runtime/undecided.ts";
 import { shortfallsOf } from "./catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import { mismatchLines } from "./mismatch.ts";
+import { isGiven } from "./optional-parts.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import type { Properties } from "../sim/properties.ts";
 import type { FaultWindow, PropertyResult, RunVerdict, Thrown } from "./result.ts";
@@ -82,7 +83,7 @@ export function judge(evidence: Evidence): Judgement {
   }
   if (soleProperty !== null && !named.some(({ verdict }) => verdict.kind === "invalid"))
     return { ...judgedBy([soleNamed(named, soleProperty)]), counts, sometimes };
-  const thin = evidence.isSpecificationAlone ? null : tooFewOperations(evidence, counts["completed"]!);
+  const thin = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
   if (!named.some(({ verdict }) => verdict.kind === "invalid")) {
     // First, as the root of what the checks could not say.
     named.unshift(...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
@@ -147,6 +148,19 @@ function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): Name
       ? [unknown("upgraded", 'no host was upgraded, so only the old version ran: the plan needs an "upgrade" fault')]
       : []),
   ];
+}
+
+/** Without a workload, the floor also counts what the monitors judged, and each condition that came true. */
+function tooLittle(evidence: Evidence, named: readonly NamedVerdict[], completed: number): NamedVerdict | null {
+  const { scenario, eventually } = evidence;
+  if (isGiven(scenario.operations)) return tooFewOperations(evidence, completed);
+  const monitors = named.filter(({ monitor }) => monitor);
+  const judged = monitors.reduce((sum, { verdict }) => sum + verdict.operations, completed + eventually.length);
+  const floor = scenario.floors?.operationsMin ?? 1;
+  if (named.length === 0 || judged >= floor) return null;
+  const name = "enough-operations";
+  const reason = `the scenario has no operations, and its monitors judged ${judged === 0 ? "nothing" : `only ${judged}`}; a pass requires at least ${floor}`;
+  return { name, verdict: unknownVerdict(name, judged, reason), monitor: false };
 }
 
 function tooFewOperations({ scenario, history, thrown }: Evidence, total: number): NamedVerdict | null {

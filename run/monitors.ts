@@ -34,12 +34,18 @@ function momentOf(control: Control, machine: Machine, incarnation: number): Mome
 
 type Delivery = { readonly before: (machine: Machine) => void; readonly after: (host: string) => void };
 
+/** How many records of each kind were delivered so far. */
+type Heard = ReadonlyMap<string, { count: number }>;
+
 /** Hands each record to all listeners of its kind, in the order of the tables, between `before` and `after`. */
-function deliver(control: Control, nodes: readonly string[], tables: readonly object[], steps: Delivery): void {
+function deliver(control: Control, nodes: readonly string[], tables: readonly object[], steps: Delivery): Heard {
   const listeners = byKind(tables);
+  const heard: Heard = new Map([...listeners.keys()].map((kind) => [kind, { count: 0 }]));
   for (const [kind, ofKind] of listeners) {
     if (kind.startsWith("host.")) continue;
+    const tally = heard.get(kind)!;
     control.world.onObservation(kind, (host, incarnation, record, hostIndex) => {
+      tally.count++;
       const machine = control.hosts[hostIndex]!; // only hosts of this run observe
       steps.before(machine);
       const moment = momentOf(control, machine, incarnation);
@@ -55,7 +61,10 @@ function deliver(control: Control, nodes: readonly string[], tables: readonly ob
     if (change === "up") steps.before(machine);
     const moment = momentOf(control, machine, machine.incarnationNumber);
     for (const listener of listeners.get(`host.${change}`) ?? []) listener(host, moment);
+    const tally = heard.get(`host.${change}`);
+    if (tally !== undefined) tally.count++;
   });
+  return heard;
 }
 
 /**
@@ -110,19 +119,26 @@ export function watchMonitors<Records>(
     }
   };
   const tables = monitors.map(({ listens }) => listens);
-  deliver(control, nodes, tables, { before: noticeHarm, after: stopAtNew });
+  const heard = deliver(control, nodes, tables, { before: noticeHarm, after: stopAtNew });
   const judged = monitors.map((monitor) => ({
     name: monitor.name,
-    verdict: () => verdictOf(monitor, control.nowUs),
+    verdict: () => verdictOf(monitor, control.nowUs, heardBy(monitor.listens, heard)),
   }));
   return { monitors: options.hasMonitors ? judged : [], noticeHarm: (host) => noticeHarm(control.host(host)) };
 }
 
+/** Boots and crashes count only for a monitor that listens to nothing else. */
+function heardBy(listens: object, heard: Heard): number {
+  const kinds = Object.keys(listens);
+  const own = kinds.filter((kind) => !kind.startsWith("host."));
+  return (own.length > 0 ? own : kinds).reduce((sum, kind) => sum + heard.get(kind)!.count, 0);
+}
+
 /** Asks the monitor once, at the end. */
-function verdictOf(monitor: Omit<Monitor<unknown>, "listens">, timeUs: number): Verdict {
+function verdictOf(monitor: Omit<Monitor<unknown>, "listens">, timeUs: number, heard: number): Verdict {
   monitor.finish?.(timeUs);
   const { name, violations } = monitor;
-  const judged = monitor.judged?.() ?? 0;
+  const judged = monitor.judged?.() ?? heard;
   const [first] = violations;
   if (first !== undefined)
     return violatedVerdict(

@@ -10,10 +10,11 @@ import { Nemesis } from "../nemesis/index.ts";
 import type { YieldPolicy } from "../runtime/barrier.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import type { Eventually, Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
-import { invalidVerdict, validVerdict, violatedVerdict } from "./checks.ts";
+import { validVerdict, violatedVerdict } from "./checks.ts";
 import { asked } from "./asked.ts";
 import { remainingOperations, shortfallsOf } from "./catch-up.ts";
 import { simulatedClients } from "./client-stage.ts";
+import { type Bound, completeAll, FINAL_US_MAX } from "./completion.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import { Control } from "../sim/control.ts";
 import { STEADY_DISK } from "../sim/disk/options.ts";
@@ -74,14 +75,18 @@ export type RunOptions = {
   readonly yieldPolicy?: YieldPolicy;
 };
 
-export const LIMITS: Limits = { eventsMax: 4_000_000, livenessUsMax: 15_000_000, checkerStepsMax: 5_000_000 };
+export const LIMITS: Limits = {
+  eventsMax: 4_000_000,
+  livenessUsMax: 15_000_000,
+  checkerStepsMax: 5_000_000,
+  finalUsMax: FINAL_US_MAX,
+};
 
 export const WORKLOAD_START_US = 250_000;
 /** How often `eventually` is asked after healing. */
 const EVENTUALLY_US = 50_000;
 /** How often the catch-up phase compares the completed operations with the floor. */
 const CATCH_UP_STEP_US = 20_000;
-const FINAL_READS_US_MAX = 10_000_000;
 /** Two change points over the events of a usual run (Burckhardt et al., ASPLOS 2010: most bugs need few). */
 const PCT_DEPTH = 3;
 const PCT_EVENTS = 15_000;
@@ -308,7 +313,7 @@ export class Run {
     // The silence counts against the bound, but leaves a third of it.
     const { livenessUsMax } = this.#limits;
     const leftUs = Math.max(livenessUsMax - (this.#healedUs - faultsEndUs), Math.ceil(livenessUsMax / 3));
-    await this.#completeAll(operations, "liveness", leftUs, this.#healedUs - faultsEndUs);
+    await this.#completeAll(operations, { name: "liveness", withinUs: leftUs, silentUs: this.#healedUs - faultsEndUs });
   }
 
   /** Lets outstanding operations end, sends no new ones, and waits for the `silently` conditions. */
@@ -353,7 +358,8 @@ export class Run {
     const { operationsMin = 1, catchUpUsMax } = this.#scenario.floors ?? {};
     // Final reads count towards the floor, and all of them complete in a run that holds.
     if (catchUpUsMax !== undefined) await this.#catchUp(operationsMin - reads.length, reads, catchUpUsMax);
-    if (this.#goesOn && reads.length > 0) await this.#completeAll(reads, "final-reads", FINAL_READS_US_MAX);
+    const withinUs = this.#limits.finalUsMax ?? FINAL_US_MAX;
+    if (this.#goesOn && reads.length > 0) await this.#completeAll(reads, { name: "final-reads", withinUs });
   }
 
   /**
@@ -381,31 +387,12 @@ export class Run {
     await this.#prove(this.#watch.eventually ?? [], this.#control.nowUs);
   }
 
-  async #completeAll(
-    operations: readonly PlannedOperation[],
-    name: string,
-    withinUs: number,
-    silentUs = 0,
-  ): Promise<void> {
-    const startUs = this.#control.nowUs;
-    const pauseIfIdle = (): void => {
-      if (this.#workload.isIdle) this.#control.world.pause();
-    };
-    this.#workload.onIdle = pauseIfIdle;
-    this.#workload.assign(operations, { mustSucceed: true });
-    while (this.#goesOn && !this.#workload.isIdle && this.#control.nowUs < startUs + withinUs) {
-      await this.#runUntil(startUs + withinUs);
-    }
-    this.#workload.onIdle = null;
-    if (!this.#goesOn) return;
-    if (this.#workload.isIdle) {
-      if (name === "liveness") this.#liveness = validVerdict(name, operations.length);
-      return;
-    }
-    const states = this.#context.nodes.map((node) => `${node} ${this.#control.stateOf(node)}`).join(", ");
-    const what = `${(silentUs + withinUs) / 1000} ms after the faults ended, client operations have still not completed (${states}).`;
-    this.#liveness = invalidVerdict(name, operations.length, [what, ...this.#workload.waiting().slice(0, 6)]);
-    this.#hasFailed = true;
+  async #completeAll(operations: readonly PlannedOperation[], bound: Bound): Promise<void> {
+    const stage = { control: this.#control, workload: this.#workload, nodes: this.#context.nodes };
+    const runUntil = (timeUs: number): Promise<boolean> => this.#runUntil(timeUs).then(() => this.#goesOn);
+    const verdict = await completeAll({ ...stage, runUntil }, operations, bound);
+    if (verdict?.kind === "invalid") this.#hasFailed = true;
+    if (verdict?.kind === "invalid" || bound.name === "liveness") this.#liveness = verdict;
   }
 
   /** With `healing: core`, a random majority of nodes without lasting harm must do alone; the others stay down. */

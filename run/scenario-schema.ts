@@ -5,7 +5,9 @@
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../nemesis/issue.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
-import { COMMON_RULES, HOSTS_MAX, US_MAX } from "./setting-rules.ts";
+import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
+import { floorsSchema, limitsSchema } from "./floors-schema.ts";
+import { missingPart } from "./optional-parts.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { requireUpgrade, upgradeSchema } from "./upgrade-schema.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
@@ -16,7 +18,6 @@ const NAME = /^[a-z0-9][a-z0-9-]*$/;
 const anyFunction = z.custom<(...args: never) => unknown>((value) => typeof value === "function");
 const text = z.string().min(1);
 const texts = z.array(text);
-const count = z.int().min(1);
 const about = { about: z.string() };
 const choices = z.array(z.union([z.boolean(), z.string(), z.number()], "expected a string, a number, true or false"));
 
@@ -83,14 +84,14 @@ const scenarioSchema = z.strictObject({
   nodeNames: z.array(z.string()).min(1).max(HOSTS_MAX).optional(),
   node: anyFunction,
   upgrade: upgradeSchema.optional(),
-  client: anyFunction,
-  operations: anyFunction,
+  client: anyFunction.optional(),
+  operations: anyFunction.optional(),
   livenessOperations: anyFunction.optional(),
   finalOperations: anyFunction.optional(),
   faults,
   targets: texts.optional(),
   watch: anyFunction.optional(),
-  checks: z.array(check),
+  checks: z.array(check).optional(),
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
@@ -100,23 +101,8 @@ const scenarioSchema = z.strictObject({
   episodes: z
     .strictObject({ count: z.int().min(0), scenarioOf: anyFunction, exhaustive: anyFunction.optional() })
     .optional(),
-  floors: z
-    .strictObject({
-      operationsMin: count,
-      byPrefix: z.record(text, count).optional(),
-      catchUpUsMax: count.max(US_MAX).optional(),
-      mustTest: z.boolean().optional(),
-      writes: z.array(z.string()).optional(),
-      gap: anyFunction.optional(),
-    })
-    .optional(),
-  limits: z
-    .strictObject({
-      eventsMax: count.optional(),
-      livenessUsMax: count.max(US_MAX).optional(),
-      checkerStepsMax: count.optional(),
-    })
-    .optional(),
+  floors: floorsSchema.optional(),
+  limits: limitsSchema.optional(),
   network: anyFunction.optional(),
   disk: anyFunction.optional(),
   clocks: anyFunction.optional(),
@@ -213,9 +199,9 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
     case "upgrade":
       return Object.keys(upgradeSchema.shape);
     case "floors":
-      return ["operationsMin", "catchUpUsMax", "mustTest", "writes", "gap", "byPrefix"];
+      return Object.keys(floorsSchema.shape);
     case "limits":
-      return ["eventsMax", "livenessUsMax", "checkerStepsMax"];
+      return Object.keys(limitsSchema.shape);
     case "specification":
       return Object.keys(specification.shape);
     default:
@@ -231,9 +217,13 @@ function requireSense(scenario: Shape, complain: Complain): void {
       `${showValue(scenario.name)} is not lower-case words joined by "-".`,
       'Write it as in "my-register".',
     );
-  if (scenario.checks.length === 0 && scenario.watch === undefined)
-    complain("checks", "is empty, and there is no watch: nothing would be checked.", NEXT["checks"]!);
-  const names = scenario.checks.map(({ name }) => name);
+  const missing = missingPart(scenario);
+  if (missing !== null) complain(missing.field, `is missing, and ${missing.why}.`, NEXT[missing.field]!);
+  const names = (scenario.checks ?? []).map(({ name }) => name);
+  if (names.length === 0 && scenario.watch === undefined) {
+    const what = scenario.checks === undefined ? "missing" : "empty";
+    complain("checks", `is ${what}, and there is no watch: nothing would be checked.`, NEXT["checks"]!);
+  }
   const twice = names.find((name, i) => names.indexOf(name) !== i);
   if (twice !== undefined)
     complain(

@@ -13,9 +13,12 @@ import type { Control } from "../sim/control.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { NetworkOptions } from "../sim/net/network.ts";
+import type { Omittable } from "../sim/omittable.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
 import type { EpisodeReport, EpisodeRuns, FlowRuns, KnownRoutes } from "./episodes.ts";
+import type { Floors, Limits } from "./floors.ts";
+import { withDefaults } from "./optional-parts.ts";
 import type { RealTime } from "./real-time.ts";
 import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./scenario-schema.ts";
@@ -23,6 +26,8 @@ import type { Sentences } from "./sentences.ts";
 import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
 import { withAbsoluteFolders } from "./specification-files.ts";
 import type { StateReaders } from "./states.ts";
+
+export type { Floors, Limits };
 
 /** One operation of a workload. Each client process runs its operations one at a time. */
 export type PlannedOperation = {
@@ -40,11 +45,11 @@ export type PlannedOperation = {
 /**
  * The outcome of an operation. Use `fail` only if it certainly had no effect and never will, and `info` if that is
  * unknown, as after a timeout. `value` is what a read returned, and defaults to the argument. `result` is the return
- * value of an operation that also has an argument, such as compare-and-set.
+ * value of an operation that also has an argument, such as compare-and-set. `error` may be omitted.
  */
 export type Outcome =
   | { readonly type: "ok"; readonly value?: PlainJson; readonly result?: PlainJson }
-  | { readonly type: "fail" | "info"; readonly error: string };
+  | Omittable<{ readonly type: "fail" | "info"; readonly error: string }, "error">;
 
 /** Performs the operations of one client process, one at a time. A rejection counts as `info`. */
 export type Client = { invoke(operation: PlannedOperation): Promise<Outcome> };
@@ -196,39 +201,6 @@ export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
   readonly allowsRollbacks?: boolean;
 };
 
-/** The minimum amount of work that a run must do to pass. */
-export type Floors = {
-  /** The number of `ok` operations required. Below it, an otherwise valid run is unknown. */
-  readonly operationsMin: number;
-  /** Further floors, each for the operations whose `f` begins with its key. */
-  readonly byPrefix?: { readonly [prefix: string]: number };
-  /**
-   * A run that would end below the floor continues its workload after healing until it reaches the floor, for at most
-   * this many microseconds of true time. Absent: the workload ends with the chaos phase.
-   */
-  readonly catchUpUsMax?: number;
-  /**
-   * Makes a campaign unknown if in most of its runs a host crashed in a loop, no fault had an effect, or a check saw no
-   * data. By default, its summary only reports such runs.
-   */
-  readonly mustTest?: boolean;
-  /**
-   * The functions (`f`) that write. A campaign or a live run is unknown if writes were invoked and none succeeded. By
-   * default they are recognized by their names. An empty list is for a workload whose writes are meant to fail.
-   */
-  readonly writes?: readonly string[];
-  /** Returns what a passing run has left untested, or null. Such a run counts as one that tested little. */
-  readonly gap?: (history: readonly HistoryEvent[]) => string | null;
-};
-
-export type Limits = {
-  readonly eventsMax: number;
-  /** The deadline for the liveness operations, in microseconds of true time after healing. */
-  readonly livenessUsMax: number;
-  /** The total number of steps that the checks may take. */
-  readonly checkerStepsMax: number;
-};
-
 /** A test definition; create one with `scenario()`. `S` types the settings that its functions read. */
 export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly name: string;
@@ -284,17 +256,23 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly aimsFaults?: boolean;
 };
 
+type OptionalPart = "client" | "operations" | "checks";
+
+/** The argument of `scenario()`. A cluster whose `watch` gives a property needs no client, operations or checks. */
+export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, OptionalPart> &
+  Partial<Pick<Scenario<S>, OptionalPart>>;
+
 /** `T`, with `S` inferred only from the `settings` field and not from the functions that read settings. */
 export type Declaring<S extends SettingsSpec, T> = { readonly settings?: S } & T;
 
 /** Validates a scenario and returns it. Throws a TypeError that names the first unknown or invalid field. */
 export function scenario<const S extends SettingsSpec = NoSettings>(
-  definition: Declaring<S, Scenario<NoInfer<S>>>,
+  definition: Declaring<S, ScenarioDefinition<NoInfer<S>>>,
 ): Scenario;
-export function scenario(definition: Scenario): Scenario {
+export function scenario(definition: ScenarioDefinition): Scenario {
   requireScenario(definition);
   rememberPlace(definition);
-  const located = withAbsoluteFolders(definition, () => fileOf(definition));
+  const located = withAbsoluteFolders(withDefaults(definition), () => fileOf(definition));
   rememberPlace(located);
   return located;
 }

@@ -1,6 +1,7 @@
 /** Settings: the parameters of a scenario, chosen by the seed or fixed by `--set`. */
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { Random } from "../sim/random.ts";
+import { isGiven } from "./optional-parts.ts";
 import { COMMON_RULES } from "./setting-rules.ts";
 
 export type SettingValue = number | boolean | string;
@@ -117,12 +118,22 @@ export type SettingsOverride<S extends SettingsSpec> = {
 };
 
 /** What declares settings: a scenario, whatever else it is. */
-type Declaration = { readonly name: string; readonly settings?: SettingsSpec; readonly nodeNames?: readonly string[] };
+type Declaration = {
+  readonly name: string;
+  readonly settings?: SettingsSpec;
+  readonly nodeNames?: readonly string[];
+  readonly client?: unknown;
+};
+
+function lacksClient({ client }: Declaration): boolean {
+  return client !== undefined && !isGiven(client);
+}
 
 export function settingsSpec(scenario: Declaration): SettingsSpec {
   const count = scenario.nodeNames?.length;
   const named = count === undefined ? {} : { nodes: { ...COMMON_SETTINGS.nodes, of: [count] } };
-  return { ...COMMON_SETTINGS, ...scenario.settings, ...named };
+  const clients: Setting = { kind: "choice", of: [0], about: "the scenario has no client" };
+  return { ...COMMON_SETTINGS, ...scenario.settings, ...named, ...(lacksClient(scenario) && { clients }) };
 }
 
 /**
@@ -142,9 +153,13 @@ export function resolveSettings(
       );
     }
   }
+  const { clients = 0, ...others } = held;
+  if (lacksClient(scenario) && String(clients) !== "0")
+    throw new SettingError(`clients cannot be ${showValue(clients)}: scenario ${scenario.name} has no client.`);
+  const given = lacksClient(scenario) ? others : held;
   const settings: Record<string, SettingValue> = {};
   for (const [name, setting] of Object.entries(spec)) {
-    const fixed = held[name];
+    const fixed = given[name];
     settings[name] =
       fixed === undefined
         ? drawSetting(setting, new Random(seed, `settings/${name}`))

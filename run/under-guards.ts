@@ -8,6 +8,7 @@
 import { printable } from "../runtime/printable.ts";
 import { GuardError, runAs } from "../runtime/guards.ts";
 import { scenarioFor } from "./episodes.ts";
+import { isGiven } from "./optional-parts.ts";
 import type { Scenario } from "./scenario.ts";
 import { EPOCH_US } from "../sim/control.ts";
 import type { HostGlobals } from "../sim/engine.ts";
@@ -36,7 +37,7 @@ export function underGuards(given: Scenario, seed: string): Scenario {
   const guarded: { [name: string]: unknown } = {};
   for (const name of FUNCTIONS) {
     const real = scenario[name] as ((...args: unknown[]) => unknown) | undefined;
-    if (real === undefined) continue;
+    if (real === undefined || !isGiven(real)) continue;
     const globals = globalsOf(`${name} of scenario ${scenario.name}`, seed, name);
     guarded[name] = (...args: unknown[]) => runAs(globals, () => real.apply(scenario, args));
   }

@@ -25,7 +25,23 @@ type Slot = {
   invokedUs: number;
   /** The error of its last operation, if that did not succeed. */
   lastError: string | null;
+  /** The end of its current pause. */
+  dueUs: number;
 };
+
+type Assignment = {
+  /** An operation is tried again until it is `ok`. */
+  readonly mustSucceed: boolean;
+  /** For the final operations, whose pauses are kept in full, and shortened only for a retry. */
+  readonly deadlineUs?: number | undefined;
+};
+
+/** The pauses of the process that pauses longest. */
+export function pausesUsOf(operations: readonly PlannedOperation[]): number {
+  const sums = new Map<number, number>();
+  for (const { process, afterUs } of operations) sums.set(process, (sums.get(process) ?? 0) + afterUs);
+  return Math.max(0, ...sums.values());
+}
 
 const RETRY_PAUSE_US = 20_000;
 /** Different errors that are kept. */
@@ -37,6 +53,7 @@ export class Workload {
   readonly #stage: ClientStage;
   readonly #slots: Slot[];
   readonly #thrown: Map<string, { readonly error: string; times: number }> = new Map();
+  #deadlineUs: number | undefined;
   /** Called when a process has nothing left to do. */
   onIdle: (() => void) | null = null;
 
@@ -53,6 +70,7 @@ export class Workload {
       outstanding: null,
       invokedUs: 0,
       lastError: null,
+      dueUs: 0,
     }));
   }
 
@@ -67,8 +85,9 @@ export class Workload {
     this.#scheduleNext(slot);
   }
 
-  /** Gives each process its next operations; with `mustSucceed` an operation is tried again until it is `ok`. */
-  assign(operations: readonly PlannedOperation[], options: { readonly mustSucceed: boolean }): void {
+  /** Gives each process its next operations. */
+  assign(operations: readonly PlannedOperation[], options: Assignment): void {
+    this.#deadlineUs = options.deadlineUs;
     const queues: PlannedOperation[][] = this.#slots.map(() => []);
     for (const operation of operations) queues[operation.process % this.#slots.length]!.push(operation);
     this.#slots.forEach((slot, i) => {
@@ -98,13 +117,22 @@ export class Workload {
       });
   }
 
-  #scheduleNext(slot: Slot, pauseUs = 0): void {
+  #scheduleNext(slot: Slot, isRetry = false): void {
     const operation = slot.queue[slot.next];
     if (operation === undefined) {
       this.onIdle?.();
       return;
     }
-    this.#stage.schedule(slot.host, operation.afterUs + pauseUs, () => this.#invoke(slot));
+    const nowUs = this.#stage.nowUs();
+    // A retry repeats the pause, but a long one must leave time for the attempt.
+    const halfLeftUs = Math.max(0, Math.floor(((this.#deadlineUs ?? Number.POSITIVE_INFINITY) - nowUs) / 2));
+    const pauseUs = isRetry ? Math.min(operation.afterUs, halfLeftUs) + RETRY_PAUSE_US : operation.afterUs;
+    const isFinal = this.#deadlineUs !== undefined;
+    slot.dueUs = isRetry ? 0 : nowUs + pauseUs;
+    this.#stage.schedule(slot.host, pauseUs, () => {
+      // A timer that is left from an earlier phase must not cut the pause of a final operation short.
+      if (isFinal || this.#deadlineUs === undefined || this.#stage.nowUs() >= slot.dueUs) this.#invoke(slot);
+    });
   }
 
   #invoke(slot: Slot): void {
@@ -159,7 +187,7 @@ export class Workload {
 
   #complete(slot: Slot, operation: PlannedOperation, outcome: Outcome): void {
     slot.outstanding = null;
-    slot.lastError = outcome.type === "ok" ? null : outcome.error;
+    slot.lastError = outcome.type === "ok" ? null : (outcome.error ?? null);
     this.counts[outcome.type]++;
     if (outcome.type === "ok") {
       this.#record(slot, operation, "ok", outcome.value, outcome.result);
@@ -170,7 +198,7 @@ export class Workload {
     const isAgain =
       slot.mustSucceed && outcome.type !== "ok" && slot.next > 0 && slot.queue[slot.next - 1] === operation;
     if (isAgain) slot.next--;
-    this.#scheduleNext(slot, isAgain ? RETRY_PAUSE_US : 0);
+    this.#scheduleNext(slot, isAgain);
   }
 
   #record(

@@ -131,6 +131,7 @@ export class Control {
       disk: new HostDisk(this.world, spec.name, this.#options.disk),
       network: this.network,
       world: this.world,
+      hasHost: (name) => this.#byName.has(name),
       driftPpmMax,
       offsetUsMax,
       isBuggified: this.#options.isBuggified ?? false,

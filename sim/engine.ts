@@ -44,4 +44,6 @@ export type HostGlobals = {
   uncaught(error: unknown): void;
   /** Mixes a word into the digest, for data that comes from outside of the simulation. */
   readonly note?: (word: number) => void;
+  /** Whether the run has a host of this name. */
+  readonly hasHost?: (name: string) => boolean;
 };

@@ -221,6 +221,7 @@ export class SimulatedHost {
       print: (stream, text) => this.#world.print(this.#parts.name, stream, text),
       uncaught: (error) => this.#world.uncaught(this.incarnation, error),
       note: (word) => this.#world.note(word),
+      hasHost: this.#parts.hasHost,
     };
   }
 }

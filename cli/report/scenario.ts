@@ -52,7 +52,7 @@ export function faultKindLines({ style }: Terminal, kinds: readonly FaultKind[] 
 function hostsText({ names, countMin }: Hosts, setting: string): string {
   const fewer =
     countMin === names.length ? "" : ` (some seeds have only ${countMin}; --set ${setting}=${names.length} gives all)`;
-  return `${names.join(", ")}${fewer}`;
+  return `${names.join(", ") || "none"}${fewer}`;
 }
 
 function valuesText(setting: Setting): string {

@@ -1,6 +1,7 @@
 /** Runs several scenarios on the same nodes, under one fault plan. See docs/simulation/composing.md. */
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
+import { isGiven } from "../optional-parts.ts";
 import { LIMITS } from "../phases.ts";
 import {
   type Check,
@@ -44,7 +45,6 @@ export function compose(composition: Composition): Scenario {
   const parts = partsOf(composition, refuse);
   const { parts: _, settings = {}, faults, checks = [], limits, ...own } = composition;
   const scenarios = parts.map((part) => part.scenario);
-  const partOf = (process: number): Part => parts[process % parts.length]!;
   const policy = { ...composeFaults(parts), ...faults };
   if (faults?.kinds === undefined && policy.kinds.length === 0 && scenarios.some((it) => it.faults.kinds.length > 0))
     refuse("the parts have no fault kind in common. List the kinds in the composition's faults.kinds.");
@@ -53,18 +53,7 @@ export function compose(composition: Composition): Scenario {
   return scenario({
     settings: composeSettings(parts, settings, refuse),
     node: (name, context) => composePrograms(parts.map((part) => part.scenario.node(name, part.context(context)))),
-    client: (host, context) => {
-      const part = partOf(context.clients.indexOf(host.name));
-      return part.client(part.scenario.client(host, part.context(context)));
-    },
-    operations: (random, context) =>
-      parts.flatMap((part) => part.operations(context, (it) => part.scenario.operations(random.fork(part.name), it))),
-    livenessOperations: (process, context) => {
-      const part = partOf(process);
-      return part.operations(context, (it) => part.scenario.livenessOperations?.(part.ownProcess(process), it));
-    },
-    finalOperations: (context) =>
-      parts.flatMap((part) => part.operations(context, (it) => part.scenario.finalOperations?.(it))),
+    ...(scenarios.some(({ client }) => isGiven(client)) && clientsOf(parts)),
     faults: policy,
     targets: parts.flatMap((part) => (part.scenario.targets ?? []).map((name) => targetOf(part, name))),
     watch: (control, context, options) => {
@@ -84,6 +73,27 @@ export function compose(composition: Composition): Scenario {
     ...sharedFields(parts, composition, refuse),
     ...own,
   });
+}
+
+/** A part without a client leaves its share of the client hosts idle. */
+function clientsOf(parts: readonly Part[]): Partial<Scenario> {
+  const partOf = (process: number): Part => parts[process % parts.length]!;
+  return {
+    client: (host, context) => {
+      const part = partOf(context.clients.indexOf(host.name));
+      return part.client(part.scenario.client(host, part.context(context)));
+    },
+    ...(parts.some((part) => isGiven(part.scenario.operations)) && {
+      operations: (random, context) =>
+        parts.flatMap((part) => part.operations(context, (it) => part.scenario.operations(random.fork(part.name), it))),
+    }),
+    livenessOperations: (process, context) => {
+      const part = partOf(process);
+      return part.operations(context, (it) => part.scenario.livenessOperations?.(part.ownProcess(process), it));
+    },
+    finalOperations: (context) =>
+      parts.flatMap((part) => part.operations(context, (it) => part.scenario.finalOperations?.(it))),
+  };
 }
 
 function partsOf(composition: Composition, refuse: Refuse): Part[] {
@@ -153,13 +163,15 @@ function specificationsOf(part: Part): Omit<Specification, "also">[] {
 }
 
 /** A busy part must not make up for one that did nothing. */
-function floorsOf(parts: readonly Part[]): Floors {
+function floorsOf(all: readonly Part[]): Floors {
+  const busy = all.filter((part) => isGiven(part.scenario.operations));
+  const parts = busy.length > 0 ? busy : all;
   const floors = parts.map((part): Floors => part.scenario.floors ?? { operationsMin: 1 });
   const catchUpUsMax = Math.max(...floors.map((it) => it.catchUpUsMax ?? 0));
   return {
     operationsMin: floors.reduce((sum, it) => sum + it.operationsMin, 0),
     byPrefix: Object.fromEntries(
-      parts.flatMap(({ prefix }, i) =>
+      busy.flatMap(({ prefix }, i) =>
         Object.entries({ "": floors[i]!.operationsMin, ...floors[i]!.byPrefix }).map(([own, min]) => [
           prefix + own,
           min,
@@ -171,9 +183,9 @@ function floorsOf(parts: readonly Part[]): Floors {
     ...(floors.every((it) => it.writes !== undefined) && {
       writes: parts.flatMap(({ prefix }, i) => floors[i]!.writes!.map((f) => prefix + f)),
     }),
-    gap: (all) => {
+    gap: (whole) => {
       for (const [i, part] of parts.entries()) {
-        const [history, { gap, writes }] = [part.history(all), floors[i]!];
+        const [history, { gap, writes }] = [part.history(whole), floors[i]!];
         const reason = noWriteReason(writesOf(history, writes)) === null ? gap?.(history) : "no write succeeded";
         if (typeof reason === "string") return `${part.name}: ${reason}`;
       }

@@ -1,5 +1,6 @@
 /** The settings of a composition: those of each part, and for each common one the values that all parts allow. */
 import { showValue, suggestion } from "../../nemesis/issue.ts";
+import { isGiven } from "../optional-parts.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../settings.ts";
 import type { Part } from "./part.ts";
 
@@ -12,6 +13,7 @@ export function composeSettings(
   const spec: { [name: string]: Setting } = {};
   for (const [name, usual] of Object.entries<Setting>(COMMON_SETTINGS)) {
     if (Object.hasOwn(overrides, name)) continue;
+    if (name === "clients" && !parts.some(({ scenario }) => isGiven(scenario.client))) continue;
     const [first = usual, ...others] = parts.flatMap(({ scenario }) => scenario.settings?.[name] ?? []);
     const shared = others.reduce<Setting | null>((a, b) => a && intersect(a, b), first);
     if (shared === null)

@@ -15,7 +15,7 @@ import type { RunOutcome, RunResult } from "../result.ts";
 import type { PlannedOperation } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
 import { type Trouble, troubleOf } from "../trouble.ts";
-import type { Workload } from "../workload.ts";
+import { pausesUsOf, type Workload } from "../workload.ts";
 import { liveWorkload, openClients, operationUsMaxOf } from "./clients.ts";
 import { LiveClock, until } from "./clock.ts";
 import { Cluster } from "./cluster.ts";
@@ -156,7 +156,8 @@ export class LiveRun {
     if (operations.length === 0) return true;
     const { scenario, rate, context } = this.#input;
     const pacedUs = Math.ceil((operations.length * context.clients.length * 1e6) / rate);
-    const withinUs = (scenario.limits?.livenessUsMax ?? LIVENESS_US_MAX) + pacedUs;
+    const { livenessUsMax = LIVENESS_US_MAX, finalUsMax = livenessUsMax } = scenario.limits ?? {};
+    const withinUs = (name === "liveness" ? livenessUsMax : finalUsMax + pausesUsOf(operations)) + pacedUs;
     this.#workload.assign(operations, { mustSucceed: true });
     if (await this.#untilIdle(withinUs)) return this.#decide(name, null);
     const what = `Client operations have not completed within ${withinUs / 1000} ms, although all faults have ended.`;

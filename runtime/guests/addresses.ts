@@ -7,7 +7,7 @@ const LETTER_BEFORE_A = 96;
 /** Hosts with other names have addresses from 10.128.0.0 on, by a hash of the name. */
 const named = new Map<string, string>();
 
-/** Whether a name resolves without an entry in `dns`. */
+/** Whether the address of a name is computed from its number. Such a name resolves even without a host. */
 export function isNumbered(hostName: string): boolean {
   return Number(NAME.exec(hostName)?.[2]) <= 65_535;
 }

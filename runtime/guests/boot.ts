@@ -15,7 +15,7 @@ export type GuestOptions = {
   readonly stdin?: string;
   /** The working directory. Default: "/app". */
   readonly cwd?: string;
-  /** Additional DNS names or IP addresses, such as `{ "db.internal": "n2" }`. Host names such as n1 always resolve. */
+  /** Additional DNS names or IP addresses, such as `{ "db.internal": "n2" }`. Every host's name resolves. */
   readonly dns?: { readonly [name: string]: string };
   /**
    * More files and directories that the program may read, relative to the entry file: those that are hidden, such as

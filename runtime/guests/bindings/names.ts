@@ -1,4 +1,5 @@
 /** Names and addresses: those of the hosts, and the names that the scenario gives. Only A records exist. */
+import { current } from "../../guards/kit.ts";
 import { addressOf, hostAt, isLoopback, isNumbered } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
@@ -33,7 +34,8 @@ function lookUp({ options: { dns = {} } }: Boot, given: string): string | null {
   const name = given.toLowerCase();
   if (name === "localhost") return "127.0.0.1";
   const target = dns[given] ?? dns[name];
-  return typeof target === "string" ? addressOf(target) : isNumbered(name) ? addressOf(name) : null;
+  if (typeof target === "string") return addressOf(target);
+  return isNumbered(name) || current()?.hasHost?.(name) === true ? addressOf(name) : null;
 }
 
 const nameAt = (address: string): string | null => (isLoopback(address) ? "localhost" : hostAt(address));

@@ -1,0 +1,50 @@
+/** The phases in which every client must complete its operations within a bound: liveness, and the final reads. */
+import type { Verdict } from "../checkers/verdict.ts";
+import type { Control } from "../sim/control.ts";
+import { invalidVerdict, validVerdict } from "./checks.ts";
+import type { PlannedOperation } from "./scenario.ts";
+import { pausesUsOf, type Workload } from "./workload.ts";
+
+export const FINAL_US_MAX = 10_000_000;
+
+export type Bound = {
+  readonly name: "liveness" | "final-reads";
+  /** For the final reads, their pauses are added to it. */
+  readonly withinUs: number;
+  /** The time that has passed since the faults ended. */
+  readonly silentUs?: number;
+};
+
+type Stage = {
+  readonly control: Control;
+  readonly workload: Workload;
+  readonly nodes: readonly string[];
+  /** Resolves to false if the run has ended. */
+  readonly runUntil: (timeUs: number) => Promise<boolean>;
+};
+
+/** Null if the run ended for another reason. */
+export async function completeAll(
+  { control, workload, nodes, runUntil }: Stage,
+  operations: readonly PlannedOperation[],
+  { name, withinUs, silentUs = 0 }: Bound,
+): Promise<Verdict | null> {
+  const isFinal = name === "final-reads";
+  const pausesUs = isFinal ? pausesUsOf(operations) : 0;
+  const endUs = control.nowUs + withinUs + pausesUs;
+  workload.onIdle = () => {
+    if (workload.isIdle) control.world.pause();
+  };
+  workload.assign(operations, { mustSucceed: true, deadlineUs: isFinal ? endUs : undefined });
+  let goesOn = true;
+  while (goesOn && !workload.isIdle && control.nowUs < endUs) goesOn = await runUntil(endUs);
+  workload.onIdle = null;
+  if (!goesOn) return null;
+  if (workload.isIdle) return validVerdict(name, operations.length);
+  const states = nodes.map((node) => `${node} ${control.stateOf(node)}`).join(", ");
+  return invalidVerdict(name, operations.length, [
+    `${(silentUs + withinUs + pausesUs) / 1000} ms after the faults ended, client operations have still not completed (${states}).`,
+    ...workload.waiting().slice(0, 6),
+    ...(isFinal ? ["If the system needs longer, raise limits.finalUsMax."] : []),
+  ]);
+}

@@ -1,0 +1,21 @@
+/** The shapes of a scenario's `floors` and `limits`. */
+import { z } from "zod";
+import { US_MAX } from "./setting-rules.ts";
+
+const count = z.int().min(1);
+
+export const floorsSchema: z.ZodObject = z.strictObject({
+  operationsMin: count,
+  catchUpUsMax: count.max(US_MAX).optional(),
+  mustTest: z.boolean().optional(),
+  writes: z.array(z.string()).optional(),
+  gap: z.custom((value) => typeof value === "function").optional(),
+  byPrefix: z.record(z.string().min(1), count).optional(),
+});
+
+export const limitsSchema: z.ZodObject = z.strictObject({
+  eventsMax: count.optional(),
+  livenessUsMax: count.max(US_MAX).optional(),
+  checkerStepsMax: count.optional(),
+  finalUsMax: count.max(US_MAX).optional(),
+});
