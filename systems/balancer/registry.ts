@@ -4,7 +4,13 @@ import { Journal } from "../kit/journal.ts";
 import { addressText } from "../kit/single-port.ts";
 import type { Registration } from "./directory.ts";
 
-type Change = Registration & { readonly isRemoved?: true };
+type Change = Registration & { readonly isRemoved?: true; readonly isSnapshotStart?: true };
+
+/**
+ * The first record of a snapshot. Older files can outlive it in a power loss, and must not bring back a removed backend.
+ * To versions that do not know this record, it is the removal of a backend that does not exist.
+ */
+const SNAPSHOT_START: Change = { service: "", host: "", port: 0, weight: 0, isRemoved: true, isSnapshotStart: true };
 
 export type Registry = {
   /** By `keyOf`. */
@@ -21,7 +27,8 @@ export function keyOf(registration: Omit<Registration, "weight">): string {
 export async function openRegistry(host: Host): Promise<Registry> {
   const entries = new Map<string, Registration>();
   const apply = (change: Change): true => {
-    if (change.isRemoved) entries.delete(keyOf(change));
+    if (change.isSnapshotStart) entries.clear();
+    else if (change.isRemoved) entries.delete(keyOf(change));
     else entries.set(keyOf(change), change);
     return true;
   };
@@ -31,7 +38,7 @@ export async function openRegistry(host: Host): Promise<Registry> {
     name: "registry",
     bytesMax: 65_536,
     absorb: (record) => apply(JSON.parse(new TextDecoder().decode(record))),
-    snapshot: () => [...entries.values()].map(encode),
+    snapshot: () => [SNAPSHOT_START, ...entries.values()].map(encode),
   });
   const write = (change: Change): Promise<void> => {
     apply(change);

@@ -24,7 +24,8 @@ export type JournalOptions = {
   readonly bytesMax: number;
   /**
    * Brings in one record while loading. False: it cannot follow what came before, and the rest of its file counts as
-   * lost.
+   * lost. Files whose removal was not durable are loaded too, oldest first, so a snapshot may follow any part of older
+   * records. Unless records only add to a state, a snapshot must begin with a record that clears it.
    */
   absorb(record: Uint8Array): boolean;
   /** Records that hold everything that was absorbed, and everything for which `append` was called. */
