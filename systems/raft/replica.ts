@@ -93,7 +93,11 @@ export async function startReplica<State, Command, Result>(
     throw new RangeError(`timeoutUs is ${timeoutUs}: it has to be an integer from 1.`);
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
   // Through the codec, so that a state that cannot be stored fails at the first boot and not at the first snapshot.
-  let state = stateCodec.decode(stateCodec.encode(options.initial()));
+  // As plain JSON by default, in which an object that `initial` uses twice becomes two.
+  let state: State =
+    options.stateCodec === undefined
+      ? JSON.parse(toJson(options.initial()))
+      : stateCodec.decode(stateCodec.encode(options.initial()));
   const calls = new Map<number, Call>();
   let nextNumber = (host.boot.incarnation % BOOTS_MAX) * CALLS_PER_BOOT;
   let isTicking = false;
