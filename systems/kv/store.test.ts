@@ -1,3 +1,4 @@
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { crc32 } from "../kit/checksum.ts";
 import { type Command, encodeCommand, type Write } from "./command.ts";
@@ -25,6 +26,11 @@ class Log {
     const data = encodeCommand(command);
     this.store.apply({ index: this.#index, term: 1, data, checksum: crc32(data) });
     return this.results[this.results.length - 1]!;
+  }
+
+  restore(from: Log): void {
+    this.store.restore(from.store.snapshot());
+    this.#index = from.#index;
   }
 
   register(proposedUs = 0): number {
@@ -110,4 +116,42 @@ test("a snapshot carries values, sessions, cached answers and log time", () => {
   expect(copy.store.snapshot()).toEqual(log.store.snapshot());
   expect(copy.write(session, 1, cas(null, "again"))).toMatchObject({ isSwapped: true, isRepeated: true });
   expect(() => copy.store.restore(log.store.snapshot().map((chunk) => chunk.subarray(1)))).toThrow();
+});
+
+test("a store that is restored, when new or when behind, answers later commands as its original does", () => {
+  const steps = fc.record({
+    kind: fc.constantFrom("register", "write", "write", "write", "install", "restart"),
+    advanceUs: fc.nat({ max: 1_500 }),
+    session: fc.nat({ max: 3 }),
+    sequence: fc.integer({ min: 1, max: 6 }),
+    write: fc.constantFrom<Write>(put("a"), cas("a", "b"), cas(null, "c"), { f: "delete", key: "x" }),
+    /** The copy misses the command, and needs a snapshot before the next that it gets. */
+    isMissed: fc.integer({ min: 0, max: 5 }).map((n) => n === 0),
+  });
+  const limits = { ...LIMITS, sessionTtlUs: 4_000 };
+  const property = fc.property(fc.array(steps, { maxLength: 60, size: "max" }), (script) => {
+    const original = new Log(limits);
+    let copy = new Log(limits);
+    const sessions: number[] = [];
+    let [proposedUs, isBehind] = [0, false];
+    for (const { kind, advanceUs, session, sequence, write, isMissed } of script) {
+      proposedUs += advanceUs;
+      if (kind === "restart") copy = new Log(limits);
+      if (kind === "restart" || kind === "install" || (isBehind && !isMissed)) {
+        copy.restore(original);
+        isBehind = false;
+      }
+      const apply = (log: Log): unknown =>
+        kind === "register"
+          ? log.register(proposedUs)
+          : log.write(sessions.at(-1 - session) ?? 0, sequence, write, proposedUs);
+      const expected = apply(original);
+      if (typeof expected === "number") sessions.push(expected);
+      isBehind ||= isMissed;
+      if (isBehind) continue;
+      expect(apply(copy)).toEqual(expected);
+      expect(copy.store.snapshot()).toEqual(original.store.snapshot());
+    }
+  });
+  fc.assert(property);
 });

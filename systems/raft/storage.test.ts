@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { DiskError } from "../../sim/host.ts";
 import { crc32 } from "../kit/checksum.ts";
-import type { DiskHost } from "../kit/files.ts";
+import { type DiskHost, readFile } from "../kit/files.ts";
 import { Chunks } from "./chunks.ts";
 import { TestRandom } from "./cluster.fixture.ts";
 import { CrashError, FakeDisk } from "./fake-disk.fixture.ts";
@@ -39,10 +39,19 @@ function snapshotOf(index: number, term: number): Snapshot {
   return { index, term, data, checksum: data.checksum() };
 }
 
-/** Saves, confirms, truncates, takes snapshots; stops by throwing where the disk does. */
-async function work(disk: FakeDisk, seed: number, steps: number, ledger: Ledger): Promise<void> {
+/**
+ * Saves, confirms, truncates, takes snapshots; stops by throwing where the disk does. After each step for which
+ * `isRestart` holds, it continues with what a new boot recovers.
+ */
+async function work(
+  disk: FakeDisk,
+  seed: number,
+  steps: number,
+  ledger: Ledger,
+  isRestart: (step: number) => boolean = () => false,
+): Promise<void> {
   const random = new TestRandom(seed);
-  const { storage } = await open(disk, true);
+  let { storage } = await open(disk, true);
   let log: Entry[] = [];
   let term = 1;
   let vote = 0;
@@ -84,6 +93,7 @@ async function work(disk: FakeDisk, seed: number, steps: number, ledger: Ledger)
       snapshotIndex = commit;
       await storage.saveSnapshot(snapshotOf(commit, log[commit - 1]!.term));
     }
+    if (isRestart(step)) ({ storage } = await open(disk));
   }
 }
 
@@ -169,6 +179,26 @@ test("a restart after a kill at any operation rewrites one segment at most, and 
     expect(renamed).toEqual(["/raft/extent"]);
   }
 }, 30_000);
+
+test("a recovered storage goes on to write the same log and snapshots as one that never restarted", async () => {
+  const after = async (seed: number, steps: number, isRestart: (step: number) => boolean) => {
+    const disk = new FakeDisk(seed);
+    await work(disk, seed, steps, { states: [], acked: 0 }, isRestart);
+    const paths = disk.paths.filter((path) => path !== "/raft/extent");
+    const files = await Promise.all(paths.map(async (path) => [path, crc32((await readFile(hostOf(disk), path))!)]));
+    const { hardState, snapshot, entries } = await open(disk);
+    return { files, state: [hardState, snapshot?.index, entries.map(({ checksum }) => checksum)] };
+  };
+  for (let seed = 1; seed <= 20; seed += 1) {
+    for (const steps of [10, 20, 30]) {
+      const original = await after(seed, steps, () => false);
+      const restarted = await after(seed, steps, (step) => step % (1 + (seed % 7)) === 0);
+      expect(restarted.state, `seed ${seed}, ${steps} steps`).toEqual(original.state);
+      // A boot also removes segments that the original keeps until its next snapshot.
+      expect(original.files, `seed ${seed}, ${steps} steps`).toEqual(expect.arrayContaining(restarted.files));
+    }
+  }
+});
 
 test("a crash during recovery, at any of its operations, loses nothing either", async () => {
   const steps = 12;
