@@ -30,6 +30,6 @@ export type Bug = {
   /** The properties that are expected to fail. */
   readonly checks: readonly string[];
   readonly difficulty: Difficulty;
-  /** The rule for checks and workloads (1 to 9, in CONTRIBUTING.md) without which campaigns miss the bug. */
+  /** The rule for checks and workloads (1 to 10, in CONTRIBUTING.md) without which campaigns miss the bug. */
   readonly rule?: number;
 };

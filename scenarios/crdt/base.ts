@@ -183,6 +183,7 @@ function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<Stor
     mode: settings.mode,
     logCountMax: settings.logCountMax,
     holdBackCountMax: settings.holdBackCountMax,
+    ...(settings.continuesDecoded ? { decodePeriod: Math.max(1, settings.decodePeriod) } : {}),
   };
 }
 

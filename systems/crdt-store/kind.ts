@@ -2,6 +2,7 @@
 import type { Actor, CrdtType, ReadContext } from "../crdt/index.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
 import { keyedBackend, singleBackend } from "./backend.ts";
+import { decodingService } from "./decoding.ts";
 import { serveStore, type StoreOptions } from "./server.ts";
 
 /** What a client has read, handed back with a later call that speaks about exactly that. */
@@ -45,16 +46,25 @@ export type StoreKind = { readonly isKeyed: boolean; start(host: Host, options: 
 
 /** A store of one object. `make` is called at each boot: a type may read the clock of its host. */
 export function storeKind<S, O>(make: (host: Host) => Service<S, O>): StoreKind {
-  return {
-    isKeyed: false,
-    start: async (host, options) => serveStore(host, await singleBackend(host, make(host), options), options),
-  };
+  return kindOf(make, false);
 }
 
 /** A store of an object for each key. */
 export function keyedKind<S, O>(make: (host: Host) => Service<S, O>): StoreKind {
+  return kindOf(make, true);
+}
+
+function kindOf<S, O>(make: (host: Host) => Service<S, O>, isKeyed: boolean): StoreKind {
+  const open = isKeyed ? keyedBackend : singleBackend;
   return {
-    isKeyed: true,
-    start: async (host, options) => serveStore(host, await keyedBackend(host, make(host), options), options),
+    isKeyed,
+    start: async (host, options) => {
+      const { decodePeriod } = options;
+      const backend =
+        decodePeriod === undefined
+          ? open(host, make(host), options)
+          : open(host, decodingService(make(host), decodePeriod), options);
+      serveStore(host, await backend, options);
+    },
   };
 }

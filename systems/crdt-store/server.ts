@@ -15,6 +15,8 @@ import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type Sto
 
 export type StoreOptions = ReplicationOptions & {
   readonly clientPort: number;
+  /** A state continues from its decoded encoding after this many changes. Absent: never. */
+  readonly decodePeriod?: number;
   /** Called when the replica runs, before any client is served. */
   readonly onStart?: (backend: Backend) => void;
 };

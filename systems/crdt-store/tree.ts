@@ -15,11 +15,12 @@ export const TREE_KINDS: { readonly [type: string]: StoreKind } = {
         const op = f === "move" ? tree.move(state, actor, { child, parent, meta }) : tree.remove(state, actor, child);
         return { op, told: [op.time, op.actor, op.parent, op.meta] };
       },
-      /** Every node that was ever placed: [node, parent, meta], by node. */
+      /** Every node that was ever placed: [node, parent, meta], by node. It reads the index of children too. */
       show: (state) =>
-        [...state.places]
-          .sort((a, b) => compareText(a[0], b[0]))
-          .map(([node, { parent, meta }]) => [node, parent, meta]),
+        [...new Set([...state.places.values()].map(({ parent }) => parent))]
+          .flatMap((parent) => tree.childrenOf(state, parent))
+          .sort(compareText)
+          .map((node) => [node, tree.parentOf(state, node) ?? null, tree.metaOf(state, node) ?? null]),
     };
   }),
 };

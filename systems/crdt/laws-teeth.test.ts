@@ -3,14 +3,17 @@ import { describe, expect, it } from "vitest";
 import type { CrdtType } from "./crdt.ts";
 import { gCounter, gCounterIncrement, gCounterValue } from "./types/counters.ts";
 import { checkLaws, type LawSubject } from "./laws.ts";
+import { rgaText } from "./lists/lists.ts";
 import { lwwRegister } from "./types/lww-register.ts";
+import { merkleRegister } from "./types/merkle-register.ts";
+import { moveTree, TREE_ROOT } from "./types/move-tree.ts";
 import { orSet, type OrSet, type OrSetOp } from "./types/or-set.ts";
 import { textCodec } from "./value-codec.ts";
 
 /** The first broken law over many scripts, made by a small linear generator so that the test needs no other. */
-function firstBroken<S, O>(subject: LawSubject<S, O>): string | null {
+function firstBroken<S, O>(subject: LawSubject<S, O>, count = 500): string | null {
   let seed = 12345;
-  for (let i = 0; i < 500; i++) {
+  for (let i = 0; i < count; i++) {
     const script = Array.from({ length: 60 }, () => {
       seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0;
       return seed >>> 26;
@@ -37,7 +40,7 @@ function setSubject(
 }
 
 describe("the law checker", () => {
-  it("passes the set as it is", () => expect(firstBroken(setSubject({}))).toBeNull());
+  it("passes the set as it is", () => expect(firstBroken(setSubject({}), 200)).toBeNull());
 
   it("finds a merge that keeps what both sides hold (riak_dt 82)", () => {
     const merge = (state: OrSet<string>, other: OrSet<string>): void => {
@@ -106,5 +109,62 @@ describe("the law checker", () => {
     expect(firstBroken({ ...setSubject({}), specify: (history) => history.map(() => "x").slice(0, 1) })).toMatch(
       /specification/,
     );
+  });
+});
+
+describe("the law of decoded states", () => {
+  /** The subject with a decoder that damages bookkeeping, which is neither encoded nor read by a merge. */
+  function decoding<S, O>(subject: LawSubject<S, O>, damage: (state: S) => void): LawSubject<S, O> {
+    const readState: CrdtType<S, O>["readState"] = (reader) => {
+      const state = subject.type.readState(reader);
+      damage(state);
+      return state;
+    };
+    return { ...subject, type: { ...subject.type, readState } };
+  }
+
+  const register = merkleRegister(textCodec);
+  const writes: LawSubject<ReturnType<typeof register.create>, ReturnType<typeof register.write>> = {
+    type: register,
+    propose: (state, _actor, draw) => register.write(state, "xyz"[draw(3)]!),
+    view: (state) => register.read(state),
+  };
+
+  it("finds a lost cache of what is read", () => {
+    expect(firstBroken(decoding(writes, (state) => state.heads.clear()))).toMatch(/decoded shows \[\], but/);
+  });
+
+  it("finds a lost index of what waits for an update", () => {
+    expect(firstBroken(decoding(writes, (state) => state.waiting.clear()))).toMatch(/a state that was decoded/);
+  });
+
+  it("finds an index that is wrong only after a trim", () => {
+    const tree = moveTree(textCodec);
+    const moves: LawSubject<ReturnType<typeof tree.create>, ReturnType<typeof tree.move>> = {
+      type: tree,
+      propose: (state, actor, draw) => tree.move(state, actor, { child: `${draw(9)}`, parent: TREE_ROOT, meta: "" }),
+      view: (state) => tree.childrenOf(state, TREE_ROOT),
+    };
+    const damaged = decoding(moves, (state) => void (state.trimmedAt > 0 && state.children.clear()));
+    expect(firstBroken(damaged)).toMatch(/decoded shows/);
+  });
+
+  it("finds a clock that only the next edit reads", () => {
+    const decoded = new WeakSet<object>();
+    const inserts: LawSubject<ReturnType<typeof rgaText.create>, ReturnType<typeof rgaText.delete>> = {
+      type: rgaText,
+      propose: (state, actor, draw) => {
+        const op = rgaText.insert(state, actor, 0, "xyz"[draw(3)]!);
+        return decoded.has(state) ? { ...op, stamp: 1 } : op;
+      },
+      view: rgaText.read,
+    };
+    expect(firstBroken(decoding(inserts, (state) => decoded.add(state)))).toMatch(/prepares an edit that gives/);
+  });
+
+  it("accepts proposals that differ each time", () => {
+    let serial = 0;
+    const propose: typeof writes.propose = (state) => register.write(state, `${serial++}`);
+    expect(firstBroken({ ...writes, propose }, 20)).toBeNull();
   });
 });

@@ -308,6 +308,10 @@ describe("maps", () => {
         ofRegisters.update(map, inner, (value) => putOver(value, state.seen, actor, LETTERS[draw(3)]!)),
       );
     },
-    view: (state) => deep.keys(state.store),
+    view: (state) =>
+      deep.keys(state.store).map((outer) => {
+        const inside = deep.get(state.store, outer)!;
+        return [outer, ofRegisters.keys(inside).map((key) => [key, register.valuesOf(ofRegisters.get(inside, key)!)])];
+      }),
   });
 });

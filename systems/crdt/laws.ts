@@ -4,8 +4,8 @@
  * Three replicas make updates, deliver single ones in causal order (with duplicates) and merge whole states. Each
  * replica is kept three times, by operations, by deltas and by states, and all three must have equal bytes after every
  * step. At the end: the laws of a lattice, other orders of delivery, encoding there and back, and the type's own
- * specification where it has one. Any generator of number lists can drive it; a type of your own can be checked the
- * same way.
+ * specification where it has one. A second history checks that a decoded state behaves like its original
+ * (decoded-law.ts). Any generator of number lists can drive it; a type of your own can be checked the same way.
  */
 import type { Actor } from "./causal/clock.ts";
 import {
@@ -18,28 +18,10 @@ import {
   encodeState,
   equalBytes,
 } from "./crdt.ts";
+import { checkDecoded } from "./decoded-law.ts";
+import { type Draw, type HistoryUpdate, isSubset, type LawSubject } from "./law-subject.ts";
 
-export type Draw = (bound: number) => number;
-
-/** An update, with the indices of the earlier updates that its actor had seen. */
-export type HistoryUpdate<O> = {
-  readonly index: number;
-  readonly actor: Actor;
-  readonly op: O;
-  readonly sees: ReadonlySet<number>;
-};
-
-export type LawSubject<S, O> = {
-  readonly type: CrdtType<S, O>;
-  /** Prepares an operation on the state, or returns null if none is possible. */
-  propose(state: S, actor: Actor, draw: Draw): O | null;
-  /** What a reader sees, as plain data. */
-  view(state: S): unknown;
-  /** What a reader must see after these updates, computed from the history alone. */
-  specify?(history: readonly HistoryUpdate<O>[]): unknown;
-  /** Operations converge only when delivered in causal order. */
-  readonly needsCausalOrder?: boolean;
-};
+export type { Draw, HistoryUpdate, LawSubject };
 
 /** `before`: the state it was prepared on. */
 type Update<S, O> = HistoryUpdate<O> & { readonly before: S; readonly delta: S };
@@ -72,7 +54,7 @@ export function checkLaws<S, O>(subject: LawSubject<S, O>, script: readonly numb
     if (broken !== null) return broken;
   }
   at = 0;
-  return checkEnd(subject, updates, replicas, draw);
+  return checkEnd(subject, updates, replicas, draw) ?? checkDecoded(subject, script);
 }
 
 function step<S, O>(
@@ -211,11 +193,6 @@ function join<S, O>(type: CrdtType<S, O>, ...states: readonly S[]): S {
 
 function isSame<S, O>(type: CrdtType<S, O>, a: S, b: S): boolean {
   return equalBytes(encodeState(type, a), encodeState(type, b));
-}
-
-function isSubset(part: ReadonlySet<number>, whole: ReadonlySet<number>): boolean {
-  for (const index of part) if (!whole.has(index)) return false;
-  return true;
 }
 
 function causalOrder<S, O>(updates: readonly Update<S, O>[], draw: Draw): Update<S, O>[] {

@@ -3,7 +3,7 @@ import { witnessAck1 } from "./acknowledgements.fixture.ts";
 import { witnessCtx1, witnessCtx2, witnessCtx3 } from "./contexts.fixture.ts";
 import { witnessDecl1 } from "./declined.fixture.ts";
 import { witnessDur1, witnessDur2, witnessDur3 } from "./disks.fixture.ts";
-import { witnessPub25, witnessRcrdt7, witnessRcrdt8 } from "./lists.fixture.ts";
+import { witnessDecode1, witnessPub25, witnessRcrdt7, witnessRcrdt8 } from "./lists.fixture.ts";
 import {
   witnessPub22,
   witnessRcrdt1,
@@ -44,4 +44,5 @@ export const CASES: { readonly [id: string]: Case } = {
   "ACK-1": { witness: witnessAck1, breaks: ["acknowledged"] },
   "TRIM-2": { witness: witnessTrim2, breaks: ["trimmed-is-final"] },
   "RELAY-1": { witness: witnessRelay1, breaks: ["relayed"] },
+  "DECODE-1": { witness: witnessDecode1, breaks: ["intention"] },
 };

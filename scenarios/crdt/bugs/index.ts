@@ -1,7 +1,7 @@
 /**
  * Catalogued bugs of the CRDT library. Id prefixes: RCRDT, fixed in rust-crdt; CTX, updates with an old context;
  * DECL, wrongly declined calls; DUR, durability; REQ, request ids; TRIM, trimming; ACK, missing acknowledgements;
- * RELAY, relaying.
+ * RELAY, relaying; DECODE, bookkeeping that a decoder rebuilds.
  */
 import type { Bug } from "../../bug.ts";
 import { CHECKS } from "./checks.ts";
@@ -282,5 +282,18 @@ export const BUGS: readonly Bug[] = [
     checks: CHECKS,
     difficulty: "medium",
     rule: 6,
+  },
+  {
+    id: "DECODE-1",
+    title: "A decoded RGA list restores too small a clock",
+    source: "invented",
+    mechanism:
+      "The decoder takes the stamp of each run's first element for the run's largest. The bytes and merges are right, but the next insert gets a stamp that is not the newest, and lands behind older elements.",
+    invariant: "a decoded state behaves like its original: an insert lands between its neighbours",
+    scenario: "crdt-lists",
+    settings: { type: "rga-text" },
+    checks: CHECKS,
+    difficulty: "medium",
+    rule: 10,
   },
 ];

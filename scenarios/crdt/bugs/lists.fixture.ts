@@ -50,3 +50,15 @@ export async function witnessRcrdt8(root: string): Promise<Verdict> {
   const told = `the replica that inserted "x" shows ${JSON.stringify(shown)}`;
   return { violated: shown === "x" ? [] : ["lost-update"], told };
 }
+
+/** A text of one run is decoded, and then gets an insert in its middle. */
+export async function witnessDecode1(root: string): Promise<Verdict> {
+  const { decodeState, encodeState, rgaText } = await load<Library>(root, "systems/crdt/index.ts");
+  const original = rgaText.create();
+  rgaText.apply(original, rgaText.insert(original, "a", 0, "abcd"));
+  const decoded = decodeState(rgaText, encodeState(rgaText, original));
+  expectStep(rgaText.read(decoded) === "abcd", "decoding the text");
+  rgaText.apply(decoded, rgaText.insert(decoded, "b", 2, "X"));
+  const shown = rgaText.read(decoded);
+  return { violated: shown === "abXcd" ? [] : ["intention"], told: `an insert into "abcd" at 2 gives "${shown}"` };
+}

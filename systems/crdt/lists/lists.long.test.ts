@@ -183,7 +183,7 @@ describe("lists", () => {
       if (draw(3) === 0 && length > 0) return numbers.delete(state, { position: draw(length), count: 1 });
       return numbers.insert(state, actor, draw(length + 1), [draw(9), draw(9)]);
     },
-    view: (state) => numbers.read(state).length,
+    view: (state) => numbers.read(state),
   });
 });
 

@@ -54,7 +54,10 @@ describe("the movable tree", () => {
       }
     },
     view: (state) =>
-      [...state.places.keys()].map((node) => [node, tree.parentOf(state, node), tree.metaOf(state, node)]).sort(),
+      [...NODES, TREE_ROOT, TREE_TRASH]
+        .flatMap((parent) => tree.childrenOf(state, parent))
+        .map((node) => [node, tree.parentOf(state, node), tree.metaOf(state, node)])
+        .sort(),
     specify: placesOf,
   });
 

@@ -36,11 +36,13 @@ function propose({ seen, store }: KvState, actor: string, draw: Draw): ReturnTyp
   }
 }
 
+const view = (state: KvState): unknown => Object.values(plainValue(state)).map((fields) => [...fields]);
+
 describe("the value of a key", () => {
   it("keeps the laws: operations, deltas and states agree, and merge is a join", () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 63 }), { maxLength: 60, size: "max" }), (script) => {
-        expect(checkLaws({ type: kvMap, propose, view: (state) => kvMap.keys(state.store) }, script)).toBeNull();
+        expect(checkLaws({ type: kvMap, propose, view }, script)).toBeNull();
       }),
     );
   });

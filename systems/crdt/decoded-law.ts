@@ -1,0 +1,152 @@
+/**
+ * The law that a decoded state behaves like its original under further operations.
+ *
+ * Equal bytes do not show that: a decoder also rebuilds what is not written (counters, indexes, cached positions), and a
+ * merge reads little of it. So each replica is kept twice. One state is never decoded, and the other is replaced by its
+ * decoded encoding now and then. Both get the same edits, operations, deltas, states and trims, also out of causal
+ * order, so that what waits inside a state is decoded too.
+ */
+import type { Actor } from "./causal/clock.ts";
+import { copyState, decodeState, encodeOp, encodeState, equalBytes, equalStates } from "./crdt.ts";
+import { type Draw, type HistoryUpdate, isSubset, type LawSubject } from "./law-subject.ts";
+
+type Update<S, O> = HistoryUpdate<O> & { readonly delta: S };
+type Replica<S> = { readonly actor: Actor; readonly original: S; decoded: S; readonly has: Set<number> };
+type World<S, O> = {
+  readonly subject: LawSubject<S, O>;
+  readonly replicas: readonly Replica<S>[];
+  readonly updates: Update<S, O>[];
+  readonly draw: Draw;
+};
+
+/** Returns how the decoded state differed during the step, or null. */
+type Step = <S, O>(world: World<S, O>, replica: Replica<S>) => string | null;
+
+/** Two replicas, so that a short script often reaches a trim, which needs updates at all of them. */
+const ACTORS: readonly Actor[] = ["a", "b"];
+const STEPS: readonly Step[] = [edit, edit, edit, edit, decode, decode, receive, receive, merge, trim];
+/** The length of a script per step of the history. */
+const NUMBERS_PER_STEP = 2;
+
+/** Checks one history, which the script decides. Returns null, or a description of the first difference. */
+export function checkDecoded<S, O>(subject: LawSubject<S, O>, script: readonly number[]): string | null {
+  const { type } = subject;
+  let at = 0;
+  // A step takes several numbers, so the script is read several times, with other values each time.
+  const draw: Draw = (bound) => (Math.abs(script[at % script.length]!) + Math.floor(at++ / script.length)) % bound;
+  const replicas = ACTORS.map(
+    (actor): Replica<S> => ({ actor, original: type.create(), decoded: type.create(), has: new Set() }),
+  );
+  const world: World<S, O> = { subject, replicas, updates: [], draw };
+  for (let i = 0; i < script.length; i += NUMBERS_PER_STEP) {
+    const replica = replicas[draw(replicas.length)]!;
+    const found = STEPS[draw(STEPS.length)]!(world, replica) ?? compare(subject, replica);
+    if (found !== null) return `a state that was decoded ${found}`;
+  }
+  return null;
+}
+
+function compare<S, O>(subject: LawSubject<S, O>, { original, decoded }: Replica<S>): string | null {
+  const { type } = subject;
+  const [expected, found] = [viewOf(subject, original), viewOf(subject, decoded)];
+  if (found !== expected) return `shows ${found}, but its original shows ${expected}`;
+  if (type.trimming?.timeOf(decoded) !== type.trimming?.timeOf(original)) return "has another time than its original";
+  return equalStates(type, decoded, original) ? null : "is no longer encoded as its original is";
+}
+
+function decode<S, O>({ subject: { type } }: World<S, O>, replica: Replica<S>): null {
+  replica.decoded = decodeState(type, encodeState(type, replica.decoded));
+  return null;
+}
+
+/**
+ * The two states may prepare different operations, because a state may keep hints that are not encoded, as an
+ * identifier list does of its writer. The operations must have the same visible effect.
+ */
+function edit<S, O>({ subject, updates, draw }: World<S, O>, replica: Replica<S>): string | null {
+  const { type } = subject;
+  const { actor, original, decoded, has } = replica;
+  if (!isCausallyClosed(updates, has)) return null;
+  const drawn: number[] = [];
+  const propose = (state: S): O | null => {
+    let at = 0;
+    return subject.propose(state, actor, (bound) => (drawn[at++] ??= draw(bound)) % bound);
+  };
+  const shownAfter = (op: O | null): string => {
+    const state = copyState(type, original);
+    if (op !== null) type.apply(state, op);
+    return viewOf(subject, state);
+  };
+  const bytesOf = (op: O | null): Uint8Array => (op === null ? new Uint8Array(0) : encodeOp(type, op));
+  const [expected, op, again] = [propose(original), propose(decoded), propose(original)];
+  const rejection = op === null ? null : type.validateOp(original, op);
+  if (rejection !== null) return `prepares an operation that its original rejects: ${rejection.message}`;
+  // Proposals that read a clock or a counter differ even on one state, and cannot be compared.
+  if (!equalBytes(bytesOf(expected), bytesOf(op)) && equalBytes(bytesOf(expected), bytesOf(again))) {
+    const [wanted, found] = [shownAfter(expected), shownAfter(op)];
+    if (found !== wanted) return `prepares an edit that gives ${found}, but its original's gives ${wanted}`;
+  }
+  if (op === null) return null;
+  const delta = type.deltaOf(original, op);
+  if (!equalStates(type, delta, type.deltaOf(decoded, op))) return "makes another delta than its original";
+  updates.push({ index: updates.length, actor, op, sees: new Set(has), delta });
+  has.add(updates.length - 1);
+  return applyToBoth(subject, replica, op);
+}
+
+/** Brings in any update that is missing, or else a duplicate, as an operation or as a delta. */
+function receive<S, O>({ subject, updates, draw }: World<S, O>, replica: Replica<S>): string | null {
+  if (updates.length === 0) return null;
+  const missing = updates.filter(({ index }) => !replica.has.has(index));
+  const choices = missing.length > 0 ? missing : updates;
+  const { index, op, delta, sees } = choices[draw(choices.length)]!;
+  const isApplicable = subject.needsCausalOrder !== true || isSubset(sees, replica.has);
+  replica.has.add(index);
+  if (isApplicable && draw(2) === 0) return applyToBoth(subject, replica, op);
+  return mergeIntoBoth(subject, replica, { original: delta, decoded: delta });
+}
+
+function merge<S, O>({ subject, replicas }: World<S, O>, replica: Replica<S>): string | null {
+  const other = replicas.find((candidate) => candidate !== replica)!; // there are two
+  for (const index of other.has) replica.has.add(index);
+  return mergeIntoBoth(subject, replica, other);
+}
+
+/** Trims at a stable time: below every update that the replica lacks, and every update that is still to be made. */
+function trim<S, O>({ subject, replicas, updates, draw }: World<S, O>, replica: Replica<S>): null {
+  const { trimming } = subject.type;
+  if (trimming === undefined) return null;
+  let stable = Math.min(...replicas.map(({ original }) => trimming.timeOf(original)));
+  for (const { index, delta } of updates)
+    if (!replica.has.has(index)) stable = Math.min(stable, trimming.timeOf(delta) - 1);
+  const time = Math.max(0, stable - draw(2));
+  for (const state of [replica.original, replica.decoded]) trimming.trim(state, time);
+  return null;
+}
+
+function applyToBoth<S, O>({ type }: LawSubject<S, O>, { original, decoded }: Replica<S>, op: O): string | null {
+  if (type.validateOp(decoded, op)?.code !== type.validateOp(original, op)?.code)
+    return "validates an operation differently from its original";
+  for (const state of [original, decoded]) type.apply(state, op);
+  return null;
+}
+
+function mergeIntoBoth<S, O>(
+  { type }: LawSubject<S, O>,
+  { original, decoded }: Replica<S>,
+  other: Pick<Replica<S>, "original" | "decoded">,
+): string | null {
+  if (type.validateMerge(decoded, other.decoded)?.code !== type.validateMerge(original, other.original)?.code)
+    return "validates a merge differently from its original";
+  type.merge(original, other.original);
+  type.merge(decoded, other.decoded);
+  return null;
+}
+
+function isCausallyClosed<O>(updates: readonly HistoryUpdate<O>[], has: ReadonlySet<number>): boolean {
+  return updates.every(({ index, sees }) => !has.has(index) || isSubset(sees, has));
+}
+
+function viewOf<S, O>(subject: LawSubject<S, O>, state: S): string {
+  return JSON.stringify(subject.view(state));
+}
