@@ -5,6 +5,7 @@
 import { randomBytes } from "node:crypto";
 import type { FaultKind, Strategy } from "../nemesis/index.ts";
 import { demandInput } from "../run/demand-input.ts";
+import { learnTiming } from "../run/execute.ts";
 import { resolvePlan } from "../run/resolve.ts";
 import type { RunInput } from "../run/result.ts";
 import { ScenarioError } from "../run/scenario-error.ts";
@@ -94,7 +95,9 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   const { plan, kinds, strategy } = given;
   const all = await select(given);
   const choice = realTimeChoice(given, all);
-  const selected = narrowed(all, kinds, notice);
+  // Otherwise the workers draw the plans, and this process need not run the programs.
+  const isPlanning = kinds !== null || plan !== undefined || isGuided(strategy);
+  const selected = narrowed(isPlanning ? await withTiming(all) : all, kinds, notice);
   const isDefault = choice.seeds === null && choice.scenarios.length === 0;
   const count = isDefault ? sharedCount(selected.length) : SEEDS_DEFAULT;
   const seeds: Seeds = choice.seeds ?? { kind: "counted", count };
@@ -171,6 +174,12 @@ async function select({
   return selected;
 }
 
+async function withTiming(entries: readonly Cataloged[]): Promise<Cataloged[]> {
+  const learned: Cataloged[] = [];
+  for (const { ref, scenario } of entries) learned.push({ ref, scenario: await learnTiming(scenario) });
+  return learned;
+}
+
 /** The input of a run, by scenario and seed, as this choice wants it. */
 function inputOf({
   settings,
@@ -219,11 +228,8 @@ function narrowed(
 export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promise<ChosenRuns> {
   const { campaign, failed, folder } = lastFailed(notice);
   const isOwn = choice.scenarios.length > 0;
-  const selected = narrowed(
-    await (isOwn ? select(choice) : selectOfLast(folder, campaign, choice)),
-    choice.kinds,
-    notice,
-  );
+  const all = await (isOwn ? select(choice) : selectOfLast(folder, campaign, choice));
+  const selected = narrowed(choice.kinds === null ? all : await withTiming(all), choice.kinds, notice);
   compareFlags(choice, campaign, failed, notice);
   const input = inputOf(choice);
   const special = listedRuns([...directedRuns(selected, campaign.base ?? ""), ...corpusRuns(selected)]);
@@ -243,8 +249,8 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
   const plan = listedRuns(runs);
   noticeLeftOut(failed, plan, isOwn || choice.grep !== undefined ? selected : null, notice);
   const used = selected.filter(({ scenario }) => plan.counts.has(scenario.name));
-  const { scenarios, all } = campaign.flags;
-  const inherited = isOwn ? {} : { inherited: { scenarios, all: choice.isAll || all } };
+  const { scenarios, all: wasAll } = campaign.flags;
+  const inherited = isOwn ? {} : { inherited: { scenarios, all: choice.isAll || wasAll } };
   return { selected: used, runs: plan, base: null, text: "that failed last", isExact: true, ...inherited };
 }
 

@@ -1,8 +1,10 @@
 /** Describes a scenario without executing any of its events. */
 import type { FaultKind } from "../nemesis/index.ts";
 import type { DeclaredPoints } from "../nemesis/parse-plan.ts";
+import type { Profile } from "../nemesis/profile.ts";
+import type { Spared } from "../nemesis/reach.ts";
 import { BUILT_IN_TARGETS } from "../nemesis/targets.ts";
-import { run } from "../run/execute.ts";
+import { learnTiming, run } from "../run/execute.ts";
 import { boundsOf, contextOf, groupsOf } from "../run/resolve.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { resolveSettings, type SettingsSpec, settingsSpec } from "../run/settings.ts";
@@ -23,6 +25,10 @@ export type ScenarioDescription = {
   readonly targets: readonly string[];
   readonly settings: SettingsSpec;
   readonly faults: readonly FaultKind[];
+  readonly clientFaults?: readonly FaultKind[];
+  readonly spared?: Spared;
+  /** What `timing: "auto"` has learned. */
+  readonly profile?: Profile;
   /** The earliest and the latest end of the chaos phase, or the only one. */
   readonly chaosEndsUs: readonly number[];
   readonly triggers: DeclaredPoints;
@@ -37,8 +43,10 @@ export type ScenarioDescription = {
 const SEEDS = ["1", "2", "3", "4", "5", "6", "7", "8"];
 
 /** Throws UsageError if the scenario cannot set up a run. */
-export async function describeScenario(scenario: Scenario): Promise<ScenarioDescription> {
-  demandSimulated(scenario, { "A list of hosts and faults": true });
+export async function describeScenario(given: Scenario): Promise<ScenarioDescription> {
+  demandSimulated(given, { "A list of hosts and faults": true });
+  const scenario = await learnTiming(given);
+  const { clientKinds, spared, profile } = scenario.faults;
   const { monitors, recovery } = await watchedBy(scenario);
   const [nodes, clients] = [boundsOf(scenario, "nodes"), boundsOf(scenario, "clients")];
   const largest = contextOf(resolveSettings(scenario, "1", { nodes: nodes.at(-1), clients: clients.at(-1) }), scenario);
@@ -54,6 +62,9 @@ export async function describeScenario(scenario: Scenario): Promise<ScenarioDesc
     targets: [...(scenario.targets ?? []), ...BUILT_IN_TARGETS],
     settings: settingsSpec(scenario),
     faults: scenario.faults.kinds,
+    ...(clientKinds && { clientFaults: clientKinds }),
+    ...(spared && { spared }),
+    ...(profile && { profile }),
     chaosEndsUs: chaosEndsUs(scenario),
     triggers: scenario.faults.points ?? {},
     checks: scenario.checks.map(({ name }) => name),

@@ -1,7 +1,6 @@
 /** Checks a plan from `--plan` against the settings that seeds can draw, before any run. */
 import { type Plan, undeclaredTriggers } from "../nemesis/index.ts";
-import { WORKLOAD_START_US } from "../run/phases.ts";
-import { boundsOf, chaosEndUs } from "../run/resolve.ts";
+import { boundsOf, chaosEndUs, WORKLOAD_START_US } from "../run/resolve.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { resolveSettings, type SettingValue } from "../run/settings.ts";
 import type { SeedList } from "./run-plan.ts";

@@ -4,6 +4,7 @@
  */
 import { directedPlan, type FaultKind } from "../nemesis/index.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
+import { allKindsOf } from "../nemesis/reach.ts";
 import { Random } from "../sim/random.ts";
 import type { PlannedRun } from "./run-plan.ts";
 import type { Cataloged } from "./catalog.ts";
@@ -55,9 +56,10 @@ export function narrowToKinds(
   const notices: string[] = [];
   for (const entry of entries) {
     const { name, faults, plan } = entry.scenario;
-    const missing = faults.kinds.filter((kind) => !kinds.includes(kind));
-    if (missing.length === faults.kinds.length) {
-      const has = faults.kinds.length === 0 ? "it has no faults" : `it supports ${faults.kinds.join(", ")}`;
+    const supported = allKindsOf(faults);
+    const missing = supported.filter((kind) => !kinds.includes(kind));
+    if (missing.length === supported.length) {
+      const has = supported.length === 0 ? "it has no faults" : `it supports ${supported.join(", ")}`;
       notices.push(`scenario ${name} supports none of ${kinds.join(", ")}: ${has}. It is skipped.`);
     } else if (plan !== undefined && missing.length > 0) {
       notices.push(`scenario ${name} has a plan of its own that also needs ${missing.join(", ")}. It is skipped.`);
@@ -70,6 +72,11 @@ export function narrowToKinds(
 /** The same scenario with fewer kinds of faults. */
 export function restrictKinds(entry: Cataloged, kinds: readonly string[]): Cataloged {
   const { scenario } = entry;
-  const kept = scenario.faults.kinds.filter((kind: FaultKind) => kinds.includes(kind));
-  return { ref: entry.ref, scenario: { ...scenario, faults: { ...scenario.faults, kinds: kept } } };
+  const { faults } = scenario;
+  const isKept = (kind: FaultKind): boolean => kinds.includes(kind);
+  const ofClients = faults.clientKinds === undefined ? {} : { clientKinds: faults.clientKinds.filter(isKept) };
+  return {
+    ref: entry.ref,
+    scenario: { ...scenario, faults: { ...faults, kinds: faults.kinds.filter(isKept), ...ofClients } },
+  };
 }

@@ -99,7 +99,8 @@ export const registerScenario = scenario({
     nodes: { kind: "choice", of: [1], about: "number of nodes" },
     clients: { kind: "integer", min: 2, max: 4, about: "client processes" },
   },
-  faults: { kinds: ["kill", "power-loss", "pause", "loss", "delay", "duplicate", "partition"], intensityPerMille: 3000 },
+  // "auto" fits the faults to the program: \`npx seedbed list\` with this file shows what it learned.
+  faults: { kinds: ["kill", "power-loss", "pause", "loss", "delay", "duplicate", "partition"], timing: "auto" },
   aimsFaults: true,
   hasProductionLimits: true,
   node: () => register,

@@ -8,6 +8,7 @@
  */
 import { type FaultKind, harmOf } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
+import { isSpared, type Spared } from "./reach.ts";
 
 export type HarmOptions = {
   /** How many nodes may suffer permanent damage. With 0, such faults are never injected. */
@@ -16,6 +17,8 @@ export type HarmOptions = {
   readonly selfQuarantined: readonly FaultKind[];
   /** At most this many nodes down or paused at once by faults. */
   readonly downMax: number;
+  /** Hosts that faults must not target. */
+  readonly spared?: Spared | undefined;
 };
 
 export class HarmBudget {
@@ -36,8 +39,13 @@ export class HarmBudget {
     return this.#options.downMax;
   }
 
+  spares(fault: Fault, host: string): boolean {
+    return isSpared(this.#options.spared, fault.kind, host);
+  }
+
   /** True when this fault could strike the node without exceeding the budget. */
   allows(fault: Fault, node: string): boolean {
+    if (this.spares(fault, node)) return false;
     if (harmOf(fault) === "passing") return true;
     return this.#harmed.has(node) || this.#harmed.size < this.#options.lastingHarmMax;
   }
@@ -48,10 +56,9 @@ export class HarmBudget {
 
   /** Charges the nodes that the budget still covers and returns them. */
   charge(fault: Fault, nodes: readonly string[]): readonly string[] {
-    if (harmOf(fault) === "passing") return nodes;
     return nodes.filter((node) => {
       if (!this.allows(fault, node)) return false;
-      this.#harmed.add(node);
+      if (harmOf(fault) !== "passing") this.#harmed.add(node);
       return true;
     });
   }

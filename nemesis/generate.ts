@@ -8,9 +8,11 @@
 import type { Random } from "../sim/random.ts";
 import { drawLongCut, drawRotation } from "./cut-patterns.ts";
 import { type Episodes, withEpisode } from "./episodes.ts";
+import { drawFitted, type Fitting } from "./fitted.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
 import { drawFault, KNOWN_KINDS, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan, CommonFields, When } from "./plan.ts";
+import { hostsOf, onHost, onHostAlone, type Spared, withoutSpared } from "./reach.ts";
 import { drawRollout, type Versions } from "./rollout.ts";
 import { fitted, interrupting, longOutages, type Timing } from "./timing.ts";
 
@@ -33,6 +35,11 @@ export type GenerateOptions = {
   readonly points?: Partial<Points>;
   /** Kills hosts of clients as well; default false. */
   readonly killsClients?: boolean;
+  /** The kinds that are drawn for clients; default none. */
+  readonly clientKinds?: readonly FaultKind[];
+  readonly spared?: Spared;
+  /** Draws the faults from a profile of the programs instead (fitted.ts). */
+  readonly fitting?: Fitting;
   /**
    * Gives every fault a trigger, if there are points. By default, only some crashes, pauses, partitions and holds have
    * one.
@@ -93,7 +100,41 @@ const CLIENT_KILLS = { perMille: 2_000, minUs: 1_000, maxUs: 200_000 };
 
 /** Generates a swarm plan. It only forks `random`, so other draws from that stream do not affect the plan. */
 export function generatePlan(random: Random, options: GenerateOptions): Plan {
-  return withRollout(random, drawSwarm(random, options), options);
+  const { fitting } = options;
+  if (fitting !== undefined) return withRollout(random, drawFittedPlan(random, fitting, options), options);
+  return withRollout(random, withReach(random, drawSwarm, options), options);
+}
+
+function drawFittedPlan(random: Random, fitting: Fitting, options: GenerateOptions): Plan {
+  if (options.intensityPerMille === 0) return { format: 1, faults: [] };
+  const { kinds, episodes, killsClients, clientKinds = [] } = options;
+  const context = contextOf(options);
+  const killed = killsClients === true && kinds.includes("kill") ? (["kill"] as const) : [];
+  const fitted = { ...options, ...fitting, clientKinds: [...clientKinds, ...killed] };
+  const faults = drawFitted(random.fork("fitted"), context, fitted);
+  const all =
+    episodes === undefined ? faults : withEpisode(random.fork("episode"), faults, episodes, { ...context, kinds });
+  return { format: 1, faults: inOrder(withoutSpared(all, options.spared, options.nodes)) };
+}
+
+/** Draws a plan for the nodes, and one for the clients as if they were nodes, with each of its faults on one client. */
+export function withReach(
+  random: Random,
+  draw: (random: Random, options: GenerateOptions) => Plan,
+  options: GenerateOptions,
+): Plan {
+  const { clients, clientKinds: kinds = [], startUs, endUs, intensityPerMille = 1_000, timing } = options;
+  const plan = draw(random, options);
+  if (kinds.length === 0 && options.spared === undefined) return plan;
+  const stage = { kinds, nodes: clients, clients: [], groups: [], targets: [], points: { disk: [] }, startUs, endUs };
+  const timed = timing === undefined ? {} : { timing: { timeoutsUs: timing.timeoutsUs } };
+  const drawn =
+    clients.length === 0 ? [] : draw(random.fork("clients"), { ...stage, ...timed, intensityPerMille }).faults;
+  const picks = random.fork("clients/hosts");
+  const ofClients = drawn.map((fault) =>
+    onHostAlone(fault, clients.find((name) => hostsOf(fault)?.includes(name)) ?? picks.pick(clients)),
+  );
+  return { format: 1, faults: inOrder(withoutSpared([...plan.faults, ...ofClients], options.spared, options.nodes)) };
 }
 
 /** Adds the upgrades that every plan needs if the kinds include them. */
@@ -244,18 +285,6 @@ function drawPair(random: Random, { first, second }: Compound, harmedHost: strin
     onHost(drawFault(first, random.fork("first"), context, { atUs, forUs }), host),
     onHost(drawFault(second, random.fork("second"), context, time), host),
   ];
-}
-
-/** The same fault on one host: partitions isolate it, network faults are on all of its links. */
-function onHost(fault: Fault, host: string): Fault {
-  const { atUs, when, forUs } = fault;
-  const time = { ...(atUs === undefined ? {} : { atUs }), ...(when === undefined ? {} : { when }), forUs };
-  if (fault.kind === "partition") return { kind: "partition", ...time, shape: "isolate", hosts: [host] };
-  if ("links" in fault && fault.links !== undefined) {
-    const { links: _links, ...rest } = fault;
-    return { ...rest, hosts: [host] } as Fault;
-  }
-  return { ...fault, hosts: [host] } as Fault;
 }
 
 function drawClientKills(random: Random, context: DrawContext, options: GenerateOptions): Fault[] {

@@ -11,6 +11,8 @@ export { type FaultStats, type FaultWindow, Nemesis, type NemesisOptions, type U
 export { type DirectedOptions, directedPlan } from "./directed.ts";
 export type { AimedCoverage, PairHits } from "./aiming.ts";
 export type { Episodes } from "./episodes.ts";
+export type { HostProfile, Profile, ProfiledPoint } from "./profile.ts";
+export type { Spared } from "./reach.ts";
 export type { Timing } from "./timing.ts";
 export { type GenerateOptions, generatePlan } from "./generate.ts";
 export { drawPlan, STRATEGIES, type Strategy } from "./strategies.ts";

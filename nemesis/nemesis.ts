@@ -66,6 +66,7 @@ export class Nemesis {
       lastingHarmMax: options.lastingHarmMax ?? 0,
       selfQuarantined: options.selfQuarantined ?? [],
       downMax: options.downMax ?? options.nodes.length,
+      spared: options.spared,
     });
     this.#strikes = plan.faults.map(makeStrike);
     this.#plannedCount = plan.faults.length;
@@ -262,7 +263,9 @@ export class Nemesis {
     const isHarm = hosts.every((host) => !this.#aim.budget.allows(strike.fault, host));
     const what = isHarm ? "damaged" : "down";
     strike.state = "refused";
-    const reason = `the limit on nodes that are ${what} was reached (target: ${hosts.join(", ")})`;
+    const reason = hosts.every((host) => this.#aim.budget.spares(strike.fault, host))
+      ? `the scenario spares its target (${hosts.join(", ")})`
+      : `the limit on nodes that are ${what} was reached (target: ${hosts.join(", ")})`;
     strike.miss = { code: "over-budget", reason };
     const { index, fault } = strike;
     this.#stage.trace("nemesis.refuse", null, { fault: index, kind: fault.kind, reason });

@@ -3,7 +3,7 @@
  * compares them. Each is a function of the same options; what a scenario cannot execute is never drawn.
  */
 import type { Random } from "../sim/random.ts";
-import { contextOf, type GenerateOptions, generatePlan, withRollout } from "./generate.ts";
+import { contextOf, type GenerateOptions, generatePlan, withReach, withRollout } from "./generate.ts";
 import { drawFault, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 
@@ -19,7 +19,7 @@ const DRAW: { readonly [name in Strategy]: Draw } = {
   /** Gives hosts priorities that change a few times, and delays the messages of the lowest-priority host. */
   pct: drawPct,
   /** Injects one fault at a time at fixed intervals, like a Jepsen test. This is the baseline for comparisons. */
-  jepsen: (random, options) => withRollout(random, drawJepsen(random, options), options),
+  jepsen: (random, options) => withRollout(random, withReach(random, drawJepsen, options), options),
 };
 
 export const STRATEGIES: readonly Strategy[] = Object.keys(DRAW) as Strategy[]; // the keys that the type lists

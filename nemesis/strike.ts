@@ -38,7 +38,7 @@ export type MissCode =
   | "too-few-points"
   /** Its target matched no host. */
   | "no-target"
-  /** It would have exceeded the limit on damaged nodes, or on nodes that are down. */
+  /** It would have exceeded the limit on damaged nodes, or on nodes that are down, or its target is spared. */
   | "over-budget";
 
 export type Miss = { readonly code: MissCode; readonly reason: string };

@@ -23,7 +23,8 @@ export function reproPlaces(where: string): InputPlaces {
 export function demandInput(scenario: Scenario, input: RunInput, places: InputPlaces): void {
   demandSpecification(scenario);
   try {
-    resolveInput(scenario, input);
+    // What is valid does not depend on a profile, and only the workers need to learn one.
+    resolveInput({ ...scenario, faults: { ...scenario.faults, learnsTiming: false } }, input);
   } catch (error) {
     if (error instanceof ScenarioError) return;
     throw asUsageError(error, places);

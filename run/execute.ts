@@ -7,9 +7,10 @@ import { installGuards } from "../runtime/guards.ts";
 import { guarded } from "./asked.ts";
 import { invalidVerdict } from "./checks.ts";
 import { malformedOperations } from "./malformed-operations.ts";
+import { withProfile } from "./learn.ts";
 import { Run, type RunOptions } from "./phases.ts";
 import { demandSimulated, withSession } from "./real-time.ts";
-import { resolveParts, type WholeInput } from "./resolve.ts";
+import { drawsFromProfile, needsProfile, resolveParts, type WholeInput } from "./resolve.ts";
 import type { ResolvedInput, RunInput, RunOutcome, RunResult } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
 import { demandSpecification, hasOwnSpecification } from "./specification-files.ts";
@@ -36,6 +37,7 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
     return withSession(scenario, options.realTime ?? {}, (session) => session.execute(input));
   }
   demandSpecification(scenario);
+  if (needsProfile(scenario) && drawsFromProfile(input)) return execute(await learnTiming(scenario), input, options);
   // Held over the whole of it: to install them costs milliseconds.
   const removeGuards = installGuards();
   try {
@@ -51,6 +53,14 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
   } finally {
     removeGuards();
   }
+}
+
+/**
+ * For a scenario with `timing: "auto"`, executes it once without faults and returns it with what that run showed. Other
+ * scenarios are returned as they are. `run` does this by itself; `resolveInput` is synchronous, and needs the result.
+ */
+export function learnTiming(scenario: Scenario): Promise<Scenario> {
+  return withProfile(scenario, execute);
 }
 
 function hasMismatch({ result: { specification } }: RunOutcome): boolean {

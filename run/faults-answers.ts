@@ -4,7 +4,7 @@ import type { Episodes } from "../nemesis/episodes.ts";
 import { describeIssue, formatPath, showValue, valueAt } from "../nemesis/issue.ts";
 import type { Timing } from "../nemesis/timing.ts";
 import { ScenarioError } from "./scenario-error.ts";
-import { pointsSchema } from "./scenario-schema.ts";
+import { pointsSchema } from "./faults-schema.ts";
 
 const durationUs = z.int().min(1);
 const names = z.array(z.string().min(1));

@@ -18,7 +18,7 @@ export function isGiven(part: unknown): boolean {
 }
 
 /** A complete definition is returned as it is. */
-export function withDefaults(definition: ScenarioDefinition): Scenario {
+export function withDefaults(definition: ScenarioDefinition & Pick<Scenario, "faults">): Scenario {
   const { client = NO_CLIENT, operations = NO_OPERATIONS, checks = [] } = definition;
   const isComplete =
     client === definition.client && operations === definition.operations && checks === definition.checks;
@@ -30,7 +30,7 @@ type Parts = {
 } & {
   readonly checks?: readonly unknown[] | undefined;
   readonly settings?: object | undefined;
-  readonly faults: { readonly killsClients?: boolean | undefined };
+  readonly faults: { readonly killsClients?: unknown; readonly clientKinds?: unknown };
 };
 
 /** The first of the omitted parts that another field needs, with the reason; null if there is none. */
@@ -42,6 +42,7 @@ export function missingPart(parts: Parts): { readonly field: "client" | "operati
       finalOperations: isGiven(parts.finalOperations),
       "settings.clients": "clients" in (parts.settings ?? {}),
       "faults.killsClients": parts.faults.killsClients === true,
+      "faults.clientKinds": parts.faults.clientKinds !== undefined,
     }).find(([, isUsed]) => isUsed);
     if (user !== undefined) return { field: "client", why: `the scenario has ${user[0]}` };
   }

@@ -7,6 +7,7 @@ import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
+import { isSpared } from "../nemesis/reach.ts";
 import type { YieldPolicy } from "../runtime/barrier.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import type { Eventually, Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
@@ -28,7 +29,7 @@ import type { Strategy } from "../sim/world.ts";
 import { watchUndecided } from "./undecided.ts";
 import { judge } from "./judge.ts";
 import { callSites } from "./place.ts";
-import { chaosEndUs, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
+import { chaosEndUs, contextOf, faultOptions, groupsOf, type WholeInput, WORKLOAD_START_US } from "./resolve.ts";
 import type { RunOutcome, RunResult, NodeState } from "./result.ts";
 import type { RealTimeOptions } from "./real-time.ts";
 import type { Settings } from "./settings.ts";
@@ -82,7 +83,6 @@ export const LIMITS: Limits = {
   finalUsMax: FINAL_US_MAX,
 };
 
-export const WORKLOAD_START_US = 250_000;
 /** How often `eventually` is asked after healing. */
 const EVENTUALLY_US = 50_000;
 /** How often the catch-up phase compares the completed operations with the floor. */
@@ -188,6 +188,7 @@ export class Run {
       clients: this.#context.clients,
       lastingHarmMax: scenario.faults.lastingHarmMax?.(this.#context.settings) ?? 0,
       selfQuarantined: scenario.faults.selfQuarantined ?? [],
+      spared: scenario.faults.spared,
     });
     if (isAimed) {
       const drawing = { random: new Random(input.seed, "aim"), options: faultOptions(scenario, this.#context) };
@@ -398,7 +399,7 @@ export class Run {
   /** With `healing: core`, a random majority of nodes without lasting harm must do alone; the others stay down. */
   #chooseOutsiders(): string[] {
     const { nodes, settings } = this.#context;
-    const { plan, upgrade } = this.#scenario;
+    const { plan, upgrade, faults } = this.#scenario;
     if (settings.healing !== "core" || plan !== undefined || upgrade !== undefined) return [];
     const consumer = this.#control.world.consumer("healing");
     const harmed = new Set(this.#nemesis.harmedNodes());
@@ -407,6 +408,7 @@ export class Run {
         node,
         rank: scale(this.#control.world.outcome(consumer, i, PURPOSE.nemesisPick), 1_000_000),
       }))
+      .filter(({ node }) => !isSpared(faults.spared, "kill", node))
       .sort(
         (x, y) =>
           Number(harmed.has(y.node)) - Number(harmed.has(x.node)) || x.rank - y.rank || (x.node < y.node ? -1 : 1),

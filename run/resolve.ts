@@ -8,6 +8,7 @@ import {
   PlanError,
   STRATEGIES,
 } from "../nemesis/index.ts";
+import { allKindsOf } from "../nemesis/reach.ts";
 import { installGuards } from "../runtime/guards.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
 import { requireOperations } from "./answers.ts";
@@ -25,11 +26,30 @@ import { versionsOf } from "./upgrade.ts";
 /** Time before the first fault: the cluster forms, sessions open. */
 export const SETUP_US = 600_000;
 
+export const WORKLOAD_START_US = 250_000;
+
 export type WholeInput = Required<ResolvedInput>;
 
 /** When the workload and the faults of the plan end, true microseconds. */
 export function chaosEndUs(settings: ResolvedInput["settings"]): number {
   return SETUP_US + Number(settings["chaosUs"]);
+}
+
+/** When the last client would finish, if no fault delayed it and each operation took `operationUs`. */
+export function workloadEndUs(workload: readonly PlannedOperation[], operationUs: number): number {
+  const busyUs = new Map<number, number>();
+  for (const { process, afterUs } of workload) busyUs.set(process, (busyUs.get(process) ?? 0) + afterUs + operationUs);
+  return WORKLOAD_START_US + Math.max(0, ...busyUs.values());
+}
+
+/** True for a scenario with `timing: "auto"` that has not been through `learnTiming`. */
+export function needsProfile({ faults }: Pick<Scenario, "faults">): boolean {
+  return faults.learnsTiming === true && faults.timing === undefined && faults.profile === undefined;
+}
+
+/** Whether a run draws something that a profile decides. A stored input has all of that. */
+export function drawsFromProfile({ settings, plan, aim }: RunInput): boolean {
+  return plan === undefined || settings?.["chaosUs"] === undefined || aim !== undefined;
 }
 
 /**
@@ -59,7 +79,12 @@ export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   }
 }
 
-function settingsOf(scenario: Scenario, { seed, settings, plan, workload }: RunInput): Settings {
+function settingsOf(scenario: Scenario, input: RunInput): Settings {
+  const { seed, settings, plan, workload } = input;
+  if (needsProfile(scenario) && drawsFromProfile(input))
+    throw new UsageError(
+      `scenario ${scenario.name} has timing: "auto". Pass the result of await learnTiming(scenario) instead.`,
+    );
   const isStored = settings !== undefined && plan !== undefined && workload !== undefined;
   return resolveSettings(scenario, seed, isStored ? { ...olderSettings(scenario), ...settings } : (settings ?? {}));
 }
@@ -129,7 +154,7 @@ export function planContext(scenario: Scenario, context: ScenarioContext): Param
     hosts: [...context.nodes, ...context.clients],
     groups: [...new Set(Object.values(groupsOf(scenario, context)).flat())],
     targets: scenario.targets ?? [],
-    kinds: scenario.faults.kinds,
+    kinds: allKindsOf(scenario.faults),
     ...versionsOf(scenario, context),
     scenario: scenario.name,
     settingFor: (host) => settingFor(scenario, host),
@@ -165,7 +190,17 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInpu
   if (!hasFaults) return drawFaults("swarm", random, { ...options, kinds: ["upgrade"] });
   // Aimed faults replace half of the drawn ones, so that the system has as much time to work.
   const intensityPerMille = Math.ceil(options.intensityPerMille / (aim === undefined ? 1 : 2));
-  return drawFaults(strategy, random, { ...options, intensityPerMille });
+  return drawFaults(strategy, random, { ...options, intensityPerMille, ...fittingOf(scenario, seed, context) });
+}
+
+/** The seed's own workload counts, so that a given one does not change the plan. */
+function fittingOf(scenario: Scenario, seed: string, context: ScenarioContext): Pick<GenerateOptions, "fitting"> {
+  const { profile, lastingHarmMax } = scenario.faults;
+  if (profile === undefined) return {};
+  const busyUntilUs = profile.isBusyAlone
+    ? chaosEndUs(context.settings)
+    : workloadEndUs(workloadOf(scenario, { seed }, context), profile.operationUs);
+  return { fitting: { profile, busyUntilUs, mayHarm: (lastingHarmMax?.(context.settings) ?? 0) > 0 } };
 }
 
 /** What the faults of a run are drawn from. */
@@ -175,6 +210,7 @@ export function faultOptions(
 ): GenerateOptions & { readonly intensityPerMille: number } {
   const { settings } = context;
   const timing = scenario.faults.timing?.(settings);
+  const { profile, clientKinds, spared } = scenario.faults;
   const endUs = chaosEndUs(settings);
   return {
     kinds: scenario.faults.kinds,
@@ -183,12 +219,14 @@ export function faultOptions(
     clients: context.clients,
     groups: planContext(scenario, context).groups,
     targets: scenario.targets ?? [],
-    startUs: Math.min(Math.max(SETUP_US, timing?.startUs ?? 0), endUs - 1),
+    startUs: Math.min(Math.max(SETUP_US, timing?.startUs ?? profile?.startUs ?? 0), endUs - 1),
     endUs,
     ...(timing === undefined ? {} : { timing }),
     intensityPerMille: scenario.faults.intensityPerMille ?? 1000,
     ...(scenario.faults.points === undefined ? {} : { points: scenario.faults.points }),
     ...(scenario.faults.episodes === undefined ? {} : { episodes: scenario.faults.episodes(settings) }),
+    ...(clientKinds === undefined ? {} : { clientKinds }),
+    ...(spared === undefined ? {} : { spared }),
     killsClients: scenario.faults.killsClients ?? false,
   };
 }

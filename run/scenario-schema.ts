@@ -6,11 +6,11 @@ import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../nemesis/issue.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
+import { faultsSchema, pointsSchema, requireFaults } from "./faults-schema.ts";
 import { floorsSchema, limitsSchema } from "./floors-schema.ts";
 import { missingPart } from "./optional-parts.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { requireUpgrade, upgradeSchema } from "./upgrade-schema.ts";
-import { OPERATIONS } from "../sim/disk/service-queue.ts";
 
 const SEE = "docs/simulation/scenarios.md lists the fields.";
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
@@ -43,26 +43,6 @@ const setting = z.discriminatedUnion("kind", [
   }),
 ]);
 
-type Names = z.ZodOptional<z.ZodArray<z.ZodString>>;
-
-export const pointsSchema: z.ZodObject<{ disk: Names; message: Names; mark: Names; state: Names }> = z.strictObject({
-  disk: texts.optional(),
-  message: texts.optional(),
-  mark: texts.optional(),
-  state: texts.optional(),
-});
-
-const faults = z.strictObject({
-  kinds: z.array(z.enum(KNOWN_KINDS)),
-  lastingHarmMax: anyFunction.optional(),
-  selfQuarantined: z.array(z.enum(KNOWN_KINDS)).optional(),
-  points: pointsSchema.optional(),
-  episodes: anyFunction.optional(),
-  timing: anyFunction.optional(),
-  killsClients: z.boolean().optional(),
-  intensityPerMille: z.int().min(0).max(1_000_000).optional(),
-});
-
 const check = z.strictObject({ name: text, check: anyFunction });
 
 const oneSpecification = z.strictObject({
@@ -88,7 +68,7 @@ const scenarioSchema = z.strictObject({
   operations: anyFunction.optional(),
   livenessOperations: anyFunction.optional(),
   finalOperations: anyFunction.optional(),
-  faults,
+  faults: faultsSchema,
   targets: texts.optional(),
   watch: anyFunction.optional(),
   checks: z.array(check).optional(),
@@ -191,7 +171,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
     case undefined:
       return Object.keys(scenarioSchema.shape);
     case "faults":
-      return Object.keys(path[1] === "points" ? pointsSchema.shape : faults.shape);
+      return Object.keys(path[1] === "points" ? pointsSchema.shape : faultsSchema.shape);
     case "settings": {
       const kind = valueAt(definition, [...path, "kind"]);
       return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});
@@ -237,21 +217,12 @@ function requireSense(scenario: Shape, complain: Complain): void {
       "are declared, but there is no watch to resolve them.",
       'watch returns { targets: { leader: () => ["n1"] } }.',
     );
-  const disk = [...OPERATIONS, ...OPERATIONS.map((name) => `${name}-done`)] as readonly string[];
-  const stray = scenario.faults.points?.disk?.findIndex((name) => !disk.includes(name)) ?? -1;
-  if (stray >= 0) {
-    const name = scenario.faults.points!.disk![stray]!;
-    complain(
-      `faults.points.disk[${stray}]`,
-      `no disk operation ${showValue(name)}.`,
-      suggestion(name, disk, "Operations"),
-    );
-  }
   scenario.nodeNames?.forEach((name, i, all) => {
     if (isNodeName(name) && all.indexOf(name) === i) return;
     complain(`nodeNames[${i}]`, `${showValue(name)} cannot name a node, or names two.`, NODE_NAMES);
   });
   for (const [name, spec] of Object.entries(scenario.settings ?? {})) requireSetting(name, spec, complain);
+  requireFaults(scenario.faults, scenario.nodeNames, complain);
   requireUpgrade(scenario, complain);
 }
 

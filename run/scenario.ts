@@ -5,10 +5,6 @@
  */
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
-import type { Episodes } from "../nemesis/episodes.ts";
-import type { GenerateOptions } from "../nemesis/generate.ts";
-import type { FaultKind } from "../nemesis/kinds/registry.ts";
-import type { Timing } from "../nemesis/timing.ts";
 import type { Control } from "../sim/control.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { Host, Program } from "../sim/host.ts";
@@ -17,6 +13,7 @@ import type { Omittable } from "../sim/omittable.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
 import type { EpisodeReport, EpisodeRuns, FlowRuns, KnownRoutes } from "./episodes.ts";
+import { type FaultPolicy, type FaultsDefinition, withAutoTiming } from "./fault-policy.ts";
 import type { Floors, Limits } from "./floors.ts";
 import { withDefaults } from "./optional-parts.ts";
 import type { RealTime } from "./real-time.ts";
@@ -27,7 +24,7 @@ import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
 import { withAbsoluteFolders } from "./specification-files.ts";
 import type { StateReaders } from "./states.ts";
 
-export type { Floors, Limits };
+export type { FaultPolicy, Floors, Limits };
 
 /** One operation of a workload. Each client process runs its operations one at a time. */
 export type PlannedOperation = {
@@ -169,28 +166,6 @@ export type Specification<S extends SettingsSpec = SettingsSpec> = {
   readonly also?: readonly Omit<Specification<S>, "also">[];
 };
 
-export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
-  /** The fault kinds that the system must survive, in any combination. */
-  readonly kinds: readonly FaultKind[];
-  /** How many nodes may suffer permanent disk damage in a run. Default: 0. */
-  readonly lastingHarmMax?: (settings: Settings<S>) => number;
-  /**
-   * Undetectable fault kinds after which the system keeps the node out of quorums by itself, for example by not voting
-   * with an empty disk. Seedbed does not quarantine the node for these.
-   */
-  readonly selfQuarantined?: readonly FaultKind[];
-  /** The disk operations, message types, marks and states that can trigger faults in generated plans. */
-  readonly points?: GenerateOptions["points"];
-  /** Whether generated plans that kill nodes also kill clients. `client` is called at each boot. Default: false. */
-  readonly killsClients?: boolean;
-  /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
-  readonly intensityPerMille?: number;
-  /** Chains of faults that generated plans may have in addition (docs/simulation/faults.md). Default: none. */
-  readonly episodes?: (settings: Settings<S>) => Episodes;
-  /** Fits the durations of faults to the timeouts of the programs. Default: 10 ms to a few seconds. */
-  readonly timing?: (settings: Settings<S>) => Timing;
-};
-
 /** An upgrade test: nodes begin on an old version, and end on that of `node` (docs/services/upgrades.md). */
 export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
   /** Returns the program that a node runs until it is upgraded. */
@@ -259,8 +234,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
 type OptionalPart = "client" | "operations" | "checks";
 
 /** The argument of `scenario()`. A cluster whose `watch` gives a property needs no client, operations or checks. */
-export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, OptionalPart> &
-  Partial<Pick<Scenario<S>, OptionalPart>>;
+export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, OptionalPart | "faults"> &
+  Partial<Pick<Scenario<S>, OptionalPart>> & { readonly faults: FaultsDefinition<S> };
 
 /** `T`, with `S` inferred only from the `settings` field and not from the functions that read settings. */
 export type Declaring<S extends SettingsSpec, T> = { readonly settings?: S } & T;
@@ -272,7 +247,7 @@ export function scenario<const S extends SettingsSpec = NoSettings>(
 export function scenario(definition: ScenarioDefinition): Scenario {
   requireScenario(definition);
   rememberPlace(definition);
-  const located = withAbsoluteFolders(withDefaults(definition), () => fileOf(definition));
+  const located = withAbsoluteFolders(withDefaults(withAutoTiming(definition)), () => fileOf(definition));
   rememberPlace(located);
   return located;
 }

@@ -2,6 +2,7 @@
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { Random } from "../sim/random.ts";
 import { isGiven } from "./optional-parts.ts";
+import { LATENCIES, type LatencyPreset } from "./latencies.ts";
 import { COMMON_RULES } from "./setting-rules.ts";
 
 export type SettingValue = number | boolean | string;
@@ -160,12 +161,20 @@ export function resolveSettings(
   const settings: Record<string, SettingValue> = {};
   for (const [name, setting] of Object.entries(spec)) {
     const fixed = given[name];
+    const preset = name === "latencyUs" ? latencyPreset(fixed) : undefined;
     settings[name] =
-      fixed === undefined
-        ? drawSetting(setting, new Random(seed, `settings/${name}`))
+      fixed === undefined || preset !== undefined
+        ? drawSetting(preset ?? setting, new Random(seed, `settings/${name}`))
         : checkCommon(name, checkSetting(name, setting, fixed));
   }
   return settings as Settings;
+}
+
+function latencyPreset(value: unknown): Setting | undefined {
+  if (typeof value !== "string" || !/^[a-z]/i.test(value)) return undefined;
+  if (Object.hasOwn(LATENCIES, value)) return LATENCIES[value as LatencyPreset];
+  const next = suggestion(value, Object.keys(LATENCIES), "Presets");
+  throw new SettingError(`setting latencyUs: expected an integer or a preset, found ${showValue(value)}. ${next}`);
 }
 
 /** The values that a stored input has for the settings that it lacks. */

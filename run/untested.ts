@@ -1,4 +1,5 @@
 /** What makes a passing run say little: a host that crashes in a loop, faults without effect, a check without data. */
+import { allKindsOf } from "../nemesis/reach.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { writesOf } from "../checkers/writes.ts";
@@ -44,7 +45,7 @@ function reasonsOf(scenario: Scenario, { hasFaults, history, exits, faults, wind
   const isUnprovoked = ({ timeUs }: Exit): boolean =>
     !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US);
   const looping = [...countByHost(exits.filter(isUnprovoked))].filter(([, count]) => count >= LOOP_EXITS);
-  const wantsFaults = scenario.faults.kinds.length > 0 && (hasFaults || scenario.floors?.mustTest !== true);
+  const wantsFaults = allKindsOf(scenario.faults).length > 0 && (hasFaults || scenario.floors?.mustTest !== true);
   const isCalm = wantsFaults && Object.values(faults).every(({ effective }) => effective === 0);
   const blind = verdicts.filter(
     ({ name, verdict }) => verdict.operations === 0 && scenario.checks.some((check) => check.name === name),

@@ -46,4 +46,6 @@ export type HostGlobals = {
   readonly note?: (word: number) => void;
   /** Whether the run has a host of this name. */
   readonly hasHost?: (name: string) => boolean;
+  /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
+  readonly reportTimer?: (delayUs: number) => void;
 };

@@ -149,6 +149,7 @@ export class SimulatedHost {
     }
     const { clock } = this.#parts;
     const world = this.#world;
+    world.onTimer?.(this.#parts.name, delayUs, false);
     const nowUs = world.nowUs;
     const trueDelayUs = clock.trueDelayUs(nowUs, delayUs);
     const fault = clock.driftFaultOf(nowUs, delayUs, trueDelayUs);
@@ -222,6 +223,7 @@ export class SimulatedHost {
       uncaught: (error) => this.#world.uncaught(this.incarnation, error),
       note: (word) => this.#world.note(word),
       hasHost: this.#parts.hasHost,
+      reportTimer: (delayUs) => this.#world.onTimer?.(this.#parts.name, delayUs, true),
     };
   }
 }

@@ -134,6 +134,8 @@ export class World implements Kernel {
   readonly invariants: (() => void)[] = [() => this.#queue.assertSound()];
   /** Set by the owner of the run: called for every named point, to fire triggers. */
   onPoint: PointListener | null = null;
+  /** Set by the owner of the run: called when a program sets a timer. A guest's timers share one timer of its host. */
+  onTimer: ((host: string, delayUs: number, isGuest: boolean) => void) | null = null;
   /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
   hasObservationPoints = false;
   /** Set by the owner of the run: receives all output of programs, as it was written. */

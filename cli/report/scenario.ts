@@ -3,7 +3,10 @@ import * as path from "node:path";
 import type { Hosts, ScenarioDescription } from "../../campaign/describe.ts";
 import { type FaultKind, KINDS, KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { ownFieldsOf } from "../../nemesis/plan-schema.ts";
+import type { Profile } from "../../nemesis/profile.ts";
+import type { Spared } from "../../nemesis/reach.ts";
 import type { Setting } from "../../run/settings.ts";
+import { printable } from "../../runtime/printable.ts";
 import type { Terminal } from "./reporters.ts";
 
 const WIDTH_MAX = 100;
@@ -29,12 +32,19 @@ export function scenarioLines(scenario: ScenarioDescription, terminal: Terminal)
     ),
     ...section(bold("Faults (--nemesis, --plan)"), [
       ["kinds", scenario.faults.join(", ") || "none"],
+      ["on clients", scenario.clientFaults?.join(", ") ?? ""],
+      ["spared", sparedText(scenario.spared ?? [])],
       ["injected until", `${chaosEndsUs.map((us) => us / 1e6).join(" to ")} s (setting chaosUs)`],
       ...Object.entries(scenario.triggers).map(
         ([on, names = []]): Row => [`${on} triggers`, [...new Set(names)].join(", ")],
       ),
     ]),
-    ...(terminal.isVerbose ? faultKindLines(terminal, scenario.faults) : []),
+    ...(scenario.profile === undefined
+      ? []
+      : section(bold('Timing ("auto": learned from a run without faults)'), profileRows(scenario.profile))),
+    ...(terminal.isVerbose
+      ? faultKindLines(terminal, [...new Set([...scenario.faults, ...(scenario.clientFaults ?? [])])])
+      : []),
     ...section(bold("Checks"), [
       ["of the history", scenario.checks.join(", ") || "none"],
       ["monitors", scenario.monitors.join(", ")],
@@ -47,6 +57,38 @@ export function scenarioLines(scenario: ScenarioDescription, terminal: Terminal)
 export function faultKindLines({ style }: Terminal, kinds: readonly FaultKind[] = KNOWN_KINDS): string[] {
   const rows = kinds.map((kind): Row => [kind, `${KINDS[kind].does} Fields: ${ownFieldsOf(kind).join(", ")}.`]);
   return section(style.bold("Fault kinds (each also takes atUs or when; ? marks an optional field)"), rows);
+}
+
+function sparedText(spared: Spared): string {
+  if (Array.isArray(spared)) return spared.join(", ");
+  return Object.entries(spared)
+    .map(([host, kinds]) => `${host} from ${(kinds as readonly string[]).join(", ")}`)
+    .join("; ");
+}
+
+function profileRows({ startUs, operationUs, isBusyAlone, hosts }: Profile): Row[] {
+  const hostRows = Object.entries(hosts).flatMap(([name, host]): Row[] => {
+    const transports = [host.hasConnections && "connections", host.hasDatagrams && "datagrams"].filter(Boolean);
+    const points = host.points.map(({ on, name, gapUs }) => `${on} ${printable(name)} (every ${durationText(gapUs)})`);
+    return [
+      [
+        name,
+        host.peers.length === 0 ? "exchanges no messages" : `${transports.join(" and ")} with ${host.peers.join(", ")}`,
+      ],
+      ["  timeouts", host.timeoutsUs.map(durationText).join(", ") || "none"],
+      ["  triggers", points.join(", ") || "none"],
+    ];
+  });
+  return [
+    ["start-up", durationText(startUs)],
+    ["an operation", operationUs === 0 ? "" : durationText(operationUs)],
+    ["faults start", isBusyAlone ? "during the whole chaos phase" : "while the workload runs"],
+    ...hostRows,
+  ];
+}
+
+function durationText(us: number): string {
+  return us < 1_000_000 ? `${Number((us / 1_000).toPrecision(3))} ms` : `${Number((us / 1_000_000).toPrecision(3))} s`;
 }
 
 function hostsText({ names, countMin }: Hosts, setting: string): string {

@@ -1,11 +1,11 @@
 /** Runs several scenarios on the same nodes, under one fault plan. See docs/simulation/composing.md. */
+import type { FaultsDefinition } from "../fault-policy.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import { isGiven } from "../optional-parts.ts";
 import { LIMITS } from "../phases.ts";
 import {
   type Check,
-  type FaultPolicy,
   type Floors,
   type Scenario,
   type ScenarioContext,
@@ -27,7 +27,7 @@ const OWN = ["name", "title", "default", "settings", "limits", "hasProductionLim
 export type Composition = Pick<Scenario, (typeof OWN)[number] | (typeof SHARED)[number]> & {
   /** With the key `kv`, a part's setting `keys` becomes `kv.keys`, and its operation `put` becomes `kv/put`. */
   readonly parts: { readonly [name: string]: Scenario };
-  readonly faults?: Partial<FaultPolicy>;
+  readonly faults?: Partial<FaultsDefinition>;
   /** Further checks, which see the operations of all parts. */
   readonly checks?: readonly Check[];
 };

@@ -1,7 +1,8 @@
 /** The fault policy of a composition: the faults that every part survives, at the trigger points of any part. */
 import type { Episodes } from "../../nemesis/episodes.ts";
 import type { Points } from "../../nemesis/kinds/record.ts";
-import { type FaultKind, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
+import { type FaultKind, KNOWN_KINDS, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
+import { isSpared, type Spared, sparedHostsOf } from "../../nemesis/reach.ts";
 import type { Timing } from "../../nemesis/timing.ts";
 import type { FaultPolicy } from "../scenario.ts";
 import type { Settings } from "../settings.ts";
@@ -16,10 +17,17 @@ export function composeFaults(parts: readonly Part[]): FaultPolicy {
   const isAgreed = (kind: FaultKind): boolean =>
     !UNDETECTABLE_KINDS.includes(kind) || handling(kind) === 0 || handling(kind) === parts.length;
   const kinds = policies[0]!.kinds.filter((kind) => isAgreed(kind) && policies.every((it) => it.kinds.includes(kind)));
+  const clientKinds = (policies[0]!.clientKinds ?? []).filter((kind) =>
+    policies.every((it) => it.clientKinds?.includes(kind)),
+  );
+  const spared = policies.flatMap((it) => (it.spared === undefined ? [] : [it.spared]));
   return {
     kinds,
     selfQuarantined: kinds.filter((kind) => handling(kind) === parts.length),
     lastingHarmMax: (settings) => Math.min(...each(settings, (it, own) => it.lastingHarmMax?.(own) ?? 0)),
+    ...(clientKinds.length > 0 && { clientKinds }),
+    ...(spared.length > 0 && { spared: unite(spared.map(byHost)) }),
+    ...(policies.some(({ learnsTiming }) => learnsTiming === true) && { learnsTiming: true }),
     killsClients: policies.every(({ killsClients }) => killsClients === true),
     intensityPerMille: Math.min(...policies.map(({ intensityPerMille = 1000 }) => intensityPerMille)),
     points: unite<Partial<Points>>(policies.map(({ points = {} }) => points)),
@@ -30,6 +38,11 @@ export function composeFaults(parts: readonly Part[]): FaultPolicy {
       timing: (settings) => unite<Timing>(each(settings, (it, own) => it.timing?.(own))),
     }),
   };
+}
+
+function byHost(spared: Spared): { [host: string]: FaultKind[] } {
+  const kindsOf = (host: string): FaultKind[] => KNOWN_KINDS.filter((kind) => isSpared(spared, kind, host));
+  return Object.fromEntries(sparedHostsOf(spared).map((host) => [host, kindsOf(host)]));
 }
 
 /** Merges records field by field: the union of lists, the largest number, and true if any is true. */

@@ -1,5 +1,6 @@
 /** Which timers a service has, against those that it had before its first client came. */
 import { eventHooks } from "../event-hooks.ts";
+import { current } from "../guards/kit.ts";
 import type { Boot } from "./boot.ts";
 import type { Internal } from "./internals.ts";
 
@@ -35,6 +36,7 @@ export function timerDurationsOn(hostName: string): readonly number[] {
 
 /** `timers` is the boot's internal/timers. */
 export function startCensus(boot: Boot, timers: Internal): void {
+  reportDurations(timers);
   timersByHost.set(boot.host.name, timers);
   eventHooks().afterBoot.push(() => timersByHost.delete(boot.host.name));
   boot.beforeAccept = () => {
@@ -50,6 +52,15 @@ export function startCensus(boot: Boot, timers: Internal): void {
         connections,
       }));
     });
+  };
+}
+
+/** Node queues a list when the first timer of its duration is set. */
+function reportDurations({ timerListQueue: queue }: Internal): void {
+  const insert = queue.insert.bind(queue);
+  queue.insert = (list: Internal): void => {
+    current()?.reportTimer?.(list["msecs"] * 1000);
+    insert(list);
   };
 }
 
