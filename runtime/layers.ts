@@ -73,7 +73,12 @@ export const LAYERS: readonly Layer[] = [
     imports: ["systems", "systems/lsm/node", "systems/blink/node", "runtime/packages.ts"],
     ...TOOL,
   },
-  { name: "guests", path: "runtime/guests", imports: ["sim", "systems/declarations.ts", "runtime"], ...DRIVER },
+  {
+    name: "guests",
+    path: "runtime/guests",
+    imports: ["sim", "systems/declarations.ts", "systems/kit/frame.ts", "runtime"],
+    ...DRIVER,
+  },
   { name: "servers", path: "servers", imports: ["sim", "checkers", "runtime", "runtime/guests"], ...DRIVER },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
   { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },

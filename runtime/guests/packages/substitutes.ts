@@ -6,6 +6,7 @@ import { packageOf } from "../project/project.ts";
 import { betterSqliteAddOn } from "../sqlite/better-sqlite3.ts";
 import type { Databases } from "../sqlite/databases.ts";
 import { sqlite3AddOn } from "../sqlite/sqlite3.ts";
+import { levelAddOn } from "../storage/level-add-on.ts";
 import { type AddOns, addOnError, throwing } from "./add-ons.ts";
 import { argon2Binding, bcryptBinding } from "./password-hashes.ts";
 import { globOfSources } from "./typeorm-globs.ts";
@@ -27,12 +28,15 @@ const ADD_ON = "seedbed:add-on";
 const LOADER_HOOKS =
   /^(?:ts-node\/register.*|tsx(?:\/cjs|\/esm)?|tsconfig-paths\/register|@swc-node\/register|esbuild-register|source-map-support\/register)(?:\.js)?$/;
 
-const addOnOf: Make = ({ boot, addOns, databases }, importer) => {
+const addOnOf: Make = ({ boot, process, builtin, addOns, databases }, importer) => {
   const name = packageOf(importer);
   if (name === "bcrypt") return bcryptBinding(boot);
   if (name === "argon2") return argon2Binding(boot);
   if (name === "better-sqlite3") return betterSqliteAddOn(databases);
   if (name === "sqlite3") return sqlite3AddOn(databases());
+  // Before version 5, leveldown has no such file, and another interface.
+  if ((name === "leveldown" || name === "classic-level") && importer.endsWith("/binding.js"))
+    return levelAddOn(boot, builtin("fs"), () => process.cwd(), name === "leveldown");
   throw addOns.refuse(importer);
 };
 

@@ -1,0 +1,122 @@
+/**
+ * A file of records on a guest's disk: one synced snapshot, then the changes since. A power loss can discard only a
+ * suffix of the unsynced changes, and never a part of one. Its steps are calls of the guest's node:fs, so the disk's
+ * latencies and faults apply.
+ */
+import * as path from "node:path";
+import { frame, readFrames } from "../../../systems/kit/frame.ts";
+import type { Internal } from "../internals.ts";
+
+/** Yields the name and the arguments of each call of node:fs, and gets its result or its error. */
+export type Steps<T = void> = Generator<readonly [name: string, ...args: unknown[]], T, Internal>;
+
+/** LevelDB's write buffer has this size. */
+const CHANGES_BYTES_MAX = 4 * 1024 * 1024;
+
+export function runBlocking<T>(fs: Internal, steps: Steps<T>): T {
+  for (let step = steps.next(); ; ) {
+    if (step.done) return step.value;
+    const [name, ...args] = step.value;
+    let result: Internal;
+    try {
+      result = fs[`${name}Sync`](...args);
+    } catch (error) {
+      step = steps.throw(error);
+      continue;
+    }
+    step = steps.next(result);
+  }
+}
+
+export async function runAsync<T>(fs: Internal, steps: Steps<T>): Promise<T> {
+  for (let step = steps.next(); ; ) {
+    if (step.done) return step.value;
+    const [name, ...args] = step.value;
+    const [error, result] = await new Promise<Internal[]>((done) => fs[name](...args, (...all: []) => done(all)));
+    step = error ? steps.throw(error) : steps.next(result!);
+  }
+}
+
+/** Null if there is no such file. The list is empty if the snapshot is damaged. */
+export function* readRecords(file: string): Steps<readonly Uint8Array[] | null> {
+  try {
+    return readFrames(new Uint8Array((yield ["readFile", file]) as Buffer)).payloads;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
+    throw error;
+  }
+}
+
+/** Calls must not overlap. */
+export class RecordLog {
+  readonly #file: string;
+  readonly #snapshot: () => Uint8Array;
+  #fd: unknown = null;
+  #size = 0;
+  #sizeMax = 0;
+  /** After a failed sync the contents are unknown, so every later change fails too. */
+  #failure: unknown = null;
+
+  /** `snapshot` returns one record with the state after all changes that have been appended. */
+  constructor(file: string, snapshot: () => Uint8Array) {
+    this.#file = file;
+    this.#snapshot = snapshot;
+  }
+
+  /** Replaces the file with a snapshot, durably. */
+  *compact(): Steps {
+    const [bytes, temporary] = [frame(this.#snapshot()), `${this.#file}.tmp`];
+    yield ["mkdir", path.posix.dirname(temporary), { recursive: true }];
+    yield* withFile(temporary, "w", function* (fd) {
+      yield* writeAt(fd, bytes, 0);
+      yield ["fsync", fd];
+    });
+    // Until the new file is durable and open, the next change starts again from here.
+    yield* this.close();
+    yield ["rename", temporary, this.#file];
+    for (let folder = this.#file; folder !== "/"; ) {
+      folder = path.posix.dirname(folder);
+      yield* withFile(folder, "r", function* (fd) {
+        yield ["fsync", fd];
+      });
+    }
+    this.#fd = yield ["open", this.#file, "r+"];
+    this.#size = bytes.length;
+    this.#sizeMax = 2 * bytes.length + CHANGES_BYTES_MAX;
+  }
+
+  *append(record: Uint8Array, isSynced: boolean): Steps {
+    if (this.#failure !== null) throw this.#failure;
+    if (this.#fd === null || this.#size > this.#sizeMax) yield* this.compact();
+    const bytes = frame(record);
+    yield* writeAt(this.#fd, bytes, this.#size);
+    this.#size += bytes.length;
+    try {
+      if (isSynced) yield ["fsync", this.#fd];
+    } catch (error) {
+      this.#failure = error;
+      throw error;
+    }
+  }
+
+  /** It does not sync. */
+  *close(): Steps {
+    const fd = this.#fd;
+    this.#fd = null;
+    if (fd !== null) yield ["close", fd];
+  }
+}
+
+function* withFile(file: string, flags: string, use: (fd: unknown) => Steps): Steps {
+  const fd = yield ["open", file, flags];
+  try {
+    yield* use(fd);
+  } finally {
+    yield ["close", fd];
+  }
+}
+
+function* writeAt(fd: unknown, bytes: Uint8Array, offset: number): Steps {
+  for (let done = 0; done < bytes.length; )
+    done += Number(yield ["write", fd, bytes, done, bytes.length - done, offset + done]);
+}
