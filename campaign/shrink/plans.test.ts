@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Fault } from "../../nemesis/index.ts";
-import { anchoredFaults, keepingAnchors, aimedAnew, planSince } from "./plans.ts";
+import { anchoredFaults, keepingAnchors, aimedAnew, milderFaults, planSince } from "./plans.ts";
 
 const pause = (times: Pick<Fault, "atUs" | "when" | "forUs" | "struck">): Fault => ({
   kind: "pause",
@@ -40,4 +40,12 @@ test("a trigger is anchored at its time, or at the first point of its host, whos
   expect(soon!.when).toEqual({ ...when, target: "n2", count: 1, afterUs: 895_000 });
   expect(keepingAnchors({ format: 1, faults: [fault, { ...soon!, struck }] }).faults).toEqual([fault, soon]);
   expect([timed!, soon!].flatMap(anchoredFaults)).toEqual([]);
+});
+
+test.each([
+  [{}, [0, 1, 2, 3]],
+  [{ pick: 2 }, [0, 1]],
+  [{ pick: 0 }, []],
+])("a reset with %j is tried on the single connections %j", (fields, picks) => {
+  expect(milderFaults({ kind: "reset", atUs: 0, forUs: 1, ...fields }).map(({ pick }) => pick)).toEqual(picks);
 });

@@ -64,11 +64,17 @@ export function aimedAnew(plan: Plan): Plan {
   return { ...plan, faults: plan.faults.map(({ struck: _, ...fault }) => fault as Fault) };
 }
 
+/** How many single connections are tried in place of all. */
+const PICKS_MAX = 4;
+
 /** The fault with less harm, the mildest form first. */
 export function milderFaults(fault: Fault): readonly Fault[] {
   const milder: Fault[] = [];
   const { forUs } = fault;
   if (fault.kind === "upgrade" && (fault.how ?? "stop") !== "stop") milder.push({ ...fault, how: "stop" });
+  if ((fault.kind === "reset" || fault.kind === "blackhole") && fault.loses === undefined) {
+    for (let pick = 0; pick < Math.min(PICKS_MAX, fault.pick ?? PICKS_MAX); pick++) milder.push({ ...fault, pick });
+  }
   for (const share of [8, 2]) {
     const shorterUs = roundedDown(forUs / share);
     if (shorterUs > 0 && shorterUs < forUs) milder.push({ ...fault, forUs: shorterUs });

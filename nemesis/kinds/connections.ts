@@ -55,6 +55,8 @@ const ofConnections = {
   strike,
 } as const;
 
+export const CONNECTION_KINDS = ["reset", "blackhole"] as const;
+
 export const connectionKinds: RecordsOf<ConnectionFaults> = {
   reset: {
     ...ofConnections,

@@ -31,6 +31,8 @@ test.each([
 
 test.each([
   [{ kind: "clock-step" }, '"clock-step" cannot be applied to a real process'],
+  [{ kind: "reset" }, '"reset" cannot be applied to a real process'],
+  [{ kind: "blackhole" }, '"blackhole" cannot be applied to a real process'],
   [{ kind: "kill", when: { on: "disk", name: "sync", count: 1 } }, "faults[0].when"],
   [{ kind: "loss", perMillion: 1, correlationPerMillion: 1 }, "drops each packet independently"],
   [{ kind: "pause", hosts: ["clients"] }, "not processes of their own"],

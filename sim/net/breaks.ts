@@ -88,7 +88,10 @@ export class Breaks {
       fault.isOver = true;
       // Keep-alive would find out, but its default interval is two hours, which no run waits for.
       for (const end of fault.hit.flatMap(({ ends }) => ends)) {
-        if (end.hasKeepAlive) this.#reset(end, fault);
+        if (!end.hasKeepAlive) continue;
+        this.#kernel.effect(fault.fault);
+        this.#trace("net.reset", end);
+        end.receiveReset();
       }
     };
   }
@@ -130,19 +133,18 @@ export class Breaks {
   }
 
   #hit(fault: Break, connection: Established): void {
-    const { host, peer, localPort, remotePort } = connection.ends[0].start;
-    const ports = { port: localPort, peer: peer.name, peerPort: remotePort };
-    this.#kernel.trace("net.break", host.name, { how: fault.how, fault: fault.fault.index, ...ports });
+    if (fault.how === "reset") this.#kernel.effect(fault.fault);
+    this.#trace(`net.${fault.how}`, connection.ends[0]);
     this.#kernel.note(connection.number);
     this.#countBroken(connection);
     fault.hit.push(connection);
     if (fault.how === "blackhole") connection.blackhole = fault;
-    else for (const end of connection.ends) this.#reset(end, fault);
+    else for (const end of connection.ends) end.receiveReset();
   }
 
-  #reset(end: Endpoint, { fault }: Break): void {
-    if (isInUse(end)) this.#kernel.effect(fault);
-    end.receiveReset();
+  #trace(action: string, { start }: Endpoint): void {
+    const { host, peer, localPort, remotePort } = start;
+    this.#kernel.trace(action, host.name, { port: localPort, peer: peer.name, peerPort: remotePort });
   }
 
   #countBroken(connection: Established): void {

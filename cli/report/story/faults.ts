@@ -103,7 +103,10 @@ function faultText({ timeUs, data }: TraceRecord, { trace, result }: RunOutcome)
   const heal = trace.find((record) => isOwn(record, "nemesis.heal"));
   const names = (Array.isArray(hosts) && hosts.length > 0 ? hosts : Array.isArray(links) ? links : []).map(String);
   const where = names.length === 0 ? "" : ` on ${listed(names)}`;
-  const when = heal === undefined ? `from ${ms(timeUs)} on` : `at ${ms(timeUs)} for ${ms(heal.timeUs - timeUs)}`;
+  const span = heal === undefined ? `from ${ms(timeUs)} on` : `at ${ms(timeUs)} for ${ms(heal.timeUs - timeUs)}`;
+  // A reset may wait for data, but has no duration.
+  const when =
+    kind === "reset" ? `at ${ms(trace.find((each) => isOwn(each, "nemesis.effect"))?.timeUs ?? timeUs)}` : span;
   const effects = trace.flatMap((record, at) => (isOwn(record, "nemesis.effect") ? [trace[shownAt(trace, at)]!] : []));
   const quarantined = trace.filter((record) => record.action === "nemesis.quarantine" && record.timeUs === timeUs);
   const quarantine =
@@ -131,6 +134,10 @@ function effectsText(effects: readonly TraceRecord[]): string {
           3,
         )}`,
       ];
+    if (action === "net.reset") {
+      const ends = all.map(({ host, data }) => `${host} to ${data!["peer"]}`);
+      return [`ended ${count(all, "connection")} (${listed(ends, 3)})`];
+    }
     if (action === "disk.harm") return [`damaged ${of("path") || "the disk"}`];
     if (action.startsWith("disk.") && of("path") !== "")
       return [`hit ${count(all, action.slice("disk.".length))} of ${of("path")}`];

@@ -30,7 +30,7 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
   const at = shownAt(trace, effect);
   const kind = String(trace[effect]!.data!["kind"]);
   const notes = [
-    ...(trace[at]!.action === `host.${kind}` || trace[at]!.action === "disk.harm" ? [] : [kind]),
+    ...([`host.${kind}`, `net.${kind}`, "disk.harm"].includes(trace[at]!.action) ? [] : [kind]),
     ...(effects.length > 1 ? [`1 of ${effects.length} effects`] : []),
   ];
   // Why it was lost, or went down, is the fault.

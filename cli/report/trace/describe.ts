@@ -6,12 +6,16 @@ import { counted } from "../../../runtime/numbers.ts";
 
 type Data = { readonly [key: string]: unknown };
 
+const DROP_REASONS: { readonly [reason: string]: string } = { choice: "message fault", broken: "broken connection" };
+
 const WORDS: { readonly [action: string]: (data: Data, host: string | null) => string } = {
   "net.send": ({ type, to, content }) =>
     `sends ${type} to ${to}${content === undefined ? "" : ` ${shortened(String(content))}`}`,
   "net.deliver": ({ type, from, isCopy }) => `receives ${type} from ${from}${isCopy === true ? " (duplicate)" : ""}`,
   "net.drop": ({ type, to, reason }) =>
-    `loses ${message(type)} to ${to}${because(reason === "choice" ? "message fault" : reason)}`,
+    `loses ${message(type)} to ${to}${because(DROP_REASONS[String(reason)] ?? reason)}`,
+  "net.reset": ({ peer }) => `has its connection to ${peer} reset`,
+  "net.blackhole": ({ peer }) => `loses its connection to ${peer} without notice`,
   "net.segment": ({ segment, from, length }) =>
     `receives ${segment}${length === 0 ? "" : ` of ${length} bytes`} from ${from}`,
   "net.data": ({ peer }) => `reads data from ${peer}`,
