@@ -1,4 +1,5 @@
 /** The TCP proxy. Every node runs a proxy and a backend, and an operator who changes the proxy's list of backends. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import { linkOf } from "../../run/phases.ts";
@@ -54,6 +55,7 @@ export const balancerTcp: Scenario = scenario({
   faults: {
     kinds: [
       ...(["partition", "loss", "delay", "reorder", "corrupt", "hold", "slow-link"] as const),
+      ...CONNECTION_KINDS,
       ...(["kill", "power-loss", "group-crash", "pause", "stop", "reader-stall", "clock-drift"] as const),
     ],
     killsClients: true,

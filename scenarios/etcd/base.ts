@@ -1,4 +1,5 @@
 /** The etcd store on Raft as a scenario: what kv-etcd and kv-lease share. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { linkOf } from "../../run/phases.ts";
 import { type Check, type Client, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
@@ -98,7 +99,11 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     finalOperations,
     faults: {
       // A clock that leaves its declared bound may end a lease early: no store can promise otherwise.
-      kinds: variant.kinds ?? [...FAULT_KINDS.filter((kind) => kind !== "clock-rho"), "reader-stall"],
+      kinds: variant.kinds ?? [
+        ...FAULT_KINDS.filter((kind) => kind !== "clock-rho"),
+        "reader-stall",
+        ...CONNECTION_KINDS,
+      ],
       lastingHarmMax: ({ nodes }) => Math.floor(((variant.founders ?? nodes) - 1) / 2),
       // A member whose disk is empty at a later boot refuses to vote.
       selfQuarantined: ["wipe"],

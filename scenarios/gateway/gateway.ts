@@ -1,4 +1,5 @@
 /** The event gateway, unmodified, as guests against the etcd guest. See docs/systems/gateway.md. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import type { Limits } from "../../checkers/gateway/traffic.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import { chaosEndUs } from "../../run/resolve.ts";
@@ -49,6 +50,7 @@ type Context = ScenarioContext<typeof SETTINGS | typeof CALM_SETTINGS>;
 /** Not `clock-rho`, since the bound on staleness is measured by an instance's clock, and no lasting damage of etcd. */
 const KINDS: readonly FaultKind[] = [
   ...(["partition", "loss", "delay", "duplicate", "reorder", "hold", "slow-link"] as const),
+  ...CONNECTION_KINDS,
   ...(["kill", "power-loss", "pause", "stop", "group-crash", "reader-stall"] as const),
   ...(["clock-step", "clock-drift", "clock-strobe", "clock-freeze", "clock-backward"] as const),
   ...(["disk-eio", "disk-full", "disk-short-read", "disk-stall", "disk-slow"] as const),

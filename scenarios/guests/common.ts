@@ -1,4 +1,6 @@
 /** What the scenarios of published packages share. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
+import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { linkOf } from "../../run/phases.ts";
 import type { PlannedOperation, ScenarioContext } from "../../run/scenario.ts";
 import type { NetworkOptions } from "../../sim/net/network.ts";
@@ -22,7 +24,10 @@ export const SETTINGS = {
 type Context = ScenarioContext<typeof SETTINGS>;
 
 /** What a server that keeps its state in memory must survive. */
-export const WITHOUT_CRASHES = ["partition", "loss", "delay", "hold", "slow-link", "reorder", "pause"] as const;
+export const WITHOUT_CRASHES: readonly FaultKind[] = [
+  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder", "pause"] as const),
+  ...CONNECTION_KINDS,
+];
 
 export function network({ settings }: Context): NetworkOptions {
   return { link: linkOf(settings), stream: { userTimeoutUs: settings.userTimeoutUs } };

@@ -1,4 +1,5 @@
 /** Three members of `seedbed serve etcd` on the production host, and clients with etcd3. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { EVERY_KIND } from "../../nemesis/index.ts";
 import { linearizable } from "../../run/checks.ts";
 import { type Eventually, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
@@ -76,7 +77,7 @@ export const guestEtcd: Scenario = scenario({
   livenessOperations: (process) => [{ process, afterUs: 1_000, f: "put", key: "alive", value: "yes" }],
   finalOperations: () => KEYS.map((key) => ({ process: 0, afterUs: 1_000, f: "get", key, value: null })),
   faults: {
-    kinds: EVERY_KIND.filter((kind) => kind !== "clock-offset"),
+    kinds: [...EVERY_KIND.filter((kind) => kind !== "clock-offset"), ...CONNECTION_KINDS],
     lastingHarmMax: () => 1,
     killsClients: true,
     intensityPerMille: 1500,

@@ -2,6 +2,7 @@
 import { guest, guestClient } from "../../servers/index.ts";
 import { satisfies } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
+import { WITHOUT_CRASHES } from "./common.ts";
 import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
@@ -25,7 +26,7 @@ export const guestHttp: Scenario = scenario({
   },
   livenessOperations: (process) => [0, 1, 2].map(() => ({ ...TAKE, process, afterUs: 1_000 })),
   faults: {
-    kinds: ["partition", "loss", "delay", "hold", "slow-link", "reorder", "kill", "power-loss", "pause", "group-crash"],
+    kinds: [...WITHOUT_CRASHES, "kill", "power-loss", "group-crash"],
     killsClients: true,
   },
   checks: [satisfies("unique-ids")],

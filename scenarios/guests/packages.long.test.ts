@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { beforeAll, expect, test } from "vitest";
+import { EVERY_KIND } from "../../nemesis/index.ts";
 import { postgres } from "../../servers/index.ts";
 import { repository } from "../../tests/docs/pages.ts";
 import { campaign } from "../../tests/guests/campaign.fixture.ts";
@@ -37,6 +38,9 @@ test("every scenario holds on a seed with power losses, and another process come
   expect(exitCode).toBe(0);
 }, 600_000);
 
+/** The particular seeds below were found without `reset` and `blackhole`, and need the same plans. */
+const SAME_PLANS = `--nemesis=${EVERY_KIND}`;
+
 // Not in corpus/, whose lines run without these packages.
 const REGRESSIONS = [
   ["redis", "fir/42", "a power loss left garbage at the end of the append-only file"],
@@ -53,7 +57,7 @@ const REGRESSIONS = [
 
 test.each([...new Set(REGRESSIONS.map(([name]) => name))])("guest-%s holds on the seeds that once failed", (name) => {
   const seeds = REGRESSIONS.filter(([each]) => each === name).map(([, seed]) => `--seed=${seed}`);
-  expect(campaign(`guest-${name}`, ...seeds).said).toContain(`held: ${seeds.length} run`);
+  expect(campaign(`guest-${name}`, ...seeds, SAME_PLANS).said).toContain(`held: ${seeds.length} run`);
 });
 
 test("packages that only these scenarios use have one digest under all barrier policies", () => {
@@ -72,7 +76,8 @@ test.each([
   ["socket-io", "hasSessionBug", "49..400"],
   ["socket-io", "hasBufferBug", "86..400"],
 ])("guest-%s fails with %s", (name, mistake, seeds) => {
-  const { said } = campaign(`guest-${name}`, "--seeds", seeds, "--set", `${mistake}=true`, "--workers", "1", "--bail");
+  const flags = ["--seeds", seeds, "--set", `${mistake}=true`, "--workers", "1", "--bail", SAME_PLANS];
+  const { said } = campaign(`guest-${name}`, ...flags);
   expect(said).toMatch(/FAIL .*\n +(?:delivery|bank)[;\n]/);
 });
 

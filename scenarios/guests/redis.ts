@@ -3,6 +3,7 @@ import { guest, guestClient, redisServer } from "../../servers/index.ts";
 import { linearizable } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Program } from "../../sim/host.ts";
+import { WITHOUT_CRASHES } from "./common.ts";
 import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
@@ -45,7 +46,7 @@ export const guestRedis: Scenario = scenario({
       ...{ process: 0, afterUs: 1_000, f: "read", key: `counter${i}`, value: null },
     })),
   faults: {
-    kinds: ["partition", "loss", "delay", "hold", "slow-link", "reorder", "kill", "power-loss", "pause"],
+    kinds: [...WITHOUT_CRASHES, "kill", "power-loss"],
     killsClients: true,
     points: { disk: ["write", "sync", "sync-done"] },
   },

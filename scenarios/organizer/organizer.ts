@@ -1,4 +1,5 @@
 /** Three devices of the organizer, each with one user. See scenarios/README.md. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { floorsOf } from "../floors.ts";
@@ -68,7 +69,7 @@ function organizerScenario(name: string, kinds: readonly FaultKind[], operations
       { process, afterUs: 0, f: "add", value: nodes[process % nodes.length]! },
     ],
     faults: {
-      kinds,
+      kinds: [...kinds, ...CONNECTION_KINDS],
       lastingHarmMax: () => 1,
       // Each boot writes under a new name, and a device gets what it lacks from any other.
       selfQuarantined: UNDETECTABLE_KINDS,

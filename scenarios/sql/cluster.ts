@@ -1,4 +1,6 @@
 /** Several front ends on the range store, with its operator, its faults, and the monitor of transactions. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
+import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { SettingsSpec } from "../../run/settings.ts";
 import type { Host } from "../../sim/host.ts";
@@ -94,6 +96,7 @@ function clusterScenario(name: string, workload?: Workload): Scenario {
         watchFrontEnds(control, options),
       ),
     sentences: async () => (await import("./sentences.ts")).sqlSentences(),
+    kinds: [...FAULT_KINDS, ...CONNECTION_KINDS],
     killsClients: true,
     intensityPerMille: 1000,
     operationsMin: 20,

@@ -1,4 +1,5 @@
 /** The SQL layer as it is deployed: one process with its own store, or front ends that join a cluster. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { snapshotMonitor } from "../../checkers/sql/snapshot-monitor.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
@@ -42,6 +43,7 @@ type Variant = {
 
 const KINDS: readonly FaultKind[] = [
   ...(["partition", "loss", "delay", "hold", "slow-link", "kill", "power-loss", "pause"] as const),
+  ...CONNECTION_KINDS,
   ...(["disk-torn", "disk-eio", "disk-full", "disk-short-read", "disk-stall", "disk-slow"] as const),
 ];
 /** One node needs no bound on the offset of its clock. */

@@ -1,4 +1,5 @@
 /** The KV store behind the balancer, the membership layer and the CRDT store, on the same machines. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { compose } from "../../run/compose/compose.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -14,7 +15,7 @@ import { plainNode } from "../membership/program.ts";
 import { MEMBERSHIP_SETTINGS } from "../membership/settings.ts";
 import { watchMembership } from "../membership/watch.ts";
 
-const kinds = [...FAULT_KINDS, "reader-stall"] as const;
+const kinds = [...FAULT_KINDS, "reader-stall", ...CONNECTION_KINDS] as const;
 const { keys, keysDrift, thinkUsMax, clientPace } = MEMBERSHIP_SETTINGS;
 
 const QUICK_SWIM = { startUs: 200_000, directUs: 220_000, indirectUs: 220_000, suspectUs: 400_000 };
@@ -44,10 +45,10 @@ const membership: Scenario = {
   },
 };
 
-/** A replica has no connections, so a stalled reader does not affect it. */
+/** A replica has no connections, so their faults do not affect it. */
 const crdt: Scenario = {
   ...crdtSets,
-  faults: { ...crdtSets.faults, kinds: [...crdtSets.faults.kinds, "reader-stall"] },
+  faults: { ...crdtSets.faults, kinds: [...crdtSets.faults.kinds, "reader-stall", ...CONNECTION_KINDS] },
 };
 
 export const stack: Scenario = compose({

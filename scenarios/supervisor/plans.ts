@@ -1,4 +1,5 @@
 /** Fault plans. Only agents suffer lasting harm: a scheduler without its state refuses to start. */
+import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { generatePlan } from "../../nemesis/generate.ts";
 import { FAULT_KINDS, type FaultKind, harmOf, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Fault, Plan } from "../../nemesis/plan.ts";
@@ -7,9 +8,10 @@ import type { Random } from "../../sim/random.ts";
 import { MANAGER, SCHEDULER, type SupervisorContext } from "./settings.ts";
 
 /** A disk that lies would cut its agent off for good. */
-export const KINDS: readonly FaultKind[] = FAULT_KINDS.filter(
-  (kind) => kind === "wipe" || !UNDETECTABLE_KINDS.includes(kind),
-);
+export const KINDS: readonly FaultKind[] = [
+  ...FAULT_KINDS.filter((kind) => kind === "wipe" || !UNDETECTABLE_KINDS.includes(kind)),
+  ...CONNECTION_KINDS,
+];
 
 const RESEED_STEPS = ["supervisor.fencing", "supervisor.seed-chosen"];
 const CHANGES = ["supervisor.removing", "supervisor.adding", "supervisor.launching", "supervisor.promoting"];
