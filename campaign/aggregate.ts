@@ -9,6 +9,8 @@ import { Reachability } from "./reachability.ts";
 import type { RunLine } from "./run-line.ts";
 import { compareSeeds } from "./seed-order.ts";
 import { Tally } from "./tally.ts";
+import { Never, type NeverReport } from "./never.ts";
+import { RepeatedError } from "./repeated-error.ts";
 import { Untested, type UntestedReport } from "./untested.ts";
 
 export type FailureReport = {
@@ -72,6 +74,10 @@ export type ScenarioReport = {
   readonly aimed?: AimedReport;
   /** The runs that held although they tested little; absent if there are none. */
   readonly untested?: UntestedReport;
+  /** What happened in none of its runs; absent if there is nothing to report. */
+  readonly never?: NeverReport;
+  /** Its remaining runs were left out, because most had the same `scenario-error`. */
+  readonly hasRepeatedError?: true;
   /** Only if every run held without a successful write, although it had writes: how many were invoked. */
   readonly failedWrites?: number;
   /** How often each host exited or crashed by itself; absent if none did. */
@@ -155,6 +161,8 @@ type Sum = {
   readonly novelty: Novelty;
   readonly pairs: PairCoverage;
   readonly untested: Untested;
+  readonly never: Never;
+  readonly repeatedError: RepeatedError;
   readonly ofEpisodes: RunLine[];
 };
 
@@ -201,8 +209,15 @@ export class Aggregate {
     sum.novelty.add(line);
     sum.pairs.add(line);
     sum.untested.add(line);
+    sum.never.add(line);
+    sum.repeatedError.add(line);
     if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
     if (line.verdict !== "held") addFailure(sum, line);
+  }
+
+  /** A run with the `scenario-error` that most runs of the scenario have had; null if there is none. */
+  repeatedError(name: string): RunLine | null {
+    return this.#sums.get(name)?.repeatedError.example ?? null;
   }
 
   /** How many runs of a scenario have a result. */
@@ -241,6 +256,8 @@ export class Aggregate {
       novelty: sum.novelty.report(),
       ...(sum.pairs.runs === 0 ? {} : { aimed: sum.pairs.report() }),
       ...sum.untested.report(),
+      ...sum.never.report(),
+      ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
       ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
       ...(sum.specification === null ? {} : { specification: specificationOf(sum.specification) }),
     }));
@@ -381,6 +398,8 @@ function emptySum(): Sum {
     novelty: new Novelty(),
     pairs: new PairCoverage(),
     untested: new Untested(),
+    never: new Never(),
+    repeatedError: new RepeatedError(),
     ofEpisodes: [],
   };
 }

@@ -7,6 +7,7 @@ import type { CodeCoverage } from "./coverage/summary.ts";
 import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Unreached } from "./reachability.ts";
+import { idleMonitors } from "./never.ts";
 import { mostlyUntested } from "./untested.ts";
 import type { RunPlan } from "./run-plan.ts";
 
@@ -41,7 +42,7 @@ export type CampaignReport = {
 };
 
 /**
- * `time`: --time-limit; `failures`: --bail or --max-failures; `novelty`: --until; `interrupted`: a signal; `shards`:
+ * `time`: --time-limit; `failures`: --bail, --max-failures or a repeated `scenario-error`; `novelty`: --until; `interrupted`: a signal; `shards`:
  * merged while some were missing.
  */
 export type StopReason = "time" | "failures" | "novelty" | "interrupted" | "shards";
@@ -66,14 +67,15 @@ export type Conclusion = {
 };
 
 export function conclude(conclusion: Conclusion): { report: CampaignReport; exitCode: number } {
-  const { plan, aggregate, stopReason, isEndless = false } = conclusion;
+  const { plan, aggregate, isEndless = false } = conclusion;
   const notRun = new Map<string, number>();
   for (const [name, planned] of plan.counts)
     notRun.set(name, Math.max(0, (isEndless ? 1 : planned) - aggregate.done(name)));
   const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
   const scenarios = aggregate
     .scenarios(notRun, (name) => episodesPlanned(plan, name))
-    .map((each) => withAccount(each, conclusion));
+    .map((each) => withAccount(withoutAdvice(each, plan), conclusion));
+  const stopReason = conclusion.stopReason ?? (scenarios.some((each) => each.hasRepeatedError) ? "failures" : null);
   const totals = aggregate.totals(conclusion.wallMs, missing);
   const { determinism } = aggregate;
   const unreached = aggregate.reachability.missed();
@@ -83,7 +85,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
     totals.failed > 0 || isInterrupted
       ? []
       : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...uncovered(each)]);
-  const vacuous = [...idle, ...scenarios.flatMap(mostlyUntested), ...leftOut];
+  const vacuous = [...idle, ...scenarios.flatMap(mostlyUntested), ...scenarios.flatMap(idleMonitors), ...leftOut];
   const isUnsound = determinism.differed > 0 || conclusion.hasBug;
   const isUnknown =
     isUnsound || totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
@@ -114,6 +116,13 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
     codes.push(EXIT.nothingMatched);
   return { report, exitCode: worstExit(codes) };
+}
+
+/** What never happened is advice to the author of a scenario, and a user cannot follow it for a built-in one. */
+function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
+  const { never, ...rest } = report;
+  const isBuiltIn = entries?.some(({ ref }) => ref.name === report.name && ref.file === null) === true;
+  return isBuiltIn && never?.monitors === undefined ? rest : report;
 }
 
 function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusion): ScenarioReport {

@@ -5,7 +5,6 @@
  * neither on the order nor on the number of workers. A run that held leaves only a line and its part of the sums.
  */
 import { isSampled } from "../run/execute.ts";
-import type { RunInput } from "../run/result.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
 import { type CampaignReport, conclude, type StopReason } from "./campaign-report.ts";
@@ -22,10 +21,9 @@ import { Records } from "./records.ts";
 import { type RunLine, shownRun } from "./run-line.ts";
 import { listedRuns, nameOf, type RunPlan } from "./run-plan.ts";
 import { scenarioPlace } from "./scenario-place.ts";
-import { type Repeated, verify } from "./verify.ts";
+import { Traces } from "./traces.ts";
+import { inOrderOfVerification, type Repeated, TRACES_AGREE, verify } from "./verify.ts";
 
-/** Traces are recorded for the first failures only: each costs a second execution and some megabytes. */
-export const TRACES_MAX = 20;
 /** So many runs wait for a second chance, or to be executed again, before that is done in the midst of a campaign. */
 const SECOND_CHANCES_MAX = 1_000;
 const REPEATED_MAX = 10_000;
@@ -53,7 +51,7 @@ export class Campaign {
   #nextId = 0;
   #secondChances: (Task & { readonly reason: KillReason })[] = [];
   #toRepeat: Repeated[] = [];
-  readonly #traces: Repeated[] = [];
+  readonly #traces: Traces = new Traces();
   #stopReason: StopReason | null = null;
   /** An error that is neither the system's nor the scenario's. */
   #hasBug = false;
@@ -88,7 +86,7 @@ export class Campaign {
       await this.#takeFinished();
       while (this.#stopReason === null && this.#next < this.#plan.length) await this.#someRuns();
       await this.#secondChance();
-      await this.#crew.run(1, this.#traces, (task, result) => this.#onTrace(task, result));
+      await this.#crew.run(1, this.#traces.tasks, (task, result) => this.#onTrace(task, result));
       await this.#repeat();
     } finally {
       if (timer !== null) clearTimeout(timer);
@@ -111,13 +109,13 @@ export class Campaign {
       const index = this.#plan.indexOf(line);
       if (index < 0 || !this.#finished.add(index))
         throw new UsageError(`${shownRun(line)}: ${index < 0 ? "not a run of this campaign" : "a second result"}.`);
-      const isWanted = line.verdict === "failed" && this.#wantsTrace(index, line);
+      const isWanted = line.verdict === "failed" && this.#traces.wants(index, line);
       const input = isWanted ? this.#records.inputWithoutTrace(line) : null;
-      if (input !== null) this.#trace(this.#task(index), input, line.digest);
+      if (input !== null) this.#traces.add(this.#task(index), input, line.digest);
       this.#count(index, line);
       if (this.#toRepeat.length >= REPEATED_MAX) await this.#repeat();
     }
-    if (this.#failed >= (this.#options.failuresMax ?? Number.POSITIVE_INFINITY)) this.#stop("failures");
+    this.#stopAtFailures();
   }
 
   /** All that are left, or as many as can be looked after at once. */
@@ -162,8 +160,22 @@ export class Campaign {
     while (this.#mayHandOut) {
       const index = this.#plan.schedule?.next() ?? this.#next;
       this.#next++;
-      if (this.#plan.has(index) && !this.#finished.has(index)) yield this.#task(index);
+      if (!this.#plan.has(index) || this.#finished.has(index)) continue;
+      const task = this.#task(index);
+      if (!this.#leavesOut(task)) yield task;
     }
+  }
+
+  /** Leaves out a run of a broken scenario. A schedule waits for every result, so it gets that of an earlier run. */
+  #leavesOut({ index, run, job }: Task): boolean {
+    const broken = run.isCorpus || this.#plan.rounds ? null : this.#repeatedError(job.scenario);
+    if (broken !== null) this.#plan.schedule?.learn(index, broken);
+    return broken !== null;
+  }
+
+  /** A search for the violation of one property goes on after other failures. */
+  #repeatedError({ name }: { readonly name: string }): RunLine | null {
+    return this.#options.failuresOf === undefined ? this.#aggregate.repeatedError(name) : null;
   }
 
   #task(index: number): Task {
@@ -203,9 +215,16 @@ export class Campaign {
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);
       this.#options.onEvent?.({ type: "failure", line, details, ...(place === null ? {} : { place }) });
-      if (this.#wantsTrace(task.index, line)) this.#trace(task, details.result.input, line.digest);
+      if (this.#traces.wants(task.index, line)) this.#traces.add(task, details.result.input, line.digest);
     }
-    if (this.#failed >= (this.#options.failuresMax ?? Number.POSITIVE_INFINITY)) this.#stop("failures");
+    if (this.#repeatedError(task.job.scenario) !== null) this.#crew.withdraw((each) => this.#leavesOut(each));
+    this.#stopAtFailures();
+  }
+
+  #stopAtFailures(): void {
+    const { failuresMax = Number.POSITIVE_INFINITY, scenarios } = this.#options;
+    const areBroken = scenarios.every(({ scenario }) => this.#repeatedError(scenario) !== null);
+    if (this.#failed >= failuresMax || (this.#failed > 0 && areBroken)) this.#stop("failures");
   }
 
   #count(index: number, line: RunLine): void {
@@ -227,18 +246,6 @@ export class Campaign {
     if (newPerRunMin === 0 || this.#done < this.#nextLook) return;
     this.#nextLook = Math.ceil(this.#done * 1.02);
     if (this.#aggregate.newPerRun() < newPerRunMin) this.#stop("novelty");
-  }
-
-  /** The first failures of the plan, whichever come first in time. */
-  #wantsTrace(index: number, { episodes }: RunLine): boolean {
-    // Findings say more than the trace of hundreds of episodes.
-    if (episodes !== undefined && episodes.findings.length > 0) return false;
-    return this.#traces.length < TRACES_MAX || index < this.#traces.at(-1)!.index;
-  }
-
-  #trace(task: Task, input: RunInput, digest: string | null): void {
-    this.#traces.push({ ...task, job: { ...task.job, input, isTracing: true }, digest });
-    this.#traces.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
   }
 
   async #secondChance(): Promise<void> {
@@ -265,14 +272,9 @@ export class Campaign {
     if (result.summary.digest !== task.digest) this.#diverged(task, null);
   }
 
-  /** Executes what was chosen for it once more, the last runs first: they meet another process in another state. */
+  /** Executes what was chosen for it once more. */
   async #repeat(): Promise<void> {
-    const tasks = this.#toRepeat
-      .sort((x, y) => y.index - x.index)
-      .map((task): Repeated => {
-        const isDeepChecking = isSampled(task.run.entry.scenario.name, nameOf(task.run).seed);
-        return { ...task, job: { ...task.job, isDeepChecking, isDisturbed: true } };
-      });
+    const tasks = inOrderOfVerification(this.#toRepeat);
     this.#toRepeat = [];
     await verify(tasks, {
       crew: this.#crew,
@@ -292,9 +294,7 @@ export class Campaign {
       type: "divergence",
       scenario: job.scenario.name,
       seed: nameOf(run).seed,
-      difference:
-        difference ??
-        "Two traced executions agree with each other: the difference depends on tracing or on earlier runs.",
+      difference: difference ?? TRACES_AGREE,
     });
   }
 }

@@ -36,6 +36,7 @@ export const RESIDENT_MB_MAX = 900;
 export class Crew {
   readonly #options: CrewOptions;
   #pool: Pool | null = null;
+  #inHand: Map<Job, Task> = new Map();
   #isClosed = false;
   #failure: unknown = null;
   /** The largest resident size seen in any runner, bytes. */
@@ -79,6 +80,7 @@ export class Crew {
       },
     });
     this.#pool = pool;
+    this.#inHand = inHand;
     try {
       for (const tasks of rounds) {
         await pool.run(this.#jobs(tasks, inHand));
@@ -95,6 +97,14 @@ export class Crew {
   /** Forgets what no runner has in hand yet. */
   dropWaiting(): void {
     this.#pool?.dropWaiting();
+  }
+
+  /** Takes back the matching tasks that no runner has in hand yet. */
+  withdraw(matches: (task: Task) => boolean): Task[] {
+    const jobs = this.#pool?.withdraw((job) => matches(this.#inHand.get(job)!)) ?? [];
+    const tasks = jobs.map((job) => this.#inHand.get(job)!);
+    for (const job of jobs) this.#inHand.delete(job);
+    return tasks;
   }
 
   /** Ends every process, for good. */

@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
-import { TRACES_MAX } from "./campaign.ts";
+import { TRACES_MAX } from "./traces.ts";
 import type { CampaignReport, Conclusion, StopReason } from "./campaign-report.ts";
 import type { ChosenRuns } from "./choose.ts";
 import { IndexSet } from "./index-set.ts";

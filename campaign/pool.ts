@@ -97,6 +97,13 @@ export class Pool {
     await idle;
   }
 
+  /** Takes back the matching jobs that no runner has in hand yet. */
+  withdraw(matches: (job: Job) => boolean): Job[] {
+    const jobs = this.#waiting.filter(matches);
+    for (const job of jobs) this.#waiting.splice(this.#waiting.indexOf(job), 1);
+    return jobs;
+  }
+
   /** Forgets what waits; jobs that a runner has in hand still come back. */
   dropWaiting(): void {
     this.#source = null;

@@ -49,6 +49,7 @@ export class Records {
       ...(summary.restarts === undefined ? {} : { restarts: summary.restarts }),
       ...(summary.untested === undefined ? {} : { untested: summary.untested }),
       ...(summary.failedWrites === undefined ? {} : { failedWrites: summary.failedWrites }),
+      ...(summary.happened === undefined ? {} : { happened: summary.happened }),
       ...(summary.episodes === undefined ? {} : { episodes: summary.episodes }),
       marks: summary.marks,
       ...(summary.states === undefined ? {} : { states: summary.states }),

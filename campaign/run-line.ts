@@ -39,6 +39,7 @@ export type RunLine = {
   readonly restarts?: NonNullable<RunResult["restarts"]>;
   readonly untested?: NonNullable<RunResult["untested"]>;
   readonly failedWrites?: number;
+  readonly happened?: NonNullable<RunResult["happened"]>;
   readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };
   /** Only in a guided campaign, and with --until. */
@@ -85,6 +86,15 @@ const lineSchema = z.looseObject({
   restarts: counts.optional(),
   untested: z.looseObject({ reasons: z.array(z.string()), isStrict: z.boolean() }).optional(),
   failedWrites: count.optional(),
+  happened: z
+    .looseObject({
+      monitors: z.record(z.string(), z.boolean()).optional(),
+      channels: z.record(z.string(), z.boolean()).optional(),
+      notes: z.array(z.string()).optional(),
+      connectionBroke: z.boolean().optional(),
+      clientWasHit: z.boolean().optional(),
+    })
+    .optional(),
   episodes: episodesSchema.optional(),
   marks: counts,
   states: z.array(z.tuple([count, count, count])).optional(),

@@ -71,6 +71,7 @@ const scenario = z.looseObject({
     infoPerCent: count,
     effectiveFaultsMedian: count,
   }),
+  never: z.looseObject({ monitors: texts.optional(), channels: texts.optional(), notes: texts.optional() }).optional(),
   episodes: episodesSchema.optional(),
   account: z
     .looseObject({ routes: z.array(z.looseObject({})), gaps: texts, leftOut: texts, warnings: texts })

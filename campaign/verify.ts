@@ -1,4 +1,6 @@
 /** Second executions: a run that is done again in another process must come to the same digest. */
+import { isSampled } from "../run/execute.ts";
+import { nameOf } from "./run-plan.ts";
 import { SYSTEM_PROPERTY } from "../run/trouble.ts";
 import { SHARED_STATE_MARK } from "../runtime/event-hooks.ts";
 import type { Crew, Task } from "./crew.ts";
@@ -60,3 +62,17 @@ async function explain(task: Task, crew: Crew, shared: Set<string>): Promise<str
   });
   return traces.length === 2 ? firstDifference(traces[0]!, traces[1]!) : null;
 }
+
+/** The last runs first, so that they meet another process in another state. */
+export function inOrderOfVerification(tasks: readonly Repeated[]): Repeated[] {
+  return tasks
+    .toSorted((x, y) => y.index - x.index)
+    .map((task) => {
+      const isDeepChecking = isSampled(task.run.entry.scenario.name, nameOf(task.run).seed);
+      return { ...task, job: { ...task.job, isDeepChecking, isDisturbed: true } };
+    });
+}
+
+/** What is known of a divergence that could not be located. */
+export const TRACES_AGREE =
+  "Two traced executions agree with each other: the difference depends on tracing or on earlier runs.";

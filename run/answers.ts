@@ -14,7 +14,7 @@ import {
   requireObject,
   requireText,
 } from "./answer-values.ts";
-import type { Client, Eventually, Outcome, PlannedOperation, Watch } from "./scenario.ts";
+import type { Client, Eventually, GivenOutcome, PlannedOperation, Watch } from "./scenario.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import type { Traits } from "./states.ts";
 
@@ -63,7 +63,7 @@ export function requireClient(value: unknown, part: string): Client {
 }
 
 /** An outcome, its values copied. */
-export function requireOutcome(value: unknown, part: string): Outcome {
+export function requireOutcome(value: unknown, part: string): GivenOutcome {
   const found = requireObject(value, part, 'an outcome, such as { type: "ok", value: 1 }');
   const { type } = found;
   if (type === "ok") {

@@ -144,8 +144,12 @@ function guardedFaults(faults: FaultPolicy): FaultPolicy {
   };
 }
 
-function guardedCheck({ name, check }: Check): Check {
-  return { name, check: guard(`check ${JSON.stringify(name)}`, check, answers.requireVerdict) };
+function guardedCheck({ name, check, needsFinal }: Check): Check {
+  return {
+    name,
+    ...(needsFinal !== undefined && { needsFinal }),
+    check: guard(`check ${JSON.stringify(name)}`, check, answers.requireVerdict),
+  };
 }
 
 function guardedConditions(field: string, conditions: readonly Eventually[]): readonly Eventually[] {

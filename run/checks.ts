@@ -15,6 +15,9 @@ import type { Check, RunData } from "./scenario.ts";
 /** Memory that the checkers of one run may hold. */
 const BYTES_MAX = 200_000_000;
 
+/** These models take the end of the history for the final state. The others hold for every prefix of a valid history. */
+const READ_THE_END: ReadonlySet<string> = new Set(["final-set", "total-queue", "convergence"]);
+
 export type ModelOptions = { readonly [name: string]: PlainJson };
 
 /**
@@ -23,7 +26,11 @@ export type ModelOptions = { readonly [name: string]: PlainJson };
  */
 export function linearizable(model: string, options: ModelOptions = {}): Check {
   requireModel("linearizable", model, options);
-  return { name: "linearizable", check: (run) => judgeByModel(run, model, options) };
+  return {
+    name: "linearizable",
+    needsFinal: READ_THE_END.has(model),
+    check: (run) => judgeByModel(run, model, options),
+  };
 }
 
 /**
@@ -32,7 +39,7 @@ export function linearizable(model: string, options: ModelOptions = {}): Check {
  */
 export function satisfies(model: string, options: ModelOptions = {}): Check {
   requireModel("satisfies", model, options);
-  return { name: model, check: (run) => judgeByModel(run, model, options) };
+  return { name: model, needsFinal: READ_THE_END.has(model), check: (run) => judgeByModel(run, model, options) };
 }
 
 function requireModel(by: string, model: string, options: ModelOptions): void {
@@ -110,7 +117,7 @@ export function unknownVerdict(checker: string, operations: number, reason: stri
  * The reads that end the history found every acknowledged write, or one that came after it; see checkers/durability.ts.
  */
 export function durableWrites(): Check {
-  return { name: "durable-writes", check: ({ history }) => judgeDurability(history) };
+  return { name: "durable-writes", needsFinal: true, check: ({ history }) => judgeDurability(history) };
 }
 
 function judgeDurability(history: readonly HistoryEvent[]): Verdict {

@@ -1,6 +1,6 @@
 /** The final operations: their pauses, their deadline, and their shape. */
 import { expect, test } from "vitest";
-import { validVerdict } from "./checks.ts";
+import { invalidVerdict, linearizable, satisfies, validVerdict } from "./checks.ts";
 import { execute, run } from "./execute.ts";
 import { type ScenarioDefinition, scenario } from "./scenario.ts";
 
@@ -69,4 +69,27 @@ test("final operations may depend on what the run has shown", async () => {
   };
   const finalOperations = () => [{ process: holder!, afterUs: 0, f: "read", value: { holder: holder! } }];
   expect((await run(replica(0, { watch, finalOperations }), { seed })).verdict).toBe("held");
+});
+
+test("a check that needs the final operations is unknown without them, and any other still decides", async () => {
+  const lost = { name: "own", check: () => invalidVerdict("own", 1, ["1 is lost."]) };
+  const stuck = replica(Number.POSITIVE_INFINITY, {
+    operations: () => [{ process: 0, afterUs: 0, f: "enqueue", value: 1 }],
+    livenessOperations: (process) => (process === 0 ? read(SECOND)() : []),
+    finalOperations: () => [{ process: 0, afterUs: 0, f: "drain", value: null }],
+    checks: [satisfies("total-queue"), lost, { ...lost, name: "safety", needsFinal: false }],
+  });
+  const verdictsOf = async (more: Partial<ScenarioDefinition>) => {
+    const { properties } = await run(scenario({ ...stuck, ...more }), { seed });
+    return properties.map(({ name, verdict }) => `${name} ${verdict}`).join(", ");
+  };
+  expect(await verdictsOf({})).toBe("safety invalid, liveness invalid, total-queue unknown, own unknown");
+  expect(await verdictsOf({ checksNeedFinal: false })).toBe(
+    "own invalid, safety invalid, liveness invalid, total-queue unknown",
+  );
+  expect(await verdictsOf({ checks: [lost], finalOperations: () => [] })).toBe("own invalid, liveness invalid");
+  expect(await verdictsOf({ checks: [lost], livenessOperations: () => [], finalOperations: read(SECOND) })).toBe(
+    "final-reads invalid, own unknown",
+  );
+  expect(linearizable("register").needsFinal).toBe(false);
 });

@@ -2,7 +2,7 @@
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Control } from "../sim/control.ts";
 import { invalidVerdict, validVerdict } from "./checks.ts";
-import type { PlannedOperation } from "./scenario.ts";
+import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
 import { pausesUsOf, type Workload } from "./workload.ts";
 
 export const FINAL_US_MAX = 10_000_000;
@@ -22,6 +22,15 @@ type Stage = {
   /** Resolves to false if the run has ended. */
   readonly runUntil: (timeUs: number) => Promise<boolean>;
 };
+
+/** For a run that has ended early, where the function may lack what it reads. */
+export function hasFinalOperations({ finalOperations }: Scenario, context: ScenarioContext): boolean {
+  try {
+    return (finalOperations?.(context) ?? []).length > 0;
+  } catch {
+    return true;
+  }
+}
 
 /** Null if the run ended for another reason. */
 export async function completeAll(

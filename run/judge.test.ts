@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Properties } from "../sim/properties.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
-import { hottestConcurrency, judge } from "./judge.ts";
+import { judge } from "./judge.ts";
+import { hottestConcurrency } from "./measure.ts";
 import type { Check, Scenario } from "./scenario.ts";
 
 function history(
@@ -63,7 +64,7 @@ type Evidence = Parameters<typeof judge>[0];
 /** A run of two operations, one of which completed. */
 function judged(checks: readonly Check[], change: Partial<Evidence> = {}): ReturnType<typeof judge> {
   return judge({
-    scenario: { name: "mine", checks } as unknown as Scenario,
+    scenario: { name: "mine", checks, operations: () => [] } as unknown as Scenario,
     context: { settings: { nodes: 1, clients: 1 }, nodes: ["n1"], clients: ["c1"] } as unknown as Evidence["context"],
     history: history([
       [0, "invoke"],
@@ -71,7 +72,7 @@ function judged(checks: readonly Check[], change: Partial<Evidence> = {}): Retur
       [0, "invoke"],
     ]),
     watch: {},
-    properties: { violations: [], uncaught: [], sometimes: [] } as unknown as Properties,
+    properties: { violations: [], uncaught: [], sometimes: [], denials: new Map() } as unknown as Properties,
     liveness: null,
     eventually: [],
     bounds: [],
@@ -121,6 +122,7 @@ test("a claim that is violated many times is one property, and an error nobody c
   const violation = { property: "one-leader", host: "n1", timeUs: 1, eventIndex: 1, details: {} };
   const uncaught = { host: "n1", timeUs: 2, eventIndex: 2, error: "Error: no\n at x" };
   const properties = {
+    denials: new Map(),
     violations: [violation, violation],
     uncaught: [uncaught],
     sometimes: [],

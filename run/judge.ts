@@ -8,6 +8,8 @@ import { noWriteReason, writesOf } from "../checkers/writes.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import { shortfallsOf } from "./catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
+import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
+import { measure } from "./measure.ts";
 import { mismatchLines } from "./mismatch.ts";
 import { isGiven } from "./optional-parts.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
@@ -55,6 +57,8 @@ type Evidence = {
   readonly soleProperty: string | null;
   /** The only property that is asked for; null for all of them. */
   readonly soughtProperty: string | null;
+  /** The run has final operations, and ended before all had completed. */
+  readonly lacksFinal?: boolean;
   /** What clients threw, for a run that is too thin. */
   readonly thrown: readonly Thrown[];
   /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
@@ -75,7 +79,8 @@ export function judge(evidence: Evidence): Judgement {
   const reached = evidence.trouble === null ? inTrouble(troubles, () => watch.sometimes?.(endOf(evidence))) : {};
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
   named.unshift(...troubles.map(troubled));
-  const { soleProperty, undecided } = evidence;
+  const { soleProperty } = evidence;
+  const undecided = evidence.undecided ?? (troubles.length === 0 ? endedByRefusal(evidence.properties) : undefined);
   if (undecided !== undefined) {
     const { property: name, cause, remedy } = undecided;
     const verdict = unknownVerdict(name, history.length, `${cause}\n${remedy}`);
@@ -88,7 +93,18 @@ export function judge(evidence: Evidence): Judgement {
     // First, as the root of what the checks could not say.
     named.unshift(...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
   }
-  return { ...judgedBy(named), counts, sometimes };
+  return { ...withNotes(judgedBy(named), denialNotes(evidence.properties)), counts, sometimes };
+}
+
+/** Adds them to the reason of the deciding property, and not to its evidence, which signatures are made of. */
+function withNotes<T extends Pick<Judgement, "verdict" | "properties">>(judged: T, notes: readonly string[]): T {
+  const deciding = judged.properties.find(
+    ({ verdict }) => verdict === (judged.verdict === "failed" ? "invalid" : "unknown"),
+  );
+  if (deciding === undefined) return judged;
+  const added = notes.filter((note) => !deciding.reason.includes(note)).map((note) => NOTE + note);
+  const noted = { ...deciding, reason: [deciding.reason, ...added].join("\n") };
+  return { ...judged, properties: judged.properties.map((each) => (each === deciding ? noted : each)) };
 }
 
 function endOf({ history, windows }: Evidence): RunEnd {
@@ -180,6 +196,7 @@ function firstThrown([first]: readonly Thrown[]): string {
 function allButSpecification(evidence: Evidence, troubles: Trouble[]): NamedVerdict[] {
   const { scenario, context, history, watch, limits, trouble, soughtProperty } = evidence;
   const named: NamedVerdict[] = [];
+  const skipped: string[] = [];
   const add = (name: string, monitor: boolean, ask: () => Verdict): void => {
     const verdict = inTrouble(troubles, ask);
     if (verdict !== null) named.push({ name, verdict, monitor });
@@ -189,9 +206,11 @@ function allButSpecification(evidence: Evidence, troubles: Trouble[]): NamedVerd
     const witness = inTrouble(troubles, () => watch.witness?.());
     const seen = witness === undefined || witness === null ? {} : { witness };
     // Each check has a list of its own: one that sorts it in place must not disturb the next.
-    for (const { name, check } of scenario.checks)
-      if (soughtProperty === null || soughtProperty === name)
-        add(name, false, () => check({ ...context, history: [...history], stepsMax, ...seen }));
+    for (const { name, check, needsFinal = scenario.checksNeedFinal ?? true } of scenario.checks) {
+      if (soughtProperty !== null && soughtProperty !== name) continue;
+      if (needsFinal && evidence.lacksFinal === true) skipped.push(name);
+      else add(name, false, () => check({ ...context, history: [...history], stepsMax, ...seen }));
+    }
     for (const monitor of watch.monitors ?? []) add(monitor.name, true, () => monitor.verdict(endOf(evidence)));
   }
   named.push(...claims(evidence));
@@ -201,6 +220,8 @@ function allButSpecification(evidence: Evidence, troubles: Trouble[]): NamedVerd
   for (const verdict of evidence.eventually) named.push({ name: verdict.checker, verdict, monitor: true });
   for (const { name, reason } of evidence.bounds)
     named.push({ name, verdict: invalidVerdict(name, 0, [reason]), monitor: false });
+  for (const name of skipped)
+    named.push({ name, verdict: unknownVerdict(name, 0, "the final operations did not complete"), monitor: false });
   return named;
 }
 
@@ -238,47 +259,4 @@ function reasonOf(verdict: Verdict): string {
 function worst(named: readonly NamedVerdict[]): RunVerdict {
   if (named.some(({ verdict }) => verdict.kind === "invalid")) return "failed";
   return named.some(({ verdict }) => verdict.kind === "unknown") ? "unknown" : "held";
-}
-
-/** The numbers that floors are stated in. */
-function measure(
-  history: readonly HistoryEvent[],
-  windows: readonly FaultWindow[],
-  processes: number,
-): { [name: string]: number } {
-  let completed = 0;
-  let invoked = 0;
-  let inWindow = 0;
-  for (const event of history) {
-    if (event.type === "invoke") {
-      invoked++;
-      if (windows.some(({ startUs, endUs }) => event.timeUs >= startUs && event.timeUs < endUs)) inWindow++;
-    } else if (event.type === "ok") completed++;
-  }
-  const hottestKeyConcurrency = hottestConcurrency(history, processes);
-  return { completed, invoked, invokedInFaultWindow: inWindow, hottestKeyConcurrency };
-}
-
-/**
- * The largest number of operations outstanding at once on one key. What stays pending forever, as when its client host
- * crashed, counts until the next invocation of the same client: its process has a number that is larger by the number
- * of processes.
- */
-export function hottestConcurrency(history: readonly HistoryEvent[], processes: number): number {
-  const outstanding = new Map<string, number>();
-  /** The key of what each client has outstanding. */
-  const open = new Array<string | undefined>(processes);
-  let most = 0;
-  for (const { process, type, key = "" } of history) {
-    const client = process % processes;
-    const before = open[client];
-    if (before !== undefined) outstanding.set(before, outstanding.get(before)! - 1); // it was counted when it was opened
-    open[client] = undefined;
-    if (type !== "invoke") continue;
-    open[client] = key;
-    const now = (outstanding.get(key) ?? 0) + 1;
-    outstanding.set(key, now);
-    if (now > most) most = now;
-  }
-  return most;
 }

@@ -22,7 +22,7 @@ export function withDefaults(definition: ScenarioDefinition & Pick<Scenario, "fa
   const { client = NO_CLIENT, operations = NO_OPERATIONS, checks = [] } = definition;
   const isComplete =
     client === definition.client && operations === definition.operations && checks === definition.checks;
-  return isComplete ? (definition as Scenario) : { ...definition, client, operations, checks };
+  return (isComplete ? definition : { ...definition, client, operations, checks }) as Scenario;
 }
 
 type Parts = {

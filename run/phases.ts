@@ -8,15 +8,15 @@ import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
 import { isSpared } from "../nemesis/reach.ts";
-import type { YieldPolicy } from "../runtime/barrier.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import type { Eventually, Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import { validVerdict, violatedVerdict } from "./checks.ts";
 import { asked } from "./asked.ts";
 import { remainingOperations, shortfallsOf } from "./catch-up.ts";
 import { simulatedClients } from "./client-stage.ts";
-import { type Bound, completeAll, FINAL_US_MAX } from "./completion.ts";
+import { type Bound, completeAll, FINAL_US_MAX, hasFinalOperations } from "./completion.ts";
 import { ScenarioError } from "./scenario-error.ts";
+import type { Topic } from "../sim/channel.ts";
 import { Control } from "../sim/control.ts";
 import { STEADY_DISK } from "../sim/disk/options.ts";
 import type { Engine } from "../sim/engine.ts";
@@ -27,11 +27,12 @@ import type { LinkProperties } from "../sim/net/properties.ts";
 import { Random } from "../sim/random.ts";
 import type { Strategy } from "../sim/world.ts";
 import { watchUndecided } from "./undecided.ts";
+import { happenedIn } from "./happened.ts";
 import { judge } from "./judge.ts";
 import { callSites } from "./place.ts";
 import { chaosEndUs, contextOf, faultOptions, groupsOf, type WholeInput, WORKLOAD_START_US } from "./resolve.ts";
 import type { RunOutcome, RunResult, NodeState } from "./result.ts";
-import type { RealTimeOptions } from "./real-time.ts";
+import type { RunOptions } from "./run-options.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
 import { trafficDecoder } from "../servers/traffic.ts";
@@ -41,40 +42,7 @@ import { finishUpgrade, hasOldVersion, installNewVersion, wasUpgraded } from "./
 import type { RunValidation, ValidateRun } from "./validation.ts";
 import { Workload } from "./workload.ts";
 
-export type RunOptions = {
-  readonly realTime?: RealTimeOptions;
-  readonly isTracing?: boolean;
-  /** With `isTracing`, also records message contents and the code that sent them. */
-  readonly isTracingContents?: boolean;
-  /** Verifies that messages are not modified and that `sync` handlers are synchronous. Does not change the digest. */
-  readonly isDeepChecking?: boolean;
-  /** Adds real delays and garbage collection pressure to guests, to verify that the digest does not change. */
-  readonly isDisturbed?: boolean;
-  /** Set to false to see what the client history alone reveals. Default: true. */
-  readonly hasMonitors?: boolean;
-  /** Records the abstract states that the run visits. Does not change the digest. */
-  readonly hasStates?: boolean;
-  /** Continues after a monitor or an assertion is violated, to show what clients would observe. */
-  readonly goesOnAfterMonitors?: boolean;
-  /** Validates each step against the specification; by default, only against a project's own. Keeps a pass's digest. */
-  readonly isValidating?: boolean;
-  /** Checks only the specification, and skips monitors, history checks, assertions and liveness. */
-  readonly isSpecificationAlone?: boolean;
-  /** Makes the run unknown if none of the plan's faults is injected. */
-  readonly mustStrike?: boolean;
-  /** Lowers the scenario's limit on the number of events. */
-  readonly eventsMax?: number;
-  /** Reports only this property if nothing fails. Used for shrunk runs, which are too small to test the others. */
-  readonly soleProperty?: string;
-  /** Skips work that cannot detect a violation of this property. Other verdicts of the run are not meaningful. */
-  readonly soughtProperty?: string;
-  /**
-   * Stops the run after the events at this virtual time, in any phase, and returns the state of the nodes. The verdict
-   * of a stopped run is not meaningful.
-   */
-  readonly untilUs?: number;
-  readonly yieldPolicy?: YieldPolicy;
-};
+export type { RunOptions };
 
 export const LIMITS: Limits = {
   eventsMax: 4_000_000,
@@ -118,6 +86,8 @@ export class Run {
   readonly #control: Control;
   readonly #workload: Workload;
   readonly #watch: Watch;
+  /** Those that `watch` listens to. */
+  readonly #topics: readonly Topic[];
   readonly #nemesis: Nemesis;
   readonly #aiming: Aiming | null = null;
   readonly #states: readonly StateVisit[] | null;
@@ -135,6 +105,7 @@ export class Run {
   #healedUs = 0;
   /** What the chaos phase left of the workload; empty for a scenario without a catch-up phase. */
   #remaining: readonly PlannedOperation[] = [];
+  #hasReadFinally = false;
   #liveness: Verdict | null = null;
   readonly #eventually: Map<string, Verdict> = new Map();
   readonly #hasMonitors: boolean;
@@ -170,11 +141,13 @@ export class Run {
     const isCheckSought = scenario.checks.some(({ name }) => name === options.soughtProperty);
     this.#hasMonitors = (options.hasMonitors ?? true) && !this.#isSpecificationAlone && !isCheckSought;
     const goesOn = options.goesOnAfterMonitors === true;
+    const ownTopics = this.#control.world.observedTopics();
     this.#watch =
       scenario.watch?.(this.#control, this.#context, {
         hasMonitors: this.#hasMonitors,
         onViolation: goesOn ? () => {} : () => this.#stopEarly(),
       }) ?? {};
+    this.#topics = this.#control.world.observedTopics().filter((topic) => !ownTopics.includes(topic));
     this.#states =
       options.hasStates === true ? followStates(this.#control, this.#context.nodes, this.#watch.states ?? {}) : null;
     const { specification } = scenario;
@@ -361,6 +334,7 @@ export class Run {
     if (catchUpUsMax !== undefined) await this.#catchUp(operationsMin - reads.length, reads, catchUpUsMax);
     const withinUs = this.#limits.finalUsMax ?? FINAL_US_MAX;
     if (this.#goesOn && reads.length > 0) await this.#completeAll(reads, { name: "final-reads", withinUs });
+    this.#hasReadFinally = reads.length === 0 || (this.#goesOn && this.#workload.isIdle);
   }
 
   /**
@@ -460,6 +434,7 @@ export class Run {
       lacksUpgrade: this.#scenario.upgrade !== undefined && !wasUpgraded(this.#nemesis.stats()),
       soleProperty: this.#soleProperty,
       soughtProperty: this.#soughtProperty,
+      lacksFinal: !this.#hasReadFinally && !this.#isStopped && hasFinalOperations(this.#scenario, this.#context),
       thrown: this.#workload.thrown(),
       undecided: this.#undecided(),
     });
@@ -484,6 +459,13 @@ export class Run {
         exits: this.#control.exits,
         faults: this.#nemesis.stats(),
         windows,
+        verdicts: judged.verdicts,
+      }),
+      ...happenedIn(this.#scenario, {
+        control: this.#control,
+        context: this.#context,
+        watch: this.#watch,
+        topics: this.#topics,
         verdicts: judged.verdicts,
       }),
       ...(this.#watch.episodes === undefined ? {} : { episodes: this.#watch.episodes() }),

@@ -64,6 +64,18 @@ export type FaultCounts = { readonly [kind: string]: { readonly injected: number
 
 export type OperationCounts = { readonly ok: number; readonly fail: number; readonly info: number };
 
+/** What happened in a run, of the things that could. What the run had no chance to do is absent. */
+export type Happened = {
+  /** Whether each monitor judged anything. */
+  readonly monitors?: { readonly [name: string]: boolean };
+  /** Whether a record was published on each channel that `watch` listens to. */
+  readonly channels?: { readonly [kind: string]: boolean };
+  /** Where one of those is false: the add-ons and APIs that were refused, and the names that did not resolve. */
+  readonly notes?: readonly string[];
+  readonly connectionBroke?: boolean;
+  readonly clientWasHit?: boolean;
+};
+
 export type RunResult = {
   readonly scenario: string;
   readonly seed: string;
@@ -91,6 +103,7 @@ export type RunResult = {
   readonly untested?: { readonly reasons: readonly string[]; readonly isStrict: boolean };
   /** Only for a run that held without a successful write: how many writes it invoked. */
   readonly failedWrites?: number;
+  readonly happened?: Happened;
   /** Only for a run of episodes: what it covered and found. */
   readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };

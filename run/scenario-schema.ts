@@ -43,7 +43,7 @@ const setting = z.discriminatedUnion("kind", [
   }),
 ]);
 
-const check = z.strictObject({ name: text, check: anyFunction });
+const check = z.strictObject({ name: text, check: anyFunction, needsFinal: z.boolean().optional() });
 
 const oneSpecification = z.strictObject({
   folder: text,
@@ -72,6 +72,8 @@ const scenarioSchema = z.strictObject({
   targets: texts.optional(),
   watch: anyFunction.optional(),
   checks: z.array(check).optional(),
+  checksNeedFinal: z.boolean().optional(),
+  optionalMonitors: z.union([z.literal(true), texts], "expected true or a list of names").optional(),
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),

@@ -9,7 +9,6 @@ import type { Control } from "../sim/control.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { NetworkOptions } from "../sim/net/network.ts";
-import type { Omittable } from "../sim/omittable.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
 import type { EpisodeReport, EpisodeRuns, FlowRuns, KnownRoutes } from "./episodes.ts";
@@ -42,11 +41,14 @@ export type PlannedOperation = {
 /**
  * The outcome of an operation. Use `fail` only if it certainly had no effect and never will, and `info` if that is
  * unknown, as after a timeout. `value` is what a read returned, and defaults to the argument. `result` is the return
- * value of an operation that also has an argument, such as compare-and-set. `error` may be omitted.
+ * value of an operation that also has an argument, such as compare-and-set.
  */
 export type Outcome =
   | { readonly type: "ok"; readonly value?: PlainJson; readonly result?: PlainJson }
-  | Omittable<{ readonly type: "fail" | "info"; readonly error: string }, "error">;
+  | { readonly type: "fail" | "info"; readonly error: string };
+
+/** What the client of a scenario definition may resolve to: `error` is optional. */
+export type GivenOutcome = Outcome | { readonly type: "fail" | "info"; readonly error?: undefined };
 
 /** Performs the operations of one client process, one at a time. A rejection counts as `info`. */
 export type Client = { invoke(operation: PlannedOperation): Promise<Outcome> };
@@ -76,6 +78,8 @@ export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> 
 export type Check<S extends SettingsSpec = SettingsSpec> = {
   readonly name: string;
   readonly check: (run: RunData<S>) => Verdict;
+  /** Whether it is unknown in a run that fails before its final operations complete. Default: `checksNeedFinal`. */
+  readonly needsFinal?: boolean;
 };
 
 /** A condition that must become true after healing, such as "all replicas agree". */
@@ -202,6 +206,10 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly targets?: readonly string[];
   readonly watch?: (control: Control, context: ScenarioContext<S>, options: WatchOptions) => Watch;
   readonly checks: readonly Check<S>[];
+  /** The `needsFinal` of the checks that have none. Default: true. */
+  readonly checksNeedFinal?: boolean;
+  /** The monitors that may judge nothing in a whole campaign, or true for all. Any other makes it unknown. */
+  readonly optionalMonitors?: readonly string[] | true;
   readonly specification?: Specification<S>;
   /** Returns the system's wording of its observations. Called once for each explanation, never in other runs. */
   readonly sentences?: () => Sentences | Promise<Sentences>;
@@ -231,11 +239,18 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly aimsFaults?: boolean;
 };
 
-type OptionalPart = "client" | "operations" | "checks";
+type Optional = "client" | "operations" | "checks";
 
 /** The argument of `scenario()`. A cluster whose `watch` gives a property needs no client, operations or checks. */
-export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, OptionalPart | "faults"> &
-  Partial<Pick<Scenario<S>, OptionalPart>> & { readonly faults: FaultsDefinition<S> };
+export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, Optional | "faults"> & {
+  readonly faults: FaultsDefinition<S>;
+  readonly client?: (
+    host: Host,
+    context: ScenarioContext<S>,
+  ) => { invoke(op: PlannedOperation): Promise<GivenOutcome> };
+  readonly operations?: Scenario<S>["operations"];
+  readonly checks?: Scenario<S>["checks"];
+};
 
 /** `T`, with `S` inferred only from the `settings` field and not from the functions that read settings. */
 export type Declaring<S extends SettingsSpec, T> = { readonly settings?: S } & T;

@@ -7,7 +7,7 @@
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import { resemblesResult } from "../checkers/results.ts";
 import { requireOutcome } from "./answers.ts";
-import type { Client, Outcome, PlannedOperation } from "./scenario.ts";
+import type { Client, GivenOutcome, Outcome, PlannedOperation } from "./scenario.ts";
 import type { ClientStage } from "./client-stage.ts";
 import { describeThrown } from "./place.ts";
 import type { Thrown } from "./result.ts";
@@ -163,7 +163,7 @@ export class Workload {
 
   /** An outcome that nobody can use ends the run. */
   #take(slot: Slot, operation: PlannedOperation, outcome: Outcome, uncaught: (error: unknown) => void): void {
-    let sound: Outcome;
+    let sound: GivenOutcome;
     try {
       sound = requireOutcome(outcome, `client().invoke(${operation.f})`);
     } catch (error) {
@@ -185,7 +185,7 @@ export class Workload {
     return [...this.#thrown.values()].sort((x, y) => y.times - x.times || (x.error < y.error ? -1 : 1));
   }
 
-  #complete(slot: Slot, operation: PlannedOperation, outcome: Outcome): void {
+  #complete(slot: Slot, operation: PlannedOperation, outcome: GivenOutcome): void {
     slot.outstanding = null;
     slot.lastError = outcome.type === "ok" ? null : (outcome.error ?? null);
     this.counts[outcome.type]++;

@@ -19,16 +19,22 @@ export type Listed = Listing & {
   readonly load: () => Promise<Scenario>;
 };
 
+/** Their checks accept unfinished runs. Many of their monitors are for rare events, and floors guard against idle runs. */
+const BUILT_IN = {
+  hasProductionLimits: true,
+  aimsFaults: true,
+  checksNeedFinal: false,
+  optionalMonitors: true,
+} as const;
+
 /**
  * Returns the function by which a scenario takes its listing: `scenario({ ...listed("kv"), … })`.
  * The index of a system imports its scenarios only when they are loaded, so this import cycle is harmless.
  */
-export function listingIn(
-  scenarios: readonly Listed[],
-): (name: string) => Listing & { readonly hasProductionLimits: true; readonly aimsFaults: true } {
+export function listingIn(scenarios: readonly Listed[]): (name: string) => Listing & typeof BUILT_IN {
   return (name) => {
     const found = scenarios.find((each) => each.name === name);
     if (found === undefined) throw new RangeError(`the scenario "${name}" is not in the index.ts of its folder`);
-    return { name, title: found.title, default: found.default, hasProductionLimits: true, aimsFaults: true };
+    return { name, title: found.title, default: found.default, ...BUILT_IN };
   };
 }

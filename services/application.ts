@@ -143,6 +143,8 @@ export function application(definition: Application): Scenario {
     },
     aimsFaults: whole.aimsFaults ?? false,
     routes,
+    // The account of coverage and `mustTest` say what was not tested.
+    optionalMonitors: true,
     checks: checksOf(whole, flows),
     floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole, flows) },
     limits: { livenessUsMax: RECOVERY_US + settleUs + Math.max(...timeoutsUs) },

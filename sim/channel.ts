@@ -10,6 +10,8 @@ export type Topic = {
   readonly observers: Observer[];
   /** By an observer, or by the trace. */
   isHeard: boolean;
+  /** Set once its observers have got a record. */
+  hasRecords?: boolean;
 };
 
 type Publisher = Pick<Kernel, "enter"> & {

@@ -45,7 +45,9 @@ export type HostGlobals = {
   /** Mixes a word into the digest, for data that comes from outside of the simulation. */
   readonly note?: (word: number) => void;
   /** Whether the run has a host of this name. */
-  readonly hasHost?: (name: string) => boolean;
+  readonly hasHost?: ((name: string) => boolean) | undefined;
+  /** Records something that the host's program asked for and did not get. It does not change the run. */
+  readonly deny?: (kind: "refused" | "unresolved", what: string) => void;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;
 };

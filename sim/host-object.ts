@@ -224,6 +224,8 @@ export class SimulatedHost {
       note: (word) => this.#world.note(word),
       hasHost: this.#parts.hasHost,
       reportTimer: (delayUs) => this.#world.onTimer?.(this.#parts.name, delayUs, true),
+      deny: (kind, what) =>
+        this.#world.properties.deny({ kind, what, host: this.#parts.name, eventIndex: this.#world.eventCount }),
     };
   }
 }

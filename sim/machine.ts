@@ -29,7 +29,7 @@ export type MachineParts = {
   readonly disk: HostDisk;
   readonly network: Network;
   readonly world: World;
-  readonly hasHost: (name: string) => boolean;
+  readonly hasHost?: (name: string) => boolean;
   readonly driftPpmMax: number;
   readonly offsetUsMax?: number | undefined;
   /** One site in four of `buggify` is active when on. */

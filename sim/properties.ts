@@ -23,6 +23,16 @@ export type Uncaught = {
   readonly error: string;
 };
 
+/** An add-on or API that Seedbed refused, or a name that did not resolve. */
+export type Denial = {
+  readonly kind: "refused" | "unresolved";
+  /** The message of the refusal, or the name. */
+  readonly what: string;
+  readonly host: string;
+  /** The latest event in which it happened. */
+  readonly eventIndex: number;
+};
+
 const VIOLATIONS_MAX = 100;
 
 export class Properties {
@@ -33,6 +43,8 @@ export class Properties {
   /** The smallest distance reported for each reachability property. */
   readonly distances: Map<string, number> = new Map();
   readonly marks: Map<string, number> = new Map();
+  /** One for each host and subject. */
+  readonly denials: Map<string, Denial> = new Map();
   /** Called at each recorded violation; the run may want to stop. */
   onViolation: () => void = () => {};
   /** Called at each recorded uncaught error. */
@@ -46,6 +58,11 @@ export class Properties {
   recordUncaught(uncaught: Uncaught): void {
     if (this.uncaught.length < VIOLATIONS_MAX) this.uncaught.push(uncaught);
     this.onUncaught();
+  }
+
+  deny(denial: Denial): void {
+    const key = `${denial.host} ${denial.what}`;
+    if (this.denials.size < VIOLATIONS_MAX || this.denials.has(key)) this.denials.set(key, denial);
   }
 
   see(name: string, isTrue: boolean, distance: number = Number.NaN): void {

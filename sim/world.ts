@@ -458,11 +458,16 @@ export class World implements Kernel {
     topic.isHeard = true;
   }
 
+  /** The topics that have observers. */
+  observedTopics(): Topic[] {
+    return [...this.#topics.values()].filter(({ observers }) => observers.length > 0);
+  }
+
   /** The same object for the same kind. */
   topic(kind: string): Topic {
     let topic = this.#topics.get(kind);
     if (topic === undefined) {
-      topic = { kind, observers: [], isHeard: this.isTracing };
+      topic = { kind, observers: [], isHeard: this.isTracing, hasRecords: false };
       this.#topics.set(kind, topic);
     }
     return topic;
@@ -475,7 +480,9 @@ export class World implements Kernel {
     else if (this.hasObservationPoints) this.onPoint?.("observation", kind, incarnation);
   }
 
-  publish(incarnation: Incarnation, { kind, observers }: Topic, value: unknown): void {
+  publish(incarnation: Incarnation, topic: Topic, value: unknown): void {
+    const { kind, observers } = topic;
+    topic.hasRecords = true;
     const changes = this.#observedChanges?.of(incarnation, kind, value) ?? null;
     if (changes !== null) this.trace("host.observe", incarnation.hostName, changes);
     for (const observer of observers) {

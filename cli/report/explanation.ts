@@ -2,7 +2,7 @@
 import type { Explanation, StoryLine } from "../../campaign/explain/explain.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
-import { operationLines } from "./failure.ts";
+import { noteLines, operationLines } from "./failure.ts";
 import { failedIn } from "./story/story.ts";
 import { cut, ms } from "./story/words.ts";
 
@@ -24,6 +24,7 @@ export function explanationLines({ wrong, story = [] }: Explanation, outcome: Ru
   return [
     ...wrapped("", `${failed.name} fails: ${sentenceOf(evidence)}`),
     ...operationLines(evidence.proof, OPERATIONS_MAX).map((line) => cut(line, WIDTH_MAX)),
+    ...noteLines(outcome.result).flatMap((line) => wrapped("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
       return [...(heading === undefined ? [] : [heading]), ...printed(line)];

@@ -6,12 +6,14 @@ import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { FailureDetails } from "../../campaign/protocol.ts";
-import type { FaultWindow, RunResult } from "../../run/result.ts";
+import { NOTE } from "../../run/denials.ts";
+import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { withClientNames } from "./client-names.ts";
 import { describeFates } from "./fates.ts";
 
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
+const NOTE_LINES_MAX = 6;
 const PROOF_MAX = 6;
 const FAULTS_MAX = 4;
 const SENTENCES_WITH_PROOF = 4;
@@ -38,6 +40,7 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
   const broken = result.properties.filter(({ verdict }) => verdict === "invalid");
   const first = broken[0];
   const word = result.verdict === "failed" ? style.red.bold("FAIL") : style.yellow.bold("UNKNOWN");
+  const notes = noteLines(result).flatMap(wrapped).slice(0, NOTE_LINES_MAX);
   const reasons = reasonsOf(failure).map((line) => withClientNames(line, failure.clients));
   const head = [`${word}  ${result.scenario}  seed ${JSON.stringify(result.seed)}`];
   const others = broken.slice(1).map(({ name }) => name);
@@ -55,29 +58,49 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
   ];
   // Episodes against real processes have no fault plan, virtual time or digest.
   if (result.episodes !== undefined && result.digest === null) tail.splice(0, 2);
-  const room = LINES_MAX - head.length - tail.length;
+  const room = LINES_MAX - head.length - tail.length - notes.length;
   const shown = atMost(reasons, room, (more) => `… ${more} more lines in verdict.json`);
-  return [...head, ...shown.map((line) => cut(`    ${line}`)), ...tail.map((line) => line)];
+  return [...head, ...[...shown, ...notes].map((line) => cut(`    ${line}`)), ...tail.map((line) => line)];
 }
 
 /**
  * What the first property that failed has to say: its leading sentences, then the operations that prove it, in order.
  */
 function reasonsOf({ result, verdicts }: FailureText): string[] {
-  const property =
-    result.properties.find(({ verdict }) => verdict === "invalid") ??
-    result.properties.find(({ verdict }) => verdict === "unknown");
+  const property = decidingOf(result);
   if (property === undefined) return [];
   const { findings = [] } = result.episodes ?? {};
   if (findings.length > 0) return findings.map(({ title }) => title);
   const evidence = verdicts.find(({ name }) => name === property.name)?.verdict;
-  const lines = property.reason.split("\n");
+  const lines = property.reason.split("\n").filter((line) => !isNote(line));
+  // What makes a run unknown often ends with advice.
+  if (property.verdict === "unknown") return lines.flatMap(wrapped);
   if (evidence?.kind !== "invalid" || evidence.evidence.proof.length === 0) return lines;
   const proof = evidence.evidence.proof;
   const sentences = atMost(lines, SENTENCES_WITH_PROOF, (more) => `… ${more} more lines in verdict.json`);
   const operationsMax = Math.min(PROOF_MAX + 1, SENTENCES_WITH_PROOF + PROOF_MAX - sentences.length);
   const rest = (more: number): string => `… and ${more} more operations in verdict.json`;
   return [...sentences, ...atMost(proof.map(describeOperation), operationsMax, rest)];
+}
+
+function decidingOf({ properties }: RunResult): PropertyResult | undefined {
+  return (
+    properties.find(({ verdict }) => verdict === "invalid") ?? properties.find(({ verdict }) => verdict === "unknown")
+  );
+}
+
+/** What Seedbed refused in a run that did not hold, and the names that did not resolve. */
+export function noteLines(result: RunResult): string[] {
+  return (decidingOf(result)?.reason.split("\n") ?? []).filter(isNote);
+}
+
+function isNote(line: string): boolean {
+  return line.startsWith(NOTE);
+}
+
+/** Breaks a line at spaces, so that none of it is cut. */
+function wrapped(line: string): string[] {
+  return (line.match(new RegExp(`.{1,${WIDTH_MAX - 4}}(?: |$)|\\S+`, "g")) ?? [line]).map((part) => part.trimEnd());
 }
 
 /** The last line counts those that are left out. */

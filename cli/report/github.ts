@@ -11,7 +11,9 @@ import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
 import { printable } from "../../runtime/printable.ts";
 import { failureKinds } from "./kinds.ts";
 import { counted, grouped } from "./style.ts";
-import { countsLine, notRunLines, unreachedLines } from "./summary.ts";
+import { notRunLines } from "./not-run.ts";
+import { countsLine, unreachedLines } from "./summary.ts";
+import { neverLines } from "./untested.ts";
 
 export type GithubWish = {
   /** Where a scenario stands in the repository; null for one of the tool. */
@@ -107,6 +109,7 @@ function concernsOf(report: CampaignReport): string[] {
   return [
     ...notRunLines(report),
     ...(report.vacuous ?? []).map((reason) => `unknown: ${reason}`),
+    ...neverLines(report.scenarios),
     ...unreachedLines(report),
     ...unknowns,
   ];

@@ -5,7 +5,8 @@ import type { RunLine } from "../../campaign/run-line.ts";
 import { formatJunit } from "./junit.ts";
 import { line, reportOf } from "./report.fixture.ts";
 import { makeStyle } from "./style.ts";
-import { formatSummary, notRunLines, type SummaryWish } from "./summary.ts";
+import { notRunLines } from "./not-run.ts";
+import { formatSummary, type SummaryWish } from "./summary.ts";
 
 const ACTIONS = ["Timeout", "Resign", "BecomeLeader", "AdvanceCommitIndex", "LoseMessage", "Duplicate", "Restart"];
 

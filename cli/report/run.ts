@@ -64,6 +64,11 @@ export function warningsOf(result: RunResult): string[] {
   for (const { error, times } of thrown) warnings.push(`invoke threw ${counted(times, "time")}: ${error}`);
   if (result.failedWrites)
     warnings.push(`no write succeeded (${result.failedWrites} invoked), so this run shows little`);
+  if (result.verdict === "held") {
+    const { monitors = {}, notes = [] } = result.happened ?? {};
+    const idle = Object.keys(monitors).filter((name) => !monitors[name]);
+    warnings.push(...idle.map((name) => `the monitor ${JSON.stringify(name)} judged nothing`), ...notes);
+  }
   warnings.push(...(result.unused ?? []).slice(0, WARNINGS_MAX));
   return [...warnings, ...limitWarnings(result.marks)];
 }

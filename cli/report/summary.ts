@@ -13,8 +13,10 @@ import { accountLines } from "./account.ts";
 import { episodeLines, isRealTime } from "./episodes.ts";
 import { aimedLines, noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table } from "./style.ts";
+import { NOTE, UNSUPPORTED_PROPERTY } from "../../run/denials.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
-import { restartLines, untestedLines } from "./untested.ts";
+import { notRunLines } from "./not-run.ts";
+import { neverLines, restartLines, untestedLines } from "./untested.ts";
 
 export type SummaryWish = {
   readonly isVerbose: boolean;
@@ -54,7 +56,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
 /** What a reader must not miss, in any campaign. */
 export function concerns(report: CampaignReport, style: ChalkInstance, isVerbose: boolean): string[] {
   return [
-    ...untestedLines(report.scenarios).map((line) => style.yellow(line)),
+    ...[...untestedLines(report.scenarios), ...neverLines(report.scenarios)].map((line) => style.yellow(line)),
     ...report.scenarios.flatMap(({ name, marks, specification }) =>
       [...limitWarnings(marks), ...(specification?.warnings ?? [])].map((line) => style.yellow(`${name}: ${line}`)),
     ),
@@ -149,29 +151,6 @@ export function unreachedLines({ unreached }: CampaignReport): string[] {
   return more > 0 ? [...lines, `never reached: ${more} more, in report.json`] : lines;
 }
 
-const STOPPED_BY = {
-  time: "stopped by --time-limit",
-  failures: "stopped by --bail or --max-failures",
-  novelty: "stopped by --until",
-  interrupted: "interrupted",
-  shards: "merged without all shards",
-};
-
-/** What was asked for and not run; nothing when all was. */
-export function notRunLines({ stopped, scenarios, totals, verdict }: CampaignReport): string[] {
-  // What --until leaves out was not wanted, unless it was asked for by name.
-  if (stopped === undefined || (stopped === "novelty" && verdict !== "unknown")) return [];
-  if (totals.notRun === 0) return stopped === "novelty" ? [] : [`${STOPPED_BY[stopped]} before --until was met`];
-  const planned = totals.notRun + scenarios.reduce((sum, { runs, corpusRuns }) => sum + runs + corpusRuns, 0);
-  const cut = scenarios.filter(({ notRun }) => notRun > 0);
-  const parts = cut.map(({ name, notRun, runs, corpusRuns }) =>
-    runs + corpusRuns === 0 ? `all of ${name}` : `${name} ${grouped(notRun)} of ${grouped(notRun + runs + corpusRuns)}`,
-  );
-  return [
-    `${STOPPED_BY[stopped]}: ${grouped(totals.notRun)} of ${counted(planned, "run")} were not run (${parts.join(", ")})`,
-  ];
-}
-
 /** Runs against their specification, and the actions that the runs said nothing about. */
 function specificationLines({ name, specification }: ScenarioReport, style: ChalkInstance): string[] {
   if (specification === undefined) return [];
@@ -253,10 +232,15 @@ const REASON_WIDTH_MAX = 300;
 /** Why runs are unknown, each reason once, and where one of them can be looked at. */
 function unknownLines({ name, unknowns }: ScenarioReport, style: ChalkInstance): string[] {
   const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, seed, repro }) => {
-    const [first = ""] = reason.split("\n");
+    const [first = "", ...rest] = reason.split("\n");
+    const advice = rest.filter((line) => property === UNSUPPORTED_PROPERTY || line.startsWith(NOTE));
     const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
     const where = repro === null ? `seed ${JSON.stringify(seed)}` : `seed ${JSON.stringify(seed)}, ${repro}`;
-    return [style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`), `  first ${where}`];
+    return [
+      style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`),
+      ...advice.map((line) => `  ${line}`),
+      `  first ${where}`,
+    ];
   });
   const more = unknowns.length - UNKNOWNS_SHOWN_MAX;
   return more > 0 ? [...lines, `  and ${more} more reasons, in report.json`] : lines;

@@ -1,5 +1,6 @@
 /** The lines of a campaign's summary about restarts, and about runs that passed although they tested little. */
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import { neverSentences } from "../../campaign/never.ts";
 import { counted, grouped } from "./style.ts";
 
 const REASONS_MAX = 4;
@@ -20,6 +21,18 @@ export function untestedLines(scenarios: readonly ScenarioReport[]): string[] {
     });
   const more = lines.length - REASONS_MAX;
   return more > 0 ? [...lines.slice(0, REASONS_MAX), `tested little: ${more} more reasons, in report.json`] : lines;
+}
+
+/** One line for each thing that never happened, with the scenarios in which it did not. */
+export function neverLines(scenarios: readonly Pick<ScenarioReport, "name" | "failed" | "never">[]): string[] {
+  const names = new Map<string, string[]>();
+  for (const scenario of scenarios)
+    for (const sentence of neverSentences(scenario))
+      names.set(sentence, [...(names.get(sentence) ?? []), scenario.name]);
+  return [...names].map(([sentence, of]) => {
+    const where = of.length > 2 ? counted(of.length, "scenario") : of.join(" and ");
+    return `tested little: ${scenarios.length === 1 ? "" : `in ${where}, `}${sentence}`;
+  });
 }
 
 export function restartLines({ name, restarts = {} }: ScenarioReport): string[] {

@@ -21,7 +21,17 @@ import { composeWatches } from "./watch.ts";
 
 /** A run has only one of each. */
 const SHARED = ["network", "disk", "clocks", "groups", "plan"] as const;
-const OWN = ["name", "title", "default", "settings", "limits", "hasProductionLimits", "aimsFaults"] as const;
+const OWN = [
+  "name",
+  "title",
+  "default",
+  "settings",
+  "limits",
+  "hasProductionLimits",
+  "aimsFaults",
+  "checksNeedFinal",
+  "optionalMonitors",
+] as const;
 
 /** The argument of `compose`. Its optional fields replace what is derived from the parts. */
 export type Composition = Pick<Scenario, (typeof OWN)[number] | (typeof SHARED)[number]> & {
@@ -65,6 +75,7 @@ export function compose(composition: Composition): Scenario {
     ...(scenarios.some(({ sentences }) => sentences !== undefined) && {
       sentences: async () => Object.assign({}, ...(await Promise.all(scenarios.map((it) => it.sentences?.())))),
     }),
+    optionalMonitors: optionalMonitorsOf(parts),
     floors: floorsOf(parts),
     limits: { ...unite(scenarios.map((it) => ({ ...LIMITS, ...it.limits }))), ...limits },
     uncaughtIsFailure: scenarios.some((it) => it.uncaughtIsFailure !== false),
@@ -135,8 +146,9 @@ function checksOf(parts: readonly Part[]): Check[] {
   const nameOf = createNamer();
   return parts.flatMap((part, i) =>
     part.scenario.checks.map(
-      ({ name, check }): Check => ({
+      ({ name, check, needsFinal = part.scenario.checksNeedFinal ?? true }): Check => ({
         name: nameOf(part, name),
+        needsFinal: needsFinal && part.scenario.finalOperations !== undefined,
         // `clients` stays whole, because the entries keep their process numbers.
         check: (run) =>
           check({
@@ -148,6 +160,19 @@ function checksOf(parts: readonly Part[]): Check[] {
       }),
     ),
   );
+}
+
+/** A monitor is renamed if an earlier part has its name. */
+function optionalMonitorsOf(parts: readonly Part[]): readonly string[] | true {
+  const names: string[] = [];
+  for (const {
+    name,
+    scenario: { optionalMonitors = [] },
+  } of parts) {
+    if (optionalMonitors === true) return true;
+    names.push(...optionalMonitors.flatMap((monitor) => [monitor, `${name}-${monitor}`]));
+  }
+  return names;
 }
 
 function specificationsOf(part: Part): Omit<Specification, "also">[] {

@@ -19,6 +19,7 @@ export class GuardError extends Error {
     const who = by.isTestSide === true ? by.hostName : `code on host ${by.hostName}`;
     super(`${what} was called by ${who} while the simulation runs. It would break determinism: ${instead}`);
     this.name = "GuardError";
+    present?.deny?.("refused", this.message);
   }
 }
 

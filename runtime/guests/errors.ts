@@ -1,4 +1,5 @@
 /** How a guest ends by itself, and what it cannot have: by name, with what to do instead. */
+import { current } from "../guards/kit.ts";
 import { packageOf } from "./project/project.ts";
 
 /** Thrown inside a guest to leave its code after process.exit; never reported. */
@@ -15,6 +16,7 @@ export class GuestError extends Error {
   constructor(what: string, instead: string) {
     super(`${what} cannot run in a simulation: ${instead}`);
     this.name = "GuestError";
+    current()?.deny?.("refused", this.message);
   }
 }
 

@@ -111,6 +111,24 @@ test("a user's file gets one copy of the bundled tool, whose stack traces name t
 
 test("a built-in scenario holds", () => FEATURES.campaign(project));
 
+test("a cluster without clients reaches its hosts by name, and is unknown if its monitor hears nothing", async () => {
+  project.write({
+    "member.cjs": `require("dns").lookup(process.argv[2], (error) => error || require("diagnostics_channel").channel("found").publish(1));
+      setInterval(() => {}, 1000);`,
+    "members.mjs": `import { scenario, watchMonitors } from "seedbed";
+      import { guest } from "seedbed/guests";
+      export default ["db", "cache"].map((name) => scenario({
+        name, title: name, nodeNames: ["db"], faults: { kinds: [] },
+        node: () => guest("./member.cjs", { argv: [name], channels: ["found"] }),
+        watch: (control, { nodes }, options) => ({
+          monitors: watchMonitors(control, nodes, options, [{ name: "finds", violations: [], listens: { found() {} } }]).monitors,
+        }),
+      }));`,
+  });
+  await project.expect("seedbed run members.mjs#db");
+  expect(await project.expect("seedbed run members.mjs#cache", 2)).toContain('note: "cache" did not resolve');
+});
+
 test("start summarizes the core systems", () => FEATURES.start(project));
 
 test("lesson finds, shrinks and explains a failure, and writes its page", async () => {

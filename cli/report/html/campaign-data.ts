@@ -1,4 +1,5 @@
 /** The data of a campaign's page, from its report. */
+import { neverLines } from "../untested.ts";
 import type { EpisodesReport } from "../../../campaign/episodes.ts";
 import type { StoredReport, StoredScenario } from "../../../campaign/stored-campaign.ts";
 import type { EpisodeReport } from "../../../run/episodes.ts";
@@ -40,7 +41,7 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
       episodes === undefined ? [] : [episodesPart(name, episodes, stored.replayOf)],
     ),
     accounts: scenarios.flatMap(({ name, account, episodes }) => accountPart(name, account, episodes)),
-    vacuous: report.vacuous ?? [],
+    vacuous: [...(report.vacuous ?? []), ...neverLines(scenarios)],
     missed: sometimesMissed,
   };
 }

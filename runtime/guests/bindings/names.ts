@@ -35,7 +35,9 @@ function lookUp({ options: { dns = {} } }: Boot, given: string): string | null {
   if (name === "localhost") return "127.0.0.1";
   const target = dns[given] ?? dns[name];
   if (typeof target === "string") return addressOf(target);
-  return isNumbered(name) || current()?.hasHost?.(name) === true ? addressOf(name) : null;
+  if (isNumbered(name) || current()?.hasHost?.(name) === true) return addressOf(name);
+  current()?.deny?.("unresolved", name);
+  return null;
 }
 
 const nameAt = (address: string): string | null => (isLoopback(address) ? "localhost" : hostAt(address));

@@ -1,0 +1,23 @@
+/** The failures of a campaign that are executed again for their traces: the first of the plan, in whatever order they end. */
+import type { RunInput } from "../run/result.ts";
+import type { Task } from "./crew.ts";
+import type { RunLine } from "./run-line.ts";
+import type { Repeated } from "./verify.ts";
+
+/** Each trace costs a second execution and some megabytes. */
+export const TRACES_MAX = 20;
+
+export class Traces {
+  readonly tasks: Repeated[] = [];
+
+  wants(index: number, { episodes }: RunLine): boolean {
+    // Findings say more than the trace of hundreds of episodes.
+    if (episodes !== undefined && episodes.findings.length > 0) return false;
+    return this.tasks.length < TRACES_MAX || index < this.tasks.at(-1)!.index;
+  }
+
+  add(task: Task, input: RunInput, digest: string | null): void {
+    this.tasks.push({ ...task, job: { ...task.job, input, isTracing: true }, digest });
+    this.tasks.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
+  }
+}

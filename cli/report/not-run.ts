@@ -1,0 +1,29 @@
+/** The line of a campaign's summary about the runs that it left out. */
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import { REPEATED_ERRORS_MIN } from "../../campaign/repeated-error.ts";
+import { counted, grouped } from "./style.ts";
+
+const STOPPED_BY = {
+  time: "stopped by --time-limit",
+  failures: "stopped by --bail or --max-failures",
+  novelty: "stopped by --until",
+  interrupted: "interrupted",
+  shards: "merged without all shards",
+};
+
+/** What was asked for and not run; nothing when all was. */
+export function notRunLines({ stopped, scenarios, totals, verdict }: CampaignReport): string[] {
+  // What --until leaves out was not wanted, unless it was asked for by name.
+  if (stopped === undefined || (stopped === "novelty" && verdict !== "unknown")) return [];
+  if (totals.notRun === 0) return stopped === "novelty" ? [] : [`${STOPPED_BY[stopped]} before --until was met`];
+  const planned = totals.notRun + scenarios.reduce((sum, { runs, corpusRuns }) => sum + runs + corpusRuns, 0);
+  const cut = scenarios.filter(({ notRun }) => notRun > 0);
+  const parts = cut.map(({ name, notRun, runs, corpusRuns }) =>
+    runs + corpusRuns === 0 ? `all of ${name}` : `${name} ${grouped(notRun)} of ${grouped(notRun + runs + corpusRuns)}`,
+  );
+  const broken = cut.filter(({ hasRepeatedError }) => hasRepeatedError).length;
+  const repeated = `after ${REPEATED_ERRORS_MIN} identical scenario errors`;
+  const why =
+    broken === cut.length ? `stopped ${repeated}` : STOPPED_BY[stopped] + (broken > 0 ? `, or ${repeated}` : "");
+  return [`${why}: ${grouped(totals.notRun)} of ${counted(planned, "run")} were not run (${parts.join(", ")})`];
+}

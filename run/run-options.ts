@@ -1,0 +1,38 @@
+/** How a run is executed and judged, besides its scenario and input. */
+import type { YieldPolicy } from "../runtime/barrier.ts";
+import type { RealTimeOptions } from "./real-time.ts";
+
+export type RunOptions = {
+  readonly realTime?: RealTimeOptions;
+  readonly isTracing?: boolean;
+  /** With `isTracing`, also records message contents and the code that sent them. */
+  readonly isTracingContents?: boolean;
+  /** Verifies that messages are not modified and that `sync` handlers are synchronous. Does not change the digest. */
+  readonly isDeepChecking?: boolean;
+  /** Adds real delays and garbage collection pressure to guests, to verify that the digest does not change. */
+  readonly isDisturbed?: boolean;
+  /** Set to false to see what the client history alone reveals. Default: true. */
+  readonly hasMonitors?: boolean;
+  /** Records the abstract states that the run visits. Does not change the digest. */
+  readonly hasStates?: boolean;
+  /** Continues after a monitor or an assertion is violated, to show what clients would observe. */
+  readonly goesOnAfterMonitors?: boolean;
+  /** Validates each step against the specification; by default, only against a project's own. Keeps a pass's digest. */
+  readonly isValidating?: boolean;
+  /** Checks only the specification, and skips monitors, history checks, assertions and liveness. */
+  readonly isSpecificationAlone?: boolean;
+  /** Makes the run unknown if none of the plan's faults is injected. */
+  readonly mustStrike?: boolean;
+  /** Lowers the scenario's limit on the number of events. */
+  readonly eventsMax?: number;
+  /** Reports only this property if nothing fails. Used for shrunk runs, which are too small to test the others. */
+  readonly soleProperty?: string;
+  /** Skips work that cannot detect a violation of this property. Other verdicts of the run are not meaningful. */
+  readonly soughtProperty?: string;
+  /**
+   * Stops the run after the events at this virtual time, in any phase, and returns the state of the nodes. The verdict
+   * of a stopped run is not meaningful.
+   */
+  readonly untilUs?: number;
+  readonly yieldPolicy?: YieldPolicy;
+};

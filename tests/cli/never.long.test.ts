@@ -1,0 +1,51 @@
+/** What a campaign says about things that happened in none of its runs, and about a scenario that is broken. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { afterAll, expect, test } from "vitest";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import { seedbed, temporaryFolder } from "./seedbed.ts";
+
+const FILE = path.join(import.meta.dirname, "never.fixture.ts");
+const cwd = temporaryFolder();
+afterAll(() => fs.rmSync(cwd, { recursive: true }));
+
+const campaign = (names: string, flags: string) =>
+  seedbed(
+    ["campaign", ...names.split(" ").map((name) => `${FILE}#${name}`), "-j", "1", "--no-shrink", ...flags.split(" ")],
+    { cwd },
+  );
+const reportIn = (folder: string): CampaignReport =>
+  JSON.parse(fs.readFileSync(path.join(cwd, folder, "report.json"), "utf8"));
+
+test("monitors that judged nothing make a campaign unknown, also when it is merged from its stored results", async () => {
+  const reason =
+    'the monitors "listening", "own" judged nothing in any run of watched: nothing was published on the channel "claim"';
+  const { code, stdout } = await campaign("watched optional", "--seeds 1..3 --set claims=false --shard 1/1 --out idle");
+  expect(code).toBe(2);
+  expect(stdout).toContain(`unknown: ${reason}\n`);
+  expect(stdout).toContain('tested little: in optional, nothing was published on the channel "claim"\n');
+  const merged = await seedbed(["merge", "idle", "--out", "merged", "--json"], { cwd });
+  expect([merged.code, JSON.parse(merged.stdout).vacuous]).toEqual([2, [reason]]);
+});
+
+test("one run in which they judged is enough, and the summary names the faults that were missing", async () => {
+  const { code, stdout } = await campaign("watched mild harsh", "--seeds 1..8 --out some");
+  expect(code).toBe(0);
+  expect(reportIn("some").scenarios.map(({ never }) => never)).toEqual([
+    undefined,
+    { connectionBroke: true, clientWasHit: true },
+    undefined,
+  ]);
+  expect(stdout).toMatch(/tested little: in mild, no connection broke; "reset"/);
+  expect(stdout).toMatch(/tested little: in mild, no client was hit; faults.clientKinds/);
+});
+
+test("a scenario with the same error in every run is given up, and the others go on", async () => {
+  const { code, stdout } = await campaign("broken mild", "--seeds 60 --out broken");
+  const [broken, mild] = reportIn("broken").scenarios;
+  expect(code).toBe(1);
+  expect(broken).toMatchObject({ hasRepeatedError: true, failed: broken!.runs });
+  expect(broken!.runs).toBeLessThan(12);
+  expect(mild).toMatchObject({ notRun: 0, failed: 0 });
+  expect(stdout).toContain("stopped after 5 identical scenario errors");
+});
