@@ -11,12 +11,14 @@ import { copyState, decodeState, encodeOp, encodeState, equalBytes, equalStates 
 import { type Draw, type HistoryUpdate, isSubset, type LawSubject } from "./law-subject.ts";
 
 type Update<S, O> = HistoryUpdate<O> & { readonly delta: S };
-type Replica<S> = { readonly actor: Actor; readonly original: S; decoded: S; readonly has: Set<number> };
+type Replica<S> = { actor: Actor; readonly original: S; decoded: S; readonly has: Set<number> };
 type World<S, O> = {
   readonly subject: LawSubject<S, O>;
   readonly replicas: readonly Replica<S>[];
   readonly updates: Update<S, O>[];
   readonly draw: Draw;
+  /** The first replica makes all edits, and the second gets them newest first, so that many of them wait at once. */
+  readonly isBackward: boolean;
 };
 
 /** Returns how the decoded state differed during the step, or null. */
@@ -24,11 +26,11 @@ type Step = <S, O>(world: World<S, O>, replica: Replica<S>) => string | null;
 
 /** Two replicas, so that a short script often reaches a trim, which needs updates at all of them. */
 const ACTORS: readonly Actor[] = ["a", "b"];
+/** One replica may take this name when it decodes its state, as after a restart. */
+const RESTARTED: Actor = "c";
 const STEPS: readonly Step[] = [edit, edit, edit, edit, decode, decode, receive, receive, merge, trim];
-/** The length of a script per step of the history. */
-const NUMBERS_PER_STEP = 2;
 
-/** Checks one history, which the script decides. Returns null, or a description of the first difference. */
+/** Takes as many steps as the script has numbers. Returns null, or a description of the first difference. */
 export function checkDecoded<S, O>(subject: LawSubject<S, O>, script: readonly number[]): string | null {
   const { type } = subject;
   let at = 0;
@@ -37,10 +39,11 @@ export function checkDecoded<S, O>(subject: LawSubject<S, O>, script: readonly n
   const replicas = ACTORS.map(
     (actor): Replica<S> => ({ actor, original: type.create(), decoded: type.create(), has: new Set() }),
   );
-  const world: World<S, O> = { subject, replicas, updates: [], draw };
-  for (let i = 0; i < script.length; i += NUMBERS_PER_STEP) {
-    const replica = replicas[draw(replicas.length)]!;
-    const found = STEPS[draw(STEPS.length)]!(world, replica) ?? compare(subject, replica);
+  const world: World<S, O> = { subject, replicas, updates: [], draw, isBackward: draw(3) === 0 };
+  for (let i = 0; i < script.length; i++) {
+    const step = STEPS[draw(STEPS.length)]!;
+    const replica = replicas[world.isBackward ? Number(step !== edit) : draw(replicas.length)]!;
+    const found = step(world, replica) ?? compare(subject, replica);
     if (found !== null) return `a state that was decoded ${found}`;
   }
   return null;
@@ -54,7 +57,8 @@ function compare<S, O>(subject: LawSubject<S, O>, { original, decoded }: Replica
   return equalStates(type, decoded, original) ? null : "is no longer encoded as its original is";
 }
 
-function decode<S, O>({ subject: { type } }: World<S, O>, replica: Replica<S>): null {
+function decode<S, O>({ subject: { type }, replicas, draw }: World<S, O>, replica: Replica<S>): null {
+  if (draw(2) === 0 && replicas.every(({ actor }) => actor !== RESTARTED)) replica.actor = RESTARTED;
   replica.decoded = decodeState(type, encodeState(type, replica.decoded));
   return null;
 }
@@ -95,18 +99,20 @@ function edit<S, O>({ subject, updates, draw }: World<S, O>, replica: Replica<S>
 }
 
 /** Brings in any update that is missing, or else a duplicate, as an operation or as a delta. */
-function receive<S, O>({ subject, updates, draw }: World<S, O>, replica: Replica<S>): string | null {
+function receive<S, O>({ subject, updates, draw, isBackward }: World<S, O>, replica: Replica<S>): string | null {
   if (updates.length === 0) return null;
   const missing = updates.filter(({ index }) => !replica.has.has(index));
   const choices = missing.length > 0 ? missing : updates;
-  const { index, op, delta, sees } = choices[draw(choices.length)]!;
+  const { index, op, delta, sees } = choices.at(isBackward ? -1 : draw(choices.length))!;
   const isApplicable = subject.needsCausalOrder !== true || isSubset(sees, replica.has);
   replica.has.add(index);
   if (isApplicable && draw(2) === 0) return applyToBoth(subject, replica, op);
   return mergeIntoBoth(subject, replica, { original: delta, decoded: delta });
 }
 
-function merge<S, O>({ subject, replicas }: World<S, O>, replica: Replica<S>): string | null {
+function merge<S, O>(world: World<S, O>, replica: Replica<S>): string | null {
+  const { subject, replicas, isBackward } = world;
+  if (isBackward) return receive(world, replica);
   const other = replicas.find((candidate) => candidate !== replica)!; // there are two
   for (const index of other.has) replica.has.add(index);
   return mergeIntoBoth(subject, replica, other);
