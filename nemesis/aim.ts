@@ -4,6 +4,7 @@
  */
 import { shuffled } from "../sim/random.ts";
 import { HarmBudget, type HarmOptions } from "./budget.ts";
+import { Traffic } from "./busiest.ts";
 import type { Hosts, Where } from "./kinds/record.ts";
 import { familyOf, KINDS, laneOf } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
@@ -20,6 +21,7 @@ import {
 
 export class Aim {
   readonly budget: HarmBudget;
+  readonly traffic: Traffic;
   readonly #stage: FaultStage;
   readonly #hosts: Hosts;
   readonly #targets: TargetResolvers;
@@ -31,6 +33,7 @@ export class Aim {
     this.#hosts = hosts;
     this.#targets = targets;
     this.budget = new HarmBudget(harm);
+    this.traffic = new Traffic(hosts.nodes);
   }
 
   /** The hosts whose points a trigger counts. */
@@ -125,6 +128,7 @@ export class Aim {
       targets: this.#targets,
       groupMembers: (group) => this.#stage.groupMembers(group),
       isUp,
+      busiest: () => this.traffic.busiest,
     };
   }
 }

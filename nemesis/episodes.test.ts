@@ -67,6 +67,26 @@ test.each([
 });
 
 test.each([
+  [{}, ["disk-slow", "hold", "loss"]],
+  [{ kinds: ["kill"] }, ["kill"]],
+  [{ nodes: ["n1"] }, ["disk-slow"]],
+  [{ kinds: ["power-loss", "disk-slow"], points: { disk: [] } }, ["power-loss"]],
+  [{ kinds: ["partition", "hold"], nodes: ["n1", "n2"] }, ["hold"]],
+])("failovers with %j need no leader, fit the phase and end the other faults", (options, expected) => {
+  const plans = drawn({ failoverUs: 300_000 }, { targets: [], ...options });
+  const chains = plans.map(({ added, kept }) => {
+    for (const { atUs, when, forUs } of added)
+      expect((atUs ?? when.afterUs) + forUs).toBeLessThanOrEqual(OPTIONS.endUs);
+    for (const { atUs, forUs } of kept) expect(atUs + forUs).toBeLessThanOrEqual(added[0].atUs);
+    return ["disk-slow", "hold", "loss", "power-loss", "kill"].find((kind) => added.some((it) => it.kind === kind));
+  });
+  expect(new Set(chains)).toEqual(new Set(expected));
+});
+
+test.each([
+  [{ failoverUs: 4_000_000 }, {}],
+  [{ failoverUs: 300_000 }, { kinds: ["partition", "loss"] }],
+  [{ failoverUs: 300_000, perMillion: 0 }, {}],
   [{ deposedUs: 4_000_000 }, {}],
   [{ deposedUs: 1 }, { targets: [] }],
   [{ recovery: {}, transfers: ["chunk"], deposedUs: 1, stalledUs: 1 }, { kinds: ["loss"] }],

@@ -3,6 +3,7 @@
  * and a plan has at most one. See docs/simulation/faults.md.
  */
 import type { Random } from "../sim/random.ts";
+import { drawFailovers } from "./failover.ts";
 import { sideOfLeader } from "./kinds/draw-targets.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
 import type { FaultKind } from "./kinds/registry.ts";
@@ -18,7 +19,12 @@ export type Episodes = {
   readonly deposedUs?: number;
   /** Stalls the stream readers of a host for longer than this. */
   readonly stalledUs?: number;
-  /** The share of plans that have an episode. Default: 400,000. */
+  /**
+   * How long the system needs to carry on without a silent node. Adds chains of faults around failovers, which need no
+   * names of messages or roles. They need a chaos phase of about eight times this.
+   */
+  readonly failoverUs?: number;
+  /** The share of plans with a failover episode, and of the other plans with another episode. Default: 400,000. */
   readonly perMillion?: number;
 };
 
@@ -43,7 +49,23 @@ const EXCESS_PER_MILLE = { min: 1_100, max: 1_800 };
 
 /** The plan's faults with an episode among them, or unchanged if none is drawn. */
 export function withEpisode(random: Random, faults: readonly Fault[], episodes: Episodes, stage: Stage): Fault[] {
-  if (!random.chance(episodes.perMillion ?? EPISODE_PER_MILLION)) return [...faults];
+  const episode = drawFailover(random.fork("failover"), episodes, stage) ?? drawOther(random, episodes, stage);
+  if (episode === null) return [...faults];
+  const { faults: chain, calmFromUs } = episode;
+  // A triggered fault may fire at any later time.
+  const isKept = ({ atUs, forUs }: Fault): boolean =>
+    calmFromUs === null || (atUs !== undefined && atUs + forUs <= calmFromUs);
+  return [...faults.filter(isKept), ...chain];
+}
+
+function drawFailover(random: Random, { failoverUs, perMillion }: Episodes, stage: Stage): Episode | null {
+  if (failoverUs === undefined || !random.chance(perMillion ?? EPISODE_PER_MILLION)) return null;
+  const faults = drawFailovers(random, failoverUs, stage);
+  return faults.length === 0 ? null : { faults, calmFromUs: Math.min(...faults.flatMap(({ atUs }) => atUs ?? [])) };
+}
+
+function drawOther(random: Random, episodes: Episodes, stage: Stage): Episode | null {
+  if (!random.chance(episodes.perMillion ?? EPISODE_PER_MILLION)) return null;
   const { recovery, transfers = [], deposedUs, stalledUs } = episodes;
   const possible = [
     recovery === undefined ? null : drawRecovery(random.fork("recovery"), recovery, stage),
@@ -51,12 +73,7 @@ export function withEpisode(random: Random, faults: readonly Fault[], episodes: 
     deposedUs === undefined ? null : drawDeposed(random.fork("deposed"), deposedUs, stage),
     stalledUs === undefined ? null : drawStalled(random.fork("stalled"), stalledUs, stage),
   ].filter((episode) => episode !== null);
-  if (possible.length === 0) return [...faults];
-  const { faults: chain, calmFromUs } = random.pick(possible);
-  // A triggered fault may fire at any later time.
-  const isKept = ({ atUs, forUs }: Fault): boolean =>
-    calmFromUs === null || (atUs !== undefined && atUs + forUs <= calmFromUs);
-  return [...faults.filter(isKept), ...chain];
+  return possible.length === 0 ? null : random.pick(possible);
 }
 
 function drawRecovery(random: Random, points: Partial<Points>, stage: Stage): Episode | null {

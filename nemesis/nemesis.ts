@@ -8,11 +8,12 @@
 import type { Control } from "../sim/control.ts";
 import { Aim } from "./aim.ts";
 import type { HarmOptions } from "./budget.ts";
+import { BUSIEST, namesBusiest } from "./busiest.ts";
 import type { Hosts, Where } from "./kinds/record.ts";
 import type { FaultKind } from "./kinds/registry.ts";
-import type { Fault, Plan, StrikePoint, When } from "./plan.ts";
+import type { Fault, Plan, When } from "./plan.ts";
 import { type FaultStage, type PointListener, simulatedStage } from "./stage.ts";
-import { makeStrike, type Miss, type MissCode, type Strike } from "./strike.ts";
+import { makeStrike, type Miss, type MissCode, type Strike, struckAt } from "./strike.ts";
 import type { TargetResolvers } from "./targets.ts";
 import { type TriggerPoint, Triggers } from "./triggers.ts";
 
@@ -79,9 +80,12 @@ export class Nemesis {
   start(onPoint?: PointListener): void {
     const stage = this.#stage;
     for (const strike of this.#strikes) this.#schedule(strike);
-    if (this.#triggers.isEmpty && onPoint === undefined) return;
+    const countsTraffic = this.#strikes.some(({ fault }) => namesBusiest(fault));
+    if (this.#triggers.isEmpty && onPoint === undefined && !countsTraffic) return;
     stage.onPoint((on, name, incarnation, sender) => {
       if (this.#isOver) return;
+      if (countsTraffic && on === "message" && incarnation !== null && this.#aim.traffic.received(incarnation.hostName))
+        this.#triggers.offer("state", BUSIEST, incarnation, stage.nowUs());
       if (!this.#triggers.isFiring) onPoint?.(on, name, incarnation, sender);
       this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
     });
@@ -285,14 +289,4 @@ const LISTED_MAX = 12;
 function listed(names: readonly string[]): string {
   const more = names.length - LISTED_MAX;
   return `${names.slice(0, LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
-}
-
-function struckAt(timeUs: number, { hosts, order, links }: Where, at: TriggerPoint | null): StrikePoint {
-  return {
-    timeUs,
-    hosts,
-    ...(order.length === 0 ? {} : { order }),
-    ...(links.length === 0 ? {} : { links }),
-    ...(at === null ? {} : { at }),
-  };
 }

@@ -45,7 +45,7 @@ test("an unknown host is named, with the hosts that exist", () => {
   const faults = [kill, kill, { ...kill, hosts: ["n4"] }];
   expect(complaint(faults)).toMatchInlineSnapshot(`
     "plan.json: faults[2].hosts[0]: no host "n4" (hosts are n1, n2, n3, c1) in scenario "kv".
-    Name one of these hosts or a target (leader, all, clients, majority, minority, one, another)."
+    Name one of these hosts or a target (leader, all, clients, majority, minority, one, another, busiest)."
   `);
 });
 

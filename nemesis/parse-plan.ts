@@ -5,6 +5,7 @@
  */
 import type { z } from "zod";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
+import { BUSIEST } from "./busiest.ts";
 import { describeIssue, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
 import { checkFields, KNOWN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan, When } from "./plan.ts";
@@ -69,6 +70,7 @@ export type DeclaredPoints = { readonly [on in Exclude<When["on"], "observation"
 export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[] {
   return plan.faults.flatMap(({ when }, index) => {
     if (when === undefined || when.on === "disk" || when.on === "observation") return [];
+    if (when.on === "state" && when.name === BUSIEST) return [];
     const declared = points[when.on] ?? [];
     if (declared.length === 0 || declared.includes(when.name)) return [];
     const next = suggestion(when.name, declared, "It declares");

@@ -1,4 +1,5 @@
 /** Which hosts the faults of a scenario may hit: the kinds that reach its clients, and the hosts that it spares. */
+import { BUSIEST } from "./busiest.ts";
 import type { FaultKind } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
 
@@ -37,7 +38,7 @@ export function hostsOf(fault: Fault): readonly string[] | undefined {
   return "hosts" in fault ? fault.hosts : undefined;
 }
 
-const NODE_TARGETS: readonly string[] = ["all", "majority", "minority", "one", "another"];
+const NODE_TARGETS: readonly string[] = ["all", "majority", "minority", "one", "another", BUSIEST];
 
 /** The same fault on one host: partitions isolate it, network faults are on all of its links. */
 export function onHost(fault: Fault, host: string): Fault {

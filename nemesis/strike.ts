@@ -1,6 +1,8 @@
 /** One fault of a plan while a run executes it. */
 import type { ActiveFault } from "../sim/kernel.ts";
+import type { Where } from "./kinds/record.ts";
 import type { Fault, StrikePoint } from "./plan.ts";
+import type { TriggerPoint } from "./triggers.ts";
 
 export type StrikeState =
   /** Its time, its trigger or its target has not come. */
@@ -54,5 +56,15 @@ export function makeStrike(fault: Fault, index: number): Strike {
     endUs: 0,
     heal: () => {},
     miss: null,
+  };
+}
+
+export function struckAt(timeUs: number, { hosts, order, links }: Where, at: TriggerPoint | null): StrikePoint {
+  return {
+    timeUs,
+    hosts,
+    ...(order.length === 0 ? {} : { order }),
+    ...(links.length === 0 ? {} : { links }),
+    ...(at === null ? {} : { at }),
   };
 }

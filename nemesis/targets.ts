@@ -2,17 +2,18 @@
  * What the entries of a fault stand for when it strikes: host names, targets of the scenario, and the built-in ones.
  *
  * Built-in: all, majority, minority (random, of the nodes), one and another (a random running node; another: one that
- * no earlier entry named), clients, trigger (the host whose point fired the trigger), sender (of that message).
- * Everything random is a keyed outcome of the fault, so that no other fault's picks move.
+ * no earlier entry named), clients, busiest (busiest.ts), trigger (the host whose point fired the trigger), sender
+ * (of that message). Everything random is a keyed outcome of the fault, so that no other fault's picks move.
  */
 import { shuffled } from "../sim/random.ts";
+import { BUSIEST } from "./busiest.ts";
 import { showValue } from "./issue.ts";
 import type { LinkEntry } from "./kinds/fields.ts";
 
 /** Targets that stand for other hosts each time they are resolved. */
 export const RANDOM_TARGETS: readonly string[] = ["majority", "minority", "one", "another"];
 
-export const BUILT_IN_TARGETS: readonly string[] = ["all", "clients", ...RANDOM_TARGETS];
+export const BUILT_IN_TARGETS: readonly string[] = ["all", "clients", ...RANDOM_TARGETS, BUSIEST];
 
 export type TargetResolvers = Readonly<Record<string, () => readonly string[]>>;
 
@@ -22,6 +23,7 @@ export type Surroundings = {
   readonly targets: TargetResolvers;
   readonly groupMembers: (group: string) => readonly string[];
   readonly isUp: (host: string) => boolean;
+  readonly busiest?: () => readonly string[];
   /** The sender of the message that fired the fault's trigger. */
   readonly sender?: string | null;
 };
@@ -66,6 +68,8 @@ export function resolveEntry(
       );
     case "clients":
       return clients;
+    case BUSIEST:
+      return around.busiest?.() ?? [];
     case "trigger":
       return triggerHost === null ? [] : [triggerHost];
     case "sender":

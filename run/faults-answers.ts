@@ -14,6 +14,7 @@ const episodesSchema = z.strictObject({
   transfers: names.optional(),
   deposedUs: durationUs.optional(),
   stalledUs: durationUs.optional(),
+  failoverUs: durationUs.optional(),
   perMillion: z.int().min(0).max(1_000_000).optional(),
 });
 

@@ -1,7 +1,10 @@
 /** Which names a scenario may give to its nodes. */
+import { BUSIEST } from "../nemesis/busiest.ts";
 import { BUILT_IN_TARGETS } from "../nemesis/targets.ts";
 
-const RESERVED: readonly string[] = [...BUILT_IN_TARGETS, "trigger", "sender", "localhost"];
+// A node may be named "busiest": in a plan, its name then takes precedence over the target.
+const TARGETS = BUILT_IN_TARGETS.filter((target) => target !== BUSIEST);
+const RESERVED: readonly string[] = [...TARGETS, "trigger", "sender", "localhost"];
 
 export const NODE_NAMES: string = `Use lower-case letters, digits and "-", as in "worker-1". Reserved are c1, c2, … and ${RESERVED.join(", ")}.`;
 

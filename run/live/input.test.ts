@@ -36,6 +36,7 @@ test.each([
   [{ kind: "kill", when: { on: "disk", name: "sync", count: 1 } }, "faults[0].when"],
   [{ kind: "loss", perMillion: 1, correlationPerMillion: 1 }, "drops each packet independently"],
   [{ kind: "pause", hosts: ["clients"] }, "not processes of their own"],
+  [{ kind: "kill", hosts: ["busiest"] }, 'does not count messages for "busiest"'],
   [{ kind: "kill", hosts: ["c1"] }, 'no host "c1"'],
 ])("a plan with %j is refused", (fault, message) => {
   const plan = { format: 1, faults: [{ atUs: 0, forUs: 1, ...fault }] };

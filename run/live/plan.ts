@@ -1,4 +1,5 @@
 /** The plans of live runs: which faults they can have, and how they are generated. */
+import { namesBusiest } from "../../nemesis/busiest.ts";
 import { showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import type { DrawContext } from "../../nemesis/kinds/record.ts";
 import { drawFault, isFaultKind } from "../../nemesis/kinds/registry.ts";
@@ -46,7 +47,10 @@ export function parseLivePlan(json: unknown, source: string, nodes: readonly str
     if (kind !== "partition" && kind !== "loss" && Array.isArray(hosts) && hosts.includes("clients"))
       refuse("hosts", "the clients of a live run are not processes of their own.", "Name nodes.");
   });
-  return parsePlan(json, { hosts: nodes, groups: [], targets: roles, kinds: LIVE_FAULT_KINDS, source });
+  const plan = parsePlan(json, { hosts: nodes, groups: [], targets: roles, kinds: LIVE_FAULT_KINDS, source });
+  const index = plan.faults.findIndex(namesBusiest);
+  if (index < 0) return plan;
+  throw new PlanError(source, `faults[${index}]`, 'a live run does not count messages for "busiest".', "Name a node.");
 }
 
 /** One fault at a time, each followed by a quiet period. The kinds take turns, so a short run has as many as fit. */

@@ -110,7 +110,7 @@ export function kvScenario(variant: KvVariant): Scenario {
         mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],
         state: RAFT_STATES,
       },
-      episodes: episodesOf,
+      episodes: (settings) => episodesOf(settings, variant),
     },
     network: ({ settings }) => ({
       link: linkOf(settings),
@@ -128,11 +128,14 @@ export function kvScenario(variant: KvVariant): Scenario {
   });
 }
 
-function episodesOf({ transport, hasLoyalClients, chunkBytes }: KvContext["settings"]): Episodes {
+function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): Episodes {
+  const { transport, hasLoyalClients, chunkBytes, electionTimeoutUsMin } = settings;
   const transfers = [transport === "datagrams" ? "snapshot-chunk" : "stream"];
   // Only in these runs does a snapshot take enough messages to have a middle.
   if (transport === "datagrams" && chunkBytes <= SMALL_CHUNK_BYTES) return { transfers, perMillion: 900_000 };
   return {
+    // Failover episodes steer clients to a certain server. Behind proxies, clients do not choose one.
+    ...(proxy === undefined ? { failoverUs: 2 * electionTimeoutUsMin } : {}),
     recovery: { disk: ["rename", "unlink", "sync"], message: ["append"], state: ["snapshot-installed"] },
     ...(hasLoyalClients ? { deposedUs: DEPOSED_US } : {}),
     ...(transport === "connections" ? { transfers, stalledUs: STALLED_US } : {}),

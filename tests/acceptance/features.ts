@@ -64,6 +64,7 @@ main();
 export type FeatureName =
   | "campaign"
   | "start"
+  | "busiest"
   | "coverage"
   | "entries"
   | "library"
@@ -108,6 +109,12 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const output = await project.expect("seedbed start --seed 1 --workers 1");
     expect(output).toMatch(/^stack +1 .* linearizable, crdt-converged$/m);
     expect(output).toContain("npx seedbed replay stack --seed 1");
+  },
+  busiest: async (project) => {
+    const faults = [{ kind: "kill", hosts: ["busiest"], atUs: 1_000_000, forUs: 300_000 }];
+    project.write({ "busiest.json": JSON.stringify({ format: 1, faults }) });
+    const output = await project.expect("seedbed run kv --seed 1 --set hasFaults=true --plan busiest.json --json");
+    expect(output).toMatch(/"kill": \{\s*"injected": 1,\s*"effective": 1/);
   },
   crashCheck: async (project) => {
     const own = project.at("crashes");
