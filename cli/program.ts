@@ -1,9 +1,11 @@
 /** Parses a command line with yargs, according to the definitions of the commands, and runs the command. */
+import * as path from "node:path";
 import yargs, { type Argv } from "yargs";
 import { UsageError } from "../runtime/errors.ts";
-import { toolVersion } from "../runtime/version.ts";
+import { toolRoot, toolVersion } from "../runtime/version.ts";
 import type { Command } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";
+import { HELP, type Help } from "./definitions/help.ts";
 import { DEFINITIONS } from "./definitions/index.ts";
 import { COMPLETION } from "./definitions/setup.ts";
 import { EPILOGUE, overview } from "./overview.ts";
@@ -48,18 +50,24 @@ export async function main(words: readonly string[]): Promise<number> {
       if (error && error.name !== "YError") throw error;
       throw new UsageError(explained(message ?? error.message, words));
     });
+  // The type declarations of yargs lack this method.
+  (parser as unknown as { usageConfiguration(options: object): void }).usageConfiguration({ "hide-types": true });
   if (isOverview) parser.usage(overview()).epilogue(EPILOGUE).wrap(null);
-  for (const command of DEFINITIONS) if (command !== COMPLETION) addCommand(parser, command, listed(command), finish);
+  for (const command of DEFINITIONS)
+    if (command !== COMPLETION) addCommand(parser, { ...command, help: HELP[command.name] }, listed(command), finish);
   await parser.parseAsync();
   return exitCode;
 }
 
-function addCommand(parser: Argv, command: Command, describe: string | false, finish: Finish): void {
+function addCommand(parser: Argv, { help, ...command }: Command & { readonly help?: Help | undefined }, describe: string | false, finish: Finish): void {
   const { run, subcommands } = command;
   parser.command({
     command: usageOf(command),
     describe,
-    builder: (inner) => (subcommands === undefined ? addArguments(inner, command) : addBelow(inner, command, finish)),
+    builder: (inner) => {
+      if (help !== undefined) addHelp(inner, command, help);
+      return subcommands === undefined ? addArguments(inner, command) : addBelow(inner, command, finish);
+    },
     handler: async (args) => {
       if (run !== undefined && subcommands === undefined) finish(await run(args as never));
     },
@@ -82,6 +90,17 @@ function addArguments(parser: Argv, { positionals = {}, flags = {} }: Command): 
   // yargs gives the flags half of a line, and cuts a longer one in two.
   const columns = 2 * Math.max(...Object.keys(flags).map((name) => `     --${name}`.length));
   return columns > HELP_COLUMNS ? parser.wrap(columns) : parser;
+}
+
+/** The examples come before the flags, where a long list cannot push them off the screen. */
+function addHelp(parser: Argv, command: Command, { examples, page, groups = {} }: Help): void {
+  const lines = Object.entries(examples).map(([line, purpose]) => `# ${purpose}\nseedbed ${line}`);
+  parser.usage([`seedbed ${usageOf(command)}`, command.summary, ["Examples:", ...lines].join("\n")].join("\n\n"));
+  if (command.positionals !== undefined) parser.group(Object.keys(command.positionals), "Positionals:");
+  for (const [heading, names] of Object.entries(groups)) parser.group(names.split(" "), `${heading}:`);
+  const file = path.join(toolRoot(), "docs", page);
+  const relative = path.relative(process.cwd(), file);
+  parser.epilogue(`Manual: ${relative.startsWith("..") ? file : relative}`);
 }
 
 /** For example "check <files..>". */

@@ -1,7 +1,7 @@
 /** Runs several scenarios on the same nodes, under one fault plan. See docs/simulation/composing.md. */
-import type { FaultsDefinition } from "../fault-policy.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
+import type { FaultPolicy, FaultsDefinition } from "../fault-policy.ts";
 import { isGiven } from "../optional-parts.ts";
 import { LIMITS } from "../phases.ts";
 import {
@@ -37,10 +37,12 @@ const OWN = [
 export type Composition = Pick<Scenario, (typeof OWN)[number] | (typeof SHARED)[number]> & {
   /** With the key `kv`, a part's setting `keys` becomes `kv.keys`, and its operation `put` becomes `kv/put`. */
   readonly parts: { readonly [name: string]: Scenario };
-  readonly faults?: Partial<FaultsDefinition>;
+  readonly faults?: Partial<FaultPolicy>;
   /** Further checks, which see the operations of all parts. */
   readonly checks?: readonly Check[];
 };
+
+type Definition = Omit<Composition, "faults"> & { readonly faults?: Partial<FaultsDefinition> };
 
 type Refuse = (what: string) => never;
 
@@ -48,7 +50,7 @@ type Refuse = (what: string) => never;
  * Returns a scenario in which every node runs the programs of all parts. Each part keeps its clients, workload,
  * monitors, checks and floor. Throws TypeError if the parts cannot run together.
  */
-export function compose(composition: Composition): Scenario {
+export function compose(composition: Definition): Scenario {
   const refuse: Refuse = (what) => {
     throw new TypeError(`scenario ${showValue(composition?.name)}: ${what}`);
   };
@@ -107,7 +109,7 @@ function clientsOf(parts: readonly Part[]): Partial<Scenario> {
   };
 }
 
-function partsOf(composition: Composition, refuse: Refuse): Part[] {
+function partsOf(composition: Definition, refuse: Refuse): Part[] {
   const fields: readonly string[] = [...OWN, ...SHARED, "parts", "faults", "checks"];
   const stray = Object.keys(composition ?? {}).find((field) => !fields.includes(field));
   if (stray !== undefined) refuse(`unknown field ${showValue(stray)}. ${suggestion(stray, fields, "Fields")}`);
@@ -125,7 +127,7 @@ function partsOf(composition: Composition, refuse: Refuse): Part[] {
 }
 
 /** Takes each field from the one part that has it. */
-function sharedFields(parts: readonly Part[], composition: Composition, refuse: Refuse): Partial<Scenario> {
+function sharedFields(parts: readonly Part[], composition: Definition, refuse: Refuse): Partial<Scenario> {
   const { nodeNames } = parts[0]!.scenario;
   if (parts.some((part) => String(part.scenario.nodeNames) !== String(nodeNames)))
     refuse("the parts name their nodes differently. Give all of them the same nodeNames.");

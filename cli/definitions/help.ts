@@ -1,0 +1,107 @@
+/** What `seedbed <command> --help` shows besides the flags themselves: examples, a page of the manual, and headings. */
+
+export type Help = {
+  /** Command lines without the leading `seedbed`, each with its purpose. */
+  readonly examples: { readonly [line: string]: string };
+  /** Below docs/. */
+  readonly page: string;
+  /** Flags by heading. The rest are listed as options. */
+  readonly groups?: { readonly [heading: string]: string };
+};
+
+const CAMPAIGN_GROUPS = {
+  "Which runs": "seeds seed base set grep all last-failed shard resume",
+  Faults: "nemesis plan strategy",
+  "When to stop": "bail max-failures time-limit until run-timeout",
+  Checks: "monitors validate verify-determinism coverage coverage-files",
+  Shrinking: "shrink shrink-budget shrink-attempts",
+  Workers: "workers queue",
+  "Services only": "episodes exhaustive isolation",
+  Output: "out reporter dashboard json quiet verbose",
+};
+
+const ONE_RUN = { "Without a repro": "seed set plan strategy" };
+const REAL_PROCESSES = "Real processes, in any language";
+
+/** By the name of a top-level command. */
+export const HELP: { readonly [command: string]: Help } = {
+  start: { examples: { start: "test the core systems" }, page: "start/tutorial.md", groups: CAMPAIGN_GROUPS },
+  try: {
+    examples: {
+      try: "simulate the Node service in this directory",
+      'try --start "bin/rails server"': "test any application as real processes",
+    },
+    page: "start/modes.md",
+    groups: {
+      "Both modes": "env files flows exhaustive workers",
+      "Simulated Node services": "setup engine replicas client durable seeds base",
+      [REAL_PROCESSES]: "start prepare server startup budget isolation",
+    },
+  },
+  flows: { examples: { "flows --flow checkout": "send the requests of one flow" }, page: "services/flows.md" },
+  record: {
+    examples: { "record -- npm test": "keep the requests that the tests send" },
+    page: "services/flows.md",
+    groups: { [REAL_PROCESSES]: "start prepare server startup env files port isolation" },
+  },
+  init: { examples: { "init sim": "write a first scenario into sim/" }, page: "simulation/scenarios.md" },
+  lesson: { examples: { lesson: "find the bug of a small register" }, page: "start/tutorial.md" },
+  campaign: {
+    examples: {
+      "campaign kv --seeds 100": "test the built-in KV store",
+      "campaign my.scenario.ts --bail": "test your system until a run fails",
+    },
+    page: "reference/cli.md",
+    groups: CAMPAIGN_GROUPS,
+  },
+  run: { examples: { "run kv --seed 7 --set nodes=3": "one run on three nodes" }, page: "simulation/scenarios.md" },
+  list: { examples: { "list kv": "show its hosts, settings, faults and checks" }, page: "simulation/scenarios.md" },
+  replay: {
+    examples: {
+      "replay shrunk.json": "repeat a failure that a campaign saved",
+      "replay lesson-stale-read --seed 13": "repeat one seed",
+    },
+    page: "start/tutorial.md",
+    groups: { ...ONE_RUN, "Real processes": "times isolation" },
+  },
+  shrink: { examples: { "shrink repro.json": "write shrunk.json next to it" }, page: "campaigns/shrinking.md" },
+  explain: { examples: { "explain shrunk.json": "print the cause" }, page: "campaigns/explaining.md" },
+  report: {
+    examples: { "report --open": "show the last campaign in the browser" },
+    page: "campaigns/report.md",
+    groups: ONE_RUN,
+  },
+  show: {
+    examples: { "show shrunk.json --host n1": "print what happened on n1" },
+    page: "campaigns/report.md",
+    groups: ONE_RUN,
+  },
+  diff: { examples: { "diff repro.json shrunk.json": "compare two runs" }, page: "campaigns/report.md" },
+  export: {
+    examples: { "export repro.json --format edn": "write the history for Jepsen's tools" },
+    page: "campaigns/report.md",
+    groups: ONE_RUN,
+  },
+  keep: { examples: { "keep shrunk.json": "run it first in every later campaign" }, page: "campaigns/ci.md" },
+  mutate: {
+    examples: { "mutate my.scenario.ts --files src": "see which bugs the scenario would miss" },
+    page: "campaigns/mutation.md",
+    groups: {
+      Mutants: "files sample sample-seed only min-score",
+      "Runs for each mutant": "budget seeds base corpus set grep all validate",
+    },
+  },
+  merge: { examples: { "merge part-0 part-1 --out whole": "combine two shards" }, page: "reference/store.md" },
+  work: { examples: { "work --queue redis://localhost": "join a campaign" }, page: "campaigns/queue.md" },
+  check: {
+    examples: { "check history.edn --model cas-register": "check a Jepsen history" },
+    page: "simulation/checkers.md",
+  },
+  "crash-check": {
+    examples: { "crash-check save.js --verify verify.js": "crash the script at every write" },
+    page: "services/crash-check.md",
+  },
+  tla: { examples: { "tla check Spec.tla": "explore all states of a specification" }, page: "simulation/tla.md" },
+  live: { examples: { "live my.target.mjs --duration 10s": "test a cluster of real servers" }, page: "services/live.md" },
+  serve: { examples: { "serve etcd": "start one member on localhost:2379" }, page: "systems/serve.md" },
+};
