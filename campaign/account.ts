@@ -1,4 +1,4 @@
-/** The account of coverage: which routes of an application a campaign has tested. Every report shows this one. */
+/** The account of routes: which routes of an application a campaign has tested. Every report shows this one. */
 import { type EpisodeReport, type KnownRoute, type KnownRoutes, UNTESTED } from "../run/episodes.ts";
 
 export type RouteCoverage = {

@@ -36,7 +36,7 @@ export type CampaignOptions = {
   readonly failuresMax?: number;
   /** If given, only runs that violate this property count towards `failuresMax`, and shrinking prefers them. */
   readonly failuresOf?: string;
-  /** For the account of coverage: the episodes of the only scenario, if another campaign has just run them. */
+  /** For the account of routes: the episodes of the only scenario, if another campaign has just run them. */
   readonly earlierEpisodes?: EpisodesReport | undefined;
   /** Stop when the next run is expected to add less new coverage than this (`newPerRun` of the report). */
   readonly newPerRunMin?: number;

@@ -34,15 +34,21 @@ test("the help of a command has its summary, also after a global flag", async ()
 
 test("the help of a main command has examples, groups of flags and a page", async () => {
   const help = await printed("campaign", "--help");
-  expect(help).toMatch(/^seedbed campaign \[scenarios\.\.\]\n\nrun scenarios .*\n\nExamples:\n# .*\nseedbed campaign kv/);
+  expect(help).toMatch(
+    /^seedbed campaign \[scenarios\.\.\]\n\nrun scenarios .*\n\nExamples:\n# .*\nseedbed campaign kv/,
+  );
   expect(help).toMatch(/\nWhen to stop:\n {2}-x, --bail /);
   expect(help).toMatch(/\nManual: docs\/reference\/cli\.md$/);
 });
 
 test.each(Object.entries(HELP))("the help of %s names only its own flags, and a page that exists", (name, help) => {
-  const flags = withSubcommands(DEFINITIONS.find((it) => it.name === name)).flatMap((it) => Object.keys(it.flags ?? {}));
+  const flags = withSubcommands(DEFINITIONS.find((it) => it.name === name)).flatMap((it) =>
+    Object.keys(it.flags ?? {}),
+  );
   const grouped = Object.values(help.groups ?? {}).flatMap((names) => names.split(" "));
-  const shown = Object.keys(help.examples).flatMap((line) => [...line.matchAll(/ --([a-z-]+)/g)].map(([, flag]) => flag));
+  const shown = Object.keys(help.examples).flatMap((line) =>
+    [...line.matchAll(/ --([a-z-]+)/g)].map(([, flag]) => flag),
+  );
   expect([...grouped, ...shown].filter((flag) => !flags.includes(flag))).toEqual([]);
   expect(new Set(grouped).size).toBe(grouped.length);
   expect(fs.existsSync(new URL(`../docs/${help.page}`, import.meta.url))).toBe(true);

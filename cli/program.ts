@@ -59,7 +59,12 @@ export async function main(words: readonly string[]): Promise<number> {
   return exitCode;
 }
 
-function addCommand(parser: Argv, { help, ...command }: Command & { readonly help?: Help | undefined }, describe: string | false, finish: Finish): void {
+function addCommand(
+  parser: Argv,
+  { help, ...command }: Command & { readonly help?: Help | undefined },
+  describe: string | false,
+  finish: Finish,
+): void {
   const { run, subcommands } = command;
   parser.command({
     command: usageOf(command),

@@ -61,6 +61,6 @@ export async function replayProcesses(
 
 function isReached({ verdict, operations, episodes }: RunResult): boolean {
   const { untested = [], ineffective = [], gaps } = episodes!;
-  const isMissed = gaps.some((gap) => /hold was not reached|fails without any fault/.test(gap));
+  const isMissed = gaps.some((gap) => /suspension was not reached|fails without any fault/.test(gap));
   return verdict === "held" && operations.fail + untested.length + ineffective.length === 0 && !isMissed;
 }

@@ -217,7 +217,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
   /** Set by `application`: runs that a campaign has before its seeds (docs/services/episodes.md). */
   readonly episodes?: EpisodeRuns;
-  /** Set by `application`: what the account of coverage lists. */
+  /** Set by `application`: what the account of routes lists. */
   readonly routes?: KnownRoutes;
   /** Set by `application`: its flows, and the run in which `seedbed flows` sends some of them. */
   readonly flows?: FlowRuns;

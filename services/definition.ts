@@ -187,7 +187,7 @@ export type Application = {
   /** With `mustWrite`: the routes that `requests` leaves out, each with its response. The unknown verdict lists them. */
   readonly skipped?: { readonly [request: string]: string };
   /**
-   * The routes that the account of coverage lists, besides those of the flows and requests. `gap` says why no flow sends
+   * The routes that the account of routes lists, besides those of the flows and requests. `gap` says why no flow sends
    * one. A name such as "ALL /api/*" stands for a handler that hides its routes.
    */
   readonly routes?: { readonly [route: string]: { readonly gap?: string } };

@@ -102,6 +102,9 @@ export const HELP: { readonly [command: string]: Help } = {
     page: "services/crash-check.md",
   },
   tla: { examples: { "tla check Spec.tla": "explore all states of a specification" }, page: "simulation/tla.md" },
-  live: { examples: { "live my.target.mjs --duration 10s": "test a cluster of real servers" }, page: "services/live.md" },
+  live: {
+    examples: { "live my.target.mjs --duration 10s": "test a cluster of real servers" },
+    page: "services/live.md",
+  },
   serve: { examples: { "serve etcd": "start one member on localhost:2379" }, page: "systems/serve.md" },
 };

@@ -38,7 +38,9 @@ export const STARTING: CommandGroup = {
         base: BASE,
         workers: WORKERS,
         ...PROCESSES,
-        budget: text("with --start: how long to race each write with other requests; its other checks get multiples of this (default 15s)"),
+        budget: text(
+          "with --start: how long to race each write with other requests; its other checks get multiples of this (default 15s)",
+        ),
       },
       run: async (args) => (await import("../commands/try.ts")).tryCommand(args),
     }),

@@ -1,4 +1,4 @@
-/** The account of coverage as text. */
+/** The account of routes as text. */
 import type { Account, RouteCoverage } from "../../campaign/account.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 

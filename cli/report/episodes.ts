@@ -33,7 +33,7 @@ function oneFinding(finding: Finding | CampaignFinding, { style, replay }: Episo
   return [style.red.bold(title), ...lines, ...command];
 }
 
-/** For a single run, which has no account of coverage. */
+/** For a single run, which has no account of routes. */
 export function episodeRemarks(report: EpisodeReport): string[] {
   return remarkLines({ gaps: gapsOf(report), leftOut: report.leftOut ?? [], warnings: report.notes });
 }

@@ -10,7 +10,7 @@ export function noveltyLines({ newPerRun, scenarios }: CampaignReport, isDetaile
   // The rate of the whole is halved when that of each scenario is.
   const after = scenarios.reduce((sum, { novelty }) => sum + (novelty.halvedAfter ?? 0), 0);
   const halved = after === 0 ? "" : `; ${counted(after, "more run")} would halve that`;
-  const line = `coverage: ${rate} finds new behaviour${halved}`;
+  const line = `novelty: ${rate} finds new behaviour${halved}`;
   if (!isDetailed) return [line];
   return [line, ...scenarios.filter((scenario) => scenario.novelty.curve.length > 0).map(curveLine)];
 }

@@ -36,7 +36,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   for (const { name, episodes, account } of scenarios) {
     const replay = ({ repro, seed }: CampaignFinding): string => wish.replayCommand(repro, name, seed);
     if (episodes !== undefined) lines.push("", ...episodeLines(episodes, { style, replay }));
-    if (account !== undefined && scenarios.length > 1) lines.push(`coverage of ${name}:`);
+    if (account !== undefined && scenarios.length > 1) lines.push(`routes of ${name}:`);
     lines.push(...accountLines(account));
   }
   lines.push("", ...(isRealTime(report) ? [] : [...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND)]));

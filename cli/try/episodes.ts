@@ -18,7 +18,7 @@ export const CAMPAIGN_FLAGS: Omit<CampaignArguments, "shrink" | "scenarios"> = {
   ...{ seed: [], set: [], monitors: true, all: false },
 };
 
-/** A scenario without episodes passes. The caller prints the account of coverage, which random runs may add to. */
+/** A scenario without episodes passes. The caller prints the account of routes, which random runs may add to. */
 export async function runEpisodes(
   campaign: Omit<CampaignArguments, "shrink">,
   terminal: Terminal,

@@ -120,8 +120,8 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   hold: {
     ...ofLinks,
-    does: "Holds all messages until the fault ends, then delivers them (FoundationDB's clogging).",
-    effective: "a message was held",
+    does: "Queues all messages until the fault ends, then delivers them (FoundationDB's clogging).",
+    effective: "a message was queued",
     fields: () => onLinks,
     frequency: { perMille: 700, minUs: 20_000, maxUs: 800_000, atPointsPerMillion: 250_000 },
     draw: (random, context) => drawLinks(random, context),

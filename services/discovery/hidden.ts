@@ -1,4 +1,4 @@
-/** Finds the handlers whose routes no framework lists. Each is a gap in the account of coverage. */
+/** Finds the handlers whose routes no framework lists. Each is a gap in the account of routes. */
 import { isWrite } from "../definition.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { type Call, type Outcome, textOf } from "./caller.ts";

@@ -52,6 +52,7 @@ export function holdsOf({ bench, solo, onGap, isExhaustive }: Context): number[]
   // Real time has a budget instead.
   if (isExhaustive || bench.lab.pace) return holds;
   const count = holds.length;
-  if (count > HOLDS_MAX) onGap(`${bench.route} sends ${count} messages, and was held only at the first ${HOLDS_MAX}`);
+  if (count > HOLDS_MAX)
+    onGap(`${bench.route} sends ${count} messages, and was suspended only at the first ${HOLDS_MAX}`);
   return holds.slice(0, HOLDS_MAX);
 }

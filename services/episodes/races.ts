@@ -34,7 +34,7 @@ export async function race(context: Context, partner: Partner): Promise<void> {
     return context.onGap(`races with ${routeOfStep(pair.other)}, which fails without any fault`);
   for (const [host, why] of context.solo.undecoded)
     if (why === "broken" || bench.lab.pace) context.onUntested(`its traffic with ${host} could not be decoded`);
-    else context.onGap(`the traffic with ${host} is not decoded, so no request was held there`);
+    else context.onGap(`the traffic with ${host} is not decoded, so no request was suspended there`);
   bench.isLate ||= profile.isLate;
   let { raced, unreached } = await raceAll(context, pair);
   // B may have changed what the programs keep in memory, such as a session.
@@ -49,7 +49,8 @@ export async function race(context: Context, partner: Partner): Promise<void> {
     bench.reboot();
   }
   for (let i = 0; i < raced; i++) context.onSchedule("as-if-serial", "no-new-errors");
-  if (unreached > 0) context.onUntested("a hold was not reached: the request behaves differently when it is repeated");
+  if (unreached > 0)
+    context.onUntested("a suspension was not reached: the request behaves differently when it is repeated");
   Object.assign(bench, { isLate, alwaysBoots });
 }
 
@@ -196,8 +197,8 @@ async function interleave(
     const b = lab.send(other, session, { replica: 1, bodyNumber });
     if (!(await lab.untilBlocked(b, usual)))
       timeout = tap.messages.some(({ who }) => who === "B")
-        ? `a hold was released by timeout: ${b.route} waited outside of the database, as for a mutex or a pool`
-        : `a hold was released by timeout: ${b.route} did not begin. If the server handles one request at a time, give it two workers or threads`;
+        ? `a suspension was released by timeout: ${b.route} waited outside of the database, as for a mutex or a pool`
+        : `a suspension was released by timeout: ${b.route} did not begin. If the server handles one request at a time, give it two workers or threads`;
     hasWaited = b.response === undefined || held?.blocksB === true;
     tap.running = b.response === undefined ? ["A", "B"] : ["A"];
     return [a, b];

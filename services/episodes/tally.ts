@@ -29,7 +29,7 @@ export class Tally {
     const objection = lab.pace?.objectionTo(messagesOf(execution));
     if (objection) this.onUntested(step, objection);
     if (missed === undefined) return;
-    const reason = `a hold was not reached: ${shownStatement(missed.text)}`;
+    const reason = `a suspension was not reached: ${shownStatement(missed.text)}`;
     // A read comes and goes with a cache, and the holds next to it are still tested.
     if (missed.statement.writes.length > 0 || missed.statement.role === "commit") this.onUntested(step, reason);
     else this.gaps.add(`${route}: ${reason}`);

@@ -99,7 +99,7 @@ export function routeOfStep({ route, request, sql }: Step): string {
   return named.split("?")[0]!;
 }
 
-/** Its names in the account of coverage: its route, or one such as "POST /graphql mutation like" for each root field. */
+/** Its names in the account of routes: its route, or one such as "POST /graphql mutation like" for each root field. */
 export function namesOf(step: Step): string[] {
   if (isSetup(step)) return [];
   const names = executedBy(pathOf(step), step.body).flatMap(({ type, name, fields }) => {

@@ -110,7 +110,7 @@ export class Rig {
       this.#onProgress(`${route}: ${group.title}`);
       outcomes.set(operation, await runner.perform(lab, operation));
       for (const { text } of this.deployment.tap.detours.splice(0))
-        runner.onUntested(step!, `a hold was not reached: it sometimes sends ${withoutValues(text)} instead`);
+        runner.onUntested(step!, `a suspension was not reached: it sometimes sends ${withoutValues(text)} instead`);
       const [unusual] = step === undefined ? [] : this.deployment.tap.unusualWritesOf(step);
       if (unusual)
         runner.onGap(`${route} (races of writes that are sent only sometimes, such as ${withoutValues(unusual.text)})`);

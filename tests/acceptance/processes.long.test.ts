@@ -107,7 +107,7 @@ describe.concurrent("real processes", { timeout: 900_000 }, () => {
 
   test("a write that a handler sends only sometimes is listed", async () => {
     const { output } = await counter("sometimes", "sometimes").run(CAMPAIGN);
-    expect(output).toMatch(/only sometimes, such as|hold was not reached/);
+    expect(output).toMatch(/only sometimes, such as|suspension was not reached/);
   });
 
   test("a wait for a lock in MariaDB is no timeout", async () => {

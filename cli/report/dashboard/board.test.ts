@@ -54,7 +54,7 @@ test("every line fits its column, and the selected one stays in sight", () => {
       "killed: 3 runs, 2 failed, 0 unknown",
       "events/s ███ max 7",
       "failures ▁██ max 1/run",
-      "coverage ██▁ max 1/run",
+      "novelty  ██▁ max 1/run",
     ]
   `);
   expect(taskLines(tasksOf(selected), 0, 34)).toEqual([

@@ -46,7 +46,7 @@ export function headLines({ campaign, scenario }: Item, width: number): Line[] {
   const series = [
     ["events/s", events.draw(columns), compact],
     ["failures", failures.draw(columns), perRun],
-    ["coverage", fresh.draw(columns), perRun],
+    ["novelty", fresh.draw(columns), perRun],
   ] as const;
   return [
     {

@@ -26,7 +26,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
     return `${requests === undefined ? "answers" : "asks"} ${to}${from}: ${texts.join("; ")}`;
   },
   "net.late": ({ type, to, afterUs }) => `has ${message(type)} to ${to} delayed for ${Number(afterUs) / 1000} ms`,
-  "net.hold": ({ to }) => `has a packet to ${to} held back`,
+  "net.hold": ({ to }) => `has a packet to ${to} queued`,
   "disk.write": (data) => `writes ${data["length"]} bytes to ${fileIn(data)}`,
   "disk.sync": (data) => `syncs ${fileIn(data)}`,
   "disk.harm": ({ kind, what }) => `has disk fault ${kind}: ${what}`,

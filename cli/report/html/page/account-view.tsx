@@ -1,11 +1,11 @@
-/** The account of coverage: a row for each route, and what the tests left out. */
+/** The account of routes: a row for each route, and what the tests left out. */
 import type { JSX } from "preact";
 import type { PageAccount } from "../page-data.ts";
 
 export function AccountView({ account }: { readonly account: PageAccount }): JSX.Element {
   return (
     <section class="account">
-      <h2>Coverage of {account.scenario}</h2>
+      <h2>Routes of {account.scenario}</h2>
       {account.sections.map(({ title, routes }) => (
         <details key={title} open={routes.some(({ status }) => status !== "tested")}>
           <summary>{title}</summary>

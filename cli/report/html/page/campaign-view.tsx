@@ -152,7 +152,7 @@ function Marks({ page }: { readonly page: CampaignPage }): JSX.Element | null {
   if (marks.length === 0) return null;
   return (
     <details>
-      <summary>Coverage: how often each of {marks.length} marked code paths was reached</summary>
+      <summary>Marks: how often each of {marks.length} marked code paths was reached</summary>
       <Matrix
         title="Marks"
         page={page}
