@@ -57,12 +57,12 @@ function possibleChains({ kinds, nodes }: Stage): readonly Chain[] {
 }
 
 /**
- * All nodes but a witness go through a failover with disks so slow that hardly a sync completes. Then they crash, and
- * carry on without the witness, which remembers what they said. Finally it returns, and clients must turn to it.
+ * All nodes but a bystander go through a failover with disks so slow that hardly a sync completes. Then they crash, and
+ * carry on without the bystander, which remembers what they said. Finally it returns, and clients must turn to it.
  */
 function forgottenPromises({ random, atUs, lasting, nodes, kinds, points }: Round): readonly Fault[] {
-  const witness = random.pick(nodes);
-  const hosts = nodes.length === 1 ? nodes : nodes.filter((node) => node !== witness);
+  const bystander = random.pick(nodes);
+  const hosts = nodes.length === 1 ? nodes : nodes.filter((node) => node !== bystander);
   const failover = { atUs: atUs + lasting(100, 400), forUs: lasting(1000, 1600) };
   const away = { atUs: endOf(failover), forUs: lasting(1500, 2500) };
   // The disks are still slow at the crash.
@@ -79,10 +79,10 @@ function forgottenPromises({ random, atUs, lasting, nodes, kinds, points }: Roun
   return [
     ...amnesia,
     isolate(BUSIEST, failover),
-    hurry(witness, failover),
-    isolate(witness, away),
+    hurry(bystander, failover),
+    isolate(bystander, away),
     // Or it would notice that it is alone, and give up its role.
-    { kind: "pause", hosts: [witness], ...away },
+    { kind: "pause", hosts: [bystander], ...away },
     makeWay(endOf(away), lasting(1000, 2000)),
   ];
 }

@@ -6,13 +6,16 @@
  * that adding a kind to a scenario moves no fault of another one.
  */
 import type { Random } from "../sim/random.ts";
+import { withReach } from "./client-faults.ts";
 import { drawLongCut, drawRotation } from "./cut-patterns.ts";
 import { type Episodes, withEpisode } from "./episodes.ts";
-import { drawFitted, type Fitting } from "./fitted.ts";
+import type { Fitting } from "./fitted.ts";
+import { drawFittedPlan } from "./fitted-plan.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
 import { drawFault, KNOWN_KINDS, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan, CommonFields, When } from "./plan.ts";
-import { hostsOf, onHost, onHostAlone, type Spared, withoutSpared } from "./reach.ts";
+import { inOrder } from "./order.ts";
+import { onHost, type Spared } from "./reach.ts";
 import { drawRollout, type Versions } from "./rollout.ts";
 import { fitted, interrupting, longOutages, type Timing } from "./timing.ts";
 
@@ -101,40 +104,9 @@ const CLIENT_KILLS = { perMille: 2_000, minUs: 1_000, maxUs: 200_000 };
 /** Generates a swarm plan. It only forks `random`, so other draws from that stream do not affect the plan. */
 export function generatePlan(random: Random, options: GenerateOptions): Plan {
   const { fitting } = options;
-  if (fitting !== undefined) return withRollout(random, drawFittedPlan(random, fitting, options), options);
+  if (fitting !== undefined)
+    return withRollout(random, drawFittedPlan(random, contextOf(options), { ...options, ...fitting }), options);
   return withRollout(random, withReach(random, drawSwarm, options), options);
-}
-
-function drawFittedPlan(random: Random, fitting: Fitting, options: GenerateOptions): Plan {
-  if (options.intensityPerMille === 0) return { format: 1, faults: [] };
-  const { kinds, episodes, killsClients, clientKinds = [] } = options;
-  const context = contextOf(options);
-  const killed = killsClients === true && kinds.includes("kill") ? (["kill"] as const) : [];
-  const fitted = { ...options, ...fitting, clientKinds: [...clientKinds, ...killed] };
-  const faults = drawFitted(random.fork("fitted"), context, fitted);
-  const all =
-    episodes === undefined ? faults : withEpisode(random.fork("episode"), faults, episodes, { ...context, kinds });
-  return { format: 1, faults: inOrder(withoutSpared(all, options.spared, options.nodes)) };
-}
-
-/** Draws a plan for the nodes, and one for the clients as if they were nodes, with each of its faults on one client. */
-export function withReach(
-  random: Random,
-  draw: (random: Random, options: GenerateOptions) => Plan,
-  options: GenerateOptions,
-): Plan {
-  const { clients, clientKinds: kinds = [], startUs, endUs, intensityPerMille = 1_000, timing } = options;
-  const plan = draw(random, options);
-  if (kinds.length === 0 && options.spared === undefined) return plan;
-  const stage = { kinds, nodes: clients, clients: [], groups: [], targets: [], points: { disk: [] }, startUs, endUs };
-  const timed = timing === undefined ? {} : { timing: { timeoutsUs: timing.timeoutsUs } };
-  const drawn =
-    clients.length === 0 ? [] : draw(random.fork("clients"), { ...stage, ...timed, intensityPerMille }).faults;
-  const picks = random.fork("clients/hosts");
-  const ofClients = drawn.map((fault) =>
-    onHostAlone(fault, clients.find((name) => hostsOf(fault)?.includes(name)) ?? picks.pick(clients)),
-  );
-  return { format: 1, faults: inOrder(withoutSpared([...plan.faults, ...ofClients], options.spared, options.nodes)) };
 }
 
 /** Adds the upgrades that every plan needs if the kinds include them. */
@@ -315,13 +287,4 @@ function drawSwizzle(random: Random, context: DrawContext, options: GenerateOpti
         return { kind: "hold", atUs, forUs: startUs + halfUs + draws.below(halfUs + 1) - atUs + 1, hosts: [host] };
       });
   }).flat();
-}
-
-/** By time; ties by the order of drawing. */
-function inOrder(faults: readonly Fault[]): readonly Fault[] {
-  const timeUs = (fault: Fault): number => fault.atUs ?? fault.when?.afterUs ?? 0;
-  return faults
-    .map((fault, i) => ({ fault, i }))
-    .sort((x, y) => timeUs(x.fault) - timeUs(y.fault) || x.i - y.i)
-    .map(({ fault }) => fault);
 }

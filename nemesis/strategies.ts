@@ -3,7 +3,8 @@
  * compares them. Each is a function of the same options; what a scenario cannot execute is never drawn.
  */
 import type { Random } from "../sim/random.ts";
-import { contextOf, type GenerateOptions, generatePlan, withReach, withRollout } from "./generate.ts";
+import { withReach } from "./client-faults.ts";
+import { contextOf, type GenerateOptions, generatePlan, withRollout } from "./generate.ts";
 import { drawFault, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 

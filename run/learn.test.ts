@@ -111,3 +111,22 @@ it("draws the latency from a preset", async () => {
   expect(Math.min(...drawn)).toBeGreaterThanOrEqual(LATENCIES.internet.min);
   expect(() => latencyOf("1", "internt")).toThrow('Did you mean "internet"?');
 });
+
+it("adds failover chains for nodes that all talk to each other", async () => {
+  const node =
+    (name, { nodes }) =>
+    async (host) => {
+      const socket = host.net.open({ port: 7, codec, onMessage: () => {} });
+      for (;;) {
+        await host.timers.sleep(200_000);
+        for (const peer of nodes) if (peer !== name) socket.send({ host: peer, port: 7 }, { type: "beat" });
+      }
+    };
+  const hasChain = async (subject) => {
+    const learned = await learnTiming(subject);
+    const plans = SEEDS.map((seed) => resolveInput(learned, { seed }).plan);
+    return plans.some(({ faults }) => faults.some(({ hosts }) => hosts?.includes("busiest")));
+  };
+  expect(await hasChain(make({ nodeNames: ["server", "b", "c"], node }))).toBe(true);
+  expect(await hasChain(make())).toBe(false);
+});
