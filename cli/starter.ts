@@ -1,4 +1,8 @@
 /** The files that `seedbed init` writes. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { suggestion } from "../nemesis/issue.ts";
+import { quoted, UsageError } from "../runtime/errors.ts";
 
 /** `npx tsc` checks types alone: seedbed runs TypeScript as it is. */
 export const COMPILER_SETTINGS = `{
@@ -126,8 +130,15 @@ export const registerScenario = scenario({
 });
 `;
 
+/** Where a starter lies. Both paths lead from the repository's root, with slashes, and are empty for the root. */
+export type Place = { readonly folder: string; readonly project: string };
+
 /** Seedbed comes from the project's package.json. It is never fetched by name: the registry has no such package. */
-function workflow(): string {
+export function workflowOf({ name, scenario }: Starter, { folder, project }: Place): string {
+  const within = (directory: string): string =>
+    directory === "" ? "" : `\n        working-directory: ${JSON.stringify(directory)}`;
+  const lock = path.posix.join(project, "package-lock.json").replaceAll("'", "''");
+  const lockPath = project === "" ? "" : `, cache-dependency-path: ${JSON.stringify(`${project}/package-lock.json`)}`;
   return `name: seedbed
 on: [push, pull_request]
 permissions:
@@ -139,19 +150,41 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: { node-version: 24, cache: "\${{ hashFiles('package-lock.json') != '' && 'npm' || '' }}" }
+        with: { node-version: 24, cache: "\${{ hashFiles('${lock}') != '' && 'npm' || '' }}"${lockPath} }
       # package.json must name seedbed: a git URL, or a tarball that is committed.
-      - run: if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes pnpm install; else npm install; fi
-      # Repros in corpus/register.jsonl run first. To add one: npx seedbed keep path/to/repro.json
-      - run: npx --no-install seedbed campaign register.scenario.ts --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results
+      - run: if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes pnpm install; else npm install; fi${within(project)}
+      # Repros in corpus/${name}.jsonl run first. To add one: npx seedbed keep path/to/repro.json
+      - run: npx --no-install seedbed campaign ${scenario} --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results${within(folder)}
       - uses: actions/upload-artifact@v7
         if: failure()
-        with: { name: seedbed-results, path: seedbed-results }
+        with: { name: seedbed-results, path: ${folder === "" ? "seedbed-results" : JSON.stringify(`${folder}/seedbed-results`)} }
 `;
 }
 
-export const STARTER: { readonly [name: string]: string } = {
-  "register.ts": SYSTEM,
-  "register.scenario.ts": SCENARIO,
-  ".github/workflows/seedbed.yml": workflow(),
+export type Starter = {
+  /** The scenario's name, and its file. */
+  readonly name: string;
+  readonly scenario: string;
+  readonly files: { readonly [name: string]: string };
 };
+
+export const REGISTER: Starter = {
+  name: "register",
+  scenario: "register.scenario.ts",
+  files: { "register.ts": SYSTEM, "register.scenario.ts": SCENARIO },
+};
+
+/** The compiled files lie one folder deeper than their sources. */
+const TOYS = new URL(`${import.meta.url.endsWith(".ts") ? ".." : "../.."}/examples/workloads/`, import.meta.url);
+
+/** The toy of a workload, from the package's examples. Throws UsageError for an unknown name. */
+export function starterOf(workload: string): Starter {
+  const all = fs.readdirSync(TOYS).sort();
+  const names = all.flatMap((file) => /^(.*)\.scenario\.mjs$/.exec(file)?.[1] ?? []);
+  const name = workload.replace(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  if (!names.includes(name))
+    throw new UsageError(`--workload: there is no ${quoted(workload)}. ${suggestion(name, names, "Workloads")}`);
+  const own = [...all.filter((file) => file.startsWith(`${name}.`)), "rpc.mjs"];
+  const files = Object.fromEntries(own.map((file) => [file, fs.readFileSync(new URL(file, TOYS), "utf8")]));
+  return { name, scenario: `${name}.scenario.mjs`, files };
+}

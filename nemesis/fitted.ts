@@ -27,6 +27,8 @@ export type Fitting = {
   readonly profile: Profile;
   /** When the programs run out of work. Faults start before that. */
   readonly busyUntilUs: number;
+  /** Symbolic targets that match only clients, such as the holder of a lock. */
+  readonly clientTargets?: readonly string[];
   /** Whether the scenario allows permanent damage. */
   readonly mayHarm: boolean;
 };
@@ -147,7 +149,7 @@ function withSecond(random: Random, stage: Stage, step: Step, window: Window): F
   const when = { on: "disk", name: "sync", target: host, count: 1, afterUs: window.atUs } as const;
   // The host boots again while its disk is still faulty.
   const first = familyOf(kind) === "disk" ? { ...step, forUs: forUs + second.forUs + SHORTEST_US } : step;
-  const fixed = { ...stage, isMesh: false };
+  const fixed = { ...stage, isMesh: false, clientTargets: [] };
   return [
     placed(random, fixed, first, { atUs: window.atUs }),
     placed(random, fixed, second, shownBy === "crash-in-sync" && hasSyncs ? { when } : { atUs }),
@@ -188,7 +190,9 @@ function placed(random: Random, stage: Stage, { kind, host, forUs }: Step, start
   const isFree = isNode && sparedHostsOf(stage.spared).length === 0 && harmOf(drawn) === "passing";
   if (stage.isMesh && isFree && familyOf(kind) !== "disk") return drawn;
   const hasNodePeers = isNode && profileOf(stage, host).peers.some((peer) => stage.nodes.includes(peer));
-  const fault = hasNodePeers && random.chance(500_000) ? onHost(drawn, host) : onHostAlone(drawn, host);
+  const roles = isNode || harmOf(drawn) !== "passing" || familyOf(kind) === "disk" ? [] : (stage.clientTargets ?? []);
+  const target = roles.length > 0 && random.chance(500_000) ? random.pick(roles) : host;
+  const fault = hasNodePeers && random.chance(500_000) ? onHost(drawn, host) : onHostAlone(drawn, target);
   const gapUs = trafficGapUs(stage, kind, host);
   if (gapUs === null || !("perMillion" in fault) || fault.perMillion === undefined) return fault;
   const neededPerMillion = Math.ceil((AFFECTED_MIN * gapUs * 1_000_000) / forUs);

@@ -5,6 +5,7 @@ import type { FaultKind } from "./kinds/registry.ts";
 export type InjectedFault = {
   readonly kind: FaultKind;
   readonly hosts: readonly string[];
+  readonly startUs: number;
   /** Infinite while the fault is active. */
   endUs: number;
 };

@@ -53,7 +53,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       return (bound) => scale(world.outcome(consumer, ++ordinal, PURPOSE.nemesisPick), bound);
     },
     strike: (fault, where, active) => {
-      const injected = { kind: fault.kind, hosts: where.hosts, endUs: Number.POSITIVE_INFINITY };
+      const injected = { kind: fault.kind, hosts: where.hosts, startUs: world.nowUs, endUs: Number.POSITIVE_INFINITY };
       injectedFaults(control).push(injected);
       const heal = strikeFault(fault.kind, fault, where, active, field);
       return () => {

@@ -12,6 +12,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly kinds: readonly FaultKind[];
   /** The fault kinds that reach clients. `client` is called at each boot. Default: none. */
   readonly clientKinds?: readonly FaultKind[];
+  /** Those of the scenario's `targets` that match only clients. Fitted plans aim half of the clients' faults at them. */
+  readonly clientTargets?: readonly string[];
   /** Hosts that faults never target, or for each host the kinds that do not: `{ db: ["kill"] }`. */
   readonly spared?: Spared;
   /** How many nodes may suffer permanent disk damage in a run. Default: 0. */

@@ -23,6 +23,7 @@ export const pointsSchema: z.ZodObject<{ disk: Names; message: Names; mark: Name
 export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.strictObject({
   kinds,
   clientKinds: kinds.optional(),
+  clientTargets: texts.optional(),
   spared: z
     .union(
       [texts, z.record(z.string(), kinds)],

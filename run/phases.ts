@@ -21,6 +21,7 @@ import { Control } from "../sim/control.ts";
 import { STEADY_DISK } from "../sim/disk/options.ts";
 import type { Engine } from "../sim/engine.ts";
 import { scale } from "../sim/hash.ts";
+import type { Host, Program } from "../sim/host.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import { enforceProductionLimits } from "./production-limits.ts";
 import type { LinkProperties } from "../sim/net/properties.ts";
@@ -30,7 +31,15 @@ import { watchUndecided } from "./undecided.ts";
 import { happenedIn } from "./happened.ts";
 import { judge } from "./judge.ts";
 import { callSites } from "./place.ts";
-import { chaosEndUs, contextOf, faultOptions, groupsOf, type WholeInput, WORKLOAD_START_US } from "./resolve.ts";
+import {
+  chaosEndUs,
+  clientHostsOf,
+  contextOf,
+  faultOptions,
+  groupsOf,
+  type WholeInput,
+  WORKLOAD_START_US,
+} from "./resolve.ts";
 import type { RunOutcome, RunResult, NodeState } from "./result.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Settings } from "./settings.ts";
@@ -158,7 +167,7 @@ export class Run {
     this.#nemesis = new Nemesis(this.#control, input.plan, {
       targets: this.#watch.targets ?? {},
       nodes: this.#context.nodes,
-      clients: this.#context.clients,
+      clients: clientHostsOf(this.#context),
       lastingHarmMax: scenario.faults.lastingHarmMax?.(this.#context.settings) ?? 0,
       selfQuarantined: scenario.faults.selfQuarantined ?? [],
       spared: scenario.faults.spared,
@@ -225,20 +234,19 @@ export class Run {
     const { nodes, clients } = this.#context;
     const { upgrade } = this.#scenario;
     const groups = groupsOf(this.#scenario, this.#context);
+    const startClient = (host: Host): void =>
+      this.#workload.setClient(clients.indexOf(host.name), this.#scenario.client(host, this.#context));
+    const withClient = (program: Program): Program =>
+      this.#scenario.nodesAreClients === true ? (host) => [program(host), startClient(host)][0] : program;
     for (const name of nodes) {
-      const program = this.#scenario.node(name, this.#context);
-      const oldProgram = hasOldVersion(upgrade, name) ? upgrade!.from(name, this.#context) : undefined;
+      const program = withClient(this.#scenario.node(name, this.#context));
+      const oldProgram = hasOldVersion(upgrade, name) ? withClient(upgrade!.from(name, this.#context)) : undefined;
       // The disk's options are read when the machine is made.
       asked("disk()", () => this.#control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
     }
-    clients.forEach((name, place) => {
-      this.#control.addHost({
-        name,
-        program: (host) => this.#workload.setClient(place, this.#scenario.client(host, this.#context)),
-      });
-    });
-    for (const name of nodes) this.#control.boot(name, true);
-    for (const name of clients) this.#control.boot(name, true);
+    const clientHosts = clientHostsOf(this.#context);
+    for (const name of clientHosts) this.#control.addHost({ name, program: startClient });
+    for (const name of [...nodes, ...clientHosts]) this.#control.boot(name, true);
   }
 
   async #runUntil(timeUs: number): Promise<void> {

@@ -4,6 +4,7 @@ import type { When } from "../nemesis/plan.ts";
 import { CLIENTS, type HostProfile, type Profile, type ProfiledPoint, timeoutsOf } from "../nemesis/profile.ts";
 import type { Control } from "../sim/control.ts";
 import { STREAM_DEFAULT } from "../sim/net/segment.ts";
+import { clientHostsOf } from "./resolve.ts";
 import type { ScenarioContext } from "./scenario.ts";
 
 /** Shorter timers schedule work. Longer ones do not fit into a run. */
@@ -47,7 +48,7 @@ export class Profiler {
 
   /** To be called before the first event. */
   constructor(control: Control, context: ScenarioContext, userTimeoutUs: number = STREAM_DEFAULT.userTimeoutUs) {
-    this.#context = context;
+    this.#context = { ...context, clients: clientHostsOf(context) };
     this.#userTimeoutUs = userTimeoutUs;
     const { world } = control;
     const before = world.onPoint;

@@ -131,14 +131,22 @@ function workloadOf(scenario: Scenario, input: RunInput, context: ScenarioContex
   }
 }
 
-export function contextOf(settings: Settings, { nodeNames }: Pick<Scenario, "nodeNames"> = {}): ScenarioContext {
+type Naming = Pick<Scenario, "nodeNames" | "nodesAreClients">;
+
+export function contextOf(settings: Settings, { nodeNames, nodesAreClients }: Naming = {}): ScenarioContext {
   if (nodeNames !== undefined && settings.nodes !== nodeNames.length)
     throw new SettingError(
       `nodes cannot be ${settings.nodes}: the scenario names its nodes (${nodeNames.join(", ")}).`,
     );
   const names = (letter: string, count: number): string[] =>
     Array.from({ length: count }, (_, i) => `${letter}${i + 1}`);
-  return { settings, nodes: nodeNames ?? names("n", settings.nodes), clients: names("c", settings.clients) };
+  const nodes = nodeNames ?? names("n", settings.nodes);
+  return { settings, nodes, clients: nodesAreClients === true ? nodes : names("c", settings.clients) };
+}
+
+/** The clients that have a host of their own. */
+export function clientHostsOf({ nodes, clients }: ScenarioContext): readonly string[] {
+  return clients.filter((name) => !nodes.includes(name));
 }
 
 export function groupsOf(scenario: Scenario, context: ScenarioContext): { readonly [node: string]: readonly string[] } {
@@ -151,7 +159,7 @@ export function groupsOf(scenario: Scenario, context: ScenarioContext): { readon
  */
 export function planContext(scenario: Scenario, context: ScenarioContext): Parameters<typeof parsePlan>[1] {
   return {
-    hosts: [...context.nodes, ...context.clients],
+    hosts: [...context.nodes, ...clientHostsOf(context)],
     groups: [...new Set(Object.values(groupsOf(scenario, context)).flat())],
     targets: scenario.targets ?? [],
     kinds: allKindsOf(scenario.faults),
@@ -195,12 +203,12 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInpu
 
 /** The seed's own workload counts, so that a given one does not change the plan. */
 function fittingOf(scenario: Scenario, seed: string, context: ScenarioContext): Pick<GenerateOptions, "fitting"> {
-  const { profile, lastingHarmMax } = scenario.faults;
+  const { profile, lastingHarmMax, clientTargets = [] } = scenario.faults;
   if (profile === undefined) return {};
   const busyUntilUs = profile.isBusyAlone
     ? chaosEndUs(context.settings)
     : workloadEndUs(workloadOf(scenario, { seed }, context), profile.operationUs);
-  return { fitting: { profile, busyUntilUs, mayHarm: (lastingHarmMax?.(context.settings) ?? 0) > 0 } };
+  return { fitting: { profile, busyUntilUs, clientTargets, mayHarm: (lastingHarmMax?.(context.settings) ?? 0) > 0 } };
 }
 
 /** What the faults of a run are drawn from. */
@@ -216,7 +224,7 @@ export function faultOptions(
     kinds: scenario.faults.kinds,
     ...versionsOf(scenario, context),
     nodes: context.nodes,
-    clients: context.clients,
+    clients: clientHostsOf(context),
     groups: planContext(scenario, context).groups,
     targets: scenario.targets ?? [],
     startUs: Math.min(Math.max(SETUP_US, timing?.startUs ?? profile?.startUs ?? 0), endUs - 1),

@@ -65,6 +65,7 @@ const scenarioSchema = z.strictObject({
   node: anyFunction,
   upgrade: upgradeSchema.optional(),
   client: anyFunction.optional(),
+  nodesAreClients: z.boolean().optional(),
   operations: anyFunction.optional(),
   livenessOperations: anyFunction.optional(),
   finalOperations: anyFunction.optional(),

@@ -195,6 +195,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly upgrade?: Upgrade<S>;
   /** Creates a client. Called whenever a client's host boots. */
   readonly client: (host: Host, context: ScenarioContext<S>) => Client;
+  /** If true, each node also runs a client in its own process, and there are no client hosts. Default: false. */
+  readonly nodesAreClients?: boolean;
   /** Generates the workload. Operations not started by the end of the chaos phase are skipped, except in catch-up. */
   readonly operations: (random: Random, context: ScenarioContext<S>) => readonly PlannedOperation[];
   /** The operations that each client must complete after healing. If absent, liveness is not checked. */

@@ -124,6 +124,7 @@ type Declaration = {
   readonly settings?: SettingsSpec;
   readonly nodeNames?: readonly string[];
   readonly client?: unknown;
+  readonly nodesAreClients?: boolean;
 };
 
 function lacksClient({ client }: Declaration): boolean {
@@ -167,6 +168,7 @@ export function resolveSettings(
         ? drawSetting(preset ?? setting, new Random(seed, `settings/${name}`))
         : checkCommon(name, checkSetting(name, setting, fixed));
   }
+  if (scenario.nodesAreClients === true) settings["clients"] = settings["nodes"]!;
   return settings as Settings;
 }
 

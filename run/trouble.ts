@@ -7,6 +7,7 @@ import { ScenarioError } from "./scenario-error.ts";
 import { SpecificationError } from "./specification-files.ts";
 import { isEngineLimit, SimulationError } from "../sim/world.ts";
 import { describeThrown, isFromUserCode, placeOf } from "./place.ts";
+import { DefinitionError } from "../runtime/errors.ts";
 import { PackageError } from "../runtime/packages.ts";
 
 /** A function of the scenario threw, or returned what nobody can use. */
@@ -26,6 +27,7 @@ export function troubleOf(error: unknown): Trouble | null {
   if (error instanceof SpecificationError) return null;
   // A missing package is wrong with the project, not with this seed.
   if (error instanceof ScenarioError && error.cause instanceof PackageError) throw error.cause;
+  if (error instanceof ScenarioError && error.cause instanceof DefinitionError) throw error.cause;
   if (error instanceof ScenarioError) return { property: SCENARIO_PROPERTY, lines: describe(error), isOfSeed: true };
   if (isEngineLimit(error)) {
     const lines = [

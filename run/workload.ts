@@ -43,6 +43,12 @@ export function pausesUsOf(operations: readonly PlannedOperation[]): number {
   return Math.max(0, ...sums.values());
 }
 
+/**
+ * The error of an operation that this client declines, as a follower does. Such a liveness or final operation is not
+ * repeated once another client has completed one with the same function and key.
+ */
+export const REFUSED = "refused by the participant";
+
 const RETRY_PAUSE_US = 20_000;
 /** Different errors that are kept. */
 const THROWN_MAX = 20;
@@ -54,6 +60,8 @@ export class Workload {
   readonly #slots: Slot[];
   readonly #thrown: Map<string, { readonly error: string; times: number }> = new Map();
   #deadlineUs: number | undefined;
+  /** The functions and keys of the operations that had to succeed and did, since the last assignment. */
+  readonly #succeeded: Set<string> = new Set();
   /** Called when a process has nothing left to do. */
   onIdle: (() => void) | null = null;
 
@@ -88,6 +96,7 @@ export class Workload {
   /** Gives each process its next operations. */
   assign(operations: readonly PlannedOperation[], options: Assignment): void {
     this.#deadlineUs = options.deadlineUs;
+    this.#succeeded.clear();
     const queues: PlannedOperation[][] = this.#slots.map(() => []);
     for (const operation of operations) queues[operation.process % this.#slots.length]!.push(operation);
     this.#slots.forEach((slot, i) => {
@@ -196,9 +205,14 @@ export class Workload {
     }
     if (outcome.type === "info") slot.process += this.#slots.length;
     const isAgain =
-      slot.mustSucceed && outcome.type !== "ok" && slot.next > 0 && slot.queue[slot.next - 1] === operation;
+      slot.mustSucceed && slot.queue[slot.next - 1] === operation && !this.#isDone(slot, operation, outcome.type);
     if (isAgain) slot.next--;
     this.#scheduleNext(slot, isAgain);
+  }
+
+  #isDone({ lastError }: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
+    if (type === "ok") this.#succeeded.add(`${f} ${key}`);
+    return type === "ok" || (lastError === REFUSED && this.#succeeded.has(`${f} ${key}`));
   }
 
   #record(

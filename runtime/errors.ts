@@ -12,6 +12,9 @@ export class UsageError extends Error {
  */
 export class WorkloadError extends UsageError {}
 
+/** A mistake in a scenario that only a run reveals, and that every run would repeat. It ends the command. */
+export class DefinitionError extends UsageError {}
+
 /** Exit codes, never renumbered. */
 export const EXIT = {
   held: 0,

@@ -83,6 +83,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
   { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
   { name: "services", path: "services", imports: [...RUN_IMPORTS, "run", "runtime/guests", "runtime/real"], ...DRIVER },
+  { name: "workloads", path: "workloads", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },
   // They read a user's project and its requests for `try` and `record`.
   { name: "project", path: "services/project", imports: ["runtime", "servers", "run", "services"], ...TOOL },
   {
@@ -165,6 +166,7 @@ export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   "seedbed/tla": "tla",
   "seedbed/guests": "servers",
   "seedbed/services": "services",
+  "seedbed/workloads": "workloads",
   "seedbed/live": "run/live",
   "seedbed/histogram": "runtime/histogram",
   "seedbed/vitest": "cli/vitest",

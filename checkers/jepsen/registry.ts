@@ -8,6 +8,7 @@ import { bank } from "./bank.ts";
 import { causal, comments, sequential } from "./causal.ts";
 import { convergence } from "./convergence.ts";
 import { counterBounds } from "./counter-bounds.ts";
+import { lossyLock } from "./lossy-lock.ts";
 import { perKey } from "./independent.ts";
 import { kafka } from "./kafka.ts";
 import { longFork } from "./long-fork.ts";
@@ -37,6 +38,7 @@ const ALL: readonly NamedChecker[] = [
   stats,
   availability,
   convergence,
+  perKey(lossyLock),
 ];
 
 export const jepsenCheckers: ReadonlyMap<string, NamedChecker> = new Map(ALL.map((checker) => [checker.name, checker]));

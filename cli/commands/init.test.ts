@@ -2,20 +2,21 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, test, vi } from "vitest";
+import { parse } from "yaml";
 import { UsageError } from "../../runtime/errors.ts";
 import { initCommand } from "./init.ts";
 
 const temporary = (): string => fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-init-"));
 
 /** What init prints in this folder. */
-function printed(folder: string): string {
+function printed(folder: string, workload?: string): string {
   let text = "";
   const out = vi.spyOn(process.stdout, "write").mockImplementation((words) => {
     text += String(words);
     return true;
   });
   try {
-    initCommand({ folder });
+    initCommand({ folder, workload });
     return text.replaceAll(`${folder}/`, "");
   } finally {
     out.mockRestore();
@@ -94,4 +95,22 @@ test("what cannot be written whole leaves nothing that a second init would stumb
   fs.rmdirSync(path.join(folder, ".gitignore"));
   expect(printed(folder)).toContain("wrote register.ts");
   expect(() => printed(folder)).toThrow(/has register\.ts, .* already, and init overwrites nothing/);
+});
+
+test("in a repository, the workflow goes to the root and runs in the starter's folder", () => {
+  const root = temporary();
+  const folder = path.join(root, "app", "tests");
+  for (const each of [path.join(root, ".git"), folder]) fs.mkdirSync(each, { recursive: true });
+  fs.writeFileSync(path.join(root, "app", "package.json"), "{}");
+  expect(printed(folder, "lock")).toContain("npx seedbed campaign lock.scenario.mjs");
+  const { steps } = parse(fs.readFileSync(path.join(root, ".github/workflows/seedbed-app-tests-lock.yml"), "utf8")).jobs
+    .campaign;
+  expect(steps.slice(1)).toMatchObject([
+    { with: { "cache-dependency-path": "app/package-lock.json" } },
+    { "working-directory": "app" },
+    { "working-directory": "app/tests", run: expect.stringContaining("lock.scenario.mjs") },
+    { with: { path: "app/tests/seedbed-results" } },
+  ]);
+  expect(printed(folder, "keyValue")).toContain("wrote key-value.server.mjs");
+  expect(() => printed(folder, "locks")).toThrow('Did you mean "lock"?');
 });

@@ -3,17 +3,32 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store.ts";
-import { COMPILER_SETTINGS, STARTER } from "../starter.ts";
+import { COMPILER_SETTINGS, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
 
-export type InitArguments = { readonly folder: string; readonly color?: boolean | undefined };
+export type InitArguments = {
+  readonly folder: string;
+  readonly workload?: string | undefined;
+  readonly color?: boolean | undefined;
+};
 
 export function initCommand(args: InitArguments): number {
   if (args.folder === "") throw new UsageError("init: the folder name is empty. Omit it to use the working directory.");
   const terminal = makeTerminal(args);
   const folder = path.resolve(args.folder);
-  const files = { ...STARTER, ...(hasCompilerSettings(folder) ? {} : { "tsconfig.json": COMPILER_SETTINGS }) };
+  const starter = args.workload === undefined ? REGISTER : starterOf(args.workload);
+  // The settings of a project around the starter are the project's.
+  const needsSettings = starter === REGISTER && nearestWith("tsconfig.json", folder) === null;
+  const files: { [name: string]: string } = {
+    ...starter.files,
+    ...workflowFile(starter, folder),
+    ...(needsSettings && { "tsconfig.json": COMPILER_SETTINGS }),
+  };
+  // The toys of all workloads share it.
+  const shared = path.join(folder, "rpc.mjs");
+  if (fs.existsSync(shared) && fs.statSync(shared).isFile() && fs.readFileSync(shared, "utf8") === files["rpc.mjs"])
+    delete files["rpc.mjs"];
   const present = Object.keys(files).filter((name) => fs.existsSync(path.join(folder, name)));
   if (present.length > 0) {
     throw new UsageError(
@@ -38,7 +53,7 @@ export function initCommand(args: InitArguments): number {
     );
   }
   const go = folder === process.cwd() ? "" : `cd ${shellPath(args.folder)} && `;
-  terminal.out(`\nNext: ${go}npx seedbed campaign register.scenario.ts --seeds 50\n`);
+  terminal.out(`\nNext: ${go}npx seedbed campaign ${starter.scenario} --seeds 50\n`);
   return EXIT.held;
 }
 
@@ -56,9 +71,20 @@ function ignoreStore(folder: string): boolean {
   return true;
 }
 
-/** Those of a project around the starter are the project's. */
-function hasCompilerSettings(folder: string): boolean {
-  if (fs.existsSync(path.join(folder, "tsconfig.json"))) return true;
+/** GitHub reads workflows only at the root of the repository. The name is relative to `folder`. */
+function workflowFile(starter: Starter, folder: string): { [name: string]: string } {
+  const root = nearestWith(".git", folder) ?? folder;
+  const fromRoot = (directory: string): string => path.relative(root, directory).split(path.sep).join("/");
+  const project = fromRoot(nearestWith("package.json", folder) ?? folder);
+  const place = { folder: fromRoot(folder), project: project.startsWith("..") ? fromRoot(folder) : project };
+  const words = ["seedbed", ...place.folder.split(/\W+/), starter === REGISTER ? "" : starter.name].filter(Boolean);
+  const file = path.join(root, ".github", "workflows", `${words.join("-")}.yml`);
+  return { [path.relative(folder, file)]: workflowOf(starter, place) };
+}
+
+/** The nearest directory, from `folder` upwards, that has this entry. */
+function nearestWith(name: string, folder: string): string | null {
+  if (fs.existsSync(path.join(folder, name))) return folder;
   const parent = path.dirname(folder);
-  return parent !== folder && hasCompilerSettings(parent);
+  return parent === folder ? null : nearestWith(name, parent);
 }

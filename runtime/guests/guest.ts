@@ -51,7 +51,7 @@ export function guestClient(
   const root = rootOf(options);
   return (host) => {
     const program = programOf(file, root);
-    const module = bootGuest(host, program, options, "client");
+    const { module } = bootGuest(host, program, options, "client");
     return {
       invoke: async (operation) => {
         // A mere error would count as an unknown outcome, and the service would get the blame.

@@ -43,7 +43,7 @@ export function bootGuest(
   program: GuestProgram,
   options: GuestOptions,
   role: "service" | "client",
-): { readonly exports: Internal } {
+): { readonly module: { readonly exports: Internal }; readonly running?: Promise<void> | undefined } {
   finishEarlierBoots();
   collectIfLarge();
   // First, so that a result names its guests also where this Node cannot run them.
@@ -121,9 +121,9 @@ export function bootGuest(
       boot.isAwaiting = true;
       void running.finally(() => (boot.isAwaiting = false));
     }
-    return module;
+    return { module, running };
   } catch (error) {
     if (!(error instanceof GuestExit)) throw error;
-    return { exports: {} };
+    return { module: { exports: {} } };
   }
 }

@@ -170,7 +170,7 @@ async function operationsOf(probe: Probe, client: string): Promise<readonly unkn
   const found = programOf(client);
   let module: { readonly exports: { readonly operations?: unknown } } = { exports: {} };
   const program: Program = (host) => {
-    module = bootGuest(host, found, { dns: layout.dns }, "client");
+    module = bootGuest(host, found, { dns: layout.dns }, "client").module;
   };
   control.addHost({ name: "c1", program, isSupervised: false });
   control.boot("c1", true);

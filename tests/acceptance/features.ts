@@ -74,6 +74,7 @@ export type FeatureName =
   | "ranges"
   | "transactions"
   | "crashCheck"
+  | "workloads"
   | "serve"
   | "membershipAndBalancer"
   | "serveEtcd"
@@ -115,6 +116,13 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     project.write({ "busiest.json": JSON.stringify({ format: 1, faults }) });
     const output = await project.expect("seedbed run kv --seed 1 --set hasFaults=true --plan busiest.json --json");
     expect(output).toMatch(/"kill": \{\s*"injected": 1,\s*"effective": 1/);
+  },
+  workloads: async (project) => {
+    await project.expect("seedbed init locked --workload lock");
+    const campaign = "seedbed campaign locked/lock.scenario.mjs --seed 1 --workers 1";
+    expect(await project.expect(campaign)).toContain("held: 1 run");
+    project.write({ "locked/lock.participant.mjs": "export function aquire() {}" });
+    await project.expect(campaign, 64);
   },
   crashCheck: async (project) => {
     const own = project.at("crashes");

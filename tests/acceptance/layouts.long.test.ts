@@ -77,6 +77,7 @@ const LAYOUTS: readonly Layout[] = [
       "services",
       "postgresEngine",
       "crashCheck",
+      "workloads",
       "supervisor",
       "mysql",
     ],

@@ -46,7 +46,7 @@ export function storyOf(
   explanation: Explanation,
   recording: Recording,
   contrasts: readonly Contrast[],
-  naming: Pick<Scenario, "nodeNames"> = {},
+  naming: Pick<Scenario, "nodeNames" | "nodesAreClients"> = {},
   hasAllSteps = false,
 ): readonly StoryLine[] {
   const { outcome } = recording;

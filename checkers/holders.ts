@@ -1,0 +1,84 @@
+/** The rules of a lock that can be lost, such as a lease or leadership, over the times in which hosts believed to hold it. */
+
+export type Interval = { readonly startUs: number; readonly endUs: number };
+
+/** One holder's belief that it has the lock: from the grant until it releases, is notified of the loss, or crashes. */
+export type Tenure = Interval & {
+  readonly holder: string;
+  /** When it asked for the lock; absent if it did not ask, as in an election. */
+  readonly askedUs?: number | undefined;
+  readonly token?: bigint | undefined;
+};
+
+export type HolderRules = {
+  /** How long a holder may need to notice its loss, without interruption. */
+  readonly overlapUs: number;
+  /** How many may hold at once. */
+  readonly permits: number;
+  /** When this holder could not have noticed a loss, for example because it was paused. */
+  readonly blindTimesOf: (holder: string) => readonly Interval[];
+};
+
+export type HolderViolation = { readonly sentence: string; readonly timeUs: number; readonly tenures: Tenure[] };
+
+const ms = (us: number): string => `${Math.round(us / 100) / 10} ms`;
+
+/** The first overlap that is too long, or else the first replaced holder. `tenures` are in the order of their grants. */
+export function firstOverlap(tenures: readonly Tenure[], rules: HolderRules): HolderViolation | null {
+  const aware = tenures
+    .flatMap((tenure) => without(tenure, rules.blindTimesOf(tenure.holder)).map((part) => ({ ...part, tenure })))
+    .filter(({ startUs, endUs }) => endUs - startUs > rules.overlapUs)
+    .sort((x, y) => x.startUs - y.startUs);
+  const allowed = `The tolerated overlap is ${ms(rules.overlapUs)}.`;
+  let open: typeof aware = [];
+  for (const part of aware) {
+    const timeUs = part.startUs + rules.overlapUs;
+    open = [...open.filter(({ endUs }) => endUs > timeUs), part];
+    if (open.length <= rules.permits) continue;
+    // A grant can be delayed, so the later one need not be the rightful one: neither holder is blamed.
+    const names = open.map(({ tenure }) => tenure.holder).sort();
+    const forUs = Math.min(...open.map(({ endUs }) => endUs)) - part.startUs;
+    const sentence = `${names.join(" and ")} held at the same time, for ${ms(forUs)} from ${ms(part.startUs)}. ${allowed}`;
+    return { sentence, timeUs, tenures: open.map(({ tenure }) => tenure) };
+  }
+  if (rules.permits > 1) return null;
+  for (const { tenure, startUs, endUs } of aware) {
+    const next = tenures.find((other) => other.holder !== tenure.holder && isAfter(other, tenure));
+    if (next === undefined) continue;
+    const fromUs = Math.max(startUs, next.startUs);
+    if (endUs - fromUs <= rules.overlapUs) continue;
+    const sentence = `${tenure.holder} was not notified that it had lost the lock: ${next.holder} acquired it at ${ms(next.startUs)}, and ${tenure.holder} still held at ${ms(endUs)}. ${allowed}`;
+    return { sentence, timeUs: fromUs + rules.overlapUs, tenures: [tenure, next] };
+  }
+  return null;
+}
+
+/** Two holders never have the same fencing token, and a grant that is certainly later has a higher one. */
+export function firstBadToken(tenures: readonly Tenure[]): HolderViolation | null {
+  const fenced = tenures.filter(({ token }) => token !== undefined);
+  for (const [i, later] of fenced.entries()) {
+    const isBroken = (each: Tenure): boolean =>
+      each.token === later.token ? each.holder !== later.holder : isAfter(later, each) && later.token! < each.token!;
+    const earlier = fenced.slice(0, i).findLast(isBroken);
+    if (earlier === undefined) continue;
+    const sentence = `${later.holder} got the fencing token ${later.token} at ${ms(later.startUs)}, after ${earlier.holder} had got ${earlier.token} at ${ms(earlier.startUs)}.`;
+    return { sentence, timeUs: later.startUs, tenures: [earlier, later] };
+  }
+  return null;
+}
+
+/** Only a request that follows the other's grant is certainly granted later. */
+function isAfter(later: Tenure, earlier: Tenure): boolean {
+  return later.askedUs !== undefined && later.askedUs > earlier.startUs;
+}
+
+function without(whole: Interval, holes: readonly Interval[]): Interval[] {
+  const parts: Interval[] = [];
+  let { startUs } = whole;
+  for (const hole of holes.toSorted((x, y) => x.startUs - y.startUs)) {
+    if (hole.startUs >= whole.endUs) break;
+    if (hole.startUs > startUs) parts.push({ startUs, endUs: hole.startUs });
+    startUs = Math.max(startUs, hole.endUs);
+  }
+  return startUs < whole.endUs ? [...parts, { startUs, endUs: whole.endUs }] : parts;
+}

@@ -1,0 +1,64 @@
+/** `lossy-lock`: a lock, lease or leadership that a holder can lose, and must then notice within a tolerated overlap. */
+import { type HistoryEvent, HistoryError, show } from "../history.ts";
+import { firstBadToken, firstOverlap, type Interval, type Tenure } from "../holders.ts";
+import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
+import { type Call, conclude, onCalls, valueOfCall } from "./support.ts";
+
+const OPTIONS = {
+  "overlap-us": "how long a running holder may need to notice that it has lost the lock, in microseconds (0)",
+  permits: "how many may hold at once (1)",
+};
+
+const GRANTS = ["acquire", "holds"];
+const ENDS = ["release", "released", "lost"];
+
+export const lossyLock: NamedChecker = {
+  name: "lossy-lock",
+  summary:
+    "a lock, lease or leadership that can be lost: one holder, within a tolerated overlap; rising fencing tokens",
+  options: OPTIONS,
+  check(history, options) {
+    demandKnownOptions(options, OPTIONS);
+    const overlapUs = integerOption(options, "overlap-us", 0, 0);
+    const permits = integerOption(options, "permits", 1, 1);
+    return onCalls("lossy-lock", history, (calls) => {
+      const { tenures, pauses } = tenuresOf(calls, history);
+      const sorted = [...tenures.keys()].sort((x, y) => x.startUs - y.startUs);
+      const rules = { overlapUs, permits, blindTimesOf: (holder: string) => pauses.get(holder) ?? [] };
+      const violations = [firstOverlap(sorted, rules), firstBadToken(sorted)].flatMap((found) =>
+        found === null ? [] : { sentence: found.sentence, calls: found.tenures.map((each) => tenures.get(each)!) },
+      );
+      const unknown = tenures.size === 0 ? "no process held the lock" : undefined;
+      const details = { grants: tenures.size };
+      return conclude({ checker: "lossy-lock", property: "one holder", calls, violations, unknown, details });
+    });
+  },
+};
+
+type Tenures = { readonly tenures: Map<Tenure, Call>; readonly pauses: Map<string, Interval[]> };
+
+/** A process that never ends its tenure may have crashed: it counts until its last entry. */
+function tenuresOf(calls: readonly Call[], history: readonly HistoryEvent[]): Tenures {
+  if (history.some(({ timeUs }) => timeUs < 0)) throw new HistoryError(0, "a time in every entry", "one without");
+  const tenures = new Map<Tenure, Call>();
+  const pauses = new Map<string, Interval[]>();
+  const open = new Map<string, { -readonly [Field in keyof Tenure]: Tenure[Field] }>();
+  for (const call of calls) {
+    const { f, process, timeUs } = call.invoke;
+    const holder = `process ${process}`;
+    const endUs = call.completion?.timeUs ?? timeUs;
+    const tenure = open.get(holder);
+    if (tenure !== undefined) tenure.endUs = timeUs;
+    if (ENDS.includes(f)) open.delete(holder);
+    else if (f === "paused") pauses.set(holder, [...(pauses.get(holder) ?? []), { startUs: timeUs, endUs }]);
+    else if (!GRANTS.includes(f)) throw new HistoryError(0, [...GRANTS, ...ENDS, "paused"].join(", "), show(f));
+    else if (call.outcome === "ok" && tenure === undefined) {
+      const value = call.completion!.result ?? valueOfCall(call);
+      const token = Number.isInteger(value) ? BigInt(value as number) : undefined;
+      const granted = { holder, startUs: endUs, endUs, askedUs: f === "acquire" ? timeUs : undefined, token };
+      open.set(holder, granted);
+      tenures.set(granted, call);
+    }
+  }
+  return { tenures, pauses };
+}

@@ -1,0 +1,7 @@
+import { counter } from "seedbed/workloads";
+
+export const toy = counter({
+  server: "./counter.server.mjs",
+  participant: "./counter.participant.mjs",
+  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+});

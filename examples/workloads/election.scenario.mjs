@@ -1,0 +1,7 @@
+import { election } from "seedbed/workloads";
+
+export const toy = election({
+  participant: "./election.participant.mjs",
+  guarantee: "lease", // a leader that is cut off steps down by its own clock
+  overlapUs: 400_000,
+});

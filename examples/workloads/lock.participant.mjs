@@ -1,0 +1,16 @@
+// Replace the bodies of these functions with calls of your own system.
+import { call } from "./rpc.mjs";
+
+export async function acquire(lost) {
+  const token = await call("n1", "acquire");
+  if (token === null) return false;
+  const timer = setInterval(async () => (await call("n1", "renew", token)) || lost(), 200);
+  return { token, timer };
+}
+
+export function release({ token, timer }) {
+  clearInterval(timer);
+  return call("n1", "release", token);
+}
+
+export const token = (grant) => grant.token;

@@ -1,0 +1,8 @@
+import { queue } from "seedbed/workloads";
+
+export const toy = queue({
+  server: "./queue.server.mjs",
+  participant: "./queue.participant.mjs",
+  guarantee: "at-least-once",
+  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+});

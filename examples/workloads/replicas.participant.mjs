@@ -1,0 +1,19 @@
+// Replace the bodies of these functions with calls of your own system.
+import { setTimeout as sleep } from "node:timers/promises";
+import { call } from "./rpc.mjs";
+
+const [added, removed] = [new Set(), new Set()];
+
+export const edit = (item) => added.add(item);
+export const remove = (item) => removed.add(item);
+export const read = () => [...added].filter((item) => !removed.has(item));
+
+async function sync() {
+  for (;;) {
+    const merged = await call("n1", "merge", [...added], [...removed]);
+    for (const item of merged.added) added.add(item);
+    for (const item of merged.removed) removed.add(item);
+    await sleep(1000);
+  }
+}
+sync();

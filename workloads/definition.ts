@@ -1,0 +1,127 @@
+/** What the definitions of all workloads have in common, and its validation. See docs/simulation/workloads.md. */
+import { z } from "zod";
+import { describeIssue, formatPath, suggestion, valueAt } from "../nemesis/issue.ts";
+import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
+import type { Spared } from "../nemesis/reach.ts";
+import { LATENCIES, type LatencyPreset } from "../run/latencies.ts";
+import type { Scenario } from "../run/scenario.ts";
+import { UsageError } from "../runtime/errors.ts";
+import type { GuestOptions } from "../runtime/guests/boot.ts";
+import type { Host } from "../sim/host.ts";
+
+export type Awaitable<T> = T | PromiseLike<T>;
+
+/** A function returns this if it certainly did nothing, as a follower that accepts no writes. */
+export type Refused = "refused";
+
+/** A Node program or module: its path from the calling file, alone or with the options of a guest. */
+export type GuestFile = string | URL | ({ readonly file: string | URL } & GuestOptions);
+
+/** The host names that a program needs. Guests find them in the variables PEERS and SERVERS, separated by commas. */
+export type Neighbors = {
+  /** For a participant the other participants, and for a server the other servers. */
+  readonly peers: readonly string[];
+  readonly servers: readonly string[];
+};
+
+/** A Node program, an emulator such as `redisServer` or `etcd()`, or a program that uses a `Host`. */
+export type Server = GuestFile | ((host: Host, neighbors: Neighbors) => void | Promise<void>);
+
+/** What every participant may have besides the functions of its workload. */
+export type Startable = {
+  /** Called once at each boot. No other function is called before it has finished. If it throws, the host restarts. */
+  readonly start?: () => unknown;
+};
+
+/** The fault kinds that the system claims to survive. A list replaces the workload's default. */
+export type Survived = {
+  readonly servers?: readonly FaultKind[];
+  readonly participants?: readonly FaultKind[];
+  /** More kinds, besides the default: `{ servers: ["kill"] }` for a server that keeps its data on disk. */
+  readonly also?: Pick<Survived, "servers" | "participants">;
+  /** Hosts that faults never target, or for each host the kinds that do not: `{ db: ["kill"] }`. */
+  readonly spared?: Spared;
+};
+
+const PASSED = ["name", "title", "settings", "limits", "network", "disk", "clocks", "uncaughtIsFailure"] as const;
+
+/** `Functions` are what a participant supplies. */
+export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[number]>> & {
+  /** The program of the servers n1, n2, …. Without any server, the participants are the cluster. */
+  readonly server?: Server;
+  /** How many run `server` (default 1), or a program for each host name. */
+  readonly servers?: number | { readonly [name: string]: Server };
+  /** A module that exports the functions, or a function of a `Host` that returns them. Each boot loads it again. */
+  readonly participant: GuestFile | ((host: Host, neighbors: Neighbors) => Awaitable<Functions & Startable>);
+  /** How many participants there are. Default: 3. */
+  readonly participants?: number;
+  readonly faults?: Survived;
+  /** The latency of the network. Default: that of the setting `latencyUs`, or "internet" for `replicas`. */
+  readonly latency?: LatencyPreset;
+  /** A call that takes longer has an unknown outcome. Default: 2 s. */
+  readonly timeoutUs?: number;
+  /** How long the system may need to recover after the faults have ended. Default: 120 s. */
+  readonly withinUs?: number;
+};
+
+export const TIMEOUT_US = 2_000_000;
+export const WITHIN_US = 120_000_000;
+
+export function passedOn(definition: object): Partial<Scenario> {
+  return Object.fromEntries(Object.entries(definition).filter(([name]) => PASSED.some((each) => each === name)));
+}
+
+const isPath = (value: unknown): boolean => typeof value === "string" || value instanceof URL;
+const program = z.custom(
+  (value) => typeof value === "function" || isPath(value) || isPath(valueAt(value, ["file"])),
+  "expected the path of a file, { file, …options }, or a function of a host",
+);
+const count = z.int().min(1).max(16);
+const kinds = z.array(z.enum(KNOWN_KINDS)).optional();
+const sides = { servers: kinds, participants: kinds };
+const NESTED: { readonly [path: string]: z.ZodRawShape } = {
+  faults: { ...sides, also: z.strictObject(sides).optional(), spared: z.unknown().optional() },
+  "faults.also": sides,
+};
+
+const COMMON = {
+  ...Object.fromEntries(PASSED.map((name) => [name, z.unknown().optional()])),
+  server: program.optional(),
+  servers: z
+    .union([count, z.record(z.string(), program)], 'expected a count, or programs by name, as in { db: "./db.js" }')
+    .optional(),
+  participant: program,
+  participants: count.optional(),
+  faults: z.strictObject(NESTED["faults"]!).optional(),
+  latency: z.enum(Object.keys(LATENCIES)).optional(),
+  timeoutUs: z.int().min(1).optional(),
+  withinUs: z.int().min(1).optional(),
+};
+
+/** Throws UsageError for the first mistake. `own` has the fields that only this workload has. */
+export function requireDefinition(workload: string, definition: Definition<never>, own: z.ZodRawShape): void {
+  const complain = (path: string, what: string): never => {
+    throw new UsageError(
+      `${workload}(): ${path && `${path}: `}${what}\ndocs/simulation/workloads.md lists the fields.`,
+    );
+  };
+  const shape = { ...COMMON, ...own };
+  const issues = z.strictObject(shape).safeParse(definition).error?.issues ?? [];
+  // A misspelt field may be the one that is missing.
+  const issue = issues.find(({ code }) => code === "unrecognized_keys") ?? issues[0];
+  const path = formatPath(issue?.path ?? []);
+  if (issue?.code === "unrecognized_keys") {
+    const key = issue.keys[0]!; // the issue is about at least one key
+    complain(path, `no field "${key}". ${suggestion(key, Object.keys(NESTED[path] ?? shape), "Fields")}`);
+  }
+  if (issue !== undefined) complain(path, describeIssue(issue, valueAt(definition, issue.path)));
+  const { server, servers, faults } = definition;
+  if (typeof servers === "number" && server === undefined) complain("server", "is missing, and servers is a count.");
+  if (typeof servers === "object" && server !== undefined) complain("server", "is not used if servers has names.");
+  if (!hasServers(definition) && (faults?.servers ?? faults?.also?.servers) !== undefined)
+    complain("faults", "names faults of servers, but there is no server.");
+}
+
+export function hasServers({ server, servers = {} }: Pick<Definition<never>, "server" | "servers">): boolean {
+  return server !== undefined || Object.keys(servers).length > 0;
+}

@@ -1,0 +1,117 @@
+/** Follows who holds a lock or leads, and checks it with the rules of checkers/holders.ts. */
+import { z } from "zod";
+import { firstBadToken, firstOverlap, type HolderViolation, type Interval, type Tenure } from "../checkers/holders.ts";
+import type { Moment } from "../checkers/monitor.ts";
+import type { Verdict } from "../checkers/verdict.ts";
+import { injectedFaults } from "../nemesis/injected.ts";
+import { familyOf } from "../nemesis/kinds/registry.ts";
+import { unknownVerdict, validVerdict } from "../run/checks.ts";
+import { listenTo } from "../run/monitors.ts";
+import type { ScenarioContext, Watch, WatchOptions } from "../run/scenario.ts";
+import type { Sentences } from "../run/sentences.ts";
+import type { Control } from "../sim/control.ts";
+import type { Participant } from "./participant.ts";
+
+export type HolderGuarantee = {
+  /** How long a replaced holder may need to notice that, such as its refresh interval plus a round trip. */
+  readonly overlapUs: number;
+  /**
+   * With "lease", a holder that is cut off must give up by its own clock. With "notice", the default, it may hold on
+   * until it can reach the others again.
+   */
+  readonly guarantee?: "notice" | "lease";
+};
+
+export const HOLDER_FIELDS: z.ZodRawShape = {
+  overlapUs: z.int().min(0),
+  guarantee: z.enum(["notice", "lease"]).optional(),
+};
+
+export type Change = { readonly state: "asks" | "holds" | "lost" | "released"; readonly token?: string };
+
+const WORDS = {
+  asks: null,
+  holds: "begins to hold",
+  lost: "is notified that it no longer holds",
+  released: "releases",
+};
+
+export const HOLDER_SENTENCES: Sentences = {
+  holder: ({ state, token }: Change) => (token === undefined ? WORDS[state] : `${WORDS[state]}, with token ${token}`),
+};
+
+/** The time for a retransmission, besides a backoff as long as the fault. */
+const RETRY_US = 1_000_000;
+
+export function report<F>({ host }: Participant<F>, change: Change): void {
+  host.observe("holder", () => change);
+}
+
+/** How often a holder is asked whether it still holds. */
+export function tickUsOf(overlapUs: number): number {
+  return Math.max(10_000, Math.ceil(overlapUs / 8));
+}
+
+export function tokenOf<F>(participant: Participant<F>, token: unknown): { readonly token: string } {
+  if (/^-?\d+$/.test(String(token))) return { token: String(token) };
+  throw participant.mistake(`token() must return an integer, and returned ${String(token)}.`);
+}
+
+export function watchHolders(
+  control: Control,
+  context: ScenarioContext,
+  rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
+): Watch {
+  const tenures: Tenure[] = [];
+  const open = new Map<string, { endUs: number }>();
+  const askedUs = new Map<string, number>();
+  const end = (host: string, { timeUs }: Moment): void => {
+    if (open.has(host)) open.get(host)!.endUs = timeUs;
+    open.delete(host);
+  };
+  const holder = ({ state, token }: Change, moment: Moment): void => {
+    const { host, timeUs } = moment;
+    end(host, moment);
+    if (state === "asks") askedUs.set(host, timeUs);
+    if (state !== "holds") return;
+    const fence = token === undefined ? undefined : BigInt(token);
+    const tenure = { holder: host, startUs: timeUs, endUs: timeUs, askedUs: askedUs.get(host), token: fence };
+    tenures.push(tenure);
+    open.set(host, tenure);
+  };
+  listenTo(control, { holder, "host.down": end }, context.clients);
+  const monitor = (name: string, find: () => HolderViolation | null): NonNullable<Watch["monitors"]>[number] => ({
+    name,
+    verdict: () => {
+      for (const tenure of open.values()) tenure.endUs = control.nowUs;
+      if (tenures.length === 0) return unknownVerdict(name, 0, "no participant ever held");
+      const found = find();
+      const judged = tenures.filter(({ token }) => name === rules.name || token !== undefined).length;
+      return found === null ? validVerdict(name, judged) : violated(name, judged, found);
+    },
+  });
+  const blindTimesOf = (host: string): Interval[] => blindTimes(control, context, host, rules);
+  const all = [
+    monitor(rules.name, () => firstOverlap(tenures, { ...rules, blindTimesOf })),
+    monitor("fencing-tokens", () => firstBadToken(tenures)),
+  ];
+  const holders = (): string[] => [...open.keys()].sort();
+  const monitors = rules.hasMonitors ? all : [];
+  return { monitors, targets: { holder: holders }, counts: () => ({ grants: tenures.length }) };
+}
+
+function violated(property: string, operations: number, { sentence, timeUs }: HolderViolation): Verdict {
+  const evidence = { property, sentence, lines: [sentence], proof: [], timeUs };
+  return { kind: "invalid", checker: property, operations, evidence };
+}
+
+/** When `host` could not have noticed a loss: while it was paused, and without a lease, while a fault was in its way. */
+function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, rules: HolderGuarantee): Interval[] {
+  return injectedFaults(control).flatMap(({ kind, hosts, startUs, endUs }) => {
+    const isOwn = hosts.includes(host);
+    if (kind === "pause" && isOwn) return { startUs, endUs };
+    if (rules.guarantee === "lease" || familyOf(kind) === "clock") return [];
+    if (!isOwn && hosts.length > 0 && !hosts.some((each) => nodes.includes(each))) return [];
+    return { startUs, endUs: kind === "pause" ? endUs : 2 * endUs - startUs + RETRY_US };
+  });
+}

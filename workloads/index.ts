@@ -1,0 +1,30 @@
+/** Ready workloads: the user supplies what the system does, and gets a scenario (docs/simulation/workloads.md). */
+export type { Definition, GuestFile, Neighbors, Refused, Server, Startable, Survived } from "./definition.ts";
+export type { HolderGuarantee } from "./holder-watch.ts";
+export {
+  type ElectionDefinition,
+  type ElectionFunctions,
+  election,
+  type LockDefinition,
+  type LockFunctions,
+  lock,
+} from "./lock.ts";
+export { type MembershipDefinition, type MembershipFunctions, membership } from "./membership.ts";
+export {
+  type CounterFunctions,
+  counter,
+  type IdFunctions,
+  type KeyValueDefinition,
+  type KeyValueFunctions,
+  keyValue,
+  type SetFunctions,
+  set,
+  type TransactionFunctions,
+  type TransactionStep,
+  type TransactionsDefinition,
+  transactions,
+  type UniqueIdsDefinition,
+  uniqueIds,
+} from "./models.ts";
+export { type QueueDefinition, type QueueFunctions, queue } from "./queue.ts";
+export { type ReplicaFunctions, type ReplicasDefinition, replicas } from "./replicas.ts";

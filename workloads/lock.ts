@@ -1,0 +1,200 @@
+/** `lock`: participants take turns with a lock or lease. `election`: they choose a leader by themselves. */
+import { z } from "zod";
+import type { Client, Scenario } from "../run/scenario.ts";
+import { UsageError } from "../runtime/errors.ts";
+import { assemble, chaosFor, spread } from "./assemble.ts";
+import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";
+import {
+  HOLDER_FIELDS,
+  HOLDER_SENTENCES,
+  type HolderGuarantee,
+  report,
+  tickUsOf,
+  tokenOf,
+  watchHolders,
+} from "./holder-watch.ts";
+import type { Participant } from "./participant.ts";
+import { polled } from "./polling.ts";
+
+const ATTEMPTS = 10;
+
+export type Token = number | bigint | string;
+
+/** `Grant` is what `acquire` returns, such as the library's lock object. */
+export type LockFunctions<Grant = unknown> = {
+  /** Waits for the lock, or returns false or null, or throws, without it. Call `lost` when this grant is lost. */
+  readonly acquire: (lost: () => void) => Awaitable<Grant | false | null>;
+  /** Called once for each grant, also after its loss. */
+  readonly release: (grant: Grant) => unknown;
+  /** For a library that has no notice of loss: whether the grant is still valid. It is polled. */
+  readonly holds?: (grant: Grant) => boolean;
+  /** The grant's fencing token, an integer. */
+  readonly token?: (grant: Grant) => Awaitable<Token>;
+};
+
+export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
+  HolderGuarantee & {
+    /** The longest time for which a participant keeps the lock. Default: six times `overlapUs`, at least 100 ms. */
+    readonly holdUs?: number;
+    /** How many may hold at once, for a semaphore. Default: 1. */
+    readonly permits?: number;
+  };
+
+/** One holder at a time, within `overlapUs`; rising fencing tokens; and after healing, each participant gets a turn. */
+export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
+  const { overlapUs, permits = 1, participants = permits + 2, withinUs = WITHIN_US } = definition ?? {};
+  const { holdUs = Math.max(100_000, 6 * overlapUs) } = definition ?? {};
+  if (holdUs <= overlapUs || participants <= permits)
+    throw new UsageError("lock(): nothing can be checked unless holdUs exceeds overlapUs, and participants permits.");
+  return assemble(
+    { ...definition, participants },
+    {
+      workload: "lock",
+      fields: { ...HOLDER_FIELDS, holdUs: z.int().optional(), permits: z.int().min(1).optional() },
+      signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
+      killsParticipants: true,
+      invoker: (participant) => turnTaker(participant, tickUsOf(overlapUs), 2 * holdUs),
+      scenario: {
+        title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
+        settings: chaosFor(holdUs / 3),
+        limits: { livenessUsMax: withinUs + holdUs * participants },
+        operations: (random, { clients, settings }) => {
+          const turns = Math.ceil((4 * settings.chaosUs) / holdUs / clients.length) + 2;
+          return Array.from({ length: turns * clients.length }, (_, i) => {
+            const isLong = i >= clients.length && random.chance(600_000);
+            const value = isLong ? random.between(overlapUs + 1, holdUs) : random.below(Math.min(holdUs, 50_000));
+            const afterUs = random.below(i < clients.length ? 100_000 : Math.ceil(holdUs / 2));
+            return { process: i % clients.length, afterUs, f: "hold", value };
+          });
+        },
+        livenessOperations: (process) => [{ process, afterUs: 100_000, f: "hold", value: 10_000 }],
+        targets: ["holder"],
+        optionalMonitors: ["fencing-tokens"],
+        watch: (control, context, options) =>
+          watchHolders(control, context, { ...definition, ...options, permits, name: "one-holder" }),
+        sentences: () => HOLDER_SENTENCES,
+      },
+    },
+  );
+}
+
+/** An operation is one turn. A participant has one turn at a time: after a timeout, its next operation waits for it. */
+function turnTaker<Grant>(
+  participant: Participant<LockFunctions<Grant>>,
+  tickUs: number,
+  patienceUs: number,
+): Client["invoke"] {
+  let turn: Promise<boolean> | null = null;
+  let step = "acquire";
+  const take = async (functions: LockFunctions<Grant>, forUs: number): Promise<boolean> => {
+    let state: "asks" | "holds" | "over" = "asks";
+    const end = (how: "lost" | "released"): void => {
+      if (state === "holds") report(participant, { state: how });
+      state = "over";
+    };
+    const holds = (grant: Grant): boolean => {
+      const answer: unknown = functions.holds === undefined || functions.holds(grant);
+      if (answer instanceof Object) throw participant.mistake("holds() must return true or false, without waiting.");
+      if (!answer) end("lost");
+      return state !== "over";
+    };
+    step = "acquire";
+    report(participant, { state });
+    const grant = await functions.acquire(() => end("lost"));
+    if (grant === false || grant === null || grant === "refused") return false;
+    try {
+      const token = functions.token && tokenOf(participant, await functions.token(grant));
+      if (!holds(grant)) return false;
+      state = "holds";
+      report(participant, { state, ...token });
+      // Counted in ticks, so that a holder continues its work after a pause.
+      for (let leftUs = forUs; leftUs > 0 && holds(grant); leftUs -= tickUs)
+        await participant.host.timers.sleep(Math.min(leftUs, tickUs));
+      return true;
+    } finally {
+      end("released");
+      step = "release";
+      await functions.release(grant);
+    }
+  };
+  // Asking again keeps the lock contended, so that it is taken soon after it expires.
+  const takeSoon = async (functions: LockFunctions<Grant>, forUs: number): Promise<boolean> => {
+    for (let attempt = 1; !(await take(functions, forUs)); attempt++) {
+      if (attempt === ATTEMPTS) return false;
+      await participant.host.timers.sleep(participant.host.random.between(tickUs, 5 * tickUs));
+    }
+    return true;
+  };
+  return async ({ value }) => {
+    const answer = await participant.call((functions) => {
+      turn ??= takeSoon(functions, Number(value)).finally(() => (turn = null));
+      return turn;
+    }, Number(value) + patienceUs);
+    if (answer.type === "info") return { type: "info", error: `${step}(): ${answer.error}` };
+    if (answer.type !== "ok") return answer;
+    return answer.value ? { type: "ok" } : { type: "fail", error: "acquire() did not get the lock" };
+  };
+}
+
+export type ElectionFunctions = {
+  /** Whether this participant believes that it leads. It is polled. */
+  readonly isLeader: () => Awaitable<boolean>;
+  /** The leader's term or fencing token, an integer. */
+  readonly token?: () => Token;
+};
+
+export type ElectionDefinition = Definition<ElectionFunctions> & HolderGuarantee;
+
+/** One leader at a time, within `overlapUs`; no term with two leaders; and exactly one leader after healing. */
+export function election(definition: ElectionDefinition): Scenario {
+  const isLeader = (participant: Participant<ElectionFunctions>) =>
+    participant.read((each) => each.isLeader(), Boolean);
+  return assemble(definition, {
+    workload: "election",
+    fields: HOLDER_FIELDS,
+    signatures: { isLeader: "", "token?": "" },
+    killsParticipants: true,
+    invoker: (participant) => {
+      participant.host.spawn("election", () => follow(participant, tickUsOf(definition.overlapUs)));
+      return () => isLeader(participant);
+    },
+    scenario: {
+      title: "one leader at a time",
+      settings: chaosFor(definition?.overlapUs / 2 || 0),
+      operations: spread(5, () => ({ f: "read", value: null })),
+      targets: ["holder"],
+      optionalMonitors: ["fencing-tokens"],
+      watch: (control, context, options) => {
+        const watch = watchHolders(control, context, { ...definition, ...options, permits: 1, name: "one-leader" });
+        const problemWith = (answers: ReadonlyMap<string, unknown>): string | null => {
+          const leaders = [...answers.keys()].filter((host) => answers.get(host));
+          if (leaders.length === 1) return null;
+          return leaders.length === 0 ? "no participant leads." : `${leaders.join(" and ")} lead at the same time.`;
+        };
+        const poll = { name: "leader-elected", ask: isLeader, problemWith };
+        return { ...watch, silently: [polled({ control, context, definition }, poll)] };
+      },
+      sentences: () => HOLDER_SENTENCES,
+    },
+  });
+}
+
+async function follow(participant: Participant<ElectionFunctions>, tickUs: number): Promise<void> {
+  const functions = await participant.ready;
+  let last = "lost";
+  const note = (isLeader: unknown): void => {
+    const token = isLeader && functions.token ? tokenOf(participant, functions.token()) : undefined;
+    const state = isLeader ? "holds" : "lost";
+    if (last !== state + (token?.token ?? "")) report(participant, { state, ...token });
+    last = state + (token?.token ?? "");
+  };
+  for (;;) {
+    // The token must be of the same moment. A participant that gives no answer does not act as the leader.
+    const answer = await participant.call(() => {
+      const found = functions.isLeader();
+      return found instanceof Object ? found.then(note) : note(found);
+    });
+    if (answer.type !== "ok") note(false);
+    await participant.host.timers.sleep(tickUs);
+  }
+}

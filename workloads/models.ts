@@ -1,0 +1,247 @@
+/** The workloads whose histories go to a model of checkers/: key-value, set, counter, unique ids and transactions. */
+import { z } from "zod";
+import type { PlainJson } from "../checkers/history.ts";
+import { linearizable, satisfies } from "../run/checks.ts";
+import type { Outcome, Scenario } from "../run/scenario.ts";
+import type { Random } from "../sim/random.ts";
+import { assemble, byEach, type Step, spread, stepsOf } from "./assemble.ts";
+import type { Awaitable, Definition, Refused } from "./definition.ts";
+import { toJson } from "./participant.ts";
+
+/** For each participant. */
+const OPERATIONS = 60;
+const KEYS = ["k0", "k1", "k2"];
+const READ: Step = { f: "read", value: null };
+
+/** A run that faults kept from completing this many of its writes continues after healing. */
+const floorsOf = (f: string): NonNullable<Scenario["floors"]> => ({
+  operationsMin: 10,
+  byPrefix: { [f]: 3 },
+  catchUpUsMax: 60_000_000,
+});
+
+export type KeyValueFunctions = {
+  /** The value of a key, or null or undefined if it has none. */
+  readonly read: (key: string) => Awaitable<string | Uint8Array | null | undefined>;
+  readonly write: (key: string, value: string) => unknown;
+  /** Writes `to` if the value is `from`, and returns whether it did. It needs `hasCas`. */
+  readonly cas?: (key: string, from: string, to: string) => Awaitable<boolean | Refused>;
+};
+
+export type KeyValueDefinition = Definition<KeyValueFunctions> & {
+  /** With "sequential", a read may be stale. Default: "linearizable". */
+  readonly guarantee?: "linearizable" | "sequential";
+  /** Whether the participant has `cas`. Default: false. */
+  readonly hasCas?: boolean;
+};
+
+/** Reads and writes of a few keys are linearizable, or sequentially consistent. */
+export function keyValue(definition: KeyValueDefinition): Scenario {
+  const { guarantee = "linearizable", hasCas = false } = definition ?? {};
+  const options = guarantee === "sequential" ? { "consistency-models": guarantee } : {};
+  return assemble(definition, {
+    workload: "keyValue",
+    fields: { guarantee: z.enum(["linearizable", "sequential"]).optional(), hasCas: z.boolean().optional() },
+    signatures: { read: "key", write: "key, value", [hasCas ? "cas" : "cas?"]: "key, from, to" },
+    problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
+    killsParticipants: false,
+    invoker:
+      (participant) =>
+      async ({ f, key = "", value }) => {
+        if (f === "read") return participant.read((functions) => functions.read(key));
+        if (f === "write") return participant.write((functions) => functions.write(key, `${value}`));
+        const answer = await participant.call((functions) => functions.cas!(key, ...(value as [string, string])));
+        return answer.type === "ok" ? { type: "ok", result: Boolean(answer.value) } : answer;
+      },
+    scenario: {
+      title: `reads and writes are ${guarantee === "sequential" ? "sequentially consistent" : guarantee}`,
+      operations: (random, context) => {
+        const keys = KEYS.slice(0, random.between(1, KEYS.length));
+        const planned = spread(OPERATIONS, (_, id) => {
+          const f = random.pick(hasCas ? ["read", "read", "write", "cas"] : ["read", "write"]);
+          return { f, key: random.pick(keys), value: f === "read" ? null : `v${id}` };
+        })(random, context);
+        // A compare-and-set expects the value that was planned last before it.
+        const latest = new Map<string | undefined, PlainJson>();
+        return planned.map((operation) => {
+          const { f, key, value } = operation;
+          const from = latest.get(key) ?? "v0";
+          if (f !== "read") latest.set(key, value);
+          return f === "cas" ? { ...operation, value: [from, value] } : operation;
+        });
+      },
+      // A key of its own, so that the final reads show what survived of the others.
+      livenessOperations: (process) => stepsOf(process, { f: "write", key: "last", value: `last${process + 1}` }),
+      finalOperations: (context) => byEach(context, ...[...KEYS, "last"].map((key) => ({ ...READ, key }))),
+      checks: [{ ...linearizable("kv", options), name: guarantee }],
+      floors: floorsOf("write"),
+    },
+  });
+}
+
+export type SetFunctions = {
+  readonly add: (element: string) => unknown;
+  /** All elements, in any order. */
+  readonly read: () => Awaitable<Iterable<string>>;
+};
+
+/** Once an element is acknowledged or read, every later read returns it. For eventual consistency, use `replicas`. */
+export function set(definition: Definition<SetFunctions>): Scenario {
+  return assemble(definition, {
+    workload: "set",
+    fields: {},
+    signatures: { add: "element", read: "" },
+    killsParticipants: false,
+    invoker: (participant) => {
+      const elementsOf = (found: unknown): PlainJson => [...new Set(participant.listOf("read", found))];
+      return ({ f, value }) =>
+        f === "add"
+          ? participant.write((functions) => functions.add(`${value}`))
+          : participant.read((functions) => functions.read(), elementsOf);
+    },
+    scenario: {
+      title: "every read has all acknowledged elements",
+      operations: spread(OPERATIONS, (random, id) => (random.chance(700_000) ? { f: "add", value: `e${id}` } : READ)),
+      livenessOperations: (process) => stepsOf(process, { f: "add", value: `last${process + 1}` }),
+      finalOperations: (context) => byEach(context, READ),
+      checks: [satisfies("set-full", { linearizable: true })],
+      floors: floorsOf("add"),
+    },
+  });
+}
+
+export type CounterFunctions = {
+  readonly add: (amount: number) => unknown;
+  /** The total. Digits count as a number, and null as 0. */
+  readonly read: () => Awaitable<number | string | null | undefined>;
+};
+
+/** Each read lies between the sum of the acknowledged additions and that of the attempted ones. */
+export function counter(definition: Definition<CounterFunctions>): Scenario {
+  const add = (value: number): Step => ({ f: "add", value });
+  const totalOf = (found: unknown): PlainJson => toJson(Number(toJson(found)));
+  return assemble(definition, {
+    workload: "counter",
+    fields: {},
+    signatures: { add: "amount", read: "" },
+    killsParticipants: false,
+    invoker:
+      (participant) =>
+      ({ f, value }) =>
+        f === "add"
+          ? participant.write((functions) => functions.add(Number(value)))
+          : participant.read((functions) => functions.read(), totalOf),
+    scenario: {
+      title: "no addition is lost or doubled",
+      operations: spread(OPERATIONS, (random) => (random.chance(600_000) ? add(random.logarithmic(1, 1000)) : READ)),
+      livenessOperations: (process) => stepsOf(process, add(1)),
+      finalOperations: (context) => byEach(context, READ),
+      checks: [satisfies("counter-bounds")],
+      floors: floorsOf("add"),
+    },
+  });
+}
+
+export type IdFunctions = { readonly generate: () => Awaitable<number | bigint | string> };
+
+export type UniqueIdsDefinition = Definition<IdFunctions> & {
+  /** With "increasing", each id is an integer above all that were returned before its call. Default: "unique". */
+  readonly guarantee?: "unique" | "increasing";
+};
+
+/** No id is returned twice. */
+export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
+  const isIncreasing = definition?.guarantee === "increasing";
+  const generate: Step = { f: "generate", value: null };
+  return assemble(definition, {
+    workload: "uniqueIds",
+    fields: { guarantee: z.enum(["unique", "increasing"]).optional() },
+    signatures: { generate: "" },
+    killsParticipants: true,
+    // An id that no caller received breaks neither guarantee, so a call without a result has failed.
+    invoker: (participant) => () =>
+      participant.read(
+        (functions) => functions.generate(),
+        (id) => {
+          if (id === undefined || id === null) throw participant.mistake("generate() must return an id.");
+          return isIncreasing ? Number(id) : toJson(id);
+        },
+      ),
+    scenario: {
+      title: isIncreasing ? "ids increase" : "no id is issued twice",
+      operations: spread(OPERATIONS, () => generate),
+      livenessOperations: (process) => stepsOf(process, generate),
+      checks: [isIncreasing ? linearizable("monotonic-ids") : satisfies("unique-ids")],
+      floors: floorsOf("generate"),
+    },
+  });
+}
+
+export type TransactionStep =
+  | { readonly f: "append"; readonly key: string; readonly value: number }
+  | { readonly f: "read"; readonly key: string };
+
+export type TransactionFunctions = {
+  /**
+   * Runs the steps in one transaction. Each key holds a list of numbers. Returns one entry for each step: for a read the
+   * list, or null if it is empty. Returns "refused" for a transaction that was aborted.
+   */
+  readonly transact: (steps: readonly TransactionStep[]) => Awaitable<readonly unknown[] | Refused>;
+};
+
+const LEVELS = [
+  "strict-serializable",
+  "serializable",
+  "snapshot-isolation",
+  "repeatable-read",
+  "read-committed",
+] as const;
+
+export type TransactionsDefinition = Definition<TransactionFunctions> & {
+  /** The isolation level. Default: "serializable". */
+  readonly guarantee?: (typeof LEVELS)[number];
+};
+
+type Micro = readonly ["append" | "r", string, PlainJson];
+
+/** Transactions that append to lists and read them show no anomaly that the isolation level forbids. */
+export function transactions(definition: TransactionsDefinition): Scenario {
+  const { guarantee = "serializable" } = definition ?? {};
+  const readAll: Step = { f: "txn", value: KEYS.map((key) => ["r", key, null]) };
+  const draw = (random: Random, id: number): Step => ({
+    f: "txn",
+    value: Array.from({ length: random.between(1, 4) }, (_, i) =>
+      random.chance(500_000) ? ["append", random.pick(KEYS), 4 * id + i] : ["r", random.pick(KEYS), null],
+    ),
+  });
+  return assemble(definition, {
+    workload: "transactions",
+    fields: { guarantee: z.enum(LEVELS).optional() },
+    signatures: { transact: "steps" },
+    killsParticipants: false,
+    invoker:
+      (participant) =>
+      ({ value }): Promise<Outcome> => {
+        const micros = value as readonly Micro[];
+        const steps = micros.map(
+          ([f, key, element]): TransactionStep => (f === "r" ? { f: "read", key } : { f, key, value: Number(element) }),
+        );
+        return participant.call(async (functions) => {
+          const found = await functions.transact(steps);
+          if (found === "refused") return found;
+          const results = participant.listOf("transact", found);
+          if (results.length !== steps.length)
+            throw participant.mistake("transact() must return one entry for each step.");
+          const listAt = (i: number): PlainJson => participant.listOf("transact", results[i] ?? []).map(Number);
+          return micros.map(([f, key, element], i) => [f, key, f === "r" ? listAt(i) : element]);
+        });
+      },
+    scenario: {
+      title: `transactions satisfy ${guarantee}`,
+      operations: spread(OPERATIONS / 2, draw),
+      livenessOperations: (process) => stepsOf(process, readAll),
+      checks: [satisfies("list-append", { "consistency-models": guarantee })],
+      floors: floorsOf("txn"),
+    },
+  });
+}

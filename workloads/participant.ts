@@ -1,0 +1,160 @@
+/** One boot of a participant: it loads the user's functions, and calls them with a timeout. */
+import type { PlainJson } from "../checkers/history.ts";
+import { nearest } from "../nemesis/suggest.ts";
+import { ScenarioError } from "../run/scenario-error.ts";
+import type { Outcome } from "../run/scenario.ts";
+import { REFUSED } from "../run/workload.ts";
+import { DefinitionError } from "../runtime/errors.ts";
+import type { Host } from "../sim/host.ts";
+import type { Neighbors, Startable } from "./definition.ts";
+import type { Loader } from "./programs.ts";
+
+/** The functions of a workload, each with the names of its parameters. A name that ends in "?" is optional. */
+export type Signatures = { readonly [name: string]: string };
+
+export type Failure = { readonly type: "fail" | "info"; readonly error: string };
+export type Answer<T> = { readonly type: "ok"; readonly value: T } | Failure;
+
+export type Contract<Functions> = {
+  readonly workload: string;
+  readonly loader: Loader;
+  readonly signatures: Signatures;
+  readonly timeoutUs: number;
+  /** Returns what is wrong with the functions besides their names, or null. */
+  readonly problemWith?: ((functions: Functions) => string | null) | undefined;
+};
+
+/** A participant that cannot start is restarted after this time, so that it does not spin. */
+const RESTART_US = 1_000_000;
+const ERROR_LENGTH_MAX = 160;
+
+export class Participant<Functions> {
+  readonly host: Host;
+  /** Resolves when the participant has started. */
+  readonly ready: Promise<Functions>;
+  readonly #contract: Contract<Functions>;
+  #notReady = "it is still starting";
+
+  constructor(host: Host, neighbors: Neighbors, contract: Contract<Functions>) {
+    this.host = host;
+    this.#contract = contract;
+    this.ready = new Promise((resolve) =>
+      host.spawn("participant", async () => {
+        const functions = this.#checked((await contract.loader.load(host, neighbors)).functions);
+        if (await this.orRestart("start", () => functions.start?.())) resolve(functions);
+      }),
+    );
+  }
+
+  /** If `task` throws, the process ends, as one does whose main function fails. Resolves to whether it succeeded. */
+  async orRestart(name: string, task: () => unknown): Promise<boolean> {
+    try {
+      await task();
+      return true;
+    } catch (error) {
+      this.#notReady = `${name}() threw ${describe(error)}`;
+      this.host.log(this.#notReady);
+      this.host.timers.after(RESTART_US, () => this.host.exit(`${name}() threw`));
+      return false;
+    }
+  }
+
+  /** Never rejects. A task that has begun and then throws or hangs has an unknown outcome. */
+  call<T>(task: (functions: Functions) => T, extraUs = 0): Promise<Answer<Exclude<Awaited<T>, "refused">>> {
+    const timeoutUs = this.#contract.timeoutUs + extraUs;
+    return new Promise((resolve) => {
+      let state: "waiting" | "running" | "late" = "waiting";
+      const timer = this.host.timers.after(timeoutUs, () => {
+        const error = `no result within ${timeoutUs / 1000} ms`;
+        resolve(state === "waiting" ? { type: "fail", error: this.#notReady } : { type: "info", error });
+        state = "late";
+      });
+      void this.ready.then(async (functions) => {
+        if (state === "late") return;
+        state = "running";
+        try {
+          const value = await task(functions);
+          resolve(value === "refused" ? { type: "fail", error: REFUSED } : { type: "ok", value: value as never });
+        } catch (error) {
+          if (error instanceof ScenarioError) this.host.spawn("mistake", () => Promise.reject(error));
+          resolve({ type: "info", error: describe(error) });
+        }
+        timer.cancel();
+      });
+    });
+  }
+
+  /** An operation whose result does not matter. */
+  async write(task: (functions: Functions) => unknown): Promise<Outcome> {
+    const answer = await this.call(task);
+    return answer.type === "ok" ? { type: "ok" } : answer;
+  }
+
+  /** An operation without an effect, so that one without a result has failed. */
+  async read(task: (functions: Functions) => unknown, convert: typeof toJson = toJson): Promise<Answer<PlainJson>> {
+    const answer = await this.call(async (functions) => {
+      const value = await task(functions);
+      return value === "refused" ? "refused" : { json: convert(value) };
+    });
+    return answer.type === "ok" ? { type: "ok", value: answer.value.json } : { ...answer, type: "fail" };
+  }
+
+  /** The error for a mistake in the user's functions. Thrown in a task, it ends the command with exit code 64. */
+  mistake(what: string): ScenarioError {
+    const { workload, loader } = this.#contract;
+    const message = `${workload}(): ${loader.name}: ${what}\ndocs/simulation/workloads.md describes the functions.`;
+    return new ScenarioError("participant", null, new DefinitionError(message));
+  }
+
+  /** The elements of a list, Set or iterator that the function `name` returned. */
+  listOf(name: string, value: unknown): PlainJson[] {
+    if (typeof value === "object" && value !== null && Symbol.iterator in value)
+      return [...(value as Iterable<unknown>)].map(toJson);
+    throw this.mistake(`${name}() must return a list, and returned ${JSON.stringify(toJson(value)).slice(0, 80)}.`);
+  }
+
+  #checked(found: unknown): Functions & Startable {
+    const { signatures, problemWith } = this.#contract;
+    const functions: { readonly [name: string]: unknown } = Object(found);
+    const all = Object.entries({ ...signatures, "start?": "" }).map(([key, parameters]) => {
+      const name = key.replace("?", "");
+      return { name, isOptional: name !== key, signature: `${name}(${parameters})` };
+    });
+    const others = Object.keys(functions).filter(
+      (key) => typeof functions[key] === "function" && !all.some(({ name }) => name === key),
+    );
+    for (const { name, isOptional, signature } of all) {
+      if (typeof functions[name] === "function") continue;
+      if (functions[name] !== undefined) throw this.mistake(`${name} must be a function: ${signature}.`);
+      const misnamed = others.find((key) => nearest(key, [name]) !== null);
+      if (misnamed !== undefined) throw this.mistake(`"${misnamed}" is not a known function. Did you mean "${name}"?`);
+      const has = others.length === 0 ? "" : ` It has ${others.slice(0, 8).join(", ")}.`;
+      if (!isOptional) throw this.mistake(`the function ${signature} is missing.${has}`);
+    }
+    const problem = problemWith?.(functions as Functions) ?? null;
+    if (problem !== null) throw this.mistake(problem);
+    return functions as Functions & Startable;
+  }
+}
+
+/** A copy as JSON. Bytes become text, and a missing value null. */
+export function toJson(value: unknown): PlainJson {
+  if (ArrayBuffer.isView(value)) return new TextDecoder().decode(value as Uint8Array);
+  return JSON.parse(JSON.stringify(value, (_, each) => (typeof each === "bigint" ? `${each}` : each)) ?? "null");
+}
+
+export function describe(error: unknown): string {
+  const { name, message } = Object(error) as Partial<Error>;
+  const text = typeof message === "string" ? `${name ?? "Error"}: ${message}` : String(error);
+  return text.split("\n")[0]!.slice(0, ERROR_LENGTH_MAX);
+}
+
+/** Keeps values unique when an operation is repeated after healing: "e7", then "e7-2". */
+export function uniqueAttempts(): (value: PlainJson) => string {
+  const attempts = new Map<PlainJson, number>();
+  return (value) => {
+    const attempt = (attempts.get(value) ?? 0) + 1;
+    attempts.set(value, attempt);
+    return attempt === 1 ? `${value}` : `${value}-${attempt}`;
+  };
+}

@@ -1,0 +1,84 @@
+/** Conditions on what the participants report after healing. They are asked again and again, up to a deadline. */
+import type { PlainJson } from "../checkers/history.ts";
+import { simulatedClients } from "../run/client-stage.ts";
+import type { Eventually, ScenarioContext } from "../run/scenario.ts";
+import type { Control } from "../sim/control.ts";
+import { type Definition, TIMEOUT_US, WITHIN_US } from "./definition.ts";
+import type { Answer, Participant } from "./participant.ts";
+
+/** The latest boot of each participant, for each run. */
+const booted: WeakMap<ScenarioContext, Map<string, unknown>> = new WeakMap();
+
+export function register<Functions>(context: ScenarioContext, participant: Participant<Functions>): void {
+  booted.set(context, (booted.get(context) ?? new Map()).set(participant.host.name, participant));
+}
+
+/** A condition must hold in all rounds for this long, so that a passing agreement does not count. */
+const STABLE_US = 1_000_000;
+const PAUSE_US = { min: 100_000, max: 2_000_000 };
+
+export type Poll<Functions> = {
+  readonly name: string;
+  /** Runs in the participant's process. */
+  readonly ask: (participant: Participant<Functions>) => Promise<Answer<PlainJson>>;
+  /** Returns what is wrong with the answers of one round, or null. */
+  readonly problemWith: (answers: ReadonlyMap<string, PlainJson>) => string | null;
+  /** Called before the first round. Returns the participants to ask. Default: all. */
+  readonly begin?: () => readonly string[];
+};
+
+export type Stage = {
+  readonly control: Control;
+  readonly context: ScenarioContext;
+  readonly definition: Pick<Definition<never>, "timeoutUs" | "withinUs">;
+};
+
+export function polled<Functions>({ control, context, definition }: Stage, poll: Poll<Functions>): Eventually {
+  const { withinUs = WITHIN_US, timeoutUs = TIMEOUT_US } = definition;
+  const clients = simulatedClients(control);
+  let hosts: readonly string[] | null = null;
+  let round: Map<string, Answer<PlainJson>> | null = null;
+  let problem: string | null = "no participant has reported yet";
+  let [firstUs, dueUs, trueSinceUs, isProven] = [0, 0, 0, false];
+
+  const startRound = (asked: readonly string[]): void => {
+    const answers = new Map<string, Answer<PlainJson>>();
+    [round, dueUs] = [answers, control.nowUs + 2 * timeoutUs];
+    for (const host of asked)
+      clients.schedule(host, 0, () => {
+        const participant = booted.get(context)?.get(host) as Participant<Functions> | undefined;
+        if (participant !== undefined) void poll.ask(participant).then((answer) => answers.set(host, answer));
+      });
+  };
+  const problemIn = (asked: readonly string[], answers: Map<string, Answer<PlainJson>>): string | null => {
+    const values = new Map<string, PlainJson>();
+    for (const host of asked) {
+      const answer = answers.get(host) ?? { type: "fail", error: "it is not running" };
+      if (answer.type !== "ok") return `${host} cannot be read: ${answer.error}`;
+      values.set(host, answer.value);
+    }
+    return poll.problemWith(values);
+  };
+  const pending = (): string | null => {
+    const { nowUs } = control;
+    if (hosts === null) [hosts, firstUs] = [poll.begin?.() ?? context.clients, nowUs];
+    if (round !== null && (round.size === hosts.length || nowUs >= dueUs)) {
+      const wasTrue = problem === null;
+      problem = problemIn(hosts, round);
+      if (!wasTrue) trueSinceUs = nowUs;
+      isProven = problem === null && nowUs - trueSinceUs >= STABLE_US;
+      const pauseUs = problem === null ? STABLE_US / 2 : Math.min((nowUs - firstUs) / 4, withinUs / 20, PAUSE_US.max);
+      [round, dueUs] = [null, nowUs + Math.max(PAUSE_US.min, pauseUs)];
+    }
+    isProven ||= problem === null && nowUs - firstUs >= withinUs;
+    if (isProven) return null;
+    if (round === null && nowUs >= dueUs) startRound(hosts);
+    return problem ?? "the result is being confirmed";
+  };
+  return { name: poll.name, withinUs, measuredUs: withinUs, pending: () => (isProven ? null : pending()) };
+}
+
+/** "a, b, c and 4 more" */
+export function some(items: readonly string[]): string {
+  return items.length <= 4 ? items.join(", ") : `${items.slice(0, 3).join(", ")} and ${items.length - 3} more`;
+}

@@ -1,0 +1,71 @@
+/** Turns the servers and the participant of a definition into programs of simulated hosts. */
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import { callerIn } from "../runtime/caller.ts";
+import { UsageError } from "../runtime/errors.ts";
+import type { GuestOptions } from "../runtime/guests/boot.ts";
+import { entryOf } from "../runtime/guests/entry.ts";
+import { guest } from "../runtime/guests/guest.ts";
+import { requireOptions } from "../runtime/guests/options.ts";
+import { programOf } from "../runtime/guests/project/program.ts";
+import { bootGuest } from "../runtime/guests/realm.ts";
+import type { Host, Program } from "../sim/host.ts";
+import type { Definition, GuestFile, Neighbors, Server } from "./definition.ts";
+
+const HERE = path.dirname(fileURLToPath(import.meta.url));
+
+/** To be called while the scenario's file calls the workload. */
+export function serverOf(server: Server): (neighbors: Neighbors) => Program {
+  if (typeof server === "function") return (neighbors) => (host) => server(host, neighbors);
+  const { file, options } = locate(server);
+  return (neighbors) => guest(file, withNeighbors(options, neighbors));
+}
+
+export type Loader = {
+  /** How messages call the participant. */
+  readonly name: string;
+  /** Resolves to the object that has the functions. */
+  readonly load: (host: Host, neighbors: Neighbors) => Promise<{ readonly functions: unknown }>;
+};
+
+/** To be called while the scenario's file calls the workload. */
+export function loaderOf(participant: Definition<unknown>["participant"]): Loader {
+  if (typeof participant === "function")
+    return { name: "participant()", load: async (...given) => ({ functions: await participant(...given) }) };
+  const { file, options } = locate(participant);
+  return {
+    name: path.basename(file),
+    load: async (host, neighbors) => {
+      const program = programOf(file, options.root);
+      const { module, running } = bootGuest(host, program, withNeighbors(options, neighbors), "client");
+      await running;
+      const { exports } = module;
+      const inner: unknown = exports["default"];
+      return { functions: typeof inner === "object" && inner !== null ? { ...inner, ...exports } : exports };
+    },
+  };
+}
+
+function withNeighbors(options: GuestOptions, { peers, servers }: Neighbors): GuestOptions {
+  return { ...options, env: { PEERS: peers.join(), SERVERS: servers.join(), ...options.env } };
+}
+
+/** Throws UsageError for a file that cannot be loaded, or an invalid option. */
+function locate(given: GuestFile): { readonly file: string; readonly options: GuestOptions } {
+  const { file: entry, ...rest } = typeof given === "string" || given instanceof URL ? { file: given } : given;
+  requireOptions(rest);
+  const file = typeof entry === "string" ? absolute(entry) : fileURLToPath(entry);
+  const options: GuestOptions = rest.root === undefined ? rest : { ...rest, root: absolute(rest.root) };
+  programOf(file, options.root);
+  return { file, options };
+}
+
+function absolute(entry: string): string {
+  if (path.isAbsolute(entry)) return entryOf(entry);
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 20;
+  const caller = callerIn(new Error("where").stack ?? "", (file) => path.dirname(file) === HERE);
+  Error.stackTraceLimit = stackTraceLimit;
+  if (caller === null) throw new UsageError(`Cannot determine the calling file. Pass ${entry} as a URL.`);
+  return entryOf(path.resolve(path.dirname(caller), entry));
+}

@@ -1,0 +1,132 @@
+/** `queue`: each participant enqueues jobs, and runs a worker. */
+import { z } from "zod";
+import type { Moment, Monitor, Violation } from "../checkers/monitor.ts";
+import { watchMonitors } from "../run/monitors.ts";
+import type { Client, Scenario } from "../run/scenario.ts";
+import { assemble, spread, stepsOf } from "./assemble.ts";
+import { type Definition, WITHIN_US } from "./definition.ts";
+import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
+import { some } from "./polling.ts";
+
+export type QueueFunctions = {
+  /** Adds a new job, such as "j7". It is acknowledged when the function returns. */
+  readonly enqueue: (job: string) => unknown;
+  /** Starts this boot's worker, which awaits `handle(job)` for each job that it gets. It need not return. */
+  readonly work: (handle: (job: string) => Promise<void>) => unknown;
+};
+
+const GUARANTEES = ["at-least-once", "at-most-once", "exactly-once"] as const;
+
+export type QueueDefinition = Definition<QueueFunctions> & {
+  /** Default: "at-least-once". */
+  readonly guarantee?: (typeof GUARANTEES)[number];
+  /** The longest time that a job takes. Default: 1 s. */
+  readonly jobUs?: number;
+};
+
+type Event = { readonly job: string; readonly stage: "offered" | "refused" | "enqueued" | "started" | "finished" };
+
+const WORDS = { offered: null, refused: null, enqueued: "enqueues", started: "starts", finished: "finishes" };
+
+/** Jobs are handled as often as the guarantee says, and after healing none stays stuck. */
+export function queue(definition: QueueDefinition): Scenario {
+  const { guarantee = "at-least-once", jobUs = 1_000_000, withinUs = WITHIN_US } = definition ?? {};
+  return assemble(definition, {
+    workload: "queue",
+    fields: { guarantee: z.enum(GUARANTEES).optional(), jobUs: z.int().min(1).optional() },
+    signatures: { enqueue: "job", work: "handle" },
+    // No queue can know whether a worker that died had finished its job.
+    killsParticipants: guarantee !== "exactly-once",
+    invoker: (participant) => invoker(participant, jobUs),
+    scenario: {
+      title: `each job is handled ${guarantee.replaceAll("-", " ")}`,
+      operations: spread(10, (_, id) => ({ f: "enqueue", value: `j${id}` })),
+      livenessOperations: (process) =>
+        stepsOf(process, ...["a", "b", "c"].map((letter) => ({ f: "enqueue", value: `last${process + 1}${letter}` }))),
+      watch: (control, context, options) => {
+        const jobs = new Jobs(guarantee);
+        const { monitors } = watchMonitors(control, context.clients, options, [jobs]);
+        const allFinish = { name: "jobs-finish", withinUs, pending: () => jobs.unfinished() };
+        if (guarantee !== "at-most-once") return { monitors, silently: [allFinish], eventually: [allFinish] };
+        return { monitors, eventually: [{ ...allFinish, pending: () => jobs.standstill() }] };
+      },
+      sentences: () => ({
+        job: ({ job, stage }: Event) => WORDS[stage] && { text: `${WORDS[stage]} "${job}"`, about: [`"${job}"`] },
+      }),
+    },
+  });
+}
+
+function invoker(participant: Participant<QueueFunctions>, jobUs: number): Client["invoke"] {
+  const { host } = participant;
+  const report = (job: string, stage: Event["stage"]): void => host.observe("job", () => ({ job, stage }));
+  const handle = async (given: unknown): Promise<void> => {
+    const json = toJson(given);
+    const job = typeof json === "string" ? json : JSON.stringify(json).slice(0, 80);
+    report(job, "started");
+    await host.timers.sleep(host.random.below(host.random.chance(250_000) ? jobUs : Math.ceil(jobUs / 20)));
+    report(job, "finished");
+  };
+  void participant.ready.then((functions) => participant.orRestart("work", () => functions.work(handle)));
+  const unique = uniqueAttempts();
+  return ({ value }) =>
+    participant.write(async (functions) => {
+      const job = unique(value);
+      report(job, "offered");
+      const result = await functions.enqueue(job);
+      report(job, result === "refused" ? "refused" : "enqueued");
+      return result === "refused" ? result : null;
+    });
+}
+
+class Jobs implements Monitor<{ job: Event }> {
+  readonly name: string;
+  readonly violations: Violation[] = [];
+  readonly listens = { job: (event: Event, moment: Moment): void => this.#hear(event, moment) };
+  readonly #jobs: Map<string, { [Stage in Event["stage"]]?: Moment }> = new Map();
+  readonly #once: Event["stage"] | null;
+  #started = 0;
+
+  constructor(guarantee: (typeof GUARANTEES)[number]) {
+    this.name = guarantee;
+    this.#once = guarantee === "at-most-once" ? "started" : guarantee === "exactly-once" ? "finished" : null;
+  }
+
+  judged(): number {
+    return this.#started;
+  }
+
+  idle(): string | null {
+    return this.#started === 0 ? "no worker got a job" : null;
+  }
+
+  unfinished(): string | null {
+    const [first, ...rest] = [...this.#jobs].filter(([, { enqueued, finished }]) => enqueued && !finished);
+    if (first === undefined) return null;
+    const [job, { enqueued, started }] = first;
+    const fate = started ? `${at(started, "started it")}, and no worker finished it` : "no worker got it";
+    const others = rest.length === 0 ? "" : ` Also unfinished: ${some(rest.map(([name]) => `"${name}"`))}.`;
+    return `"${job}" is stuck or lost: ${at(enqueued!, "enqueued it")}, but ${fate}.${others}`;
+  }
+
+  /** A queue that may lose jobs must still deliver some after healing. */
+  standstill(): string | null {
+    const isMoving = [...this.#jobs].some(([job, { finished }]) => job.startsWith("last") && finished);
+    return isMoving ? null : "no job that was enqueued after healing has been handled.";
+  }
+
+  #hear({ job, stage }: Event, moment: Moment): void {
+    const seen = this.#jobs.get(job) ?? {};
+    const violate = (message: string): number => this.violations.push({ message, timeUs: moment.timeUs });
+    if (stage === "started") this.#started++;
+    if (stage === "started" && (!seen.offered || seen.refused))
+      violate(`${moment.host} got the job "${job}", which was never enqueued.`);
+    if (stage === this.#once && seen[stage])
+      violate(`"${job}" was handled twice: ${at(seen[stage], `${stage} it`)}, and ${at(moment, "did so again")}.`);
+    this.#jobs.set(job, { ...seen, [stage]: moment });
+  }
+}
+
+function at({ host, timeUs }: Moment, what: string): string {
+  return `${host} ${what} at ${Math.round(timeUs / 1000)} ms`;
+}

@@ -1,0 +1,100 @@
+/** What the harness owns, with participants that use a `Host`: start-up, refusals, waiting, and mistakes. */
+import { expect, test } from "vitest";
+import { run } from "../run/execute.ts";
+import type { Scenario } from "../run/scenario.ts";
+import { UsageError } from "../runtime/errors.ts";
+import type { Host } from "../sim/host.ts";
+import { keyValue, lock, queue, replicas } from "./index.ts";
+
+async function problemsOf(scenario: Scenario, faults: readonly object[] = []): Promise<string> {
+  const { properties } = await run(scenario, { seed: "1", plan: { format: 1, faults } });
+  return properties
+    .flatMap(({ name, verdict, reason }) => (verdict === "valid" ? [] : `${name}: ${reason}`))
+    .join("\n");
+}
+
+/** One replica, whose retry timer applies each edit 15 s later. */
+function slow(host: Host) {
+  const items: string[] = [];
+  return { edit: (item: string) => host.timers.after(15_000_000, () => void items.push(item)), read: () => items };
+}
+
+test("final reads wait for a replica in backoff, up to the deadline", async () => {
+  expect(await problemsOf(replicas({ participant: slow, participants: 1 }))).toBe("");
+  expect(await problemsOf(replicas({ participant: slow, participants: 1, withinUs: 5_000_000 }))).toMatch(
+    /^replicas-converge: 5000 ms .* "e\d+" is on no replica, but n1 acknowledged/,
+  );
+});
+
+test("a crash loses acknowledged edits only if they are claimed to be durable", async () => {
+  const definition = { participant: slow, participants: 1, faults: { participants: ["kill"] } } as const;
+  const kill = [{ kind: "kill", hosts: ["n1"], atUs: 5_000_000, forUs: 1_000 }];
+  expect(await problemsOf(replicas(definition), kill)).toBe("");
+  expect(await problemsOf(replicas({ ...definition, guarantee: "durable" }), kill)).toContain("is on no replica");
+});
+
+test("a difference in state is shown by its path", async () => {
+  const participant = (host: Host) => ({
+    edit: () => new Promise(() => {}),
+    read: () => [],
+    state: () => ({ a: [1, host.name] }),
+  });
+  expect(await problemsOf(replicas({ participant, withinUs: 3_000_000 }))).toContain(
+    'state().a[1] is "n1" on n1, and "n2" on n2',
+  );
+});
+
+test("followers may refuse, and nothing is called before the start", async () => {
+  const cluster = (leader: string): Scenario =>
+    keyValue({
+      withinUs: 5_000_000,
+      participant: (host) => {
+        let values: Map<string, string>;
+        const ifLeader = <T>(task: () => T) => (host.name === leader ? task() : "refused");
+        return {
+          start: () => host.timers.sleep(3_000_000).then(() => (values = new Map())),
+          read: (key) => ifLeader(() => values.get(key)),
+          write: (key, value) => ifLeader(() => values.set(key, value)),
+        };
+      },
+    });
+  const { verdict, operations } = await run(cluster("n2"), { seed: "1", settings: { hasFaults: false } });
+  expect([verdict, operations.info]).toEqual(["held", 0]);
+  expect(await problemsOf(cluster("none"))).toContain("last error: refused by the participant");
+});
+
+test("a queue whose worker cannot start, or that repeats a job, does not pass", async () => {
+  const broken = () => ({ enqueue: () => {}, work: () => Promise.reject(new Error("no broker")) });
+  expect(await problemsOf(queue({ participant: broken, withinUs: 3_000_000 }))).toContain("no worker got it");
+  const twice = () => {
+    let handle = async (_: string): Promise<void> => {};
+    return { enqueue: (job: string) => [handle(job), handle(job)], work: (given: typeof handle) => (handle = given) };
+  };
+  expect(await problemsOf(queue({ participant: twice }))).toBe("");
+  expect(await problemsOf(queue({ participant: twice, guarantee: "at-most-once" }))).toContain("was handled twice");
+});
+
+const functions = { read: () => null, write: () => {} };
+
+test.each([
+  [{ read: functions.read }, "the function write(key, value) is missing"],
+  [{ ...functions, cass: () => true }, 'Did you mean "cas"?'],
+  [{ ...functions, cas: () => true }, "hasCas: true"],
+  [{ ...functions, start: 1 }, "start must be a function"],
+])("mistaken functions are an error of usage: %#", async (given, message) => {
+  await expect(run(keyValue({ participant: () => given as never }), { seed: "1" })).rejects.toThrow(message);
+});
+
+test.each([
+  [{ overlap: 1 }, 'no field "overlap". Did you mean "overlapUs"?'],
+  [{}, "overlapUs: is missing"],
+  [{ overlapUs: 5, holdUs: 5 }, "nothing can be checked"],
+  [{ overlapUs: 0, servers: 3 }, "server: is missing"],
+  [{ overlapUs: 0, faults: { servers: ["kill"] } }, "there is no server"],
+  [{ overlapUs: 0, faults: { participant: [] } }, 'Did you mean "participants"?'],
+  [{ overlapUs: 0, participant: "/absent.js" }, "There is no file"],
+])("a mistaken definition is an error of usage: %j", (fields, message) => {
+  const define = () => lock({ participant: () => ({}), ...fields } as never);
+  expect(define).toThrow(UsageError);
+  expect(define).toThrow(message);
+});
