@@ -20,7 +20,7 @@ export type Listed = Listing & {
 };
 
 /** Their checks accept unfinished runs. Many of their monitors are for rare events, and floors guard against idle runs. */
-const BUILT_IN = {
+export const BUILT_IN = {
   hasProductionLimits: true,
   aimsFaults: true,
   checksNeedFinal: false,

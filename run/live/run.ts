@@ -10,6 +10,7 @@ import { Nemesis } from "../../nemesis/nemesis.ts";
 import { Properties } from "../../sim/properties.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { invalidVerdict, validVerdict } from "../checks.ts";
+import { hasFinalOperations } from "../completion.ts";
 import { judge } from "../judge.ts";
 import type { RunOutcome, RunResult } from "../result.ts";
 import type { PlannedOperation } from "../scenario.ts";
@@ -182,6 +183,7 @@ export class LiveRun {
     const checkerStepsMax =
       scenario.limits?.checkerStepsMax ?? CHECKER_STEPS.base + CHECKER_STEPS.perEvent * history.length;
     const thrown = this.#workload.thrown();
+    const hasRead = this.#recovery.some(({ checker, kind }) => checker === "final-reads" && kind === "valid");
     const judged = judge({
       scenario,
       context,
@@ -191,6 +193,7 @@ export class LiveRun {
       liveness: null,
       eventually: [],
       recovery: this.#recovery,
+      lacksFinal: !hasRead && hasFinalOperations(scenario, context),
       bounds: [],
       windows,
       limits: { checkerStepsMax },

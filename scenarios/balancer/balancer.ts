@@ -11,6 +11,7 @@ import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
+import { BUILT_IN } from "../listed.ts";
 
 /** Longer than two rounds of anti-entropy after the longest way back into an overlay. */
 const REST_US = 3_500_000;
@@ -47,8 +48,7 @@ function balancerScenario(variant: {
   return scenario({
     name: variant.name,
     title: variant.title,
-    hasProductionLimits: true,
-    aimsFaults: true,
+    ...BUILT_IN,
     settings: BALANCER_SETTINGS,
     node: balancerNode,
     client: balancerClient,

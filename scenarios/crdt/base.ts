@@ -32,6 +32,7 @@ import {
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
+import { BUILT_IN } from "../listed.ts";
 
 const REPLICA_PORT = 7100;
 const STORE_PORT = 7101;
@@ -103,8 +104,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
   return scenario({
     name: family.name,
     title: family.title,
-    hasProductionLimits: true,
-    aimsFaults: true,
+    ...BUILT_IN,
     settings: { ...crdtSettings(names), ...family.settings },
     node: (name, context) => (host) => {
       const tap = new Tap(host, REPLICA_PORT);

@@ -21,6 +21,7 @@ import type { EtcdStub } from "./stub.ts";
 import { watchEtcd } from "./watch.ts";
 import { WATCHERS } from "./workload.ts";
 import { floorsOf } from "../floors.ts";
+import { BUILT_IN } from "../listed.ts";
 
 const WATCH_TO_END_US = 1_000_000;
 /** Several large values, with their previous values. */
@@ -65,7 +66,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
-    hasProductionLimits: true,
+    ...BUILT_IN,
     aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...ETCD_SETTINGS, ...variant.settings },

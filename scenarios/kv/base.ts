@@ -21,6 +21,7 @@ import { kvKeys, kvOperations } from "./workload.ts";
 import { LEASE_SPECIFICATION, RAFT_SPECIFICATION } from "../raft/specification.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
 import { floorsOf } from "../floors.ts";
+import { BUILT_IN } from "../listed.ts";
 
 const RAFT_PORT = 7000;
 export const CLIENT_PORT = 7001;
@@ -69,7 +70,7 @@ export function kvScenario(variant: KvVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
-    hasProductionLimits: true,
+    ...BUILT_IN,
     aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },

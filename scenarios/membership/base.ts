@@ -31,6 +31,7 @@ import {
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { floorsOf } from "../floors.ts";
+import { BUILT_IN } from "../listed.ts";
 
 /** The protocol monitor doubles the cost of a run, so it watches only a sample of the larger clusters. */
 function isObserved({ settings }: MembershipContext): boolean {
@@ -70,7 +71,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
-    hasProductionLimits: true,
+    ...BUILT_IN,
     aimsFaults: variant.plan === undefined,
     default: variant.default ?? true,
     settings: { ...MEMBERSHIP_SETTINGS, ...variant.settings },

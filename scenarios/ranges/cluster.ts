@@ -20,6 +20,7 @@ import { RangesError } from "../../systems/ranges/errors.ts";
 import { openRouter, startRangeNode } from "../../systems/ranges/index.ts";
 import type { AnyService, Router } from "../../systems/ranges/service.ts";
 import { floorsOf } from "../floors.ts";
+import { BUILT_IN } from "../listed.ts";
 import { groupsSpecification } from "../raft/group-specification.ts";
 import { rangesSpecification } from "./specification.ts";
 import type { Listing } from "../listed.ts";
@@ -69,7 +70,7 @@ export function rangesScenario(variant: RangesVariant): Scenario {
     name: variant.name,
     title: variant.title,
     default: variant.default,
-    hasProductionLimits: true,
+    ...BUILT_IN,
     aimsFaults: plan === undefined,
     settings: { ...RANGES_SETTINGS, ...variant.settings },
     clocks: ({ settings }) => ({ offsetUsMax: settings.offsetUsMax }),

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import { LISTED } from "../../scenarios/index.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 
 const FILE = path.join(import.meta.dirname, "never.fixture.ts");
@@ -48,4 +49,9 @@ test("a scenario with the same error in every run is given up, and the others go
   expect(broken!.runs).toBeLessThan(12);
   expect(mild).toMatchObject({ notRun: 0, failed: 0 });
   expect(stdout).toContain("stopped after 5 identical scenario errors");
+});
+
+test("no monitor of a rare event makes a short campaign of a built-in scenario unknown", async () => {
+  for (const { name, load } of LISTED.filter(({ variable }) => variable === undefined))
+    expect(await load(), name).toMatchObject({ optionalMonitors: true, checksNeedFinal: false });
 });

@@ -97,7 +97,9 @@ function storeWorkload(server: Server, { title, operations, hasLeases = false, c
         const read = process === WATCHERS ? { f: "hashes", value: null } : { f: "kv/range", value: ALL_KEYS };
         return { process, afterUs: 0, ...(process < WATCHERS ? watch : read) };
       }),
-    checks: [etcdLinearizable(), etcdWatches(), etcdLeases(server.dropsWaiters), etcdMembersAgree(), ...checks],
+    checks: [etcdLinearizable(), etcdWatches(), etcdLeases(server.dropsWaiters), etcdMembersAgree(), ...checks].map(
+      (check) => ({ needsFinal: false, ...check }),
+    ),
     floors: { operationsMin: 40 },
     limits: { livenessUsMax: 60_000_000 },
   };
