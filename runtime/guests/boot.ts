@@ -32,6 +32,16 @@ export type GuestOptions = {
   /** Modules to load before the entry file, as with `node --import`. Paths are relative to the entry file. */
   readonly preload?: readonly string[];
   /**
+   * Modules to load in the place of others: `{ canvas: false, "./native.js": "./portable.js" }`. Each is a package or a
+   * path relative to the entry file, and `false` is an empty module.
+   */
+  readonly replace?: { readonly [module: string]: string | false };
+  /**
+   * If true, the program has a browser's `localStorage` and IndexedDB on its disk, `WebSocket`, `window`, and the online
+   * and offline events. It has no DOM.
+   */
+  readonly isBrowser?: boolean;
+  /**
    * If true, the run fails the property "guest-runs" whenever the program exits by itself. By default it fails only if
    * the first boot exits immediately; after any other exit, the supervisor restarts the program.
    */

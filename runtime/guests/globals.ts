@@ -3,6 +3,7 @@
  * assigns to `globalThis` is gone after a restart and unseen by others.
  */
 import { Console } from "node:console";
+import { CHANNEL_NAMES } from "./browser/channels.ts";
 import { GuestError } from "./errors.ts";
 import type { Internal } from "./internals.ts";
 import type { Library } from "./library/library.ts";
@@ -86,6 +87,8 @@ export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions,
   define("global", globals);
   // reflect-metadata adds a registry that cannot be removed again.
   define("Reflect", Object.defineProperties({}, Object.getOwnPropertyDescriptors(Reflect)));
+  // Dexie saves and restores its descriptor, so it must be an own property.
+  define("Promise", Promise);
   define("WeakRef", StrongRef);
   define("FinalizationRegistry", SilentRegistry);
   define("performance", makePerformance());
@@ -117,18 +120,22 @@ export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions,
   return globals;
 }
 
-export function completeGlobals(globals: Internal, library: Library): void {
+export function completeGlobals(globals: Internal, library: Library, channels: () => Internal): void {
   const timers = library.load("timers");
   for (const name of TIMERS)
     Object.defineProperty(globals, name, { value: timers[name], configurable: true, writable: true });
   const undici = (): Internal => library.load("internal/deps/undici/undici");
   const fetch = (...args: unknown[]): unknown => undici()["fetch"](...args);
   Object.defineProperty(globals, "fetch", { value: fetch, configurable: true, writable: true });
-  const defineLazily = (name: string, get: () => unknown): void => {
-    const set = (value: unknown) => Object.defineProperty(globals, name, { value, configurable: true, writable: true });
-    Object.defineProperty(globals, name, { configurable: true, get, set });
-  };
-  for (const name of HAS_WEB_SOCKET ? [...OF_FETCH, "WebSocket"] : OF_FETCH) defineLazily(name, () => undici()[name]);
+  for (const name of HAS_WEB_SOCKET ? [...OF_FETCH, "WebSocket"] : OF_FETCH)
+    defineLazily(globals, name, () => undici()[name]);
+  for (const name of CHANNEL_NAMES) defineLazily(globals, name, () => channels()[name]);
   const webCrypto = globals["crypto"];
-  defineLazily("SubtleCrypto", () => webCrypto.subtle.constructor);
+  defineLazily(globals, "SubtleCrypto", () => webCrypto.subtle.constructor);
+}
+
+/** A global that is computed when it is read, and that the program may assign. */
+export function defineLazily(globals: Internal, name: string, get: () => unknown): void {
+  const set = (value: unknown) => Object.defineProperty(globals, name, { value, configurable: true, writable: true });
+  Object.defineProperty(globals, name, { configurable: true, get, set });
 }

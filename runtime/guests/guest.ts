@@ -30,7 +30,7 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
     const old = locateOld(withAbsoluteVersion(version, entryOf), { ...options, entry: file, root: rootOf(options) });
     return old.identified(guest(old.entry, { ...options, ...(old.root && { root: old.root }) }));
   }
-  const program = programOf(file, rootOf(options));
+  const program = programOf(file, rootOf(options), options.replace);
   const tls = WITH_TLS.get(file);
   return (host) => void bootGuest(tls === undefined ? host : withTls(host, tls), program, options, "service");
 }
@@ -50,7 +50,7 @@ export function guestClient(
   const file = typeof entry === "string" ? entryOf(entry) : fileURLToPath(entry);
   const root = rootOf(options);
   return (host) => {
-    const program = programOf(file, root);
+    const program = programOf(file, root, options.replace);
     const { module } = bootGuest(host, program, options, "client");
     return {
       invoke: async (operation) => {

@@ -12,6 +12,8 @@ const OPTIONS = [
   "seesProject",
   "root",
   "preload",
+  "replace",
+  "isBrowser",
   "mustRun",
   "isScript",
   "reordersFileCalls",
@@ -27,7 +29,7 @@ const RANGES = [
 
 /** Throws UsageError for an option that is unknown, out of range, or that would be ignored. */
 export function requireOptions(options: GuestOptions): void {
-  const { machine = {}, env = {}, channels = [], preload = [], root = "." } = options;
+  const { machine = {}, env = {}, channels = [], preload = [], root = ".", replace = {}, isBrowser = false } = options;
   requireKnown(options, OPTIONS, "A guest");
   requireKnown(machine, [...RANGES.map(([name]) => name), "hostname"], "A guest's machine");
   for (const [name, min, max] of RANGES) {
@@ -41,6 +43,11 @@ export function requireOptions(options: GuestOptions): void {
     if (!Array.isArray(names) || names.some((name) => typeof name !== "string"))
       throw new UsageError(`${option} must be a list of names, found ${quoted(names)}.`);
   if (typeof root !== "string") throw new UsageError(`root must be the path of a directory, found ${quoted(root)}.`);
+  if (typeof isBrowser !== "boolean")
+    throw new UsageError(`isBrowser must be true or false, found ${quoted(isBrowser)}.`);
+  const isTarget = (target: unknown): boolean => target === false || (typeof target === "string" && target !== "");
+  if (Object(replace) !== replace || Array.isArray(replace) || !Object.values(replace).every(isTarget))
+    throw new UsageError(`replace must map each module to another module or to false, found ${quoted(replace)}.`);
   const { hostname } = machine;
   if (hostname !== undefined && !(typeof hostname === "string" && /^[a-z\d][a-z\d.-]*$/.test(hostname)))
     throw new UsageError(`machine.hostname must be a lower-case name such as "web-1", found ${quoted(hostname)}.`);

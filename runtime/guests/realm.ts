@@ -12,6 +12,8 @@ import { makeTimers, type TimerCallbacks } from "./bindings/timers.ts";
 import { makeTls } from "./bindings/tls.ts";
 import { makeUdp } from "./bindings/udp.ts";
 import { makeZlib } from "./bindings/zlib.ts";
+import { addBrowserGlobals } from "./browser/browser.ts";
+import { makeChannels } from "./browser/channels.ts";
 import { followCallSites } from "./call-site.ts";
 import { Assets } from "./files/assets.ts";
 import { foldersOf, makeFiles } from "./files/binding.ts";
@@ -68,8 +70,11 @@ export function bootGuest(
   let sqlite: Databases | undefined;
   const databases = (): Databases => (sqlite ??= new Databases(boot, library.load("fs"), () => process.cwd()));
   modules["sqlite"] = nodeSqlite(databases);
+  let madeChannels: Internal | undefined;
+  const channels = (): Internal => (madeChannels ??= makeChannels(boot));
   const library: Library = new Library({
     internals,
+    channels,
     hostName: host.name,
     machine,
     onShare: share,
@@ -103,7 +108,8 @@ export function bootGuest(
   timers.connect(library.load("internal/timers")["getTimerCallbacks"](runNextTicks) as TimerCallbacks);
   startCensus(boot, library.load("internal/timers"));
   eventHooks().onTimers?.(library.load("timers"), library.load("timers/promises"));
-  completeGlobals(globals, library);
+  completeGlobals(globals, library, channels);
+  if (options.isBrowser === true) addBrowserGlobals(boot, globals, (id) => library.load(id));
   const isFollowing = scrutiny().isTracingContents ? () => true : eventHooks().followsCallSites;
   if (isFollowing !== undefined) followCallSites(process, globals, isFollowing);
   for (const name of options.channels ?? [])

@@ -9,6 +9,7 @@ import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import type { BreakOptions } from "./breaks.ts";
 import { keepingContexts } from "./contexts.ts";
 import { Datagrams, type Oversized } from "./datagrams.ts";
+import { withIsolation } from "./isolation.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
 import type { RuleOptions } from "./rule.ts";
@@ -55,7 +56,7 @@ export class Network {
     const kernel = this.#kernel;
     host.incarnation = incarnation;
     host.isSystemUp = true;
-    return {
+    const net: Net = {
       open: (options) => {
         if (kernel.enter(incarnation)) {
           const onMessage = kernel.bindContext(options.onMessage);
@@ -78,6 +79,7 @@ export class Network {
         return new Promise(() => {});
       },
     };
+    return withIsolation(net, kernel, this.#topology, incarnation);
   }
 
   /**

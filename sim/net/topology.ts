@@ -23,6 +23,8 @@ export class Topology {
   #flowCount = 0;
   /** Called for a link with held packets when nothing holds them any more. */
   onReleased: (link: Link) => void = () => {};
+  /** Called after a rule is added or removed. */
+  readonly ruleListeners: Set<() => void> = new Set();
 
   /** Throws RangeError for a property out of bounds. */
   constructor(own: LinkProperties) {
@@ -96,6 +98,15 @@ export class Topology {
     };
   }
 
+  /** The rules that block both directions between a host and every other one. Empty if any direction is open. */
+  rulesThatIsolate({ index }: NetHost): readonly Rule[] {
+    const blocking = (from: number, to: number): Rule | undefined =>
+      this.#rules.find((rule) => rule.props.block === true && rule.matches(from, to));
+    const others = this.#hosts.filter((other) => other.index !== index);
+    const rules = others.flatMap((other) => [blocking(index, other.index), blocking(other.index, index)]);
+    return rules.every((rule) => rule !== undefined) ? rules : [];
+  }
+
   #known(name: string): NetHost {
     const host = this.#hostsByName.get(name);
     if (host !== undefined) return host;
@@ -124,6 +135,7 @@ export class Topology {
 
   #refreshLinksOf(rule: Rule): void {
     for (const link of this.#links) if (ruleIsOn(rule, link)) this.#refresh(link);
+    for (const listener of this.ruleListeners) listener();
   }
 
   #refresh(link: Link): void {

@@ -94,6 +94,7 @@ export type FeatureName =
   | "postgresFromWorkspaceRoot"
   | "services"
   | "builtInGuest"
+  | "browserGuest"
   | "vitest"
   | "record"
   | "mutate"
@@ -274,6 +275,9 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   builtInGuest: async (project) => {
     expect(await project.expect("seedbed campaign guest-redis --seed 1 --workers 1")).toContain("held: 1 run");
+  },
+  browserGuest: async (project) => {
+    expect(await project.expect("seedbed run browser.scenario.mjs --seed 1")).toContain("stored 1 {}");
   },
   vitest: async (project) => {
     project.write({ "register.test.mjs": project.read("register.vitest.mjs") });

@@ -29,6 +29,7 @@ const WITH_PACKAGES: readonly FeatureName[] = [
   "lua",
   "postgres",
   "builtInGuest",
+  "browserGuest",
   "vitest",
   "dashboard",
   "queue",

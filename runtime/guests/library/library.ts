@@ -7,6 +7,7 @@ import { isBuiltin } from "node:module";
 import { runAs } from "../../guards.ts";
 import { adaptForHttp2 } from "../bindings/http2.ts";
 import { adaptForTls } from "../bindings/tls.ts";
+import { CHANNEL_NAMES } from "../browser/channels.ts";
 import type { Internal, Internals } from "../internals.ts";
 import { type MachineOptions, moduleFigures } from "../machine.ts";
 import { refusedMembers, refusedModule } from "./refused.ts";
@@ -56,6 +57,8 @@ export type LibraryParts = {
   readonly bindings: { readonly [name: string]: Internal };
   readonly primordials: Internal;
   readonly webCrypto: Internal;
+  /** The members of node:worker_threads that pass messages. */
+  readonly channels: () => Internal;
   /** What `globalThis` is; also found as free variables. */
   readonly globals: Internal;
   /** Modules that stand for Node's own, by id. */
@@ -122,6 +125,11 @@ export class Library {
         ? webCryptoMembers(this.#parts.webCrypto)
         : { ...refusedMembers(id, real), ...moduleFigures(id, real, this.#parts) },
     );
+    if (id === "worker_threads")
+      for (const name of [...CHANNEL_NAMES, "receiveMessageOnPort"]) {
+        const set = (value: unknown) => Object.defineProperty(this.load(id), name, { value, writable: true });
+        own[name] = { configurable: true, enumerable: true, get: () => this.#parts.channels()[name], set };
+      }
     if (Object.keys(own).length > 0)
       return Object.create(Object.getPrototypeOf(real), { ...Object.getOwnPropertyDescriptors(real), ...own });
     if (isBuiltin(id)) onShare(id, real);

@@ -23,6 +23,7 @@ import {
 } from "./es-modules.ts";
 import { Locator } from "./locator.ts";
 import { type GuestModule, type ModuleConstructor, makeModuleClass, requireOf } from "./module-class.ts";
+import { EMPTY_MODULE } from "./replacements.ts";
 import { makeScope } from "./scope.ts";
 import { type Source, sourceOf, sourceWith, textOf } from "./source.ts";
 import { followStacks } from "./stacks.ts";
@@ -59,7 +60,7 @@ export class Loader {
     const { boot, program, assets, globals, builtin, databases } = parts;
     const { process } = globals;
     this.#parts = parts;
-    this.#locator = new Locator(program, assets);
+    this.#locator = new Locator(program, assets, boot.options.replace ?? {});
     this.#bind = makeScope(globals);
     this.#announce = followStacks(boot.internals, program.project);
     const original = (specifier: string, importer: string): Internal =>
@@ -69,6 +70,7 @@ export class Loader {
       main: () => this.#main,
       nodePath: () =>
         (process.env.NODE_PATH?.split(":") ?? []).map((each: string) => path.posix.resolve(process.cwd(), each)),
+      isReplaced: (specifier, importer) => this.#locator.isReplaced(specifier, importer),
       provided: (specifier, importer) =>
         isBuiltin(specifier) ? { exports: builtin(specifier) } : this.#substitute(specifier, importer),
       resolve: (specifier, importer, folders) => this.#locator.resolve(specifier, importer, "require", folders),
@@ -120,6 +122,7 @@ export class Loader {
 
   #evaluate(module: GuestModule, text?: string): void {
     const { filename } = module;
+    if (filename === EMPTY_MODULE) return;
     if (filename.endsWith(".node")) throw this.#addOns.refuse(filename, module.parent?.filename);
     if (filename.endsWith(".json") && text === undefined) {
       module.exports = this.#parse(filename);
@@ -223,10 +226,9 @@ export class Loader {
     return this.#declare(module, found);
   }
 
-  #isProvided(specifier: string, importer: GuestModule): boolean {
-    return (
-      specifier[0] !== "." && (isBuiltin(specifier) || this.#substitute(specifier, importer.filename) !== undefined)
-    );
+  #isProvided(specifier: string, { filename }: GuestModule): boolean {
+    if (specifier[0] === "." || this.#locator.isReplaced(specifier, filename)) return false;
+    return isBuiltin(specifier) || this.#substitute(specifier, filename) !== undefined;
   }
 
   #dependency(specifier: string, importer: GuestModule, source: Source): EsModule | Internal {

@@ -5,6 +5,7 @@ import { runAs } from "../../guards.ts";
 import type { Assets } from "../files/assets.ts";
 import type { GuestProgram } from "../project/program.ts";
 import { isHiddenFile } from "../project/project.ts";
+import { type Replacements, Replacer } from "./replacements.ts";
 import { type ImportKind, isPath, NOT_FOUND } from "./resolver.ts";
 
 const WRITTEN_ENDINGS = ["", ".js", ".json", "/index.js"];
@@ -22,8 +23,9 @@ export class Locator {
   readonly #program: GuestProgram;
   readonly #assets: Assets;
   readonly #known: Known;
+  readonly #replacer: Replacer;
 
-  constructor(program: GuestProgram, assets: Assets) {
+  constructor(program: GuestProgram, assets: Assets, replacements: Replacements) {
     this.#program = program;
     this.#assets = assets;
     this.#known = ofPrograms.get(program) ?? {
@@ -31,10 +33,22 @@ export class Locator {
       reals: new Map([[program.name, program.entry]]),
     };
     ofPrograms.set(program, this.#known);
+    this.#replacer = new Replacer(replacements, (specifier) =>
+      this.#find(specifier, program.name, "require", () => []),
+    );
+  }
+
+  isReplaced(specifier: string, importer: string): boolean {
+    return this.#replacer.find(specifier, importer) !== undefined;
   }
 
   /** The guest's path of a module. `folders` are searched after node_modules, as NODE_PATH is. Throws as Node does. */
   resolve(specifier: string, importer: string, kind: ImportKind, folders: () => readonly string[]): string {
+    const found = this.#replacer.find(specifier, importer) ?? this.#find(specifier, importer, kind, folders);
+    return this.#replacer.find(found, importer) ?? found;
+  }
+
+  #find(specifier: string, importer: string, kind: ImportKind, folders: () => readonly string[]): string {
     const known = this.#known.paths[kind].get(importer)?.get(specifier);
     if (known !== undefined) return known;
     const wanted = specifier.startsWith("file:") ? fileURLToPath(specifier) : specifier;

@@ -28,6 +28,8 @@ export type ModuleConstructor = new (id: string, parent?: GuestModule | null) =>
 export type ModuleParts = {
   readonly main: () => GuestModule | undefined;
   readonly nodePath: () => readonly string[];
+  /** Whether the option `replace` names it. That comes before `provided`. */
+  readonly isReplaced: (specifier: string, importer: string) => boolean;
   /** A built-in module, or what replaces a package. Undefined for any other. */
   readonly provided: (specifier: string, importer: string) => { readonly exports: unknown } | undefined;
   readonly resolve: (specifier: string, importer: string, folders: () => readonly string[]) => string;
@@ -108,7 +110,7 @@ function loadingMembers(Module: Internal, parts: ModuleParts): Internal {
   const importerOf = (parent?: GuestModule): string => parent?.filename ?? parts.main()?.filename ?? "/app/index.js";
   return {
     _resolveFilename: (specifier: string, parent?: GuestModule, _isMain?: boolean, options?: { paths?: string[] }) => {
-      if (real.isBuiltin(specifier)) return specifier;
+      if (real.isBuiltin(specifier) && !parts.isReplaced(specifier, importerOf(parent))) return specifier;
       const folders = (): string[] => [...(parent?.paths ?? []), ...Module["globalPaths"]];
       const importers = options?.paths?.map((folder) => path.posix.join(folder, "index.js")) ?? [importerOf(parent)];
       for (const importer of importers.slice(0, -1)) {
@@ -121,7 +123,8 @@ function loadingMembers(Module: Internal, parts: ModuleParts): Internal {
       return parts.resolve(specifier, importers.at(-1) ?? importerOf(parent), folders);
     },
     _load: (specifier: string, parent?: GuestModule) => {
-      const provided = parts.provided(specifier, importerOf(parent));
+      const importer = importerOf(parent);
+      const provided = parts.isReplaced(specifier, importer) ? undefined : parts.provided(specifier, importer);
       if (provided !== undefined) return provided.exports;
       const filename: string = Module["_resolveFilename"](specifier, parent, false);
       const cached: GuestModule | undefined = Module["_cache"][filename];

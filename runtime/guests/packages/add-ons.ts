@@ -8,6 +8,7 @@ const USE_POSTGRES = "configure the program to use Postgres, which Seedbed provi
 
 const ADVICE: readonly (readonly [packages: RegExp, instead: string])[] = [
   [/sqlite|libsql/, "use better-sqlite3, sqlite3 or node:sqlite, which all work."],
+  [/leveldown|rocksdb/, "use classic-level, or leveldown 5 or later, which both work."],
   [/duckdb/, USE_POSTGRES],
   [/prisma/, 'use Prisma 7, or engineType = "client" with a driver adapter in Prisma 6.16 or later.'],
   [/bcrypt/, "use the package bcrypt or bcryptjs, which both work."],
@@ -20,9 +21,11 @@ export function addOnError(file: string, importer: string = file): Error {
   // The file itself is often in a package for one platform, which users never installed by name.
   const name = packageOf(importer) ?? packageOf(file);
   const instead = ADVICE.find(([packages]) => packages.test(name ?? file))?.[1];
+  const option = name === null ? "replace" : `replace: { "${name}": false }`;
+  const replace = `If it is loaded but never used, set the guest option ${option}.`;
   return new GuestError(
     name === null ? `The native add-on ${path.posix.basename(file)}` : `The native add-on of the package ${name}`,
-    instead ?? "turn this feature of the program off, or use a package in JavaScript or WebAssembly.",
+    `${instead ?? "turn this feature of the program off, or use a package in JavaScript or WebAssembly."} ${replace}`,
   );
 }
 

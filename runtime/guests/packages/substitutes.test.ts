@@ -19,7 +19,9 @@ test("an add-on, a thread or a process is refused with the name of its package, 
   expect((await runScript(entry)).lines).toEqual([
     "in JavaScript",
     expect.stringMatching(/^The native add-on of the package duckdb cannot run .*use Postgres/),
-    expect.stringMatching(/^The native add-on of the package @napi\/image cannot run .*turn this feature/),
+    expect.stringMatching(
+      /^The native add-on of the package @napi\/image cannot run .*turn this feature.*replace: { "@napi\/image": false }/,
+    ),
     expect.stringMatching(/^node:worker_threads Worker cannot run .* The package pool has called it\.$/),
     expect.stringMatching(/^The native add-on of the package own-loader cannot run/),
   ]);

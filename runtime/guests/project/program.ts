@@ -7,7 +7,8 @@ import { isBuiltin } from "node:module";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../errors.ts";
 import { runAs } from "../../guards.ts";
-import { Resolver } from "../modules/resolver.ts";
+import type { Replacements } from "../modules/replacements.ts";
+import { isPath, Resolver } from "../modules/resolver.ts";
 import { type Source, sourceOf } from "../modules/source.ts";
 import { firstBasesOf, isOwnProgram } from "./own-programs.ts";
 import {
@@ -43,15 +44,20 @@ const known = new Map<string, GuestProgram>();
  * The same for as long as the process lives. `root` is the directory to show as /app. Throws UsageError for a syntax
  * error or an unresolved `import` declaration that would stop Node before the program starts.
  */
-export function programOf(entry: string, root?: string): GuestProgram {
+export function programOf(entry: string, root?: string, replace: Replacements = {}): GuestProgram {
   const first = firstBasesOf(entry);
-  const key = [entry, root, ...first].join("\0");
-  const program = known.get(key) ?? runAs(null, () => inspect(entry, root, new Resolver(first)));
+  const key = [entry, root, JSON.stringify(replace), ...first].join("\0");
+  const program = known.get(key) ?? runAs(null, () => inspect(entry, root, new Resolver(first), replace));
   known.set(key, program);
   return program;
 }
 
-function inspect(given: string, givenRoot: string | undefined, resolver: Resolver): GuestProgram {
+function inspect(
+  given: string,
+  givenRoot: string | undefined,
+  resolver: Resolver,
+  replace: Replacements,
+): GuestProgram {
   const entry = realOrNull(given);
   if (entry === null || !fs.statSync(entry).isFile())
     throw new UsageError(`There is no file ${quoted(given)} to run as a guest.`);
@@ -60,7 +66,7 @@ function inspect(given: string, givenRoot: string | undefined, resolver: Resolve
     throw new UsageError(`root must be a directory that holds ${quoted(given)}, found ${quoted(givenRoot)}.`);
   const start = packagesHolder(entry) ?? path.dirname(entry);
   const found = wanted ?? topOf(start);
-  const { files, holders, absolute } = follow(entry, found, resolver);
+  const { files, holders, absolute } = follow(entry, found, resolver, replace);
   const own = files.filter((file) => !isInPackages(file)).map((file) => path.dirname(file));
   const root = wanted === undefined ? commonFolder([start, ...own, ...holders]) : commonFolder([wanted, ...own]);
   const project = new Project(root, found ?? commonFolder([start, ...own]), files);
@@ -81,15 +87,23 @@ function follow(
   entry: string,
   top: string | null,
   resolver: Resolver,
+  replace: Replacements,
 ): Pick<GuestProgram, "files" | "absolute"> & { readonly holders: readonly string[] } {
   /** Whether only `import` declarations lead to each file, so that Node reads it before it runs any code. */
   const files = new Map([[entry, true]]);
   const [holders, absolute] = [new Set<string>(), new Set<string>()];
+  for (const specifier of [...Object.keys(replace).filter(isPath), ...Object.values(replace)]) {
+    if (specifier === false) continue;
+    const found = resolver.resolve(specifier, entry, "require");
+    if ("code" in found) throw cannotLoad(entry, `Could not resolve ${quoted(specifier)} of the option replace`);
+    if (!found.isPackage && !files.has(found.file)) files.set(found.file, false);
+  }
   for (const [file, isNeeded] of files) {
     const source = read(file, isNeeded, entry);
     for (const specifier of source?.specifiers() ?? []) {
       // Guests have node:sqlite also where Node does not.
       if (isBuiltin(specifier) || specifier === "node:sqlite") continue;
+      if (!isPath(specifier) && Object.hasOwn(replace, specifier)) continue;
       const isDeclared = isNeeded && source!.declaredImports().includes(specifier);
       const found = resolver.resolve(
         specifier,
