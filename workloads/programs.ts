@@ -36,7 +36,7 @@ export function loaderOf(participant: Definition<unknown>["participant"]): Loade
   return {
     name: path.basename(file),
     load: async (host, neighbors) => {
-      const program = programOf(file, options.root);
+      const program = programOf(file, options.root, options.replace);
       const { module, running } = bootGuest(host, program, withNeighbors(options, neighbors), "client");
       await running;
       const { exports } = module;
@@ -56,7 +56,7 @@ function locate(given: GuestFile): { readonly file: string; readonly options: Gu
   requireOptions(rest);
   const file = typeof entry === "string" ? absolute(entry) : fileURLToPath(entry);
   const options: GuestOptions = rest.root === undefined ? rest : { ...rest, root: absolute(rest.root) };
-  programOf(file, options.root);
+  programOf(file, options.root, options.replace);
   return { file, options };
 }
 

@@ -8,6 +8,7 @@ import type { Program } from "../../../sim/host.ts";
 import { quoted } from "../../errors.ts";
 import { runAs } from "../../guards.ts";
 import { REVISION } from "../../undecided.ts";
+import type { GuestOptions } from "../boot.ts";
 import { programOf, topOf } from "../project/program.ts";
 import { isWithin, realOrNull } from "../project/project.ts";
 import { providePackages } from "./packages.ts";
@@ -24,7 +25,7 @@ export type OldVersion = {
 };
 
 /** The current version of a program. `entry` and `root` are absolute. */
-type Current = { readonly entry: string; readonly root?: string | undefined; readonly files?: readonly string[] };
+type Current = Pick<GuestOptions, "files" | "replace"> & { readonly entry: string; readonly root?: string | undefined };
 
 export type OldProgram = {
   readonly entry: string;
@@ -55,15 +56,15 @@ export function withAbsoluteVersion(version: OldVersion, resolve: (file: string)
 }
 
 /** The same for as long as the process lives. Paths are absolute. Throws VersionError if the version cannot run. */
-export function locateOld(version: OldVersion, { entry, root, files = [] }: Current): OldProgram {
-  const key = JSON.stringify([version, entry, root, files]);
-  if (!known.has(key)) runAs(null, () => known.set(key, find(version, { entry, root, files })));
+export function locateOld(version: OldVersion, { entry, root, files = [], replace = {} }: Current): OldProgram {
+  const key = JSON.stringify([version, entry, root, files, replace]);
+  if (!known.has(key)) runAs(null, () => known.set(key, find(version, { entry, root, files, replace })));
   return known.get(key)!;
 }
 
-function find(version: OldVersion, { entry, root, files = [] }: Current): OldProgram {
+function find(version: OldVersion, { entry, root, files = [], replace = {} }: Current): OldProgram {
   const { revision, directory } = version;
-  const appRoot = programOf(entry, root).project.root;
+  const appRoot = programOf(entry, root, replace).project.root;
   const top = topOf(appRoot);
   const exported = revision === undefined ? null : exportRevision(revision, realPlace(path.dirname(entry)));
   const base = exported?.repository ?? (root === undefined ? (top ?? appRoot) : appRoot);
@@ -94,10 +95,14 @@ function find(version: OldVersion, { entry, root, files = [] }: Current): OldPro
   }
   const wanted = locate(appRoot);
   // Without the option, a program in src/ can also read the files above it.
-  const isNatural = root === undefined && programOf(oldEntry).project.root === wanted;
+  const isNatural = root === undefined && programOf(oldEntry, undefined, replace).project.root === wanted;
   if (
     !isNatural &&
-    !(isWithin(oldEntry, wanted) && isWithin(wanted, folder) && programOf(oldEntry, wanted).project.root === wanted)
+    !(
+      isWithin(oldEntry, wanted) &&
+      isWithin(wanted, folder) &&
+      programOf(oldEntry, wanted, replace).project.root === wanted
+    )
   )
     throw new VersionError(
       `The current version sees ${appRoot} as /app, and ${title} cannot have the same paths. Set root to a directory of the project that holds all files of the program.`,
