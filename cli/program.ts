@@ -50,8 +50,6 @@ export async function main(words: readonly string[]): Promise<number> {
       if (error && error.name !== "YError") throw error;
       throw new UsageError(explained(message ?? error.message, words));
     });
-  // The type declarations of yargs lack this method.
-  (parser as unknown as { usageConfiguration(options: object): void }).usageConfiguration({ "hide-types": true });
   if (isOverview) parser.usage(overview()).epilogue(EPILOGUE).wrap(null);
   for (const command of DEFINITIONS)
     if (command !== COMPLETION) addCommand(parser, { ...command, help: HELP[command.name] }, listed(command), finish);

@@ -22,7 +22,8 @@ function argumentsOf(help: string): { readonly [name: string]: Argument } {
   entriesOf(help, "Positionals", /\n(?= {2}\S)/).forEach((text, i) => {
     found[`#${i + 1}`] = argumentOf(text);
   });
-  for (const text of entriesOf(help, "Options", /\n(?= {2}-| {6}--)/))
+  const headings = [...help.matchAll(/^(\S.*):\n(?= {2}-| {6}--)/gm)].map(([, heading]) => heading!);
+  for (const text of headings.flatMap((heading) => entriesOf(help, heading, /\n(?= {2}-| {6}--)/)))
     for (const name of /^(?:-\w, )?--[\w-]+/.exec(text)![0].split(", ")) found[name] = argumentOf(text);
   return found;
 }
