@@ -22,6 +22,7 @@ const SLOWEST: readonly string[] = [
   "campaign/bugs/directed",
   "tla/specs/specs",
   "tests/guests/packages",
+  "tests/acceptance/tutorial-package",
   "tests/acceptance/published",
   "tests/acceptance/advice",
   "tests/guests/migrations",
