@@ -44,7 +44,10 @@ export const HELP: { readonly [command: string]: Help } = {
     page: "services/flows.md",
     groups: { [REAL_PROCESSES]: "start prepare server startup env files port isolation" },
   },
-  init: { examples: { "init --workload lock": "write a scenario and a toy lock to replace" }, page: "simulation/workloads.md" },
+  init: {
+    examples: { "init --workload lock": "write a scenario and a toy lock to replace" },
+    page: "simulation/workloads.md",
+  },
   lesson: { examples: { lesson: "find the bug of a small register" }, page: "start/tutorial.md" },
   campaign: {
     examples: {
