@@ -52,6 +52,7 @@ const SILENCING: readonly string[] = ["kill", "power-loss", "stop", "pause", "pa
 /** A fault with a rate lasts for about this many messages or writes, and its rate is raised until it hits some. */
 const AFFECTED_MIN = 3;
 const PAIRED_PER_MILLION = 250_000;
+const OFFLINE_PER_MILLION = 400_000;
 
 /** The faults of one plan, in no particular order. */
 export function drawFitted(random: Random, context: DrawContext, options: FittedOptions): Fault[] {
@@ -138,6 +139,8 @@ type Window = { readonly atUs: number; readonly untilUs: number };
 /** The step's fault, and sometimes a second one on the same host. A disk fault that only a crash shows always has one. */
 function withSecond(random: Random, stage: Stage, step: Step, window: Window): Fault[] {
   const { kind, host, forUs } = step;
+  if (kind === "partition" && canAffect(stage, "reset", host) && random.fork("offline").chance(OFFLINE_PER_MILLION))
+    return offline(step, window.atUs);
   const { pairs = [], shownBy } = KINDS[kind];
   const paired = pairs.map(([second]) => second).filter((second) => canAffect(stage, second, host));
   const seconds =
@@ -153,6 +156,14 @@ function withSecond(random: Random, stage: Stage, step: Step, window: Window): F
   return [
     placed(random, fixed, first, { atUs: window.atUs }),
     placed(random, fixed, second, shownBy === "crash-in-sync" && hasSyncs ? { when } : { atUs }),
+  ];
+}
+
+/** The host loses its connections and cannot open new ones, as a device without a network. */
+function offline({ host, forUs }: Step, atUs: number): Fault[] {
+  return [
+    { kind: "partition", shape: "isolate", hosts: [host], cutClients: true, atUs, forUs },
+    { kind: "reset", hosts: [host], atUs, forUs: Math.min(forUs, SHORTEST_US) },
   ];
 }
 
