@@ -64,6 +64,22 @@ const write = (process: number, key: string, value: PlainJson): Line[] => done(p
 
 const CASES: readonly Case[] = [
   {
+    model: "lossy-lock",
+    claim: "a second process gets the lock before the first has lost it",
+    bad: [
+      ...done(0, "acquire", null),
+      ...done(1, "acquire", null),
+      ...done(1, "release", null),
+      ...done(0, "lost", null),
+    ],
+    good: [
+      ...done(0, "acquire", null),
+      ...done(0, "lost", null),
+      ...done(1, "acquire", null),
+      ...done(1, "release", null),
+    ],
+  },
+  {
     model: "final-set",
     claim: "an acknowledged element is lost",
     bad: [...add(0, 1), ...add(0, 2), ...read(0, [2])],
