@@ -48,7 +48,7 @@ test("however long the reason, there are fifteen lines, and the last one is whol
   const replay = `replay ${"long/".repeat(60)}repro.json`;
   const lines = textOf([broken("sane", reason)], { replay });
   expect(lines).toHaveLength(15);
-  expect(lines[11]).toBe("    … 31 more lines in verdict.json");
+  expect(lines[11]).toBe("    … 32 more lines in verdict.json");
   expect(Math.max(...lines.slice(0, -1).map((line) => line.length))).toBe(160);
   expect(lines.at(-1)).toBe(`  replay: ${replay}`);
 });
@@ -94,6 +94,6 @@ test("faults are listed in order, and those that began after the proving operati
   ];
   const faultWindows = [9, 2, 8, 1, 7, 6].map((ms) => ({ kind: "kill", startUs: ms * 1000, endUs: 10_000 }));
   expect(textOf([broken("sane", "one")], { verdicts, faultWindows })).toContain(
-    "  faults: kill 1-10 ms, kill 2-10 ms, 4 after these operations",
+    "  faults: kill 1-10 ms, kill 2-10 ms, 4 later",
   );
 });

@@ -14,6 +14,7 @@ import { describeFates } from "./fates.ts";
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
 const NOTE_LINES_MAX = 6;
+const SENTENCE_LINES_MAX = 3;
 const PROOF_MAX = 6;
 const FAULTS_MAX = 4;
 const SENTENCES_WITH_PROOF = 4;
@@ -73,9 +74,10 @@ function reasonsOf({ result, verdicts }: FailureText): string[] {
   if (findings.length > 0) return findings.map(({ title }) => title);
   const evidence = verdicts.find(({ name }) => name === property.name)?.verdict;
   const lines = property.reason.split("\n").filter((line) => !isNote(line));
-  // What makes a run unknown often ends with advice.
+  // What makes a run unknown often ends with advice, and the first sentence of a violation with the difference.
   if (property.verdict === "unknown") return lines.flatMap(wrapped);
-  if (evidence?.kind !== "invalid" || evidence.evidence.proof.length === 0) return lines;
+  if (evidence?.kind !== "invalid" || evidence.evidence.proof.length === 0)
+    return lines.flatMap((line, i) => (i === 0 && line.length < SENTENCE_LINES_MAX * WIDTH_MAX ? wrapped(line) : line));
   const proof = evidence.evidence.proof;
   const sentences = atMost(lines, SENTENCES_WITH_PROOF, (more) => `… ${more} more lines in verdict.json`);
   const operationsMax = Math.min(PROOF_MAX + 1, SENTENCES_WITH_PROOF + PROOF_MAX - sentences.length);
@@ -129,11 +131,12 @@ function cut(line: string): string {
   return line.length > WIDTH_MAX ? `${line.slice(0, WIDTH_MAX - 1)}…` : line;
 }
 
-/** When the last operation that proves the first violation completed; Infinity if no completed operation proves it. */
+/** When the first violation was proven: by the last of its completed operations, or else at its own time, if it has one. */
 function provenAtUs({ verdicts }: FailureText): number {
-  const [proof = []] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence.proof] : []));
-  const completed = proof.filter(({ isPending }) => !isPending);
-  return completed.length === 0 ? Infinity : completed.reduce((last, { returnUs }) => Math.max(last, returnUs), 0);
+  const [evidence] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence] : []));
+  const completed = evidence?.proof.filter(({ isPending }) => !isPending) ?? [];
+  if (completed.length === 0) return evidence?.timeUs ?? Infinity;
+  return completed.reduce((last, { returnUs }) => Math.max(last, returnUs), 0);
 }
 
 /** Names the last faults that began before the violation, in order, and counts the others. */
@@ -144,7 +147,7 @@ function describeFaults(windows: readonly FaultWindow[], violationUs: number, fa
   const parts = [
     ...(earlier > 0 ? [`${earlier} earlier`] : []),
     ...before.slice(-FAULTS_MAX).map(({ kind, startUs, endUs }) => `${kind} ${ms(startUs)}-${ms(endUs)} ms`),
-    ...(later > 0 ? [`${later} after these operations`] : []),
+    ...(later > 0 ? [`${later} later`] : []),
     ...(fates === null ? [] : [fates]),
   ];
   return parts.length === 0 ? "none" : parts.join(", ");
