@@ -52,6 +52,8 @@ const SILENCING: readonly string[] = ["kill", "power-loss", "stop", "pause", "pa
 /** A fault with a rate lasts for about this many messages or writes, and its rate is raised until it hits some. */
 const AFFECTED_MIN = 3;
 const PAIRED_PER_MILLION = 250_000;
+const BURST_PER_MILLION = 150_000;
+const BURST_CRASHES = { min: 10, max: 20 };
 const OFFLINE_PER_MILLION = 400_000;
 
 /** The faults of one plan, in no particular order. */
@@ -67,6 +69,9 @@ export function drawFitted(random: Random, context: DrawContext, options: Fitted
   const on = possible.filter(({ kind, isOnClients }) => random.fork(`${kind}/${isOnClients}/on`).chance(500_000));
   const enabled = on.length > 0 ? on : [random.fork("only").pick(possible)];
   const busyUntilUs = Math.max(context.startUs + 1, Math.min(options.busyUntilUs, context.endUs));
+  const crashes = possible.filter(({ kind }) => kind === "kill" || kind === "power-loss");
+  if (crashes.length > 0 && random.fork("burst/on").chance(BURST_PER_MILLION))
+    return drawBurst(random.fork("burst"), stage, crashes, busyUntilUs);
   const outage = drawOutage(random.fork("outage"), stage, enabled, busyUntilUs);
   const steps = drawSequence(random.fork("sequence"), stage, enabled, outage?.atUs ?? busyUntilUs);
   return outage === null ? steps : [...steps, outage];
@@ -74,6 +79,19 @@ export function drawFitted(random: Random, context: DrawContext, options: Fitted
 
 function isLasting(kind: FaultKind): boolean {
   return harmOf({ kind }) !== "passing";
+}
+
+/** Many brief crashes, and nothing else. The window between two steps of a program is narrow, and takes many tries. */
+function drawBurst(random: Random, stage: Stage, crashes: readonly Candidate[], untilUs: number): Fault[] {
+  const { kind, hosts } = random.pick(crashes);
+  const { startUs } = stage.context;
+  const count = random.between(BURST_CRASHES.min, BURST_CRASHES.max);
+  const slotUs = Math.floor(((untilUs - startUs) * 9) / 10 / count);
+  return Array.from({ length: count }, (_, i) => {
+    const step = { kind, host: random.pick(hosts), forUs: random.logarithmic(1_000, Math.max(1_000, slotUs >> 2)) };
+    const window = { atUs: startUs + i * slotUs + random.below((slotUs >> 1) + 1), untilUs };
+    return placed(random, stage, step, drawStart(random, { ...stage, isAtPoints: true }, step, window));
+  });
 }
 
 /** A silence that outlasts a timeout which is too long for the sequence. Clients give up, and leases expire. */

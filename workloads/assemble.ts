@@ -5,8 +5,17 @@ import { LATENCIES } from "../run/latencies.ts";
 import { linkOf } from "../run/phases.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import type { Setting } from "../run/settings.ts";
+import { redisServer } from "../runtime/guests/emulators.ts";
 import type { Random } from "../sim/random.ts";
-import { type Definition, hasServers, passedOn, requireDefinition, TIMEOUT_US, WITHIN_US } from "./definition.ts";
+import {
+  type Definition,
+  hasServers,
+  passedOn,
+  requireDefinition,
+  type Server,
+  TIMEOUT_US,
+  WITHIN_US,
+} from "./definition.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
@@ -26,11 +35,16 @@ const USUAL_KINDS: readonly FaultKind[] = [
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
 
+/** It loses nothing in a crash, so that its clients can be held to their guarantees while it restarts. */
+const DURABLE_REDIS = { file: redisServer, argv: ["--appendonly", "yes", "--appendfsync", "always"] };
+
 export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> & {
   /** The schemas of the fields that only this workload has. */
   readonly fields: z.ZodRawShape;
   /** Whether participants are killed by default. */
   readonly killsParticipants: boolean;
+  /** Whether the guarantee needs no data on any server, so that all servers are killed by default. */
+  readonly needsNoStorage?: boolean;
   /** Called at each boot of a participant. */
   readonly invoker: (participant: Participant<Functions>) => Client["invoke"];
   readonly scenario: Pick<Scenario, "title" | "operations"> & Partial<Scenario>;
@@ -41,8 +55,10 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
   const { server, servers = 1, participants = 3, latency, timeoutUs = TIMEOUT_US, withinUs = WITHIN_US } = definition;
   const isCluster = !hasServers(definition);
   const named = typeof servers === "object" && !isCluster ? Object.entries(servers) : null;
-  const programs = new Map(named?.map(([name, each]) => [name, serverOf(each)]));
-  const common = server === undefined ? undefined : serverOf(server);
+  const programOf = (each: Server): ReturnType<typeof serverOf> =>
+    serverOf(isRedis(each) && parts.needsNoStorage !== true ? DURABLE_REDIS : each);
+  const programs = new Map(named?.map(([name, each]) => [name, programOf(each)]));
+  const common = server === undefined ? undefined : programOf(server);
   const contract = { ...parts, timeoutUs, loader: loaderOf(definition.participant) };
   const others = (names: readonly string[], own: string): string[] => names.filter((name) => name !== own);
   const given = passedOn(definition);
@@ -59,7 +75,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       return { invoke: parts.invoker(participant) };
     },
     faults: {
-      ...faultsOf(definition, parts.killsParticipants),
+      ...faultsOf(definition, parts),
       ...(isCluster ? {} : { clientTargets: parts.scenario.targets ?? [] }),
       timing: "auto",
       intensityPerMille: 1_500,
@@ -85,13 +101,21 @@ export function participantKindsOf({ faults = {} }: Pick<Definition<never>, "fau
   return [...new Set([...(faults.participants ?? usual), ...(faults.also?.participants ?? [])])];
 }
 
-function faultsOf<F>(definition: Definition<F>, kills: boolean): Pick<Scenario["faults"], "kinds" | "clientKinds"> {
-  const { servers = USUAL_KINDS, also, spared } = definition.faults ?? {};
-  const participants = participantKindsOf(definition, kills);
+function faultsOf<F>(definition: Definition<F>, parts: Parts<F>): Pick<Scenario["faults"], "kinds" | "clientKinds"> {
+  const all = typeof definition.servers === "object" ? Object.values(definition.servers) : [definition.server];
+  const usual: readonly FaultKind[] =
+    parts.needsNoStorage || all.every(isRedis) ? [...USUAL_KINDS, "kill"] : USUAL_KINDS;
+  const { servers = usual, also, spared } = definition.faults ?? {};
+  const participants = participantKindsOf(definition, parts.killsParticipants);
   const kinds = hasServers(definition)
     ? { kinds: [...new Set([...servers, ...(also?.servers ?? [])])], clientKinds: participants }
     : { kinds: participants };
   return { ...kinds, ...(spared && { spared }) };
+}
+
+/** Compares paths, because a scenario may have the URL from another copy of the module. */
+function isRedis(server: Server | undefined): boolean {
+  return server instanceof URL && server.href === redisServer.href;
 }
 
 function only(count: number, about: string): Setting {

@@ -26,6 +26,7 @@ export function membership(definition: MembershipDefinition): Scenario {
     fields: {},
     signatures: { view: "" },
     killsParticipants: true,
+    needsNoStorage: true,
     invoker: (participant) => () => ask(participant),
     scenario: {
       title: "live members see each other, and dead ones leave",

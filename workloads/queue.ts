@@ -4,7 +4,7 @@ import type { Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Scenario } from "../run/scenario.ts";
 import { assemble, spread, stepsOf } from "./assemble.ts";
-import { type Definition, WITHIN_US } from "./definition.ts";
+import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
 import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { some } from "./polling.ts";
 
@@ -26,6 +26,8 @@ export type QueueDefinition = Definition<QueueFunctions> & {
 
 type Event = { readonly job: string; readonly stage: "offered" | "refused" | "enqueued" | "started" | "finished" };
 
+const WORKERS = { kind: "choice", of: [1, 2, 3], about: "number of participants" } as const;
+
 const WORDS = { offered: null, refused: null, enqueued: "enqueues", started: "starts", finished: "finishes" };
 
 /** Jobs are handled as often as the guarantee says, and after healing none stays stuck. */
@@ -40,6 +42,8 @@ export function queue(definition: QueueDefinition): Scenario {
     invoker: (participant) => invoker(participant, jobUs),
     scenario: {
       title: `each job is handled ${guarantee.replaceAll("-", " ")}`,
+      // Healthy workers hide one that is stuck, so some runs have only one.
+      ...(hasServers(definition ?? {}) && definition.participants === undefined && { settings: { clients: WORKERS } }),
       operations: spread(10, (_, id) => ({ f: "enqueue", value: `j${id}` })),
       livenessOperations: (process) =>
         stepsOf(process, ...["a", "b", "c"].map((letter) => ({ f: "enqueue", value: `last${process + 1}${letter}` }))),

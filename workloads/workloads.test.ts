@@ -3,8 +3,9 @@ import { expect, test } from "vitest";
 import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
+import { redisServer } from "../runtime/guests/emulators.ts";
 import type { Host } from "../sim/host.ts";
-import { keyValue, lock, queue, replicas } from "./index.ts";
+import { keyValue, lock, membership, queue, replicas } from "./index.ts";
 
 async function problemsOf(scenario: Scenario, faults: readonly object[] = []): Promise<string> {
   const { properties } = await run(scenario, { seed: "1", plan: { format: 1, faults } });
@@ -97,4 +98,14 @@ test.each([
   const define = () => lock({ participant: () => ({}), ...fields } as never);
   expect(define).toThrow(UsageError);
   expect(define).toThrow(message);
+});
+
+test("servers are killed by default only where that loses nothing that the guarantee needs", () => {
+  const [participant, own] = [() => ({}), () => {}];
+  const kills = (scenario: Scenario) => scenario.faults.kinds.includes("kill");
+  expect(kills(queue({ servers: { db: redisServer }, participant }))).toBe(true);
+  expect(kills(membership({ server: own, participant }))).toBe(true);
+  expect(kills(queue({ servers: { db: redisServer, api: own }, participant }))).toBe(false);
+  expect(kills(queue({ server: { file: redisServer, argv: ["--appendonly", "no"] }, participant }))).toBe(false);
+  expect(kills(queue({ server: redisServer, participant, faults: { servers: ["pause"] } }))).toBe(false);
 });
