@@ -8,7 +8,7 @@
  *   - of open operations of one class the one that returns first goes first, pending ones last;
  *   - a blind operation absorbs the open blind ones before it: they need no step of their own. One that was absorbed is
  *     kept available until its return, where the search tries both: drop it, or use it for its value now;
- *   - dominance between configurations (linearizability-nodes.ts).
+ *   - dominance between configurations (nodes.ts).
  * The search goes depth first for a while, which finds a witness of most valid histories at once, then frontier by
  * frontier, where dominance cuts most and where a point with nothing open costs one configuration for each state.
  * Both share one table, so that no work is lost by the change. The first return that no configuration passes is the
