@@ -120,9 +120,9 @@ async function rig(fields: string = ""): Promise<Rig> {
 }
 
 test.concurrent("a seed that kills its workers is singled out, and never executed by the coordinator", async () => {
-  // Of the seeds 2 and 3 only one has this number of clients.
+  // Of the seeds 2 and 3 only one has this number of clients. So would the run that learns the timing.
   const { cwd, campaign, work } = await rig(
-    "node: (name, context) => { if (context.clients.length === 4) killWorker(); return base.node(name, context); }",
+    "faults: { kinds: base.faults.kinds }, node: (name, context) => { if (context.clients.length === 4) killWorker(); return base.node(name, context); }",
   );
   const ended = seedbed([...campaign, "--seeds", "2..3", "--json"], { cwd });
   let deaths = 0;
