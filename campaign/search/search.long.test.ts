@@ -48,7 +48,7 @@ test("generations of mutations are valid inputs, with other plans, workloads and
 });
 
 test("children come to the state of their parent and part from it there; choices address real messages", async () => {
-  const input = resolveInput(kv, { seed: "1", settings: { nodes: 3, transport: "datagrams" } });
+  const input = resolveInput(kv, { seed: "2", settings: { nodes: 3, transport: "datagrams" } });
   const parent = await run(kv, input, WITH_STATES);
   const visit = parent.states!.find(([, , atUs]) => atUs > 1_000_000)!;
   const context = { scenario: kv, random: new Random("1", "test"), event: visit[1], timeUs: visit[2], messages: 6 };

@@ -17,7 +17,7 @@ beforeAll(async () => {
   const run = (name: string, seed: string): Promise<RunOutcome> =>
     execute(entries.find(({ scenario }) => scenario.name === name)!.scenario, { seed }, { isTracing: true });
   failed = await run("lesson-stale-read", "13");
-  held = await run("kv", "7");
+  held = await run("kv", "9");
 }, 60_000);
 
 test("perfetto: slices of a thread do not overlap, and each arrow leads from a slice to a later one", () => {
