@@ -8,6 +8,7 @@ import { Traffic } from "./busiest.ts";
 import type { Hosts, Where } from "./kinds/record.ts";
 import { familyOf, KINDS, laneOf } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
+import { hostsOf } from "./reach.ts";
 import type { FaultStage } from "./stage.ts";
 import type { Strike } from "./strike.ts";
 import {
@@ -99,7 +100,7 @@ export class Aim {
     }
     const pick = this.#stage.picker(index);
     const around = { ...this.#surroundings((host) => this.#isPickable(fault, host)), sender };
-    const entries = "hosts" in fault ? (fault.hosts ?? []) : [];
+    const entries = hostsOf(fault) ?? [];
     const hosts = resolveHosts(entries, fault.groups ?? [], triggerHost, around, pick);
     const named = "links" in fault ? fault.links : undefined;
     const links = resolveLinks(named ?? [], triggerHost, around, pick);

@@ -1,4 +1,5 @@
 /** For fitted plans: on which hosts a kind of fault can have an effect, according to the profile. */
+import { CONNECTION_KINDS } from "./kinds/connections.ts";
 import { type FaultKind, familyOf, harmOf, KINDS, KNOWN_KINDS } from "./kinds/registry.ts";
 import { CLIENTS, gapUsOf, type HostProfile, type Profile, type ProfiledPoint } from "./profile.ts";
 import { isSpared, type Reach } from "./reach.ts";
@@ -14,7 +15,7 @@ export type Cluster = Reach & {
 /** A kind with the nodes, or the clients, that it can affect. */
 export type Candidate = { readonly kind: FaultKind; readonly hosts: readonly string[]; readonly isOnClients: boolean };
 
-const ON_CONNECTIONS: readonly string[] = ["reset", "blackhole", "reader-stall"];
+const ON_CONNECTIONS: readonly FaultKind[] = [...CONNECTION_KINDS, "reader-stall"];
 /** TCP hides these from the program. */
 const ON_DATAGRAMS: readonly FaultKind[] = ["duplicate"];
 

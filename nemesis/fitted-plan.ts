@@ -25,8 +25,9 @@ export function drawFittedPlan(random: Random, context: DrawContext, options: Ge
   const disk = hosts.some(({ points }) => points.some(isWrite)) ? context.points.disk : [];
   const stage = { ...context, kinds, endUs, points: { ...context.points, disk } };
   const timeoutsUs = hosts.flatMap(({ timeoutsUs }) => timeoutsUs);
-  const learned = isMesh(cluster) ? failovers(random.fork("failover"), timeoutsUs, endUs - context.startUs) : {};
-  if (isMesh(cluster) && kinds.includes("partition")) faults.push(...drawLongCut(random.fork("long-cut"), stage));
+  const isMeshed = isMesh(cluster);
+  const learned = isMeshed ? failovers(random.fork("failover"), timeoutsUs, endUs - context.startUs) : {};
+  if (isMeshed && kinds.includes("partition")) faults.push(...drawLongCut(random.fork("long-cut"), stage));
   const all = withEpisode(random.fork("episode"), faults, { ...learned, ...options.episodes }, stage);
   return { format: 1, faults: inOrder(withoutSpared(all, options.spared, nodes)) };
 }

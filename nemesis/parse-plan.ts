@@ -4,6 +4,7 @@
  * cannot execute.
  */
 import type { z } from "zod";
+import { hostsOf } from "./reach.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 import { BUSIEST } from "./busiest.ts";
 import { describeIssue, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
@@ -163,8 +164,7 @@ function checkNames(fault: Fault, path: string, context: PlanContext, complain: 
           : `Name one of these hosts or a target (${list(targets)}).`;
     complain(where, `no host ${show(entry)} (hosts are ${list(context.hosts)})${inScenario(context)}.`, next);
   };
-  const hosts = "hosts" in fault ? fault.hosts : undefined;
-  hosts?.forEach((entry, i) => {
+  hostsOf(fault)?.forEach((entry, i) => {
     checkEntry(entry, `${path}.hosts[${i}]`);
   });
   const links = "links" in fault ? fault.links : undefined;

@@ -7,7 +7,9 @@ import { OPERATIONS } from "../sim/disk/service-queue.ts";
 
 const SEE = "docs/simulation/timing.md describes it.";
 
-const anyFunction = z.custom<(...args: never) => unknown>((value) => typeof value === "function");
+export const anyFunction: z.ZodType<(...args: never) => unknown> = z.custom<(...args: never) => unknown>(
+  (value) => typeof value === "function",
+);
 const texts = z.array(z.string().min(1));
 const kinds = z.array(z.enum(KNOWN_KINDS));
 

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../nemesis/issue.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
-import { faultsSchema, pointsSchema, requireFaults } from "./faults-schema.ts";
+import { anyFunction, faultsSchema, pointsSchema, requireFaults } from "./faults-schema.ts";
 import { floorsSchema, limitsSchema } from "./floors-schema.ts";
 import { missingPart } from "./optional-parts.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
@@ -15,7 +15,6 @@ import { requireUpgrade, upgradeSchema } from "./upgrade-schema.ts";
 const SEE = "docs/simulation/scenarios.md lists the fields.";
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 
-const anyFunction = z.custom<(...args: never) => unknown>((value) => typeof value === "function");
 const text = z.string().min(1);
 const texts = z.array(text);
 const about = { about: z.string() };
