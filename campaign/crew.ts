@@ -99,7 +99,7 @@ export class Crew {
     this.#pool?.dropWaiting();
   }
 
-  /** Takes back the matching tasks that no runner has in hand yet. */
+  /** Takes back the matching tasks that no runner has received yet. */
   withdraw(matches: (task: Task) => boolean): Task[] {
     const jobs = this.#pool?.withdraw((job) => matches(this.#inHand.get(job)!)) ?? [];
     const tasks = jobs.map((job) => this.#inHand.get(job)!);

@@ -3,7 +3,7 @@ import type { RunLine } from "./run-line.ts";
 
 /** What happened in no run, although it could have. Each field is absent if it does not apply. */
 export type NeverReport = {
-  /** The monitors that judged nothing. They make the campaign unknown. */
+  /** The monitors that checked nothing. They make the campaign unknown. */
   readonly monitors?: readonly string[];
   /** The channels that `watch` listens to, and on which no record was published. */
   readonly channels?: readonly string[];

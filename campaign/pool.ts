@@ -97,7 +97,7 @@ export class Pool {
     await idle;
   }
 
-  /** Takes back the matching jobs that no runner has in hand yet. */
+  /** Takes back the matching jobs that no runner has received yet. */
   withdraw(matches: (job: Job) => boolean): Job[] {
     const jobs = this.#waiting.filter(matches);
     for (const job of jobs) this.#waiting.splice(this.#waiting.indexOf(job), 1);

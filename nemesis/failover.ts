@@ -1,5 +1,5 @@
 /**
- * Episodes around failovers. A node that forgets a promise, or trusts an old message, rarely harms a client by that
+ * Chains around failovers. A node that forgets a promise, or trusts an old message, rarely affects a client by that
  * alone: the others must also carry on without the node that knows better, and clients must then reach that node. Each
  * chain provokes such a mistake and arranges its consequences. None needs the name of a message or a role.
  */

@@ -5,7 +5,7 @@ import type { HistoryEvent } from "../checkers/history.ts";
 export type Floors = {
   /**
    * The number of `ok` operations required. Below it, an otherwise valid run is unknown. In a scenario without
-   * `operations` it also counts what the monitors judged, and the conditions that came true.
+   * `operations` it also counts what the monitors checked, and the conditions that came true.
    */
   readonly operationsMin: number;
   /** Further floors, each for the operations whose `f` begins with its key. */
