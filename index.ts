@@ -37,6 +37,7 @@ export {
   type ValidationMode,
   type ValidationResult,
 } from "./run/validation.ts";
+export type { Difference, FieldDifference, Mismatch } from "./checkers/differences.ts";
 export { type HistoryEvent, type Operation, type PlainJson, pairOperations } from "./checkers/history.ts";
 export type { HostRecords, Listeners, Moment, Monitor, Violation } from "./checkers/monitor.ts";
 export type { Evidence, Invalid, Unknown, Valid, Verdict } from "./checkers/verdict.ts";

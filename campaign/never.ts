@@ -56,7 +56,7 @@ export function idleMonitors({ name, failed, never = {} }: Part): string[] {
   if (monitors.length === 0 || failed > 0) return [];
   const which = `the monitor${monitors.length === 1 ? "" : "s"} ${quotedList(monitors)}`;
   const cause = silence(never) ?? "if that is expected, see optionalMonitors in docs/simulation/scenarios.md";
-  return [[`${which} judged nothing in any run of ${name}: ${cause}`, ...notesOf(never)].join("\n")];
+  return [[`${which} checked nothing in any run of ${name}: ${cause}`, ...notesOf(never)].join("\n")];
 }
 
 /** What else never happened, with the next step. It does not change the verdict. */

@@ -8,7 +8,7 @@
  * an error that nobody caught has the place that it came from.
  */
 import type { HistoryEvent } from "../checkers/history.ts";
-import type { Evidence, Verdict } from "../checkers/verdict.ts";
+import { type Evidence, sentencesOf, type Verdict } from "../checkers/verdict.ts";
 import type { PropertyResult } from "../run/result.ts";
 
 export type Signature = {
@@ -47,11 +47,9 @@ export function describeSignature({ property, anomaly }: Signature): string {
   return anomaly === "" ? property : `${property}: ${anomaly}`;
 }
 
-function anomalyOf(
-  { lines, property, sentence }: Evidence,
-  { name, monitor }: PropertyResult,
-  keys: ReadonlySet<string>,
-): string {
+function anomalyOf(evidence: Evidence, { name, monitor }: PropertyResult, keys: ReadonlySet<string>): string {
+  const { property, sentence } = evidence;
+  const lines = sentencesOf(evidence);
   const frame = lines.findIndex((line) => /^\s+at /.test(line));
   if (frame > 0) return `${sentenceKind(lines[frame - 1]!, keys)} ${placeKind(lines[frame]!)}`;
   // A monitor may watch several invariants, each with a name of its own.

@@ -7,6 +7,7 @@ export { type Budget, BudgetSpent, DEFAULT_BUDGET, Meter } from "./budget.ts";
 export { CHECKERS, checkHistory, checkerFor, type CheckRequest } from "./check.ts";
 export { type CheckOptions, CheckUsageError, type HistoryChecker } from "./checker.ts";
 export * from "./crdt/index.ts";
+export type { Difference, FieldDifference, Mismatch } from "./differences.ts";
 export { checkDurability, type FinalContents } from "./durability.ts";
 export { readHistoryJsonl, writeHistoryEvent, writeHistoryJsonl } from "./formats/history-jsonl.ts";
 export {
@@ -50,5 +51,6 @@ export {
   type Unknown,
   type Valid,
   type Verdict,
+  withMismatch,
   worstVerdict,
 } from "./verdict.ts";

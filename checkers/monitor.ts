@@ -5,6 +5,7 @@
  * It knows nothing of the simulator: whoever runs the system hands it the records (run/monitors.ts), or a test does.
  * The types of the records stand in the record.ts of each system, which the system imports too.
  */
+import type { Mismatch } from "./differences.ts";
 
 /** When and where a record was observed. */
 export type Moment = {
@@ -32,8 +33,8 @@ export type HostRecords = {
   readonly "host.resumed": string;
 };
 
-export type Violation = {
-  /** A one-sentence description. */
+export type Violation = Mismatch & {
+  /** A one-sentence description. Values that differ belong in `differences`. */
   readonly message: string;
   /** The violated rule, if the monitor has several. It becomes the name of the verdict's property. */
   readonly property?: string;

@@ -4,6 +4,7 @@
  * Every checker returns one of these; a verdict is never a guess. Evidence is told in sentences for people and
  * repeated as plain data for `--json`.
  */
+import { type Comparison, compare, type FieldDifference, type Mismatch } from "./differences.ts";
 import type { Operation, PlainJson } from "./history.ts";
 
 export type Verdict = Valid | Invalid | Unknown;
@@ -40,6 +41,10 @@ export type Evidence = {
   readonly proof: readonly Operation[];
   /** When the violation happened, for a monitor that checks only at the end of the run. No later fault can be its cause. */
   readonly timeUs?: number;
+  /** The objects that the violation is about. */
+  readonly about?: readonly string[];
+  /** The fields of those objects that differ from what was expected. Their texts follow the first of `lines`. */
+  readonly differences?: readonly FieldDifference[];
   /** The evidence as structured data. */
   readonly details?: PlainJson;
 };
@@ -62,6 +67,22 @@ export type Progress = {
   /** Most configurations alive at one point of the history, where the search counts them. */
   readonly widest: number;
 };
+
+/** Adds the objects and differences of a violation to its evidence. */
+export function withMismatch(evidence: Evidence, mismatch: Mismatch): Evidence {
+  return withComparison(evidence, compare(mismatch));
+}
+
+export function withComparison(evidence: Evidence, { about, differences }: Comparison): Evidence {
+  if (about.length === 0) return evidence;
+  const [first = evidence.property, ...rest] = evidence.lines;
+  return { ...evidence, lines: [first, ...differences.map(({ text }) => text), ...rest], about, differences };
+}
+
+/** The lines of the evidence other than those of its differences. */
+export function sentencesOf({ lines, differences = [] }: Evidence): readonly string[] {
+  return lines.filter((line) => !differences.some(({ text }) => text === line));
+}
 
 /** The worst of several verdicts: invalid before unknown before valid; the first among equals. */
 export function worstVerdict(verdicts: readonly Verdict[]): Verdict | undefined {

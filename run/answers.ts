@@ -3,6 +3,7 @@
  * ScenarioError that names the function, the place in its answer, what was expected and what was found.
  */
 import type { PlainJson } from "../checkers/history.ts";
+import type { Mismatch } from "../checkers/differences.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import {
   complain,
@@ -159,6 +160,17 @@ export function requirePending(value: unknown, part: string): string | null {
   return value === null || typeof value === "string"
     ? value
     : complain(part, "a string, or null if the property holds", value);
+}
+
+export function requireMismatch(value: unknown, part: string): Mismatch {
+  const { about = [], differences = [] } = requireObject(value, part, "an object, { about, differences }");
+  for (const [i, name] of requireList(about, `${part}.about`, "a list of strings").entries())
+    requireText(name, `${part}.about[${i}]`);
+  for (const [i, each] of requireList(differences, `${part}.differences`, "a list of differences").entries()) {
+    const at = `${part}.differences[${i}]`;
+    requireText(requireObject(each, at, "a difference, { about, actual, expected }")["about"], `${at}.about`);
+  }
+  return value as Mismatch;
 }
 
 export function requireCounts(value: unknown, part: string): { readonly [name: string]: number } {

@@ -1,5 +1,6 @@
 /** Checks for scenarios: the checkers of checkers/, with the budget of the run. */
 import { CHECKERS, checkAgainstModel } from "../checkers/check.ts";
+import { type Comparison, compare, type Mismatch } from "../checkers/differences.ts";
 import { checkDurability } from "../checkers/durability.ts";
 import {
   HistoryError,
@@ -8,7 +9,7 @@ import {
   type PlainJson,
   pairOperations,
 } from "../checkers/history.ts";
-import type { Verdict } from "../checkers/verdict.ts";
+import { type Verdict, withComparison, withMismatch } from "../checkers/verdict.ts";
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import type { Check, RunData } from "./scenario.ts";
 
@@ -81,15 +82,18 @@ export function validVerdict(checker: string, operations: number): Verdict {
 
 /**
  * Reports a violation. `lines` explain it, most important first; at most ten are shown. `proof` lists the operations
- * involved, from `pairOperations`, which the report shows as a table.
+ * involved, from `pairOperations`, which the report shows as a table. `mismatch` names the objects, with their actual
+ * and expected values.
  */
 export function invalidVerdict(
   property: string,
   operations: number,
   lines: readonly string[],
   proof: readonly Operation[] = [],
+  mismatch: Mismatch = {},
 ): Verdict {
-  return { kind: "invalid", checker: property, operations, evidence: { property, lines, proof } };
+  const evidence = withMismatch({ property, lines, proof }, mismatch);
+  return { kind: "invalid", checker: property, operations, evidence };
 }
 
 /** Of a monitor: `sentence` is what it says of its first violation, without time and numbers around it. */
@@ -98,8 +102,10 @@ export function violatedVerdict(
   operations: number,
   sentence: string,
   lines: readonly string[],
+  comparison: Comparison = compare({}),
 ): Verdict {
-  return { kind: "invalid", checker: property, operations, evidence: { property, sentence, lines, proof: [] } };
+  const evidence = withComparison({ property, sentence, lines, proof: [] }, comparison);
+  return { kind: "invalid", checker: property, operations, evidence };
 }
 
 /** Reports that the check could not decide. The run does not pass. */

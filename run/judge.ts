@@ -2,6 +2,7 @@
  * From what a run left to its verdict: every property with its own, the worst of them for the run, and the numbers of
  * its floors.
  */
+import type { Mismatch } from "../checkers/differences.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../checkers/writes.ts";
@@ -10,7 +11,6 @@ import { shortfallsOf } from "./catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
 import { measure } from "./measure.ts";
-import { mismatchLines } from "./mismatch.ts";
 import { isGiven } from "./optional-parts.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import type { Properties } from "../sim/properties.ts";
@@ -175,7 +175,7 @@ function tooLittle(evidence: Evidence, named: readonly NamedVerdict[], completed
   const floor = scenario.floors?.operationsMin ?? 1;
   if (named.length === 0 || judged >= floor) return null;
   const name = "enough-operations";
-  const reason = `the scenario has no operations, and its monitors judged ${judged === 0 ? "nothing" : `only ${judged}`}; a pass requires at least ${floor}`;
+  const reason = `the scenario has no operations, and its monitors checked ${judged === 0 ? "nothing" : `only ${judged}`}; a pass requires at least ${floor}`;
   return { name, verdict: unknownVerdict(name, judged, reason), monitor: false };
 }
 
@@ -235,10 +235,10 @@ function claims(evidence: Evidence): NamedVerdict[] {
     seen.add(violation.property);
     const where = `${violation.host ?? "the run"} at ${(violation.timeUs / 1000).toFixed(3)} ms (event ${violation.eventIndex})`;
     const details = violation.details === null ? [] : [JSON.stringify(violation.details)];
-    const lines = [`${where}: ${violation.property} is violated.`, ...mismatchLines(violation.details), ...details];
+    const lines = [`${where}: ${violation.property} is violated.`, ...details];
     named.push({
       name: violation.property,
-      verdict: invalidVerdict(violation.property, 0, lines),
+      verdict: invalidVerdict(violation.property, 0, lines, [], mismatchIn(violation.details)),
       monitor: true,
     });
   }
@@ -249,6 +249,14 @@ function claims(evidence: Evidence): NamedVerdict[] {
     named.push({ name: "no-uncaught-error", verdict: invalidVerdict("no-uncaught-error", 0, lines), monitor: true });
   }
   return named;
+}
+
+/** The details of a failed assertion may have `about`, `expected`, and either `actual` or `found`. */
+function mismatchIn(details: unknown): Mismatch {
+  const { about, expected, found, actual = found } = Object(details) as { readonly [name: string]: unknown };
+  const names = [about].flat().filter((name) => typeof name === "string");
+  if (actual === undefined || expected === undefined) return { about: names };
+  return { about: names, differences: [{ about: names[0] ?? "the value", actual, expected }] };
 }
 
 function reasonOf(verdict: Verdict): string {

@@ -1,4 +1,5 @@
 /** Hands the records of a run to monitors, stops the run at a violation, and makes verdicts of what they found. */
+import { type Comparison, compare } from "../checkers/differences.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Control } from "../sim/control.ts";
@@ -106,6 +107,8 @@ export function watchMonitors<Records>(
     for (const monitor of monitors) monitor.forgive?.(host, incarnationNumber, control.nowUs);
   };
   const counts = monitors.map(() => 0);
+  // Compared at once: the values may be live state, which changes until the run has stopped.
+  const comparisons = new Map<Violation, Comparison>();
   const stopAtNew = (host: string): void => {
     for (let i = 0; i < monitors.length; i++) {
       const { violations } = monitors[i]!;
@@ -113,6 +116,7 @@ export function watchMonitors<Records>(
       const [first] = violations.slice(counts[i]);
       counts[i] = violations.length;
       if (!options.hasMonitors) continue;
+      if (first !== undefined && first === violations[0]) comparisons.set(first, compare(first));
       const { name } = monitors[i]!;
       control.world.trace("property.violated", host, { property: first!.property ?? name, details: first!.message });
       options.onViolation();
@@ -122,7 +126,7 @@ export function watchMonitors<Records>(
   const heard = deliver(control, nodes, tables, { before: noticeHarm, after: stopAtNew });
   const judged = monitors.map((monitor) => ({
     name: monitor.name,
-    verdict: () => verdictOf(monitor, control.nowUs, heardBy(monitor.listens, heard)),
+    verdict: () => verdictOf(monitor, control.nowUs, heardBy(monitor.listens, heard), comparisons),
   }));
   return { monitors: options.hasMonitors ? judged : [], noticeHarm: (host) => noticeHarm(control.host(host)) };
 }
@@ -135,7 +139,12 @@ function heardBy(listens: object, heard: Heard): number {
 }
 
 /** Asks the monitor once, at the end. */
-function verdictOf(monitor: Omit<Monitor<unknown>, "listens">, timeUs: number, heard: number): Verdict {
+function verdictOf(
+  monitor: Omit<Monitor<unknown>, "listens">,
+  timeUs: number,
+  heard: number,
+  comparisons: ReadonlyMap<Violation, Comparison>,
+): Verdict {
   monitor.finish?.(timeUs);
   const { name, violations } = monitor;
   const judged = monitor.judged?.() ?? heard;
@@ -146,6 +155,7 @@ function verdictOf(monitor: Omit<Monitor<unknown>, "listens">, timeUs: number, h
       judged,
       first.message,
       violations.slice(0, SHOWN_MAX).flatMap(linesOf),
+      comparisons.get(first) ?? compare(first),
     );
   const idle = monitor.idle?.() ?? null;
   return idle === null ? validVerdict(name, judged) : unknownVerdict(name, judged, idle);

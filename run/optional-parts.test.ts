@@ -46,7 +46,7 @@ test("without operations the floor counts what the monitors judged", async () =>
   expect((await run(cluster(2, { floors }), { seed: "1" })).properties[0]).toMatchObject({
     name: "enough-operations",
     verdict: "unknown",
-    reason: "the scenario has no operations, and its monitors judged only 4; a pass requires at least 6",
+    reason: "the scenario has no operations, and its monitors checked only 4; a pass requires at least 6",
   });
   expect((await run(cluster(0), { seed: "1" })).verdict).toBe("unknown");
 });

@@ -3,6 +3,7 @@
  * must complete operations within a bound; what must come true; catch-up, if the run is below its floor; final reads;
  * the judge.
  */
+import { compare } from "../checkers/differences.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/aiming.ts";
@@ -327,7 +328,10 @@ export class Run {
       if (late !== undefined) {
         const what = `${late.withinUs / 1000} ms ${since} the property still does not hold: ${late.reason}`;
         for (const { name } of eventually) this.#eventually.delete(name);
-        this.#eventually.set(late.name, violatedVerdict(late.name, 0, late.reason, [what]));
+        this.#eventually.set(
+          late.name,
+          violatedVerdict(late.name, 0, late.reason, [what], compare(late.mismatch?.() ?? {})),
+        );
         this.#hasFailed = true;
         return;
       }

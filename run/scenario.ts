@@ -3,6 +3,7 @@
  *
  * The seed determines the settings, the operations and the faults in advance. See docs/simulation/scenarios.md.
  */
+import type { Mismatch } from "../checkers/differences.ts";
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Control } from "../sim/control.ts";
@@ -91,6 +92,8 @@ export type Eventually = {
   readonly measuredUs?: number;
   /** Returns why the condition is still false, or null if it is true. Polled between events after healing. */
   pending(): string | null;
+  /** The objects that `pending` is about, with their values. Called once, if the deadline passes. */
+  mismatch?(): Mismatch;
 };
 
 /** The data passed to monitors at the end of a run. */

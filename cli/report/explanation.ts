@@ -5,9 +5,10 @@ import type { RunOutcome } from "../../run/result.ts";
 import { noteLines, operationLines } from "./failure.ts";
 import { failedIn } from "./story/story.ts";
 import { cut, ms } from "./story/words.ts";
+import { wrapped } from "./style.ts";
 
 const WIDTH_MAX = 100;
-const LINES_OF_ONE_MAX = 4;
+const LINES_OF_ONE_MAX = 6;
 const OPERATIONS_MAX = 3;
 const TIME_WIDTH = 14;
 
@@ -22,9 +23,10 @@ export function explanationLines({ wrong, story = [] }: Explanation, outcome: Ru
   const failed = failedIn(outcome);
   const evidence = wrong?.evidence ?? failed.evidence;
   return [
-    ...wrapped("", `${failed.name} fails: ${sentenceOf(evidence)}`),
+    ...paragraph("", `${failed.name} fails: ${sentenceOf(evidence)}`),
+    ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
     ...operationLines(evidence.proof, OPERATIONS_MAX).map((line) => cut(line, WIDTH_MAX)),
-    ...noteLines(outcome.result).flatMap((line) => wrapped("", line)),
+    ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
       return [...(heading === undefined ? [] : [heading]), ...printed(line)];
@@ -33,8 +35,8 @@ export function explanationLines({ wrong, story = [] }: Explanation, outcome: Ru
 }
 
 function printed({ part, text, step }: StoryLine): readonly string[] {
-  if (step === null) return wrapped(part === "end" ? "  " : "", text);
-  const lines = wrapped(`${ms(step.timeUs).padStart(TIME_WIDTH)}  `, text);
+  if (step === null) return paragraph(part === "end" ? "  " : "", text);
+  const lines = paragraph(`${ms(step.timeUs).padStart(TIME_WIDTH)}  `, text);
   if (step.mark === "") return lines;
   const marked = `${lines.at(-1)}  <- ${step.mark}`;
   return marked.length <= WIDTH_MAX
@@ -49,13 +51,10 @@ function sentenceOf({ lines }: Evidence): string {
 }
 
 /** Lines after the first are indented by two more columns than the text behind `lead`. */
-function wrapped(lead: string, text: string): readonly string[] {
-  const [first = "", ...words] = text.split(/\s+/);
-  const lines = [`${lead}${first}`];
-  for (const word of words) {
-    const line = `${lines.at(-1)} ${word}`;
-    if (line.length <= WIDTH_MAX || lines.length === LINES_OF_ONE_MAX) lines[lines.length - 1] = line;
-    else lines.push(`${" ".repeat(lead.length + 2)}${word}`);
-  }
-  return lines.map((line) => cut(line, WIDTH_MAX));
+function paragraph(lead: string, text: string): readonly string[] {
+  const lines = wrapped(lead, text.replace(/\s+/g, " "), WIDTH_MAX, " ".repeat(lead.length + 2));
+  const last = lines.slice(LINES_OF_ONE_MAX - 1).map((line, i) => (i === 0 ? line : line.trim()));
+  return [...lines.slice(0, LINES_OF_ONE_MAX - 1), ...(last.length === 0 ? [] : [last.join(" ")])].map((line) =>
+    cut(line, WIDTH_MAX),
+  );
 }

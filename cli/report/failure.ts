@@ -10,11 +10,12 @@ import { NOTE } from "../../run/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { withClientNames } from "./client-names.ts";
 import { describeFates } from "./fates.ts";
+import { wrapped } from "./style.ts";
 
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
 const NOTE_LINES_MAX = 6;
-const SENTENCE_LINES_MAX = 3;
+const SENTENCE_LINES_MAX = 4;
 const PROOF_MAX = 6;
 const FAULTS_MAX = 4;
 const SENTENCES_WITH_PROOF = 4;
@@ -41,7 +42,7 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
   const broken = result.properties.filter(({ verdict }) => verdict === "invalid");
   const first = broken[0];
   const word = result.verdict === "failed" ? style.red.bold("FAIL") : style.yellow.bold("UNKNOWN");
-  const notes = noteLines(result).flatMap(wrapped).slice(0, NOTE_LINES_MAX);
+  const notes = noteLines(result).flatMap(whole).slice(0, NOTE_LINES_MAX);
   const reasons = reasonsOf(failure).map((line) => withClientNames(line, failure.clients));
   const head = [`${word}  ${result.scenario}  seed ${JSON.stringify(result.seed)}`];
   const others = broken.slice(1).map(({ name }) => name);
@@ -75,12 +76,19 @@ function reasonsOf({ result, verdicts }: FailureText): string[] {
   const evidence = verdicts.find(({ name }) => name === property.name)?.verdict;
   const lines = property.reason.split("\n").filter((line) => !isNote(line));
   // What makes a run unknown often ends with advice, and the first sentence of a violation with the difference.
-  if (property.verdict === "unknown") return lines.flatMap(wrapped);
-  if (evidence?.kind !== "invalid" || evidence.evidence.proof.length === 0)
-    return lines.flatMap((line, i) => (i === 0 && line.length < SENTENCE_LINES_MAX * WIDTH_MAX ? wrapped(line) : line));
-  const proof = evidence.evidence.proof;
-  const sentences = atMost(lines, SENTENCES_WITH_PROOF, (more) => `… ${more} more lines in verdict.json`);
-  const operationsMax = Math.min(PROOF_MAX + 1, SENTENCES_WITH_PROOF + PROOF_MAX - sentences.length);
+  if (property.verdict === "unknown") return lines.flatMap(whole);
+  const { proof = [], differences = [] } = evidence?.kind === "invalid" ? evidence.evidence : {};
+  const head = [
+    ...atMost(whole(lines[0]!), SENTENCE_LINES_MAX, (more) => `… ${more} more lines in verdict.json`),
+    ...differences.flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX - 4, "    ")),
+  ];
+  const others = lines.slice(1 + differences.length);
+  if (proof.length === 0) return [...head, ...others];
+  const sentences = [
+    ...head,
+    ...atMost(others, SENTENCES_WITH_PROOF - 1, (more) => `… ${more} more lines in verdict.json`),
+  ];
+  const operationsMax = Math.max(1, Math.min(PROOF_MAX + 1, SENTENCES_WITH_PROOF + PROOF_MAX - sentences.length));
   const rest = (more: number): string => `… and ${more} more operations in verdict.json`;
   return [...sentences, ...atMost(proof.map(describeOperation), operationsMax, rest)];
 }
@@ -101,8 +109,8 @@ function isNote(line: string): boolean {
 }
 
 /** Breaks a line at spaces, so that none of it is cut. */
-function wrapped(line: string): string[] {
-  return (line.match(new RegExp(`.{1,${WIDTH_MAX - 4}}(?: |$)|\\S+`, "g")) ?? [line]).map((part) => part.trimEnd());
+function whole(line: string): string[] {
+  return wrapped("", line, WIDTH_MAX - 4);
 }
 
 /** The last line counts those that are left out. */

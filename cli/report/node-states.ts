@@ -4,6 +4,7 @@ import type { PlainData } from "../../sim/host.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { grouped, table } from "./style.ts";
 import { describeRecord } from "./trace/describe.ts";
+import { withCommas, wrapped } from "./style.ts";
 
 export type NodeReport = NodeState & {
   /** Since its last boot: the fields that it last observed, by what it observed them of. */
@@ -52,7 +53,7 @@ export function nodeLines(reports: readonly NodeReport[]): readonly string[] {
     const seen = Object.entries(observed).flatMap(([kind, { timeUs, fields }]) => {
       // Many records name their own host, and what is null would fill lines.
       const shown = Object.entries(fields).filter(([, value]) => value !== null && value !== name);
-      return wrapped(
+      return listLines(
         `${kind} at ${ms(timeUs)}:`,
         shown.map(([field, value]) => `${field} ${value}`),
       );
@@ -69,7 +70,7 @@ export function nodeLines(reports: readonly NodeReport[]): readonly string[] {
       ...section("observed", seen),
       ...section(
         "logged",
-        logged.flatMap(({ timeUs, text }) => wrapped(ms(timeUs), [text])),
+        logged.flatMap(({ timeUs, text }) => listLines(ms(timeUs), [text])),
       ),
       ...section("files", sizes),
     ];
@@ -83,15 +84,8 @@ function section(title: string, lines: readonly string[]): readonly string[] {
 const MARGIN = 12;
 
 /** The words behind the head, on as many lines as they need. */
-function wrapped(head: string, words: readonly string[]): readonly string[] {
-  const lines = [head];
-  for (const [i, word] of words.entries()) {
-    const next = `${word}${i === words.length - 1 ? "" : ","}`;
-    const line = `${lines.at(-1)} ${next}`;
-    if (MARGIN + line.length <= WIDTH_MAX) lines[lines.length - 1] = line;
-    else lines.push(`  ${next}`);
-  }
-  return lines;
+function listLines(head: string, words: readonly string[]): readonly string[] {
+  return wrapped("", [head, ...withCommas(words)], WIDTH_MAX - MARGIN, "  ");
 }
 
 function ms(us: number): string {

@@ -67,7 +67,7 @@ export function warningsOf(result: RunResult): string[] {
   if (result.verdict === "held") {
     const { monitors = {}, notes = [] } = result.happened ?? {};
     const idle = Object.keys(monitors).filter((name) => !monitors[name]);
-    warnings.push(...idle.map((name) => `the monitor ${JSON.stringify(name)} judged nothing`), ...notes);
+    warnings.push(...idle.map((name) => `the monitor ${JSON.stringify(name)} checked nothing`), ...notes);
   }
   warnings.push(...(result.unused ?? []).slice(0, WARNINGS_MAX));
   return [...warnings, ...limitWarnings(result.marks)];

@@ -30,6 +30,26 @@ export function compact(value: number): string {
   return grouped(value);
 }
 
+/**
+ * `lead` and the words, separated by spaces, on as many lines as they need. Later lines begin with `indent`. A word
+ * that is too wide stays whole.
+ */
+export function wrapped(lead: string, words: string | readonly string[], width: number, indent = ""): string[] {
+  const [first = "", ...rest] = typeof words === "string" ? words.split(" ") : words;
+  const lines = [`${lead}${first}`];
+  for (const word of rest) {
+    const line = `${lines.at(-1)} ${word}`;
+    if (line.length <= width) lines[lines.length - 1] = line;
+    else lines.push(`${indent}${word}`);
+  }
+  return lines;
+}
+
+/** A comma after each item but the last, for `wrapped`. */
+export function withCommas(items: readonly string[]): string[] {
+  return items.map((item, i) => (i === items.length - 1 ? item : `${item},`));
+}
+
 /** Columns padded to their widest cell; the first to the left, the others to the right. */
 export function table(rows: readonly (readonly string[])[]): string[] {
   const widths: number[] = [];

@@ -12,7 +12,7 @@ import { codeCoverageLines } from "./code-coverage.ts";
 import { accountLines } from "./account.ts";
 import { episodeLines, isRealTime } from "./episodes.ts";
 import { aimedLines, noveltyLines } from "./novelty.ts";
-import { compact, counted, grouped, table } from "./style.ts";
+import { compact, counted, grouped, table, withCommas, wrapped } from "./style.ts";
 import { NOTE, UNSUPPORTED_PROPERTY } from "../../run/denials.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
 import { notRunLines } from "./not-run.ts";
@@ -132,7 +132,7 @@ function faultSum(scenarios: readonly ScenarioReport[]): string[] {
   const missed = unstruck === 0 ? "" : `; ${grouped(unstruck)} not injected`;
   const line = `faults: ${grouped(sum("injected"))} injected (${counted(kinds.length, "kind")}), ${grouped(sum("effective"))} had an effect${missed}`;
   const idle = kinds.filter(([, { effective }]) => effective === 0).map(([kind]) => kind);
-  return idle.length === 0 ? [line] : [line, ...wrapped("  kinds that had no effect: ", idle, ", ")];
+  return idle.length === 0 ? [line] : [line, ...listLines("  kinds that had no effect: ", idle)];
 }
 
 function unreachedCount({ unreached: { length } }: CampaignReport): string[] {
@@ -158,7 +158,7 @@ function specificationLines({ name, specification }: ScenarioReport, style: Chal
   const result = mismatches === 0 ? "no mismatch" : style.red(counted(mismatches, "mismatch", "mismatches"));
   const line = `specification: ${counted(runs, "run")} of ${name} compared with ${module}: ${grouped(steps)} steps, ${result}`;
   if (neverMatched.length === 0) return [line];
-  return [line, ...wrapped("  actions that did not occur in these runs: ", neverMatched, ", ")];
+  return [line, ...listLines("  actions that did not occur in these runs: ", neverMatched)];
 }
 
 function scenarioTable(scenarios: readonly ScenarioReport[]): string[] {
@@ -262,20 +262,9 @@ function floorLines(scenario: ScenarioReport): string[] {
     `${floors.wallMsMedian} ms`,
     ...counts,
   ];
-  return wrapped(`${name}, median run: `, parts, ", ");
+  return listLines(`${name}, median run: `, parts);
 }
 
-/** The parts in as many lines as they need; a part that is wider alone stays whole. */
-function wrapped(head: string, parts: readonly string[], separator: string): string[] {
-  const lines: string[] = [];
-  let line = head;
-  parts.forEach((part, i) => {
-    const text = `${part}${i === parts.length - 1 ? "" : separator}`;
-    if (line.trim() !== "" && line.length + text.trimEnd().length > WIDTH_MAX) {
-      lines.push(line.trimEnd());
-      line = "    ";
-    }
-    line += text;
-  });
-  return [...lines, line];
+function listLines(head: string, parts: readonly string[]): string[] {
+  return wrapped(head, withCommas(parts), WIDTH_MAX, "    ");
 }

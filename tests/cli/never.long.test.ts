@@ -20,7 +20,7 @@ const reportIn = (folder: string): CampaignReport =>
 
 test("monitors that judged nothing make a campaign unknown, also when it is merged from its stored results", async () => {
   const reason =
-    'the monitors "listening", "own" judged nothing in any run of watched: nothing was published on the channel "claim"';
+    'the monitors "listening", "own" checked nothing in any run of watched: nothing was published on the channel "claim"';
   const { code, stdout } = await campaign("watched optional", "--seeds 1..3 --set claims=false --shard 1/1 --out idle");
   expect(code).toBe(2);
   expect(stdout).toContain(`unknown: ${reason}\n`);
