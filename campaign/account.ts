@@ -1,5 +1,13 @@
 /** The account of routes: which routes of an application a campaign has tested. Every report shows this one. */
-import { type EpisodeReport, type KnownRoute, type KnownRoutes, UNTESTED } from "../run/episodes.ts";
+import {
+  type EpisodeReport,
+  type Gap,
+  gapRecordsOf,
+  gapText,
+  type KnownRoute,
+  type KnownRoutes,
+  UNTESTED,
+} from "../run/episodes.ts";
 
 export type RouteCoverage = {
   readonly route: string;
@@ -16,6 +24,8 @@ export type Account = {
   readonly routes: readonly RouteCoverage[];
   /** What the tests of the tested routes did not cover. */
   readonly gaps: readonly string[];
+  readonly gapRecords?: readonly Gap[];
+  readonly limits?: readonly string[];
   /** The data that comparisons left out. */
   readonly leftOut: readonly string[];
   /** Anomalies that fail no check. */
@@ -32,14 +42,23 @@ type Work = {
 const NAMED_MAX = 5;
 
 export function accountOf({ mustCover, all }: KnownRoutes, work: Work): Account {
-  const { gaps = [], leftOut = [], notes = [] } = work.episodes ?? {};
+  const { leftOut = [], notes = [] } = work.episodes ?? {};
   // Once flows reach behind a handler, their routes take its place.
   const handlers = all.filter((each) => each.hidesRoutes && coverageOf(each, work).status === "tested");
   const partial = handlers.filter(({ route }) => !route.includes(" mutation "));
+  const gapRecords = [
+    ...gapRecordsOf(work.episodes ?? {}),
+    ...partial.map(({ route }) => ({
+      subject: route,
+      kind: "limit",
+      reason: "it may have more routes than the flows send",
+    })),
+  ];
   return {
     mustCover,
     routes: all.filter((each) => !handlers.includes(each)).map((each) => coverageOf(each, work)),
-    gaps: [...gaps, ...partial.map(({ route }) => `${route} may have more routes than the flows send`)],
+    gaps: gapRecords.map(gapText),
+    gapRecords,
     leftOut,
     warnings: notes,
   };

@@ -1,5 +1,14 @@
 /** The runs of episodes in a campaign, and what they add up to. */
-import { type EpisodeReport, episodeRunsOf, episodeSeed, type Finding, isSameBug, merged } from "../run/episodes.ts";
+import {
+  type EpisodeReport,
+  episodeRunsOf,
+  episodeSeed,
+  type Finding,
+  gapRecordsOf,
+  gapText,
+  isSameBug,
+  merged,
+} from "../run/episodes.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { Cataloged } from "./catalog.ts";
 import type { RunLine } from "./run-line.ts";
@@ -83,7 +92,9 @@ export function episodesOf(lines: readonly RunLine[], planned: number): Episodes
   const missing = Math.max(0, planned - own.length);
   const undecided =
     missing + own.filter(({ properties }) => properties.some(({ verdict }) => verdict === "unknown")).length;
-  const unfinished = undecided === 0 ? [] : [`${undecided} of ${own.length + missing} runs of episodes did not finish`];
+  const reason = `${undecided} of ${own.length + missing} runs of episodes did not finish`;
+  const unfinished = undecided === 0 ? [] : [{ subject: "", kind: "other", reason }];
+  const gaps = new Map([...unfinished, ...all(gapRecordsOf)].map((gap) => [JSON.stringify(gap), gap]));
   const routes = new Set(all((report) => report.routes));
   const effective = new Set(all((report) => report.effective ?? report.routes));
   return {
@@ -97,7 +108,10 @@ export function episodesOf(lines: readonly RunLine[], planned: number): Episodes
     leftOut: [...new Set(all(({ leftOut = [] }) => leftOut))],
     episodes: sum(all(({ episodes }) => [episodes])),
     schedules: sum(all(({ schedules }) => [schedules])),
-    gaps: [...unfinished, ...new Set(all(({ gaps }) => gaps))],
+    gaps: [...gaps.values()].map(gapText),
+    gapRecords: [...gaps.values()],
+    writing: [...new Set(all(({ writing = [] }) => writing))],
+    failing: [...new Set(all(({ failing = [] }) => failing))],
     findings: [...findings.values()],
     notes: [...new Set(all(({ notes }) => notes))],
   };

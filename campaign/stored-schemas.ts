@@ -29,6 +29,7 @@ export const configSchema: z.ZodType = z.looseObject({
 });
 
 const texts = z.array(z.string());
+const gapRecords = z.array(z.looseObject({ subject: z.string(), kind: z.string(), reason: z.string() })).optional();
 const routeGaps = z.array(z.looseObject({ route: z.string(), reason: z.string() }));
 
 export const episodesSchema: z.ZodType = z.looseObject({
@@ -36,6 +37,9 @@ export const episodesSchema: z.ZodType = z.looseObject({
   episodes: count,
   schedules: count,
   gaps: texts,
+  gapRecords,
+  writing: texts.optional(),
+  failing: texts.optional(),
   notes: texts,
   effective: texts.optional(),
   ineffective: routeGaps.optional(),
@@ -74,7 +78,14 @@ const scenario = z.looseObject({
   never: z.looseObject({ monitors: texts.optional(), channels: texts.optional(), notes: texts.optional() }).optional(),
   episodes: episodesSchema.optional(),
   account: z
-    .looseObject({ routes: z.array(z.looseObject({})), gaps: texts, leftOut: texts, warnings: texts })
+    .looseObject({
+      routes: z.array(z.looseObject({})),
+      gaps: texts,
+      gapRecords,
+      leftOut: texts,
+      warnings: texts,
+      limits: texts.optional(),
+    })
     .optional(),
   failures: z.array(z.looseObject({ ...run, reason: z.string().optional(), signature: z.string().optional() })),
   unknowns: z.array(z.looseObject({ ...run, reason: z.string(), runs: count })).optional(),

@@ -1,5 +1,5 @@
 /** Replays a run against real processes several times, and counts how often its failure recurs. */
-import { CHECKS } from "../run/episodes.ts";
+import { CHECKS, gapRecordsOf } from "../run/episodes.ts";
 import { demandSimulated, withSession } from "../run/real-time.ts";
 import type { RunInput, RunResult } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
@@ -60,7 +60,7 @@ export async function replayProcesses(
 }
 
 function isReached({ verdict, operations, episodes }: RunResult): boolean {
-  const { untested = [], ineffective = [], gaps } = episodes!;
-  const isMissed = gaps.some((gap) => /suspension was not reached|fails without any fault/.test(gap));
+  const { untested = [], ineffective = [] } = episodes!;
+  const isMissed = gapRecordsOf(episodes!).some(({ kind }) => kind === "suspensions" || kind === "routes");
   return verdict === "held" && operations.fail + untested.length + ineffective.length === 0 && !isMissed;
 }

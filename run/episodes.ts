@@ -45,7 +45,17 @@ export type FindingStep = {
   readonly site?: string;
 };
 
-export type RouteGap = { readonly route: string; readonly reason: string };
+/** Something that a test has left out. Only the service that reports it interprets its `kind`. */
+export type Gap<Kind extends string = string> = {
+  /** A route, a job, a host or a table; empty for the whole application. */
+  readonly subject: string;
+  readonly kind: Kind;
+  /** For the user only. Printed as "subject: reason", where gaps with one reason share a line. */
+  readonly reason: string;
+};
+
+/** Earlier versions stored no `kind`. */
+export type RouteGap = { readonly route: string; readonly reason: string; readonly kind?: string };
 
 /** Begins the entry of `accept` that lets a route stay untested. */
 export const UNTESTED = "untested: ";
@@ -84,6 +94,12 @@ export type EpisodeReport = {
   readonly schedules: number;
   /** Why those were not all; empty if they were. */
   readonly gaps: readonly string[];
+  /** The same gaps as records. Earlier versions stored none. */
+  readonly gapRecords?: readonly Gap[];
+  /** The routes that changed compared data, whatever their method. */
+  readonly writing?: readonly string[];
+  /** The routes that take part in a finding. */
+  readonly failing?: readonly string[];
   readonly findings: readonly Finding[];
   /** Differences that fail no check. */
   readonly notes: readonly string[];
@@ -109,6 +125,14 @@ export function episodeSeed(number: number, isExhaustive = false): string {
 /** Null for the seed of a run with random faults. */
 export function episodeNumber(seed: string): number | null {
   return /^episodes\/(?:exhaustive\/)?[1-9]\d*$/.test(seed) ? Number(seed.slice(seed.lastIndexOf("/") + 1)) : null;
+}
+
+export function gapText({ subject, reason }: Gap): string {
+  return subject === "" ? reason : `${subject}: ${reason}`;
+}
+
+export function gapRecordsOf({ gaps = [], gapRecords }: Partial<Pick<EpisodeReport, "gaps" | "gapRecords">>): Gap[] {
+  return [...(gapRecords ?? gaps.map((reason) => ({ subject: "", kind: "other", reason })))];
 }
 
 export function isSameBug(one: Finding, other: Finding): boolean {

@@ -38,7 +38,7 @@ export type StoreContext = {
   /** Whether any program has a transaction open. */
   readonly hasOpenTransaction: () => boolean;
   /** Reports data that episodes do not cover. */
-  readonly onGap: (reason: string) => void;
+  readonly onGap: (subject: string, reason: string) => void;
   /** Names a table with more than ROWS_MAX rows. */
   readonly onLarge?: (word: string) => void;
   /** Reports data that is not compared, as "place (reason)". */

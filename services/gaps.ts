@@ -1,4 +1,5 @@
 /** What a test of an application has left out (docs/services/account.md). */
+import type { Gap as AnyGap } from "../run/episodes.ts";
 
 /** A gap of these kinds can hide a race, so it prevents a pass unless it is accepted. The value is the next step. */
 export const NEXT_STEPS = {
@@ -15,10 +16,4 @@ export const NEXT_STEPS = {
 /** `limit`: a bound of the method, which every application has. It is printed, and does not prevent a pass. */
 export type GapKind = keyof typeof NEXT_STEPS | "limit";
 
-export type Gap = {
-  /** A route, a job, a host or a table. */
-  readonly subject: string;
-  readonly kind: GapKind;
-  /** For the user only. Printed as "subject: reason", where gaps with one reason share a line. */
-  readonly reason: string;
-};
+export type Gap = AnyGap<GapKind>;

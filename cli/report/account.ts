@@ -1,10 +1,10 @@
 /** The account of routes as text. */
 import type { Account, RouteCoverage } from "../../campaign/account.ts";
+import { gapRecordsOf, gapText } from "../../run/episodes.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 
 /** Of more routes, those with the same reason share a line. The other reports list them all. */
 const ROUTES_SHOWN_MAX = 12;
-const SHARED_REASON = / \((?:[^()]* beyond the budget of [^()]*|races of writes .*)\)$/;
 
 export function accountLines(account: Account | undefined, shownMax: number = ROUTES_SHOWN_MAX): string[] {
   if (account === undefined) return [];
@@ -25,13 +25,14 @@ export function sectionsOf(account: Account): { title: string; routes: RouteCove
   });
 }
 
-export function remarkLines({ gaps, leftOut, warnings }: Pick<Account, "gaps" | "leftOut" | "warnings">): string[] {
+export function remarkLines(account: Omit<Account, "routes" | "mustCover">): string[] {
+  const { leftOut, warnings, limits = [] } = account;
   const parts = leftOut.map((each) => /^(.*?)( \(.*\))?$/s.exec(each)!);
   return [
-    ...groupsOf(gaps, (gap) => SHARED_REASON.exec(gap)?.[0] ?? gap).map(
-      (same) =>
-        `not covered: ${same.map((gap, i) => (i === same.length - 1 ? gap : gap.replace(SHARED_REASON, ""))).join(", ")}`,
+    ...groupsOf(gapRecordsOf(account), ({ reason }) => reason).map(
+      (same) => `not covered: ${gapText({ ...same[0]!, subject: same.map(({ subject }) => subject).join(", ") })}`,
     ),
+    ...limits.map((limit) => `limit: ${limit}`),
     ...groupsOf(parts, ([whole, , why]) => why ?? whole).map(
       (same) => `not compared: ${same.map(([, place]) => place).join(", ")}${same[0]![2] ?? ""}`,
     ),

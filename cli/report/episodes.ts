@@ -1,7 +1,7 @@
 /** The episodes of a campaign or a run: their findings, and what they covered. */
 import type { ChalkInstance } from "chalk";
 import type { CampaignFinding } from "../../campaign/episodes.ts";
-import { type EpisodeReport, type Finding, findingLines } from "../../run/episodes.ts";
+import { type EpisodeReport, type Finding, findingLines, type Gap, gapRecordsOf } from "../../run/episodes.ts";
 import { remarkLines } from "./account.ts";
 import { counted } from "./style.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
@@ -35,11 +35,17 @@ function oneFinding(finding: Finding | CampaignFinding, { style, replay }: Episo
 
 /** For a single run, which has no account of routes. */
 export function episodeRemarks(report: EpisodeReport): string[] {
-  return remarkLines({ gaps: gapsOf(report), leftOut: report.leftOut ?? [], warnings: report.notes });
+  return remarkLines({ gaps: [], gapRecords: gapsOf(report), leftOut: report.leftOut ?? [], warnings: report.notes });
 }
 
-function gapsOf({ gaps, untested = [], ineffective = [] }: EpisodeReport): string[] {
-  return [...gaps, ...[...untested, ...ineffective].map(({ route, reason }) => `${route}: ${reason}`)];
+function gapsOf(report: EpisodeReport): Gap[] {
+  const { untested = [], ineffective = [] } = report;
+  const routes = [...untested, ...ineffective].map(({ route, kind = "routes", reason }) => ({
+    subject: route,
+    kind,
+    reason,
+  }));
+  return [...gapRecordsOf(report), ...routes];
 }
 
 /** Only real processes have episodes without events. */

@@ -42,7 +42,8 @@ export class MongodbStore implements Store<Collections> {
       this.#tooLarge = all.filter((each) => (each.get("documents") as Raw[]).length === limit).map(pathOf);
       for (const path of this.#tooLarge)
         this.#context.onGap(
-          `the collection ${path} has more than ${DOCUMENTS_MAX} documents, and is neither compared nor restored`,
+          path,
+          `the collection has more than ${DOCUMENTS_MAX} documents, and is neither compared nor restored`,
         );
     }
     const kept = all.filter((each) => !this.#tooLarge!.includes(pathOf(each)));

@@ -191,7 +191,8 @@ export class MysqlStore implements Store<Tables> {
       if (isLarge) this.#context.onLarge?.(about.word!);
       if (isLarge)
         this.#context.onGap(
-          `the table ${about.name} has more than ${ROWS_MAX} rows, and is neither compared nor restored`,
+          about.name,
+          `the table has more than ${ROWS_MAX} rows, and is neither compared nor restored`,
         );
       return !isLarge;
     });

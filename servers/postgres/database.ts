@@ -178,7 +178,8 @@ export class Database {
       if (isLarge) this.#context.onLarge?.(about.word!);
       if (isLarge)
         this.#context.onGap(
-          `the table ${about.name} has more than ${ROWS_MAX} rows, and is neither compared nor restored`,
+          about.name,
+          `the table has more than ${ROWS_MAX} rows, and is neither compared nor restored`,
         );
       return !isLarge;
     });

@@ -43,7 +43,7 @@ export class SqliteStore implements Store<Databases> {
   async read(): Promise<Databases> {
     const { files, databases: running } = sqliteOn(this.#system);
     if ([...(running?.connections ?? [])].some(({ path }) => path === ""))
-      this.#context.onGap("a SQLite database in memory is neither compared nor restored");
+      this.#context.onGap("SQLite", "a database in memory is neither compared nor restored");
     for (const [i, file] of [...files].entries()) {
       const image = imageOf(this.#system, file);
       if (isSame(image, this.#latest.get(file)?.image)) continue;
@@ -80,13 +80,13 @@ export class SqliteStore implements Store<Databases> {
     return select(TABLES).rows.flatMap(([table, kind]): Collection[] => {
       const [word, name, quoted] = [String(table), `${table}${suffix}`, quotedName(String(table))];
       if (kind === "virtual" && !isReadable(select, quoted)) {
-        this.#context.onGap(`the virtual table ${name} cannot be read, and is not compared`);
+        this.#context.onGap(name, `the virtual table cannot be read, and is not compared`);
         return [];
       }
       if (!this.#isLarge.has(name))
         this.#isLarge.set(name, Number(select(`SELECT count(*) FROM ${quoted}`).rows[0]![0]) > ROWS_MAX);
       if (this.#isLarge.get(name)) {
-        this.#context.onGap(`the table ${name} has more than ${ROWS_MAX} rows, and is not compared`);
+        this.#context.onGap(name, `the table has more than ${ROWS_MAX} rows, and is not compared`);
         return [];
       }
       // A generated column may call a function that only the program has.

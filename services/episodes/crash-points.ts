@@ -86,6 +86,10 @@ function synchronousPointsOf({ bench, solo, onGap, isExhaustive }: Context): num
   if (isExhaustive) return [...messages.keys()].filter((i) => messages[i]!.embedded?.isSynchronous);
   const points = [...messages.keys()].filter(isPoint);
   if (points.length > KILLS_MAX)
-    onGap(`${bench.route} commits more than ${KILLS_MAX} times, and was not killed after the later ones`);
+    onGap({
+      subject: bench.route,
+      kind: "limit",
+      reason: `it commits more than ${KILLS_MAX} times, and was not killed after the later ones`,
+    });
   return points.slice(0, KILLS_MAX);
 }

@@ -22,9 +22,11 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
     points.push({ holdAt: null, isAcknowledged: true, isComplete: true });
   const killsMax = context.isExhaustive ? points.length : KILLS_MAX;
   if (points.length > killsMax)
-    context.onGap(
-      `${context.bench.route} has ${points.length} partial states, and was killed at the first ${KILLS_MAX}`,
-    );
+    context.onGap({
+      subject: context.bench.route,
+      kind: "limit",
+      reason: `it has ${points.length} partial states, and was killed at the first ${KILLS_MAX}`,
+    });
   const suspects = context.bench.lab.pace?.suspects;
   const keyOf = ({ holdAt }: CrashPoint): string => `${context.bench.route} ${holdAt}`;
   const again = context.bench.isConfirming ? points.filter((each) => suspects?.has(keyOf(each))) : [];

@@ -1,5 +1,6 @@
 /** What all kinds of episodes share. */
 import type { CHECKS, Finding } from "../../run/episodes.ts";
+import type { Gap, GapKind } from "../gaps.ts";
 import type { Bench } from "./bench.ts";
 import { type Execution, messagesOf } from "./execution.ts";
 
@@ -26,9 +27,9 @@ export type Context = {
   ) => void;
   /** An anomaly that fails no check. It is printed as a warning. */
   readonly onNote: (note: string) => void;
-  readonly onGap: (reason: string) => void;
+  readonly onGap: (gap: Gap) => void;
   /** Why the route of A does not count as tested. */
-  readonly onUntested: (reason: string) => void;
+  readonly onUntested: (kind: GapKind, reason: string) => void;
   /** Data that comparisons leave out, as "place (reason)". */
   readonly onLeftOut: (what: string) => void;
 };
@@ -53,6 +54,10 @@ export function holdsOf({ bench, solo, onGap, isExhaustive }: Context): number[]
   if (isExhaustive || bench.lab.pace) return holds;
   const count = holds.length;
   if (count > HOLDS_MAX)
-    onGap(`${bench.route} sends ${count} messages, and was suspended only at the first ${HOLDS_MAX}`);
+    onGap({
+      subject: bench.route,
+      kind: "budget",
+      reason: `it sends ${count} messages, and was suspended only at the first ${HOLDS_MAX}`,
+    });
   return holds.slice(0, HOLDS_MAX);
 }

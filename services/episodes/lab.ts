@@ -7,6 +7,7 @@ import type { Host } from "../../sim/host.ts";
 import { routeOfStep, type Step } from "../flows/flow.ts";
 import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Session } from "../flows/session.ts";
+import type { Gap } from "../gaps.ts";
 import { Counters } from "./counters.ts";
 import type { Deployment } from "./deployment.ts";
 import type { Message, Tap } from "./tap.ts";
@@ -30,7 +31,7 @@ export type LabParts = {
   readonly settleUs: number;
   /** The longest of its timeouts. */
   readonly timeoutUs: number;
-  readonly onGap: (reason: string) => void;
+  readonly onGap: (gap: Gap) => void;
   readonly onLeftOut: (what: string) => void;
   /** The scenario's `compare`. */
   readonly compare: readonly string[];
@@ -115,7 +116,8 @@ export class Lab {
 
   /** Waits for the first start. Throws StoreError if there is none. */
   async open(): Promise<void> {
-    const { host, deployment, tap, onGap, onLeftOut, compare } = this.#parts;
+    const { host, deployment, tap, onLeftOut, compare } = this.#parts;
+    const onGap = (subject: string, reason: string): void => this.onGap({ subject, kind: "data", reason });
     if (!(await this.untilUp())) throw new StoreError(this.crashes[0] ?? deployment.pending);
     const context = { host, onGap, onLeftOut, compare, hasOpenTransaction: () => tap.transactions.length > 0 };
     this.#stores = deployment.stores(context);

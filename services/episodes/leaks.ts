@@ -121,9 +121,11 @@ async function failAt(
     );
     if (first === undefined && connection !== null) context.onSchedule("releases-resources");
     if (execution.crashes.length > 0) {
-      context.onGap(
-        `errors after the first in ${bench.route}: a failed statement ends the program (${execution.crashes[0]!.split("\n")[0]})`,
-      );
+      context.onGap({
+        subject: bench.route,
+        kind: "limit",
+        reason: `errors after the first, since a failed statement ends the program (${execution.crashes[0]!.split("\n")[0]})`,
+      });
       return false;
     }
     if (connection === null && first !== undefined && isError(execution.sent[0]!)) {

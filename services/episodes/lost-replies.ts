@@ -17,7 +17,11 @@ export async function loseReplies(context: Context): Promise<void> {
   const { bench, solo } = context;
   const count = solo.change.changed.flatMap(({ collection, added }) => (collection.isOutside ? added : [])).length;
   if (count > CALLS_MAX)
-    context.onGap(`${bench.route} makes ${count} outside calls, and only the first ${CALLS_MAX} lost their replies`);
+    context.onGap({
+      subject: bench.route,
+      kind: "limit",
+      reason: `it makes ${count} outside calls, and only the first ${CALLS_MAX} lost their replies`,
+    });
   for (let number = 0; number < Math.min(count, CALLS_MAX) && !context.isDone(); number++) {
     const isSafe = await lose(context, number, "reset");
     // A program may handle a reset correctly, and still take a 500 as proof that nothing happened.

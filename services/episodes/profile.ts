@@ -111,7 +111,11 @@ export async function profilesOf(
       response = await lab.responseOf(sent);
     }
     if (isSetup(step) && !isExpected(step, response))
-      lab.onGap(`what needs ${routeOfStep(step)}, which fails without any fault`);
+      lab.onGap({
+        subject: routeOfStep(step),
+        kind: "routes",
+        reason: "it fails without any fault, and later steps may need it",
+      });
     const answered = tap.messages;
     await lab.untilQuiet();
     const [early, { activity, version }] = [await lab.peek(), tap];

@@ -31,10 +31,20 @@ export async function race(context: Context, partner: Partner): Promise<void> {
   const profile = bench.profiles[partner.index]!;
   const pair = pairOf(context, partner);
   if (profile !== bench.profile && (profile.status === null || profile.isHarmful))
-    return context.onGap(`races with ${routeOfStep(pair.other)}, which fails without any fault`);
+    return context.onGap({
+      subject: routeOfStep(pair.other),
+      kind: "routes",
+      reason: "races with it, since it fails without any fault",
+    });
   for (const [host, why] of context.solo.undecoded)
-    if (why === "broken" || bench.lab.pace) context.onUntested(`its traffic with ${host} could not be decoded`);
-    else context.onGap(`the traffic with ${host} is not decoded, so no request was suspended there`);
+    if (why === "broken" || bench.lab.pace)
+      context.onUntested("traffic", `its traffic with ${host} could not be decoded`);
+    else
+      context.onGap({
+        subject: host,
+        kind: "traffic",
+        reason: "its traffic is not decoded, so no request was suspended there",
+      });
   bench.isLate ||= profile.isLate;
   let { raced, unreached } = await raceAll(context, pair);
   // B may have changed what the programs keep in memory, such as a session.
@@ -44,13 +54,21 @@ export async function race(context: Context, partner: Partner): Promise<void> {
     const isSilent = raced + unreached === 0 && messagesOf(await bench.reference(pair.alone)).length === 0;
     bench.alwaysBoots = true;
     bench.forgetReferences();
-    if (isSilent) context.onGap(`races with ${routeOfStep(pair.other)}, which changes only memory: use --exhaustive`);
+    if (isSilent)
+      context.onGap({
+        subject: routeOfStep(pair.other),
+        kind: "memory",
+        reason: "races with it, since it changes only memory",
+      });
     else ({ raced, unreached } = await raceAll(context, pair, true));
     bench.reboot();
   }
   for (let i = 0; i < raced; i++) context.onSchedule("as-if-serial", "no-new-errors");
   if (unreached > 0)
-    context.onUntested("a suspension was not reached: the request behaves differently when it is repeated");
+    context.onUntested(
+      "suspensions",
+      "a suspension was not reached: the request behaves differently when it is repeated",
+    );
   Object.assign(bench, { isLate, alwaysBoots });
 }
 
@@ -79,7 +97,7 @@ async function raceAll(
     if (outcome.timeout !== null && timeouts === 0) outcome = await interleave(context, pair, hold);
     if (outcome.execution.sent.length === 2) {
       if (outcome.timeout === null) counts.raced++;
-      else if (++timeouts === 1) context.onUntested(outcome.timeout);
+      else if (++timeouts === 1) context.onUntested("suspensions", outcome.timeout);
       const { history = [] } = outcome.execution.point;
       let isDoubtful = false;
       const onFinding: Context["onFinding"] = (finding) => {
@@ -123,7 +141,11 @@ async function raceAll(
     if (before === undefined || !(hasWaited || context.isExhaustive)) continue;
     if (before.connection === null) {
       if (held?.blocksB && !before.embedded?.isSynchronous)
-        context.onGap(`races of ${bench.route} on its shared connection to ${held.message.to}: test two replicas`);
+        context.onGap({
+          subject: bench.route,
+          kind: "replicas",
+          reason: `races on its shared connection to ${held.message.to}`,
+        });
     } else if (before.connection !== messages[at]!.connection || context.isExhaustive)
       await check({ at: at - 1, instead: "reply" });
   }
@@ -146,7 +168,11 @@ function implicitCommitsOf(context: Context): number[] {
     const { wrappable, isUnknown, names } = statement;
     if (isInTransaction || connection === null || !isWriting(messages[at]!)) return false;
     if (wrappable === undefined && names !== undefined && hasHiddenWrite)
-      context.onGap(`races inside a procedure that ${bench.route} calls outside of a transaction`);
+      context.onGap({
+        subject: bench.route,
+        kind: "suspensions",
+        reason: "races inside a procedure that it calls outside of a transaction",
+      });
     return wrappable !== undefined && (wrappable.hasQuery || isUnknown || context.isExhaustive);
   });
 }

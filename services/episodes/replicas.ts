@@ -23,7 +23,7 @@ export async function raceJob(context: Context, index: number): Promise<void> {
   const { jobs, active } = jobSteps;
   const nodes = lab.deployment.replicasOf(step);
   const scheduled = jobs.scheduled.get(nodes[0]!)?.get(active!.name);
-  if (scheduled === undefined) return context.onUntested("the program does not schedule it");
+  if (scheduled === undefined) return context.onUntested("jobs", "the program does not schedule it");
   const self = { index, hasOtherValues: false };
   let isFound = false;
   const titled = (given: Context, how: string): Context => ({
@@ -82,13 +82,21 @@ async function withSpare(context: Context, task: (context: Context) => Promise<v
     return;
   if (await setSpare(lab, step))
     await task(warning(context, "with two replicas (the scenario has one; see it with try --replicas 2)"));
-  else context.onGap("races on a second replica, which does not start");
+  else
+    context.onGap({
+      subject: context.bench.route,
+      kind: "limit",
+      reason: "races on a second replica, which does not start",
+    });
   await setSpare(lab, null);
 }
 
 function warning(context: Context, label: string): Context {
   const onFinding: Context["onFinding"] = ({ title }) => context.onNote(`${label}: ${title}`);
-  return { ...context, onFinding, onNote: () => {}, onUntested: context.onGap };
+  // What could only have shown a warning prevents no pass.
+  const onGap: Context["onGap"] = (gap) => context.onGap({ ...gap, kind: "limit" });
+  const onUntested: Context["onUntested"] = (kind, reason) => onGap({ subject: context.bench.route, kind, reason });
+  return { ...context, onFinding, onNote: () => {}, onGap, onUntested };
 }
 
 /** Two runs in turn are no reference for a job that does all of its work in every run, such as a daily digest. */

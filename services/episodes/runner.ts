@@ -1,7 +1,8 @@
 /** The client of a run of episodes. It carries out each operation, and repeats it in a fresh boot if it finds something. */
 import type { EpisodeReport, Finding } from "../../run/episodes.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
-import { type Flow, isExpected, namesOf, type Step } from "../flows/flow.ts";
+import { type Flow, isExpected, namesOf } from "../flows/flow.ts";
+import type { GapKind } from "../gaps.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Baseline } from "./baseline.ts";
 import { Bench } from "./bench.ts";
@@ -22,7 +23,7 @@ import { race } from "./races.ts";
 import { repeatsTestedStep } from "./reduction.ts";
 import { repeat } from "./repeats.ts";
 import { type Conflict, searchStates } from "./states/search.ts";
-import { Tally, whyIneffective } from "./tally.ts";
+import { hasWritten, Tally, whyIneffective } from "./tally.ts";
 import { raceJob, raceOnReplicas } from "./replicas.ts";
 import { isJob } from "../jobs/job-steps.ts";
 
@@ -71,8 +72,8 @@ export class Runner {
   trouble: string | null = null;
   /** Why its write was not tested. */
   untested: string | null = null;
+  readonly tally: Tally = new Tally();
   readonly #rules: Rules;
-  readonly #report: Tally = new Tally();
   readonly #findings: Finding[] = [];
   readonly #missed: string[] = [];
   /** What has been through a confirmation. */
@@ -88,19 +89,7 @@ export class Runner {
   }
 
   get report(): EpisodeReport {
-    return this.#report.reportOf(this.#findings, this.#missed);
-  }
-
-  onGap(reason: string): void {
-    this.#report.gaps.add(reason);
-  }
-
-  onUntested(step: Step, reason: string): void {
-    this.#report.onUntested(step, reason);
-  }
-
-  onLeftOut(what: string): void {
-    this.#report.leftOut.add(what);
+    return this.tally.reportOf(this.#findings, this.#missed);
   }
 
   async perform(lab: Lab, operation: PlannedOperation): Promise<Outcome> {
@@ -122,28 +111,24 @@ export class Runner {
       this.trouble =
         error instanceof StoreError ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
       const step = flow?.steps[given.step];
-      if (step !== undefined) this.#report.onUntested(step, "its episodes did not finish");
+      if (step !== undefined) this.tally.onUntested(step, "routes", "its episodes did not finish");
       return { type: "fail", error: this.trouble.split("\n")[0]! };
     }
   }
 
   async #perform(lab: Lab, operation: PlannedOperation, flow: Flow, value: EpisodeValue): Promise<void> {
-    const { f } = operation;
+    const { f, key: subject = "" } = operation;
+    const onGap = (kind: GapKind, reason: string): void => this.tally.onGap({ subject, kind, reason });
     const { change, isHarmful, status, works, requested } = (await this.#baseline.profilesOf(lab, flow))[value.step]!;
     if (f === "search" && (!works || isHarmful || (change.changed.length === 0 && !isTested(flow.steps[value.step]!))))
       return;
     if (f === "other")
-      this.#report.record(
-        flow.steps[value.step]!,
-        works ? null : `it gets ${status ?? "no response"} without any fault`,
-      );
+      this.tally.record(flow.steps[value.step]!, works ? null : `it gets ${status ?? "no response"} without any fault`);
     const writes = change.changed.length > 0 || (this.#rules.searchesStates && requested.some(isStoring));
     if (f === "other" && !writes && !isHarmful && !this.#rules.isExhaustive) return;
-    if (f === "during" && !works) return this.onGap(`races of ${operation.key} with a job that has to run before it`);
-    if (value.omitted !== undefined)
-      this.onGap(`${value.omitted} more of the steps with ${operation.key}: use --exhaustive`);
-    if (value.like !== undefined && !works)
-      return this.onGap(`a later step with ${operation.key}, which fails without any fault`);
+    if (f === "during" && !works) return onGap("jobs", "races with a job that has to run before it");
+    if (value.omitted !== undefined) onGap("budget", `${value.omitted} more of its steps`);
+    if (value.like !== undefined && !works) return onGap("routes", "a later step, which fails without any fault");
     if (repeatsTestedStep(value, this.#baseline.profiles.get(flow)!) || lab.isOverdue()) return;
     if (this.#station?.bench.step !== flow.steps[value.step])
       this.#station = await this.#open(lab, flow, value.step, false);
@@ -161,13 +146,17 @@ export class Runner {
       this.untested = `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
       if (![bench.route, ...namesOf(bench.step)].some((name) => this.#rules.skipped.includes(name)))
         this.#missed.push(...namesOf(bench.step));
-      this.#report.record(bench.step, `it gets ${responseText(solo.sent[0]!)} without any fault`);
-      return this.onGap(this.untested);
+      this.tally.record(bench.step, `it gets ${responseText(solo.sent[0]!)} without any fault`);
+      return onGap(
+        "routes",
+        `a step of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`,
+      );
     }
     if (f !== "other") {
-      if (!isJob(bench.step)) for (const name of namesOf(bench.step)) this.#report.routes.add(name);
-      this.#report.record(bench.step, whyIneffective(station, this.#rules.ignore));
+      if (!isJob(bench.step)) for (const name of namesOf(bench.step)) this.tally.routes.add(name);
+      this.tally.record(bench.step, whyIneffective(station, this.#rules.ignore));
     }
+    if (hasWritten(station, this.#rules.ignore)) for (const name of namesOf(bench.step)) this.tally.writing.add(name);
     await this.#check(station, value, operation, async (context) => {
       if (isTestable) await EPISODES[f]!(context, value);
     });
@@ -180,9 +169,11 @@ export class Runner {
   ): Promise<void> {
     const value = { flow: flow.name, step: index, with: index + 1 };
     this.#baseline.profiles.set(flow, profiles);
-    const onUntested = (reason: string): void => this.onGap(`a state of ${operation.key}: ${reason}`);
+    // The search is a sample of the states, so one that it has to leave out is one of its limits.
+    const onUntested = (_kind: GapKind, reason: string): void =>
+      this.tally.onGap({ subject: operation.key ?? "", kind: "limit", reason: `in another state, ${reason}` });
     await this.#check(await this.#open(lab, flow, index, false), value, operation, async (context) => {
-      if (!context.bench.isAsUsual(context.solo)) return onUntested("it could not be reached again");
+      if (!context.bench.isAsUsual(context.solo)) return onUntested("suspensions", "which could not be reached again");
       await race({ ...context, onUntested, searched: { isAtLimit } }, { index: value.with, hasOtherValues: false });
     });
     this.#baseline.profiles.delete(flow);
@@ -200,7 +191,7 @@ export class Runner {
     await episode(this.#contextOf(station, null));
     if (value.with !== undefined && [...found.values()].some(({ check }) => check === "as-if-serial"))
       this.#racing.add(routesOf(bench.step, flow.steps[value.with]!));
-    for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.onLeftOut(what);
+    for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.tally.leftOut.add(what);
     const [isCut, count] = [this.#hasEnough(station), this.#findings.length];
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
     const accepted = acceptedIn(found, this.#rules.accept);
@@ -209,7 +200,7 @@ export class Runner {
     if (wanted.includes(`all-or-nothing: ${bench.route}`))
       this.#judged.add(`no-new-errors: ${halfDoneCause(bench.route)}`);
     for (const key of wanted) this.#judged.add(key);
-    for (const key of accepted) this.#report.notes.add(`accepted: ${key}`);
+    for (const key of accepted) this.tally.notes.add(`accepted: ${key}`);
     const open = wanted.filter((key) => !accepted.includes(key));
     if (open.length === 0) return;
     lab.tap.wantsSites = true;
@@ -225,12 +216,18 @@ export class Runner {
       if (again !== undefined) {
         this.#judged.add(again);
         this.#findings.push({ ...withSetup(fresh.found.get(again)!, fresh.bench), operation });
+        for (const name of [bench.step, flow.steps[value.with ?? value.step]!].flatMap(namesOf))
+          this.tally.failing.add(name);
       } else if (bench.timeSensitive.has(key))
-        this.#report.onUntested(bench.step, `a race that depends on the clock could not be confirmed (${key})`);
-      else this.#report.notes.add(`did not recur in a fresh boot: ${key}`);
+        this.tally.onUntested(
+          bench.step,
+          "suspensions",
+          `a race that depends on the clock could not be confirmed (${key})`,
+        );
+      else this.tally.notes.add(`did not recur in a fresh boot: ${key}`);
     }
     if (isCut && this.#findings.length === count) return this.#check(station, value, operation, episode);
-    if (isCut) this.onGap("the later schedules of an episode with a finding: fix or accept it, or use --exhaustive");
+    if (isCut) this.tally.onGap({ subject: bench.route, kind: "budget", reason: "the schedules after a finding" });
   }
 
   #hasEnough(station: Station): boolean {
@@ -243,7 +240,7 @@ export class Runner {
     const found: Found = new Map();
     const onFinding = adding(found);
     const onExecution = (execution: Execution): void => {
-      this.#report.onExecution(bench, execution);
+      this.tally.onExecution(bench, execution);
       reportTransaction({ bench, onFinding }, execution);
     };
     const bench = new Bench({
@@ -257,7 +254,7 @@ export class Runner {
     });
     const solo = await bench.open();
     if (lab.pace && bench.alwaysBoots)
-      this.#report.notes.add(`${bench.route} depends on memory or files, so each execution needs a slow restart`);
+      this.tally.notes.add(`${bench.route} depends on memory or files, so each execution needs a slow restart`);
     if (solo.crashes.length > 0)
       onFinding({
         check: "no-new-errors",
@@ -283,14 +280,14 @@ export class Runner {
         wanted?.every((key) => found.has(key)) ?? (this.#hasEnough({ bench, solo, found }) || bench.lab.isOverdue()),
       onSchedule: (...checks) => {
         if (wanted !== null) return;
-        this.#report.schedules++;
+        this.tally.schedules++;
         for (const check of checks) this.schedules.set(check, (this.schedules.get(check) ?? 0) + 1);
       },
       onFinding: adding(found),
-      onNote: (note) => void this.#report.notes.add(note),
-      onGap: (reason) => this.onGap(reason),
-      onUntested: (reason) => this.#report.onUntested(bench.step, reason),
-      onLeftOut: (what) => this.onLeftOut(what),
+      onNote: (note) => void this.tally.notes.add(note),
+      onGap: (gap) => this.tally.onGap(gap),
+      onUntested: (kind, reason) => this.tally.onUntested(bench.step, kind, reason),
+      onLeftOut: (what) => void this.tally.leftOut.add(what),
     };
   }
 }

@@ -97,8 +97,8 @@ function runsOf(
     client: (host, context) => {
       const { supervisor, tap, runner, control, jobs } = stateOf(context);
       identifyFlows(host, parts.flows);
-      const onGap = (reason: string): void => runner.onGap(reason);
-      const onLeftOut = (what: string): void => runner.onLeftOut(what);
+      const onGap: LabParts["onGap"] = (gap) => runner.tally.onGap(gap);
+      const onLeftOut = (what: string): void => void runner.tally.leftOut.add(what);
       const deployment = new SimulatedDeployment({
         host,
         control: control!,

@@ -30,7 +30,7 @@ export function storesOf(
     if (comparesMail(definition)) return [withUniqueNames(outbox.storeOf(name), name, owners)];
     const { store } = SERVERS[definition.server];
     if (store !== undefined) return [withUniqueNames(store(context, layout.server(name)), name, owners)];
-    context.onGap(`the data in ${name} (${definition.server}) is neither compared nor restored`);
+    context.onGap(name, `its data (${definition.server}) is neither compared nor restored`);
     return [];
   });
 }

@@ -1,18 +1,21 @@
 /** What a run of episodes has covered. */
-import type { EpisodeReport, Finding, RouteGap } from "../../run/episodes.ts";
+import { type EpisodeReport, type Finding, gapText } from "../../run/episodes.ts";
 import { isWriteStep, namesOf, type Step } from "../flows/flow.ts";
+import type { Gap, GapKind } from "../gaps.ts";
 import type { Context } from "./episode.ts";
 import { shownStatement } from "./evidence.ts";
 import { type Execution, messagesOf } from "./execution.ts";
 
 export class Tally {
   readonly routes: Set<string> = new Set();
-  readonly gaps: Set<string> = new Set();
   readonly notes: Set<string> = new Set();
   readonly leftOut: Set<string> = new Set();
   readonly effective: Set<string> = new Set();
   readonly ineffective: Map<string, string> = new Map();
-  readonly untested: Map<string, string> = new Map();
+  readonly writing: Set<string> = new Set();
+  readonly failing: Set<string> = new Set();
+  readonly #untested: Map<string, Omit<Gap, "subject">> = new Map();
+  readonly #gaps: Map<string, Gap> = new Map();
   episodes = 0;
   schedules = 0;
 
@@ -27,34 +30,54 @@ export class Tally {
     this.episodes++;
     const { missed } = execution;
     const objection = lab.pace?.objectionTo(messagesOf(execution));
-    if (objection) this.onUntested(step, objection);
+    if (objection) this.onUntested(step, "data", objection);
     if (missed === undefined) return;
     const reason = `a suspension was not reached: ${shownStatement(missed.text)}`;
     // A read comes and goes with a cache, and the holds next to it are still tested.
-    if (missed.statement.writes.length > 0 || missed.statement.role === "commit") this.onUntested(step, reason);
-    else this.gaps.add(`${route}: ${reason}`);
+    if (missed.statement.writes.length > 0 || missed.statement.role === "commit")
+      this.onUntested(step, "suspensions", reason);
+    else this.onGap({ subject: route, kind: "suspensions", reason });
   }
 
-  onUntested(step: Step, reason: string): void {
-    for (const name of namesOf(step)) this.untested.set(name, reason);
+  onGap(gap: Gap): void {
+    this.#gaps.set(`${gap.kind} ${gapText(gap)}`, gap);
+  }
+
+  onUntested(step: Step, kind: GapKind, reason: string): void {
+    for (const name of namesOf(step)) {
+      // Accepting the last gap of a route must not hide an earlier one of another kind.
+      const earlier = this.#untested.get(name);
+      if (earlier !== undefined && earlier.kind !== kind) this.onGap({ subject: name, ...earlier });
+      this.#untested.set(name, { kind, reason });
+    }
   }
 
   reportOf(findings: readonly Finding[], missed: readonly string[]): EpisodeReport {
-    const { routes, gaps, notes, leftOut, effective, ineffective, untested, episodes, schedules } = this;
+    const { routes, notes, leftOut, effective, ineffective, episodes, schedules } = this;
+    const gapRecords = [...this.#gaps.values()];
     return {
       routes: [...routes],
       missed: [...new Set(missed)],
       effective: [...effective],
-      ineffective: gapsOf(ineffective),
-      untested: gapsOf(untested),
+      ineffective: [...ineffective].map(([route, reason]) => ({ route, reason })),
+      untested: [...this.#untested].map(([route, gap]) => ({ route, ...gap })),
       leftOut: [...leftOut],
       episodes,
       schedules,
-      gaps: [...gaps],
+      gaps: gapRecords.map(gapText),
+      gapRecords,
+      writing: [...this.writing],
+      failing: [...this.failing],
       findings,
       notes: [...notes],
     };
   }
+}
+
+export function hasWritten({ bench, solo }: Pick<Context, "bench" | "solo">, ignore: readonly string[]): boolean {
+  return solo.change.changed.some(
+    ({ collection: { name } }) => !ignore.includes(name) && !bench.noise.collections.has(name),
+  );
 }
 
 export function whyIneffective(
@@ -62,14 +85,9 @@ export function whyIneffective(
   ignore: readonly string[],
 ): string | null {
   if (solo.crashes.length > 0) return "it ends the program";
+  if (!isWriteStep(bench.step) || hasWritten({ bench, solo }, ignore)) return null;
   const changed = solo.change.changed.map(({ collection }) => collection.name);
-  const isCompared = (name: string): boolean => !ignore.includes(name) && !bench.noise.collections.has(name);
-  if (!isWriteStep(bench.step) || changed.some(isCompared)) return null;
   return changed.length === 0
     ? "it changed no data that Seedbed can see"
     : `it changed only ${changed.join(", ")}, which is not compared`;
-}
-
-function gapsOf(reasons: ReadonlyMap<string, string>): RouteGap[] {
-  return [...reasons].map(([route, reason]) => ({ route, reason }));
 }

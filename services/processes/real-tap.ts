@@ -14,7 +14,7 @@ const POLL_MS_MIN = 100;
 
 export class RealTap extends Tap {
   /** The text of a poller's statement, by its shape. */
-  readonly background: Map<string, string> = new Map();
+  readonly background: Map<string, Pick<Message, "from" | "to" | "text">> = new Map();
   /** The longest time between two rounds of a poller. */
   periodMs = 0;
   hasHadRequest = false;
@@ -62,7 +62,7 @@ export class RealTap extends Tap {
     const apartMs = nowMs - (this.#unasked.get(shape) ?? nowMs);
     // Once a program has had a request, this may be its late work.
     if (this.isIdle && !this.listening.has(from) && !this.background.has(shape) && apartMs > POLL_MS_MIN) {
-      this.background.set(shape, text);
+      this.background.set(shape, { from, to, text });
       this.periodMs = Math.max(this.periodMs, apartMs);
     }
     // A fast poller keeps the time of an earlier round.

@@ -46,8 +46,8 @@ export class Rig {
       settleUs: microseconds(subject.definition.settle ?? "1s"),
       timeoutUs: REQUEST_US_MAX,
       compare: subject.rules.compare,
-      onGap: (reason) => this.#runner.onGap(reason),
-      onLeftOut: (what) => this.#runner.onLeftOut(what),
+      onGap: (gap) => this.#runner.tally.onGap(gap),
+      onLeftOut: (what) => void this.#runner.tally.leftOut.add(what),
     });
   }
 
@@ -98,31 +98,49 @@ export class Rig {
     for (const operation of group.operations) {
       const { flow, step: index } = operation.value as EpisodeValue;
       const step = this.#subject.rules.flows.find(({ name }) => name === flow)?.steps[index];
-      const route = step === undefined ? operation.key : namesOf(step).join(", ");
+      const route = step === undefined ? (operation.key ?? "") : namesOf(step).join(", ");
       lab.isOverdue = () => {
         if (isUnlimited || spentUs() < endUs) return false;
         // A route with a finding has its verdict, and the confirmation may have used up the time.
         if (group.isEssential && runner.report.findings.length === 0)
-          runner.onUntested(step!, `its ${group.title} did not finish: raise the budget`);
-        else runner.onGap(`${route} (${group.title} beyond the budget of ${budget})`);
+          runner.tally.onUntested(step!, "budget", `its ${group.title} did not finish within the budget`);
+        else
+          runner.tally.onGap({
+            subject: route,
+            kind: "budget",
+            reason: `${group.title} beyond the budget of ${budget}`,
+          });
         return true;
       };
       this.#onProgress(`${route}: ${group.title}`);
       outcomes.set(operation, await runner.perform(lab, operation));
       for (const { text } of this.deployment.tap.detours.splice(0))
-        runner.onUntested(step!, `a suspension was not reached: it sometimes sends ${withoutValues(text)} instead`);
+        runner.tally.onUntested(
+          step!,
+          "suspensions",
+          `a suspension was not reached: it sometimes sends ${withoutValues(text)} instead`,
+        );
       const [unusual] = step === undefined ? [] : this.deployment.tap.unusualWritesOf(step);
       if (unusual)
-        runner.onGap(`${route} (races of writes that are sent only sometimes, such as ${withoutValues(unusual.text)})`);
+        runner.tally.onGap({
+          subject: route,
+          kind: "suspensions",
+          reason: `races of writes that are sent only sometimes, such as ${withoutValues(unusual.text)}`,
+        });
     }
   }
 
   #reportLimits(): void {
-    const [runner, { tap, stack }] = [this.#runner, this.deployment];
-    for (const text of tap.background.values()) runner.onGap(`races with a poller's ${withoutValues(text)}`);
-    for (const gap of stack.gaps) runner.onGap(gap);
-    runner.onGap("any route that is in no flow and no OpenAPI document");
-    runner.onLeftOut(
+    const [{ tally }, { tap, stack }] = [this.#runner, this.deployment];
+    // A poller of Redis is usually the upkeep of a queue, whose jobs the episodes do follow.
+    for (const { from, to, text } of tap.background.values())
+      tally.onGap({
+        subject: from,
+        kind: to === "redis" ? "limit" : "jobs",
+        reason: `races with a poller's ${withoutValues(text)}`,
+      });
+    for (const gap of stack.gaps.values()) tally.onGap(gap);
+    tally.leftOut.add(
       `files${stack.prepared.workspace.isCopy ? ", which are never reset" : ""}, mail and outside calls (real processes)`,
     );
   }

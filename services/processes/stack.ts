@@ -6,6 +6,7 @@ import { Life } from "../../runtime/real/life.ts";
 import { type RealTimers, realClock, realTimers } from "../../runtime/real/timers.ts";
 import type { Variables } from "../../servers/kind.ts";
 import type { Host, Net } from "../../sim/host.ts";
+import type { Gap } from "../gaps.ts";
 import type { AgentEvent } from "./agent.ts";
 import { kindsOf, type Launch, placeOf } from "./definition.ts";
 import { linkOver } from "./link.ts";
@@ -39,7 +40,7 @@ export class Stack {
   readonly failed: Promise<never>;
   /** The last lines that the programs have printed. */
   readonly lines: string[] = [];
-  readonly gaps: Set<string> = new Set();
+  readonly gaps: Map<string, Gap> = new Map();
   sandbox!: Sandbox;
   readonly #life: Life;
   readonly #timers: RealTimers;
@@ -128,7 +129,11 @@ export class Stack {
     if (event.type !== "connection" || socket === undefined) return;
     const [kind, name] = event.label.split(" ") as [string, string];
     if (socket.localPort === undefined && this.launch.start.length > 1)
-      this.gaps.add(`crashes of other programs than ${name} that use the Unix socket of ${kind}: connect by TCP`);
+      this.gaps.set(kind, {
+        subject: kind,
+        kind: "limit",
+        reason: `crashes of other programs than ${name} that use its Unix socket (connect by TCP)`,
+      });
     this.proxy.join(socket, event.name ?? name, this.servers.get(kind)!).catch((error) => {
       socket.destroy();
       this.fail(error);

@@ -64,7 +64,7 @@ test("each check finds its bug behind the login, once, and none in the twin", as
     (await folder.run("seedbed campaign shop.scenario.mjs --seeds 1 --base episodes --workers 1 --json")).stdout,
   );
   expect(held).toMatchObject({ verdict: "held", scenarios: [{ corpusRuns: 1, episodes: { findings: [] } }] });
-  expect(held.scenarios[0].episodes.gaps.filter((gap) => !gap.startsWith("the states of"))).toEqual([]);
+  expect(held.scenarios[0].episodes.gapRecords.filter(({ reason }) => !reason.startsWith("the states "))).toEqual([]);
 }, 900_000);
 
 test("a limit that only requests with different values exceed is found", async () => {

@@ -42,6 +42,6 @@ test("try provides one etcd for all addresses of a service, with and without TLS
   const { code, stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "etcd", "-j", "1"], { cwd });
   expect(stdout.match(/simulated etcd at .*/g)).toEqual(["simulated etcd at etcd.example.com:2379, localhost:2379"]);
   expect(stdout).toContain("POST /  200  read back by GET /");
-  expect(stdout).toMatch(/1 run: none failed.*not covered: the data in etcd/s);
+  expect(stdout).toMatch(/1 run: none failed.*not covered: etcd\S*: its data \(etcd\)/s);
   expect(code, stdout).toBe(EXIT.unknown);
 }, 600_000);

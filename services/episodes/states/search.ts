@@ -50,7 +50,8 @@ const TURNS_MAX = 3;
 export async function searchStates(context: Context, parts: Parts): Promise<void> {
   const { bench, isExhaustive, onGap } = context;
   const route = namesOf(bench.step).join(", ");
-  if (bench.alwaysBoots) return onGap(`other states of ${route}, which depends on the program's memory`);
+  if (bench.alwaysBoots)
+    return onGap({ subject: route, kind: "limit", reason: "other states, since it depends on the program's memory" });
   const routes = new Set(parts.flows.flatMap(({ steps }) => steps.filter(isWriteStep).flatMap(namesOf)));
   const share = Math.min(REQUESTS.max, Math.max(REQUESTS.min, Math.floor(REQUESTS.total / routes.size)));
   const requestsMax = isExhaustive ? REQUESTS.exhaustive : share;
@@ -63,9 +64,11 @@ export async function searchStates(context: Context, parts: Parts): Promise<void
     } catch (error) {
       if (!(error instanceof BudgetError)) throw error;
       if (bench.lab.isOverdue()) break;
-      onGap(
-        `the states of ${route} beyond a search of ${requestsMax} requests${isExhaustive ? "" : ": use --exhaustive"}`,
-      );
+      onGap({
+        subject: route,
+        kind: "limit",
+        reason: `the states beyond a search of ${requestsMax} requests${isExhaustive ? "" : " (use --exhaustive)"}`,
+      });
     }
   bench.lab.hasStoredLimit = false;
 }
@@ -141,7 +144,11 @@ class Search {
     for (const race of this.#deferred.splice(0)) await race();
     for (const [position, series] of this.#hasFoundLimit ? [] : this.#growing.slice(0, 1))
       if (await this.#repeat(position, series, REPEATS.many))
-        this.#context.onGap(`the states of ${route} after more than ${REPEATS.many} repetitions`);
+        this.#context.onGap({
+          subject: route,
+          kind: "limit",
+          reason: `the states after more than ${REPEATS.many} repetitions`,
+        });
   }
 
   racePaths(): Promise<void> {
