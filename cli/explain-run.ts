@@ -9,6 +9,7 @@ import type { RunOptions } from "../run/phases.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { counted } from "../runtime/numbers.ts";
+import { withSources } from "./report/story/sources.ts";
 import { type Contrast, storyOf } from "./report/story/story.ts";
 
 /** A run with its trace, and how others are run like it. */
@@ -30,7 +31,7 @@ export type AskOptions = {
   readonly hasAllSteps?: boolean | undefined;
 };
 
-/** Message contents make a run several times slower, so longer runs are told without them. */
+/** Message contents make a run several times slower, so longer runs are told without them, and have source lines only for their end. */
 const CONTENTS_EVENTS_MAX = 20_000;
 const CONTRASTS_MAX = 6;
 /** No further run without a fault begins once they have had this many events. */
@@ -60,10 +61,19 @@ export async function explainIn(
   const { goesOnAfterMonitors: _, ...as } = recordedAs;
   const { scenario: __, ...how } = as;
   const { events, input } = outcome.result;
-  const recorded = (each: RunInput, more: RunOptions): Promise<Recording> =>
-    record((variant) => execute(variant, each, { ...how, isTracing: true, ...more }), scenario, kindsIn(outcome));
+  const recorded = (each: RunInput, more: RunOptions, sitesFrom?: number): Promise<Recording> =>
+    record(
+      (variant) => execute(variant, each, { ...how, isTracing: true, ...more }),
+      scenario,
+      kindsIn(outcome),
+      sitesFrom,
+    );
   onProgress?.(`explaining: recording the state changes in ${counted(events, "event")}`);
-  const recording = await recorded(input, { isTracingContents: events <= CONTENTS_EVENTS_MAX });
+  const recording = await recorded(
+    input,
+    { isTracingContents: events <= CONTENTS_EVENTS_MAX },
+    events - CONTENTS_EVENTS_MAX,
+  );
   const failing = failingIn(recording.outcome);
   if (failing === null) throw new Error(`${scenario.name} did not fail when it was run again: it is not deterministic`);
   const onRerun = (reruns: number, spent: number): void =>
@@ -80,5 +90,6 @@ export async function explainIn(
     contrasts.push({ suspect, recording: without });
     spent += without.outcome.result.events;
   }
-  return { ...explanation, story: storyOf(explanation, recording, contrasts, scenario, hasAllSteps) };
+  const story = storyOf(explanation, recording, contrasts, scenario, hasAllSteps);
+  return { ...explanation, story: withSources(story, recording) };
 }

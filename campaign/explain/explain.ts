@@ -42,6 +42,8 @@ export type StoryLine = {
     readonly timeUs: number;
     /** Why the step stands out, such as "violation"; empty for most. */
     readonly mark: string;
+    /** "file:line" of the code under test that observed, sent or logged it. Absent where that is not known. */
+    readonly source?: string;
   } | null;
 };
 

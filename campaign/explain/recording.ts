@@ -23,41 +23,69 @@ export type Report = {
   readonly sentences: readonly Sentence[];
 };
 
-export type Recording = { readonly outcome: RunOutcome; readonly reports: readonly Report[] };
+/** Where the code under test observed, sent, logged or asserted. */
+export type Site = {
+  readonly event: number;
+  /** Null for anything but an observation or a mark. */
+  readonly report: Report | null;
+  /** The name of the observation or mark, the type of the message, or else the record's action. */
+  readonly label: string;
+  /** As "file:line", the innermost first. */
+  readonly callers: readonly string[];
+};
+
+export type Recording = {
+  readonly outcome: RunOutcome;
+  readonly reports: readonly Report[];
+  readonly sites?: readonly Site[];
+};
 
 /** Executes a variant of the scenario with a trace, in this process. */
 export type TracedExecute = (scenario: Scenario) => Promise<RunOutcome>;
 
 /** Bounds the memory. The latest reports are kept, because they are nearest to the failure. */
 const REPORTS_MAX = 100_000;
+const WITH_SITE = /^(net\.(send|write)|host\.(log|print)|property\.violated)$/;
 
 /** The kinds of observation that a traced run made. */
 export function kindsIn({ trace }: RunOutcome): ReadonlySet<string> {
   return new Set(trace.flatMap(({ action, data }) => (action === "host.observe" ? [String(data!["observed"])] : [])));
 }
 
-/** `kinds`: the observations to listen to. A run that turns out to make others is executed once more. */
+/**
+ * `kinds`: the observations to listen to. A run that turns out to make others is executed once more.
+ * `sitesFrom`: the first event whose sites are collected, each of which costs a stack trace.
+ */
 export async function record(
   execute: TracedExecute,
   scenario: Scenario,
   kinds: ReadonlySet<string>,
+  sitesFrom: number = Number.POSITIVE_INFINITY,
 ): Promise<Recording> {
   const reports: Report[] = [];
+  const sites: Site[] = [];
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
-    listen(control, kinds, narrator, reports);
+    listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites));
     return scenario.watch?.(control, context, options) ?? {};
   };
   const outcome = await execute({ ...scenario, watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
-  return all.size > kinds.size ? record(execute, scenario, all) : { outcome, reports };
+  return all.size > kinds.size ? record(execute, scenario, all, sitesFrom) : { outcome, reports, sites };
 }
 
-function listen({ world }: Control, kinds: ReadonlySet<string>, narrator: Narrator, reports: Report[]): void {
+function listen(
+  { world }: Control,
+  kinds: ReadonlySet<string>,
+  narrator: Narrator,
+  reports: Report[],
+  onReport: (report: Report) => void,
+): void {
   const add = (host: string, kind: string, value: unknown, fields: Fields | null): void => {
     if (reports.length === REPORTS_MAX) reports.splice(0, REPORTS_MAX / 2);
     const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs };
     reports.push({ ...place, host, kind, fields, sentences: narrator(kind, value, host) });
+    onReport(reports.at(-1)!);
   };
   for (const kind of kinds) world.onObservation(kind, (host, _boot, value) => add(host, kind, value, fieldsOf(value)));
   const before = world.onPoint;
@@ -65,4 +93,20 @@ function listen({ world }: Control, kinds: ReadonlySet<string>, narrator: Narrat
     if (on === "mark" && incarnation !== null) add(incarnation.hostName, name, null, null);
     before?.(on, name, incarnation);
   };
+}
+
+/** Returns the function that notes the site of a report. */
+function followSites({ world }: Control, from: number, sites: Site[]): (report: Report) => void {
+  const add = (report: Report | null, label: string, known?: unknown): void => {
+    const code = world.eventCount < from ? undefined : (known ?? world.callSite());
+    if (typeof code === "string") sites.push({ event: world.eventCount, report, label, callers: code.split(" < ") });
+  };
+  const trace = world.trace.bind(world);
+  world.trace = (action, host, data) => {
+    // A monitor reports a sentence, and its site is that of the observation that it rejects.
+    const isOfMonitor = action === "property.violated" && typeof data!["details"] === "string";
+    if (WITH_SITE.test(action) && !isOfMonitor) add(null, String(data!["type"] ?? action), data!["code"]);
+    trace(action, host, data);
+  };
+  return (report) => add(report, report.fields?.["name"] ?? report.kind);
 }

@@ -4,9 +4,11 @@ import type { Explanation } from "../../campaign/explain/explain.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
 import { episodeNumber, type Finding, findingLines } from "../../run/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
+import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { explainRun, failingIn } from "../explain-run.ts";
 import { recordedOptions } from "../open-repro.ts";
-import { explanationLines } from "../report/explanation.ts";
+import { debugLine, explanationLines } from "../report/explanation.ts";
+import { toolCommand } from "../tool-command.ts";
 import { demandOptions, demandPath, openReproFile, REPRO_OPTIONS, type ReproOptions, workersOf } from "./options.ts";
 
 export type ExplainOptions = ReproOptions & {
@@ -52,7 +54,10 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
   });
   const { verdict } = outcome.result;
   const { findings = [] } = outcome.result.episodes ?? {};
-  if (verdict === "failed" && findings.length > 0) return explanationOfFindings(findings);
+  const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
+  const replay = `${toolCommand()} replay ${shellPath(target)}${at}`;
+  if (verdict === "failed" && findings.length > 0)
+    return explanationOfFindings(findings, scenario.realTime === undefined ? replay : null);
   if (failingIn(outcome) === null)
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
   const run = {
@@ -64,13 +69,19 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
   };
   const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress, hasAllSteps });
   if (explanation === null) throw signal.reason;
-  return { kind: "explained", explanation, lines: explanationLines(explanation, outcome) };
+  const lines = [...explanationLines(explanation, outcome), debugLine(explanation, replay)];
+  return { kind: "explained", explanation, lines };
 }
 
-/** An episode fixes its schedule, so there is nothing to measure. */
-function explanationOfFindings(findings: readonly Finding[]): ExplainResult {
+/** An episode fixes its schedule, so there is nothing to measure. `replay` is null for real processes. */
+function explanationOfFindings(findings: readonly Finding[], replay: string | null): ExplainResult {
   const lines = findings.flatMap((finding, i) => [...(i === 0 ? [] : [""]), ...findingLines(finding)]);
   const story = lines.map((text) => ({ part: "note" as const, text, step: null }));
   const measured = { whole: { failed: 1, of: 1 }, faults: [], redundant: null, curve: [], decision: null, wrong: null };
-  return { kind: "explained", explanation: { ...measured, story }, lines };
+  const explanation = { ...measured, story };
+  return {
+    kind: "explained",
+    explanation,
+    lines: replay === null ? lines : [...lines, debugLine(explanation, replay)],
+  };
 }

@@ -1,3 +1,4 @@
+import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import type { Explanation } from "../../campaign/explain/explain.ts";
 import { STALE_READ } from "../../campaign/explain/stale-read.fixture.ts";
@@ -8,7 +9,7 @@ import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
 import { explainIn, failingIn } from "../explain-run.ts";
-import { explanationLines } from "./explanation.ts";
+import { debugLine, explanationLines } from "./explanation.ts";
 import { explanationPart } from "./html/explanation-data.ts";
 import { runPage } from "./html/run-data.ts";
 import { warningsOf } from "./run.ts";
@@ -39,13 +40,13 @@ test("a crash that loses state: the fault, the state before and after it, and th
     Needs the kill on n2 at 460.000 ms for 10.000 ms. 20 of 20 reruns with other timing fail with it, 0
       without.
     Steps that led to it:
-          0.000 ms  n2: counter (count 0)
-        460.000 ms  n2 is killed  <- fault
-        470.000 ms  n2 restarts (boot 2)
-        470.000 ms  n2 after its restart: counter (count 5→0)  <- first difference
-        500.007 ms  n1: counter (count 5→6); sends copy to n2
-        501.007 ms  n2 gets copy from n1: copy-out-of-order; fails an assertion with {sent:6,count:0}
-                      <- violation"
+          0.000 ms  #3   n2: counter (count 0)
+        460.000 ms  #14  n2 is killed  <- fault
+        470.000 ms  #15  n2 restarts (boot 2)
+        470.000 ms  #16  n2 after its restart: counter (count 5→0)  <- first difference
+        500.007 ms  #17  n1: counter (count 5→6); sends copy to n2
+        501.007 ms  #18  n2 gets copy from n1: copy-out-of-order; fails an assertion with
+                           {sent:6,count:0}  <- violation"
   `);
   expect(progress).toContainEqual(expect.stringMatching(/^explaining: 20 reruns, \d+% of the budget$/));
 });
@@ -59,12 +60,12 @@ test("a stall: the last change of state, what is repeated from then on, and wher
       n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
     First difference in state, at 401.005 ms: only without it, n2 gets copy from n1: counter (count 3→4)
     Steps that led to it:
-        350.005 ms  n1: counter (count 2→3); sends copy to n2
-        351.005 ms  n2 gets copy from n1: counter (count 2→3)
-        400.005 ms  n1 loses its copy message to n2 (partition)  <- fault
-        451.006 ms  n2 gets copy from n1: copy-out-of-order
-                      <- repeats from here on, only with the fault
-        600.008 ms  n1: counter (count 7→8); sends copy to n2  <- last change of state
+        350.005 ms  #8   n1: counter (count 2→3); sends copy to n2
+        351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)
+        400.005 ms  #11  n1 loses its copy message to n2 (partition)  <- fault
+        451.006 ms  #14  n2 gets copy from n1: copy-out-of-order
+                           <- repeats from here on, only with the fault
+        600.008 ms  #19  n1: counter (count 7→8); sends copy to n2  <- last change of state
     At the end of the run:
       n2: count 3; repeats copy-out-of-order (10 times)
       n1: count 8; keeps sending copy to n2 and gets no answer"
@@ -99,7 +100,7 @@ test("a fault after the violation is no suspect, and is the first thing that shr
 
 test("a system that reports nothing is explained by its messages, with the step whose timing decides", async () => {
   const { lines, explanation } = await explained(lessonStaleRead, STALE_READ);
-  expect(lines.join("\n")).toMatchInlineSnapshot(`
+  expect(lines.join("\n").replaceAll(/\.ts:\d+/g, ".ts:NN")).toMatchInlineSnapshot(`
     "linearizable fails: the register would have to hold two values at once
       process 0   write "v70" ok                       1032.8 - 1087.6 ms
       process 0   read -> "v70"                        2089.0 - 2093.8 ms
@@ -109,15 +110,22 @@ test("a system that reports nothing is explained by its messages, with the step 
     First difference in state, at 1037.570 ms: only without it, n3 gets copy from n1: sends copied to n1
     1 other fault (partition) had no observable effect before the failure.
     Steps that led to it:
-       1035.183 ms  n1 gets write v70 from c1: sends copy {value:v70,version:1,id:1} to n2, n3
-       1037.570 ms  n1 loses its copy message to n3 (partition)  <- fault
-       1085.180 ms  n1 sends written {id:-1} to c1
-       2089.000 ms  c2 invokes read: sends read {id:1} to n3  <- timing decides
-       2091.387 ms  n2 gets read from c1: sends value {value:v70,id:-2} to c1
-       2091.387 ms  n3 gets read from c2: sends value {value:null,id:-1} to c2
-       2093.774 ms  c2 completes read -> null  <- violation
+       1035.183 ms  #9   n1 gets write v70 from c1: sends copy {value:v70,version:1,id:1} to n2, n3
+                           at systems/lessons/stale-read.ts:NN
+       1037.570 ms  #12  n1 loses its copy message to n3 (partition)  <- fault
+       1085.180 ms  #15  n1 sends written {id:-1} to c1  at systems/lessons/stale-read.ts:NN
+       2089.000 ms  #18  c2 invokes read: sends read {id:1} to n3
+                           at systems/lessons/stale-read.ts:NN  <- timing decides
+       2091.387 ms  #19  n2 gets read from c1: sends value {value:v70,id:-2} to c1
+                           at systems/lessons/stale-read.ts:NN
+       2091.387 ms  #20  n3 gets read from c2: sends value {value:null,id:-1} to c2
+                           at systems/lessons/stale-read.ts:NN
+       2093.774 ms  #22  c2 completes read -> null  <- violation
     Timing decides at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
   `);
+  const [file, line] = explanation.story!.findLast(({ step }) => step?.source)!.step!.source!.split(":");
+  expect(fs.readFileSync(file!, "utf8").split("\n")[Number(line) - 1]).toContain('type: "value"');
+  expect(debugLine(explanation, "replay r.json")).toBe("Debug: replay r.json --break-at violation");
   expect(explanationPart(explanation).decisiveEvent).toBe(explanation.decision!.event);
 });
 

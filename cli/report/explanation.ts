@@ -22,6 +22,7 @@ export const HEADINGS: { readonly [part in StoryLine["part"]]?: string } = {
 export function explanationLines({ wrong, story = [] }: Explanation, outcome: RunOutcome): readonly string[] {
   const failed = failedIn(outcome);
   const evidence = wrong?.evidence ?? failed.evidence;
+  const eventWidth = `#${outcome.result.events}`.length;
   return [
     ...paragraph("", `${failed.name} fails: ${sentenceOf(evidence)}`),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
@@ -29,19 +30,29 @@ export function explanationLines({ wrong, story = [] }: Explanation, outcome: Ru
     ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
-      return [...(heading === undefined ? [] : [heading]), ...printed(line)];
+      return [...(heading === undefined ? [] : [heading]), ...printed(line, eventWidth)];
     }),
   ];
 }
 
-function printed({ part, text, step }: StoryLine): readonly string[] {
+/** The last line of an explanation. `replay`: the command that runs the failure again. */
+export function debugLine({ story = [] }: Explanation, replay: string): string {
+  const steps = story.flatMap(({ step }) => step ?? []);
+  const last = steps.findLast(({ source }) => source !== undefined) ?? steps.at(-1);
+  const event = steps.some(({ mark }) => mark.includes("violation")) ? "violation" : last?.event;
+  return `Debug: ${replay} ${event === undefined ? "--inspect" : `--break-at ${event}`}`;
+}
+
+function printed({ part, text, step }: StoryLine, eventWidth: number): readonly string[] {
   if (step === null) return paragraph(part === "end" ? "  " : "", text);
-  const lines = paragraph(`${ms(step.timeUs).padStart(TIME_WIDTH)}  `, text);
-  if (step.mark === "") return lines;
-  const marked = `${lines.at(-1)}  <- ${step.mark}`;
-  return marked.length <= WIDTH_MAX
-    ? lines.with(-1, marked)
-    : [...lines, `${" ".repeat(TIME_WIDTH + 4)}<- ${step.mark}`];
+  const lead = `${ms(step.timeUs).padStart(TIME_WIDTH)}  ${`#${step.event}`.padEnd(eventWidth)}  `;
+  const lines = paragraph(lead, text);
+  const tail = [step.source === undefined ? "" : `at ${step.source}`, step.mark === "" ? "" : `<- ${step.mark}`]
+    .filter((each) => each !== "")
+    .join("  ");
+  if (tail === "") return lines;
+  const marked = `${lines.at(-1)}  ${tail}`;
+  return marked.length <= WIDTH_MAX ? lines.with(-1, marked) : [...lines, `${" ".repeat(lead.length + 2)}${tail}`];
 }
 
 /** The first line says it, but for an uncaught error: that stands in front of its stack. */

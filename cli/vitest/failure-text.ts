@@ -51,7 +51,8 @@ async function detailsOf(
   const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
   const { code, stdout } = await runTool(["explain", path.resolve(smallest)], context);
   // A finding of an episode is short, and needs all its lines.
-  const explanation = episodeNumber(seed) === null ? withinOneScreen(stdout.trimEnd(), smallest) : stdout.trimEnd();
+  const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
+  const explanation = episodeNumber(seed) === null ? withinOneScreen(text, smallest) : text;
   const told = code === 1 ? explanation : `seed ${JSON.stringify(seed)}: ${reason}`;
   return [
     told,

@@ -65,10 +65,10 @@ test("keeps to the named object and those that it meets, and counts what it leav
     "once fails: Seat 1 was sold twice.
     Fails without any injected fault. 20 of 20 reruns with other timing fail.
     Steps that led to it:
-        260.004 ms  n1 gives seat 1 to ann
-        263.004 ms  n1 gives seat 4 to ann
-        264.004 ms  n1 sells its last seat
-        265.004 ms  n1 gives seat 1 to eve  <- violation
+        260.004 ms  #3  n1 gives seat 1 to ann
+        263.004 ms  #6  n1 gives seat 4 to ann
+        264.004 ms  #7  n1 sells its last seat
+        265.004 ms  #8  n1 gives seat 1 to eve  <- violation
     Left out: 9 observations (log 6, seats 3), 0 messages and 0 disk operations. \`explain --all\` lists
       the steps of all layers, and \`show\` prints the trace."
   `);

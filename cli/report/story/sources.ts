@@ -1,0 +1,32 @@
+/** Gives each step of a story the line of the code under test that observed, sent or logged it. */
+import type { StoryLine } from "../../../campaign/explain/explain.ts";
+import type { Recording, Site } from "../../../campaign/explain/recording.ts";
+import { groupedBy } from "./habits.ts";
+
+export function withSources(story: readonly StoryLine[], { sites = [] }: Recording): readonly StoryLine[] {
+  const byEvent = groupedBy(sites, ({ event }) => String(event));
+  const labels = new Map<string, Set<string>>();
+  for (const { label, callers } of sites)
+    for (const place of callers) labels.set(place, (labels.get(place) ?? new Set<string>()).add(label));
+  // A line that sends or reports several things is in a helper, and its caller says more.
+  const isSpecific = (place: string): boolean => labels.get(place)!.size === 1;
+  return story.map((line) => {
+    const { text, step } = line;
+    // A fault is not the work of the code that happened to run in its event.
+    if (step === null || step.mark === "fault") return line;
+    const places = siteOf(text, step.mark, byEvent.get(String(step.event)) ?? [])?.callers ?? [];
+    const source = places.find(isSpecific) ?? places[0];
+    // The steps of a service name their lines themselves.
+    if (source === undefined || places.some((place) => text.includes(place))) return line;
+    return { ...line, step: { ...step, source } };
+  });
+}
+
+/** Of the sites of a step's event, the one that its text is about. */
+function siteOf(text: string, mark: string, sites: readonly Site[]): Site | undefined {
+  const worded = sites.find(({ report }) => report?.sentences.some((sentence) => text.includes(sentence.text)));
+  const named = sites.filter(({ report, label }) => report !== null && text.includes(label));
+  if (mark.includes("violation"))
+    return worded ?? (text.includes("assertion") ? sites.at(-1) : (named.at(-1) ?? sites.at(-1)));
+  return worded ?? named[0] ?? sites.find(({ report }) => report !== null) ?? sites[0];
+}
