@@ -22,6 +22,8 @@ export type Store<S extends Snapshot = Snapshot> = {
   catalog?(): Promise<readonly CatalogEntry[]>;
   counters?(): Promise<Counts>;
   setCounters?(counts: Counts): Promise<void>;
+  /** Runs a request of a program again, if `server` is its own. `request` is the text of its decoder. */
+  repeat?(server: string, request: string): Promise<void>;
   /** The locks that programs hold outside of transactions, as phrases such as "an advisory lock". */
   locks?(): Promise<readonly string[]>;
 };

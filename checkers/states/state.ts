@@ -25,6 +25,8 @@ export type Collection = {
   readonly isMail?: boolean;
   /** Its rows count the unfinished jobs of queues. */
   readonly isJobs?: boolean;
+  /** With `isJobs`: no worker can take them yet. */
+  readonly isDelayed?: boolean;
   /** A word that a message contains if it uses the collection. Default: its name. */
   readonly word?: string;
 };

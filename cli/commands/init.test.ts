@@ -31,6 +31,7 @@ test("every file that is written is named, and what to do next", () => {
     wrote .github/workflows/seedbed.yml
     wrote tsconfig.json
     wrote .gitignore
+    GitHub runs the workflow only if that folder is the top of a repository. For a folder inside of one, run git init before init.
 
     Next: cd FOLDER && npx seedbed campaign register.scenario.ts --seeds 50
     "

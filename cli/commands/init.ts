@@ -52,6 +52,10 @@ export function initCommand(args: InitArguments): number {
       `${folder} cannot be written (${(error as NodeJS.ErrnoException).code}). Choose another folder.`,
     );
   }
+  if (folder !== process.cwd() && nearestWith(".git", folder) === null)
+    terminal.out(
+      `GitHub runs the workflow only if that folder is the top of a repository. For a folder inside of one, run git init before init.\n`,
+    );
   const go = folder === process.cwd() ? "" : `cd ${shellPath(args.folder)} && `;
   terminal.out(`\nNext: ${go}npx seedbed campaign ${starter.scenario} --seeds 50\n`);
   return EXIT.held;

@@ -60,7 +60,7 @@ export function launchOf({
   kindsOf({ servers: server }).forEach(requireInstalled);
   const installed = KINDS.filter((kind) => SERVERS[kind].standalone!.installed() !== null);
   if (installed.length === 0) requireInstalled(KINDS[0]!);
-  const dotenv = fs.statSync(".env", { throwIfNoEntry: false })?.isFile() ? readEnvFile(".env") : {};
+  const dotenv = isReadable(".env") ? readEnvFile(".env") : {};
   const texts = [...Object.values(env), ...start, ...prepare, ...Object.values(dotenv)];
   const named = [...texts.join(" ").matchAll(/\b([a-z][\w+]*):\/\/(?:\S*@)?([\w.-]+)(?::(\d+))?/g)].flatMap(
     ([, scheme, host, port]) =>
@@ -86,6 +86,15 @@ export function launchOf({
   };
   requireLaunch(launch);
   return launch;
+}
+
+function isReadable(file: string): boolean {
+  try {
+    fs.accessSync(file, fs.constants.R_OK);
+    return fs.statSync(file).isFile();
+  } catch {
+    return false;
+  }
 }
 
 /** The same flags, for another command. */

@@ -29,8 +29,13 @@ export type Standalone = {
   readonly packages: string;
   /** The schemes of its URLs. */
   readonly schemes: RegExp;
+  /** Another name in `servers`, for which `commands` get `isAlias`. */
+  readonly alias?: string;
   /** They keep the data in `folder`/data. `serve` listens on `socket` in the folder, and then prints `ready`. */
-  readonly commands: (folder: string) => { readonly initialize: readonly string[]; readonly serve: readonly string[] };
+  readonly commands: (
+    folder: string,
+    isAlias: boolean,
+  ) => { readonly initialize: readonly string[]; readonly serve: readonly string[] };
   readonly socket: string;
   readonly ready: RegExp;
   /** Makes it save its data and exit. */

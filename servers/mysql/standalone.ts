@@ -1,11 +1,12 @@
 /** The installed MySQL or MariaDB, for real processes. */
+import { UsageError } from "../../runtime/errors.ts";
 import { APP, type Handshake, type Standalone } from "../kit/standalone.ts";
 import { ask, loginRequest } from "./query.ts";
 import { initializerOf, LOCKS_CACHED_MS, WAITS } from "./real/daemon.ts";
 import { installedMysql } from "./real/installed.ts";
 import { greetingOf, PASSED_FLAGS, PASSED_MARIADB_FLAGS } from "./real/replies.ts";
 import { SYSTEM_DATABASES } from "./real/server.ts";
-import { flagsFor } from "./real/settings.ts";
+import { flagsFor, MYSQL_ISOLATION } from "./real/settings.ts";
 import { valuesIn } from "./reply.ts";
 import { CAPABILITY, COMMAND, command, framed, identifier, loginIn, loginPayload, packetIn } from "./wire.ts";
 
@@ -26,9 +27,13 @@ export const STANDALONE: Standalone = {
   installed: installedMysql,
   packages: "mariadb-server",
   schemes: /^(?:mysql|mariadb|trilogy)/,
-  commands: (folder) => {
+  alias: "mariadb",
+  commands: (folder, isMariadb) => {
     const installed = installedMysql()!;
-    const flags = [`--datadir=${folder}/data`, `--tmpdir=${folder}`, ...flagsFor(installed)];
+    if (isMariadb && installed.installer === null)
+      throw new UsageError('The server "mariadb" needs MariaDB, and MySQL was found. Set SEEDBED_MYSQL_BIN.');
+    const settings = flagsFor(installed).filter((flag) => !isMariadb || flag !== MYSQL_ISOLATION);
+    const flags = [`--datadir=${folder}/data`, `--tmpdir=${folder}`, ...settings];
     const listening = ["--skip-networking", `--socket=${folder}/socket`, `--pid-file=${folder}/pid`];
     return {
       initialize: [...initializerOf(installed), ...flags],

@@ -32,6 +32,8 @@ export function isRedis(bytes: Buffer): boolean {
 export function redis(): Protocol {
   /** The commands without a reply. */
   const awaited: string[] = [];
+  /** Only then can a plain array be pushed. RESP3 has a type for that. */
+  let isSubscribed = false;
   const request: Parser<Request> = (bytes) => {
     const found = respAt(bytes, 0, LEAVES, DEPTH_MAX);
     if (found === undefined) return undefined;
@@ -43,7 +45,12 @@ export function redis(): Protocol {
     const found = respAt(bytes, 0, LEAVES, DEPTH_MAX);
     if (found === undefined) return undefined;
     const { value, end } = found;
-    const isPushed = Array.isArray(value) && /^p?message$/.test(String(value[0]));
+    const isPush = bytes.toString("latin1", 0, 1) === ">";
+    const isEvent = Array.isArray(value) && (isPush || isSubscribed || /SUBSCRIBE$/.test(awaited[0] ?? ""));
+    const kind = isEvent ? String(value[0]).toUpperCase() : "";
+    if (kind.endsWith("SUBSCRIBE")) isSubscribed = !isPush && value?.[2] !== "0";
+    // A command for several channels is confirmed once for each.
+    const isPushed = /MESSAGE$|SUBSCRIBE$|INVALIDATE/.test(kind) && kind !== awaited[0];
     if (isPushed) return { length: end, value: { text: `${PUSHED} ${textOf(value)}`, isPushed } };
     const name = awaited.shift();
     const isInTransaction = name === "MULTI" ? true : name === "EXEC" || name === "DISCARD" ? false : undefined;

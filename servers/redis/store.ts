@@ -30,14 +30,17 @@ const TYPES: { readonly [type: string]: readonly [read: readonly string[], write
 const QUEUE = /^\{?bull(?:mq)?\}?:[^:]+:/;
 const OF_EACH_QUEUE = ["id", "meta", "stalled-check"];
 const UNFINISHED = /:(?:wait|paused|active|prioritized)$/;
-const JOBS = "unfinished jobs";
+const DELAYED = /:(?:delayed|waiting-children)$/;
+const JOBS = { due: "unfinished jobs", delayed: "delayed jobs" };
 
 export class RedisStore implements Store<Keys> {
   readonly #line: Line;
+  readonly #server: string;
   readonly #onLeftOut: StoreContext["onLeftOut"];
   #last: Keys["keys"] = new Map();
 
   constructor({ host, onLeftOut }: StoreContext, { address }: ServerNode) {
+    this.#server = address.host;
     this.#line = new Line(host, address);
     this.#onLeftOut = onLeftOut;
   }
@@ -75,6 +78,12 @@ export class RedisStore implements Store<Keys> {
       return summary(was) === summary(is) ? [] : [["SELECT", (was ?? is)!.db], ...restoring(was, is)];
     });
     await this.#ask(commands);
+  }
+
+  async repeat(server: string, request: string): Promise<void> {
+    if (server !== this.#server) return;
+    const [words, all] = [request.split(" "), [...this.#last.values()]];
+    await this.#ask([["SELECT", (all.find(({ name }) => name === words[1]) ?? all[0])?.db ?? "0"], words]);
   }
 
   async locks(): Promise<readonly string[]> {
@@ -129,13 +138,15 @@ function collectionsOf(keys: Keys["keys"], onLeftOut: StoreContext["onLeftOut"])
     const queue = QUEUE.exec(key.name)?.[0];
     const isJobs = queue !== undefined && OF_EACH_QUEUE.some((each) => keys.has(`${key.db} ${queue}${each}`));
     if (isJobs) onLeftOut(`${decoded(queue)}* in Redis (of a Bull queue, only the number of unfinished jobs counts)`);
-    if (isJobs && !UNFINISHED.test(key.name)) continue;
+    const isDelayed = isJobs && DELAYED.test(key.name);
+    if (isJobs && !isDelayed && !UNFINISHED.test(key.name)) continue;
     const [, word = "", rest] = /^([^:\d]*)(.*)/s.exec(decoded(key.name))!;
     const isExpiring = key.ttlMs >= 0;
     const name = isJobs
-      ? JOBS
+      ? JOBS[isDelayed ? "delayed" : "due"]
       : `${word}${rest === "" ? "" : rest!.startsWith(":") ? ":*" : "*"} in Redis${isExpiring ? " (expiring)" : ""}`;
-    if (!collections.has(name)) collections.set(name, { name, word, isExpiring, isJobs, key: ["key"], rows: [] });
+    if (!collections.has(name))
+      collections.set(name, { name, word, isExpiring, isJobs, isDelayed, key: ["key"], rows: [] });
     const value = contentOf(key);
     collections.get(name)!.rows.push({
       key: `${decoded(key.name)}${key.db === "0" ? "" : ` in database ${key.db}`}`,

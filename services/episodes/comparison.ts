@@ -84,7 +84,8 @@ function excuseOf(event: Event, { bench }: Context, collection: Collection, fiel
   const { profiles, flow, step, profile } = bench;
   const isRepeat = event === "a repeated request";
   if (collection.isMail) return isRepeat && !isKeyed(step) && !isRedelivered(step) ? "only a mail is repeated" : null;
-  if (collection.isJobs === true) return event === "an outage" ? null : "their number depends on the workers' timing";
+  if (collection.isJobs === true)
+    return event === "an outage" && !collection.isDelayed ? null : "their number depends on the workers' timing";
   // A script names no table, and may read all data of its server.
   const servers = (): string[] =>
     profiles.flatMap(({ messages }) => messages.filter((each) => uses(each, collection)).map(({ to }) => to));

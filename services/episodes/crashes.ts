@@ -14,6 +14,7 @@ import { type Sent, stateOf } from "./lab.ts";
 import { isLoggedOut } from "./profile.ts";
 import { untilRecovered } from "./recovery.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
+import { isOfSkippedId } from "./skipped-ids.ts";
 
 /** With `isAlways` it also kills after A is complete, which shows a program that loses its data when it starts. */
 export async function crash(context: Context, isAlways: boolean): Promise<void> {
@@ -171,7 +172,7 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   );
   if (broken.length > 0 && !(await failsAnyway(context, broken[0]![0])))
     return report(`${routeOfStep(broken[0]![0])} then fails`, mismatch ?? undefined);
-  if (mismatch === null) return;
+  if (mismatch === null || (await isOfSkippedId(context, execution))) return;
   const restarted = lab.pace && (await bench.reference(restartOf(context, "before"))).sent[0]!;
   if (restarted && !isExpected(bench.step, restarted.response!))
     return context.onNote(

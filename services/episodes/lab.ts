@@ -252,6 +252,10 @@ export class Lab {
     return locks;
   }
 
+  async repeat(server: string, request: string): Promise<void> {
+    for (const store of this.#stores) await store.repeat?.(server, request);
+  }
+
   async needsBoot(wanted: Snapshots): Promise<boolean> {
     const now = await this.#current();
     return this.#stores.some((store, i) => store.needsBoot?.(wanted[i]!, now[i]!) === true);

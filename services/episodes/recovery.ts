@@ -27,5 +27,5 @@ export async function untilRecovered(
 }
 
 function jobsIn(state: readonly Collection[]): number {
-  return state.flatMap(({ isJobs, rows }) => (isJobs === true ? rows : [])).length;
+  return state.flatMap(({ isJobs, isDelayed, rows }) => (isJobs && !isDelayed ? rows : [])).length;
 }

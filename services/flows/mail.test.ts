@@ -17,10 +17,24 @@ test("any text survives each transfer encoding in a multipart message", () => {
   fc.assert(fc.property(fc.string({ unit: "grapheme" }), fc.boolean(), survives), { seed: 1 });
 });
 
+test("decodes the declared charset", () => {
+  const head = "Subject: =?ISO-8859-1?Q?Gr=FC=DFe?=\r\nContent-Type: text/plain; charset=koi8-r";
+  expect(parseMessage(`${head}\r\n\r\n\xcb\xcf\xc4`)).toEqual({ subject: "Grüße", text: "код" });
+});
+
 test.each([
   [`See https://a.example/help or https://a.example/#/invite/${TOKEN}.`, { token: TOKEN }],
   [`<a href="http://a/v?email=a%40b&amp;t=${TOKEN}">Go</a>`, { token: TOKEN, query: { email: "a@b" } }],
   ['<p style="color:#333333">© 2023. Enter <b>048151</b></p>', { code: "048151" }],
+  [
+    `<link href="https://f.example/css?key=${TOKEN}"><a href="https://a.example/?utm_id=${TOKEN}">`,
+    { query: { utm_id: TOKEN } },
+  ],
+  [`https://maps.example/?key=A${TOKEN} http://localhost:3000/verify/${TOKEN}`, { token: TOKEN }],
+  [`https://a.example/blog/welcome_2026_news https://a.example/v/${TOKEN}`, { token: TOKEN }],
+  ["Your code for order 482913 is 7731.", { code: "7731" }],
+  ["<p>Bestellung 482913, postal code 10115</p><h1>7731</h1>", { code: "7731" }],
+  ["Your code for ACME is 048151", { code: "048151" }],
   ["Your code is K7QX-2M", { code: "K7QX-2M" }],
 ])("finds the secret of a mail through an API: %s", (html, expected) => {
   const outbox = new Outbox();

@@ -18,7 +18,18 @@ export type MailValues = Mail & {
 };
 
 const LINK = /(?:\b[a-z]+:\/\/|(?<=href=["']))[^\s"'<>]*[^\s"'<>.,;:!)\]]/g;
-const CODES = [/\b\d{6}\b/, /(?<=(?:[Cc]ode|OTP|PIN)\b[^\d]{1,30})\b[A-Z\d][A-Z\d-]{3,11}\b/, /\b\d{4,8}\b/];
+const TOKEN_PARAMETER = /token|code|key|otp/i;
+/** The best first: after its label, on a line of its own, and anywhere. */
+const CODES = [
+  /(?<=(?:[CcKk][oó]d(?:e|igo)?|CODE|OTP|PIN)\b[^\d.!]{1,40})\b(?=[A-Z-]*\d)[A-Z\d][A-Z\d-]{3,11}\b/,
+  /(?<=^\s{0,80})\d{4,8}(?=\s*$)/m,
+  /\b\d{6}\b/,
+  /(?<=(?:[Cc]ode|OTP|PIN)\b[^\d]{1,30})\b[A-Z\d][A-Z\d-]{3,11}\b/,
+  /\b\d{4,8}\b/,
+];
+/** Numbers that are labelled as something else, amounts, and parts of dates and phone numbers. */
+const NO_CODE =
+  /(?:\b(?:order|invoice|ticket|booking|customer|reference|copyright|(?:postal|zip|promo|discount|coupon) code)(?: (?:no\.|number|id))?(?: is)?|[#©$€£])[\s:#]{0,8}[A-Z-]*\d[\w-]*|\b\d+(?:[./-]\d+){2,}/gi;
 
 export class Outbox {
   /** These only grow, so that a response keeps its mail when episodes restore the data. */
@@ -58,12 +69,17 @@ export function comparesMail({ argv = [] }: ServerOptions): boolean {
 }
 
 export function valuesOfMail(mail: Mail): MailValues {
-  const text = `${mail.text}\n${mail.subject}`.replace(/<style.*?<\/style>|<(?:img|html|!doctype)[^>]*>/gis, " ");
+  const markup = /<(style|head)\b.*?<\/\1>|<(?:img|link|script|html|!doctype)\b[^>]*>|url\([^()]*\)/gis;
+  const text = `${mail.text}\n${mail.subject}`.replace(markup, " ");
   const links = [...new Set(text.match(LINK)?.map(unescaped))];
-  const prose = text.replace(LINK, " ").replace(/<[^<>]*>|&#?\w+;|[\w.+-]{1,64}@[\w.-]+/g, " ");
-  const link = links.find((each) => tokenIn(each) !== undefined && !/unsubscribe/i.test(each)) ?? links[0];
+  const prose = text
+    .replace(LINK, " ")
+    .replaceAll("&copy;", "©")
+    .replace(/<[^<>]*>|&#?\w+;|[\w.+-]{1,64}@[\w.-]+/g, "\n");
+  const [link] = links.toSorted((x, y) => rankOf(y) - rankOf(x));
   const token = tokenIn(link ?? "") ?? prose.match(/[\w+/=-]+(?:\.[\w-]+)*/g)?.find(isToken);
-  const code = CODES.map((pattern) => pattern.exec(prose)?.[0]).find(Boolean);
+  const candidates = [prose.replace(NO_CODE, " "), prose];
+  const code = candidates.flatMap((each) => CODES.flatMap((pattern) => pattern.exec(each)?.[0] ?? []))[0];
   const found = { ...(link && { link }), ...(token && { token }), ...(code && { code }) };
   return { ...mail, links, query: queryOf(link ?? ""), ...found };
 }
@@ -75,12 +91,22 @@ function queryOf(link: string): MailValues["query"] {
   );
 }
 
+/** Of the links with a token, one to the application itself is best, then one whose token is named or random. */
+function rankOf(link: string): number {
+  const token = tokenIn(link);
+  if (token === undefined || /unsubscribe|opt-?out/i.test(link)) return 0;
+  const isOwn = /^(?:\/(?!\/)|\w+:\/\/(?:[\w-]+|[\d.]+|[\w.-]+\.(?:invalid|test|local|localhost))[:/?#])/.test(link);
+  const isNamed = Object.keys(queryOf(link)).some((name) => TOKEN_PARAMETER.test(name));
+  const isSlug = /^[a-z]+(?:[_-](?:[a-z]+|\d+))+$/i.test(token);
+  return 1 + 4 * Number(isOwn) + 2 * Number(isNamed) + 2 * Number(!isSlug);
+}
+
 function tokenIn(link: string): string | undefined {
-  const named = Object.entries(queryOf(link)).find(([name]) => /token|code|key|otp/i.test(name));
+  const named = Object.entries(queryOf(link)).find(([name]) => TOKEN_PARAMETER.test(name));
   return (
     named?.[1] ??
     link
-      .replace(/^\w+:\/\/[^/]*/, "")
+      .replace(/^\w+:\/\/[^/?#]*|\b(?:utm|mc)_\w+=[^&#]*/g, "")
       .split(/[/?#&=]/)
       .map(decoded)
       .findLast(isToken)

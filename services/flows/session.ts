@@ -160,10 +160,15 @@ function lookUp(
 /** A cookie that the response removes has the empty value. */
 export function cookiesOf({ headers }: Answered): Texts {
   const lines = headers.filter(([name]) => name === "set-cookie").map(([, line]) => line);
+  // The server's own time, since its clock may be simulated.
+  const nowMs = Date.parse(headers.find(([name]) => name === "date")?.[1] ?? "") || Date.parse("2001-01-01");
   return Object.fromEntries(
     lines.flatMap((line) => {
       const [, name, value] = /^([^=;]+)=([^;]*)/.exec(line) ?? [];
-      const isRemoved = /;\s*(?:max-age=(?:0|-\d+)\b|expires=[^;]*\b1970\b)/i.test(line);
+      const [maxAge, expires = ""] = [/;\s*max-age=(-?\d+)/i, /;\s*expires=([^;]*)/i].map(
+        (each) => each.exec(line)?.[1],
+      );
+      const isRemoved = maxAge === undefined ? Date.parse(expires) <= nowMs : Number(maxAge) <= 0;
       return name === undefined ? [] : [[name.trim(), isRemoved ? "" : value!]];
     }),
   );

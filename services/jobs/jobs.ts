@@ -10,6 +10,8 @@ import { type Scheduled, watchTimers } from "./timers.ts";
 export const ABSENT = "not scheduled";
 /** Only an event of a program's host may run its code, so each boot takes these requests on a port. */
 const PORT = 9;
+/** The name of no job. */
+const HALT = "-";
 /** For a callback that returns no promise, and for one whose promise never settles. */
 const RUN_US = { min: 150_000, max: 20_000_000 };
 
@@ -20,6 +22,8 @@ export class Jobs {
   isMuted: (name: string, periodMs: number) => boolean = () => false;
   readonly #layout: Layout;
   #undo: (() => void)[] = [];
+  /** The scheduled time of the latest run. Each replica gets it once. */
+  #slot = { ms: 0, nodes: new Set<string>() };
 
   constructor(layout: Layout) {
     this.#layout = layout;
@@ -40,7 +44,7 @@ export class Jobs {
         for (const each of all.values()) each.halt?.();
         if (!job?.isLive()) return void reply(ABSENT);
         const limit = host.timers.after(RUN_US.max, () => void reply("running"));
-        void Promise.resolve(job.run()).finally(() => {
+        void Promise.resolve(job.run(this.#slot.ms)).finally(() => {
           limit.cancel();
           host.timers.after(RUN_US.min, () => void reply("done"));
         });
@@ -51,13 +55,19 @@ export class Jobs {
 
   /** Any such request also halts the cron schedulers of that boot. */
   run(client: Host, node: string, name: string): Pending {
+    if (name !== HALT && (this.#slot.ms === 0 || this.#slot.nodes.has(node)))
+      this.#slot = {
+        ms: 1000 * Math.max(this.#slot.ms / 1000 + 1, Math.floor(client.clock.wallUs() / 1e6)),
+        nodes: new Set(),
+      };
+    if (name !== HALT) this.#slot.nodes.add(node);
     const request = { method: "GET", path: encodeURIComponent(name), headers: {} };
     return sendHttp(client, { host: node, port: PORT }, request, 2 * RUN_US.max);
   }
 
   /** Call it before the clocks move. */
   async halt(client: Host): Promise<void> {
-    for (const node of this.scheduled.keys()) await this.run(client, node, "-").response;
+    for (const node of this.scheduled.keys()) await this.run(client, node, HALT).response;
   }
 
   /** Redis keeps its time, so that the step does not expire a lock that is in use. */

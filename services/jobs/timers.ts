@@ -3,6 +3,7 @@ import { formatDuration } from "../../runtime/duration.ts";
 import { eventHooks } from "../../runtime/event-hooks.ts";
 import { GUEST_ROOT } from "../../runtime/guests/project/project.ts";
 import { afterCall, type Foreign } from "../discovery/frameworks/framework.ts";
+import { periodOf } from "./period.ts";
 
 export type Scheduled = {
   /** For cron, only its order of magnitude. */
@@ -10,28 +11,57 @@ export type Scheduled = {
   /** The next run does not wait for the end of this one. */
   readonly canOverlap: boolean;
   readonly isLive: () => boolean;
-  readonly run: () => unknown;
+  /** Replicas that get the same `slotMs` take it for the same scheduled run. */
+  readonly run: (slotMs: number) => unknown;
   /** Stops a scheduler that would catch up on the runs that a step of the clock skips. */
   readonly halt?: () => void;
 };
 
-/** Where a task keeps its callback, its pattern, and whether it prevents overlap. */
-type Task = readonly [owner: Foreign, key: string, pattern: unknown, isGuarded?: unknown];
+type Task = {
+  /** `owner[key]` is the callback. */
+  readonly owner: Foreign;
+  readonly key: string;
+  readonly schedule: Parameters<typeof periodOf>[0] | null | undefined;
+  /** The arguments that the library gives it. Default: the time. */
+  readonly argsOf?: (slot: Date) => unknown[];
+  readonly preventsOverlap?: unknown;
+  readonly periodMsMin?: number;
+};
 
 /** By package: the method that starts a task, and the parts of that task. */
 const CRON: { readonly [name: string]: readonly [string, (task: Foreign, first: Foreign) => Task] } = {
   "node-cron": [
     "start",
-    ({ runner, cronExpression, _events, timeMatcher }) =>
-      runner
-        ? [runner, "onMatch", cronExpression, runner.noOverlap]
-        : [_events, "scheduled-time-matched", timeMatcher?.pattern],
+    ({ runner, cronExpression, _events, timeMatcher }) => {
+      if (!runner) return { owner: _events, key: "scheduled-time-matched", schedule: timeMatcher?.pattern };
+      const task = { owner: runner, schedule: cronExpression, preventsOverlap: runner.noOverlap };
+      // A distributed task first asks its coordinator which replica gets the slot.
+      return runner.runCoordinator
+        ? { ...task, key: "runCoordinated", argsOf: (slot) => [slot, () => runner.onMatch(new Date(), {})] }
+        : { ...task, key: "onMatch", argsOf: () => [new Date(), {}] };
+    },
   ],
-  cron: ["start", (task) => [task._callbacks, "0", task.cronTime?.source, task.waitForCompletion]],
-  croner: ["schedule", (task) => [task, "fn", task.getPattern?.(), task.options?.protect]],
+  cron: [
+    "start",
+    ({ _callbacks: owner, cronTime, waitForCompletion: preventsOverlap, onComplete }) => {
+      return { owner, key: "0", schedule: cronTime?.source, preventsOverlap, argsOf: () => [onComplete] };
+    },
+  ],
+  croner: [
+    "schedule",
+    (owner) => {
+      const { protect: preventsOverlap, context, interval = 0 } = owner.options ?? {};
+      const [schedule, periodMsMin] = [owner.getPattern?.(), 1000 * interval];
+      return { owner, key: "fn", schedule, preventsOverlap, periodMsMin, argsOf: () => [owner, context] };
+    },
+  ],
   "node-schedule": [
     "schedule",
-    (task, spec) => [task, "job", spec?.rule ?? (spec?.getTime || typeof spec === "number" ? null : spec)],
+    (owner, spec) => ({
+      owner,
+      key: "job",
+      schedule: spec?.rule ?? (spec?.getTime || typeof spec === "number" ? null : spec),
+    }),
   ],
 };
 /** Shorter timeouts are delays within a piece of work. */
@@ -88,24 +118,29 @@ export function watchTimers(isMuted: (name: string, periodMs: number) => boolean
     watch(promises, "setTimeout", ([ms, , options]) => ms >= TIMEOUT_MS_MIN && options === undefined, sleep);
   };
   const seen = new WeakSet<object>();
-  const adopt = (task: Foreign, [owner, key, given, isGuarded]: Task): void => {
+  const adopt = (
+    task: Foreign,
+    { owner, key, schedule: given, argsOf, preventsOverlap, periodMsMin = 0 }: Task,
+  ): void => {
     const callback = owner?.[key];
     if (typeof callback !== "function" || seen.has(task) || !given) return;
     seen.add(task);
     // Version 3 of node-cron has expanded each star into a list.
     const pattern = typeof given === "string" ? given.replace(/\b(?:0,)?1,2,3,4,5,6[\d,]*/g, "*") : "rule";
-    const [, , , hour, , second] = pattern.split(" ").reverse();
-    const periodMs = hour !== "*" ? 86_400_000 : /\D/.test(second ?? "") ? 1_000 : 60_000;
+    const periodMs = Math.max(periodOf(given), periodMsMin);
     const name = freeName(`cron ${pattern}`);
     owner[key] = function (this: unknown, ...args: unknown[]): unknown {
       return isMuted(name, periodMs) ? undefined : callback.apply(this, args);
     };
-    const call = async (): Promise<unknown> =>
-      callback.call(task.context ?? task, key === "fn" ? task : new Date(), {});
-    const run = (): unknown => call().catch((error) => process.stderr.write(`${name}: ${error}\n`));
+    const call = async (slotMs: number): Promise<unknown> =>
+      callback.apply(
+        key === "runCoordinated" ? owner : (task.context ?? task),
+        argsOf?.(new Date(slotMs)) ?? [new Date()],
+      );
+    const run = (slotMs: number): unknown => call(slotMs).catch((error) => process.stderr.write(`${name}: ${error}\n`));
     all.set(name, {
       periodMs,
-      canOverlap: !isGuarded,
+      canOverlap: !preventsOverlap,
       run,
       isLive: () => true,
       halt: () => (task.stop ?? task.cancel).call(task),

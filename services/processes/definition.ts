@@ -40,7 +40,7 @@ export type Launch = Pick<Processes, "start" | "prepare" | "servers" | "env" | "
 export type ServerPlace = { readonly kind: ServerName; readonly host: string; readonly port: number };
 
 export const KINDS: readonly ServerName[] = SERVER_NAMES.filter((kind) => SERVERS[kind].standalone !== undefined);
-export const SERVER_FORM: string = `expected one of ${KINDS.join(", ")}, with an optional address as in postgres@db:5433`;
+export const SERVER_FORM: string = `expected one of ${KINDS.flatMap((kind) => [kind, SERVERS[kind].standalone!.alias ?? []].flat()).join(", ")}, with an optional address as in postgres@db:5433`;
 
 const PORT_MAX = 65_535;
 const PROGRAMS_MAX = 16;
@@ -86,7 +86,7 @@ export function requireLaunch(given: Launch): void {
 /** Null if it is no entry of `servers`. */
 export function placeOf(entry: string): ServerPlace | null {
   const [, name, host = "localhost", port] = /^(\w+)(?:@([\w.-]+)(?::([1-9]\d*))?)?$/.exec(entry) ?? [];
-  const kind = KINDS.find((each) => each === name);
+  const kind = KINDS.find((each) => each === name || (name !== undefined && name === SERVERS[each].standalone!.alias));
   return kind === undefined || Number(port) > PORT_MAX
     ? null
     : { kind, host, port: Number(port ?? SERVERS[kind].port) };

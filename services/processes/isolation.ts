@@ -5,7 +5,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
 import { scratchFolder } from "./scratch.ts";
-import { isWithin, outermost, SYSTEM, toolchainOf } from "./visible.ts";
+import { isWithin, outermost, SYSTEM, toolchainOf, writableStateFolders } from "./visible.ts";
 
 export type Mount = { readonly at: string; readonly args: readonly string[] };
 
@@ -23,6 +23,7 @@ export function requireIsolation(): void {
       `Seedbed cannot isolate the project's commands here, so it has run none: ${why}.`,
       "Without isolation, a migration could change your own databases and files.",
       "Install bubblewrap (apt install bubblewrap) and allow user namespaces, or use a Linux virtual machine.",
+      "On Ubuntu 24.04, also in GitHub Actions, allow them with: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0",
       "In a disposable container, pass --no-isolation (docs/services/processes.md#isolation).",
     ].join("\n"),
   );
@@ -81,7 +82,10 @@ export function bubblewrapArguments(mounts: readonly Mount[], hosts: readonly st
   return [
     ...[...BASE, "--uid", `${uid}`, "--gid", `${gid}`, "--proc", "/proc", "--dev", "/dev", "--chdir", "/"],
     ...["--ro-bind-try", "/sys/devices/system/cpu", "/sys/devices/system/cpu"],
-    ...["/run", "/tmp", "/var/tmp", "/var/log"].flatMap((each) => ["--dir", each]),
+    ...["/run", "/tmp", "/var/tmp", "/var/log", "/run/lock", ...writableStateFolders()].flatMap((each) => [
+      "--dir",
+      each,
+    ]),
     ...["--symlink", "/run", "/var/run"],
     ...SYSTEM.filter(isSystemLink).flatMap((each) => ["--symlink", fs.readlinkSync(each), each]),
     ...mounts.toSorted((x, y) => x.at.length - y.at.length).flatMap(({ args }) => args),

@@ -14,7 +14,12 @@ import { copy, remove, scratchFolder } from "./scratch.ts";
 import { inheritedVariables, toolchainOf } from "./visible.ts";
 
 /** `image` is what `save` has returned. */
-type Options = { readonly host: Host; readonly isIsolated: boolean; readonly image: string | undefined };
+type Options = {
+  readonly host: Host;
+  readonly isIsolated: boolean;
+  readonly image: string | undefined;
+  readonly isAlias: boolean;
+};
 
 const NOBODY = 65_534;
 const START = { pollUs: 10_000, pollsMax: 6_000 };
@@ -95,7 +100,7 @@ export class PrivateServer {
     if (uid !== undefined) fs.chownSync(folder, uid, uid);
     const env = { ...inheritedVariables(), LANG: "C" };
     const run = (name: "initialize" | "serve"): Promise<number | string> =>
-      sandbox.run(name, this.standalone.commands(folder)[name], folder, env);
+      sandbox.run(name, this.standalone.commands(folder, this.#options.isAlias)[name], folder, env);
     const failure = (name: string, what: string): UsageError =>
       new UsageError([`The private ${SERVERS[this.#kind].title} ${what}.`, ...sandbox.lastOutputOf(name)].join("\n"));
     if (image === undefined && (await run("initialize")) !== 0) throw failure("initialize", "could not be initialized");

@@ -10,6 +10,8 @@ import { promisify } from "node:util";
 const REMOVAL = 'for i in 1 2 3 4 5 6 7 8; do chmod -R u+rwX "$0"; rm -rf "$0" && break; sleep 0.2; done';
 /** It holds Unix sockets, whose paths have at most 103 bytes, and overlays, whose options have separators. */
 const USABLE = /^\/[\w./-]{1,40}$/;
+/** Such as the volume of a container, whose files belong to another user, and come and go. */
+const LEFT_OUT = /: (?:Permission denied|Operation not permitted|No such file or directory)$/;
 
 let root: string | undefined;
 
@@ -41,7 +43,12 @@ export async function remove(folder: string): Promise<void> {
   await promisify(execFile)("/bin/sh", ["-c", REMOVAL, folder]);
 }
 
-/** Copies the contents of a folder into another. Links stay links. */
+/** Copies the contents of a folder into another. Links stay links. It leaves out what this user cannot read or create. */
 export async function copy(from: string, to: string): Promise<void> {
-  await promisify(execFile)("cp", ["-a", `${from}/.`, to]);
+  const options = { env: { PATH: process.env["PATH"], LC_ALL: "C" }, maxBuffer: Number.POSITIVE_INFINITY };
+  await promisify(execFile)("cp", ["-a", `${from}/.`, to], options).catch((error) => {
+    const lines: string[] = error.stderr.trim().split("\n");
+    error.stderr = lines.filter((line) => !LEFT_OUT.test(line)).join("\n");
+    if (error.code !== 1 || error.stderr !== "") throw error;
+  });
 }

@@ -1,4 +1,5 @@
 /** What a project's commands see of this machine: which folders, and which variables. */
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -10,13 +11,41 @@ import { scratchParent } from "./scratch.ts";
 /** Some of them are links into /usr. */
 export const SYSTEM: readonly string[] = [
   ...["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc", "/opt", "/nix/store"],
-  ...["/var/lib/gems", "/var/lib/php"],
+  "/var/lib/gems",
 ];
-/** Where package managers keep a user's packages. */
+/** Where package managers keep a user's packages and their own programs. Their credentials lie elsewhere. */
 const IN_HOME = [
   ...[".local/lib", ".local/share/gem", ".local/share/virtualenvs", ".local/share/uv", ".gem", ".m2/repository"],
   ...[".cache/pypoetry/virtualenvs", ".cache/node/corepack", ".cache/deno", ".nuget/packages", ".rustup", "go/pkg"],
+  ...[
+    ".m2/wrapper",
+    ".gradle/wrapper",
+    ".gradle/caches",
+    ".gradle/jdks",
+    ".sdkman/candidates",
+    ".ivy2/cache",
+    ".sbt/boot",
+  ],
+  ...[
+    ".cache/coursier",
+    ".cargo/registry",
+    ".cargo/git",
+    ".mix/archives",
+    ".hex/packages",
+    ".pub-cache/hosted",
+    ".dotnet/tools",
+  ],
+  ...[
+    ".yarn/berry/cache",
+    ".bun/install",
+    ".npm/_npx",
+    ".cache/prisma",
+    ".cache/uv",
+    ".local/share/mise",
+    ".cabal/store",
+  ],
 ];
+const STATE = ["/var/lib", "/var/cache", "/var/log", "/var/spool", "/var/opt"];
 /** These locate a toolchain. Any other variable may name a real server, or hold a secret. */
 const TOOLCHAIN =
   /^(?:(?:|GEM_|BUNDLE_|NODE_|PYTHON|GO|LD_LIBRARY_)PATH|(?:GEM|JAVA|CARGO|RUSTUP|VOLTA|PNPM|COREPACK)_HOME|(?:PYENV_|RBENV_|DOTNET_|GO)ROOT|(?:PYENV|RBENV)_VERSION|ASDF_DATA_DIR|VIRTUAL_ENV|CONDA_PREFIX)$/;
@@ -26,6 +55,20 @@ const LINK_SEARCH = { depthMax: 3, entriesMax: 20_000 };
 export function inheritedVariables(): Variables {
   const kept = Object.entries(process.env as Variables).filter(([name]) => TOOLCHAIN.test(name));
   return { ...Object.fromEntries(kept), LANG: "C.UTF-8", TZ: "UTC" };
+}
+
+let stateFolders: readonly string[] | undefined;
+
+/** Where a program of this user may keep its state, as PHP does its sessions. A sandbox gets them empty. */
+export function writableStateFolders(): readonly string[] {
+  const own = process.getuid?.() === 0 ? [] : ["-o", "-writable"];
+  const tests = ["-maxdepth", "2", "-type", "d", "(", "-perm", "-o+w", "-o", "-path", "/var/lib/php*", ...own, ")"];
+  const search = (): string =>
+    spawnSync("find", [...STATE, "-xdev", ...tests, "-print0"], { cwd: "/", timeout: 10_000 }).stdout?.toString() ?? "";
+  stateFolders ??= search()
+    .split("\0")
+    .filter((each) => each !== "");
+  return stateFolders;
 }
 
 export function isWithin(file: string, folder: string): boolean {

@@ -14,6 +14,8 @@ export type Settings = {
 /** The real server's `wait_timeout`. */
 export const IDLE_SECONDS = 28_800;
 const CONNECTIONS_MAX = 500;
+/** Makes MariaDB lose updates as MySQL does. Since 11.6, it rejects them with error 1020. */
+export const MYSQL_ISOLATION = "--loose-innodb-snapshot-isolation=0";
 
 const COMMON = [
   "--skip-name-resolve",
@@ -48,8 +50,7 @@ const MARIADB = [
   "--aria-pagecache-buffer-size=8M",
   "--debug-no-sync",
   "--skip-ssl",
-  // As in MySQL.
-  "--loose-innodb-snapshot-isolation=0",
+  MYSQL_ISOLATION,
 ];
 const MYSQL = [
   "--loose-innodb-redo-log-capacity=16M",
