@@ -30,6 +30,9 @@ export const POSTGRES = "postgres";
 /** With a git revision: the name under which results record its commit, among their programs. */
 export const REVISION = "revision ";
 
+/** With a package's import path: the name under which results record the hash of a Go module. */
+export const GO_PROGRAM = "Go package ";
+
 /** The mark, and the message in the trace, of a statement that waits for a lock of a real server. */
 export const LOCK_WAIT = "lock wait";
 

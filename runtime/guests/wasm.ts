@@ -6,11 +6,15 @@ import { createHash } from "node:crypto";
 
 /** Part of the global that the compiler's library does not know here. */
 type Engine = {
-  readonly Module: new (bytes: Uint8Array) => object;
-  readonly Instance: new (module: object, imports?: object) => object;
+  readonly Module: {
+    new (bytes: Uint8Array): object;
+    imports(module: object): readonly { readonly module: string; readonly name: string }[];
+    customSections(module: object, name: string): readonly ArrayBuffer[];
+  };
+  readonly Instance: new (module: object, imports?: object) => { readonly exports: { [name: string]: unknown } };
 };
 
-const engine = (globalThis as unknown as { WebAssembly: Engine }).WebAssembly;
+export const engine: Engine = (globalThis as unknown as { WebAssembly: Engine }).WebAssembly;
 const modules = new Map<string, object>();
 
 function moduleOf(source: ArrayBuffer | ArrayBufferView): object {

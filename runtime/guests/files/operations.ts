@@ -15,7 +15,7 @@ import { spaceNumbers, statusNumbers } from "./status.ts";
 
 export type FilesOfBoot = {
   readonly descriptors: Descriptors;
-  readonly assets: Assets;
+  readonly assets: Pick<Assets, "status" | "read" | "list" | "copy" | "copyParents">;
   readonly stdin: Uint8Array | undefined;
   /** The wall clock of the host. */
   nowMs(): number;

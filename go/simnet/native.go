@@ -1,0 +1,10 @@
+//go:build !js
+
+package simnet
+
+import "net"
+
+var (
+	listen = net.Listen
+	dial   = new(net.Dialer).DialContext
+)

@@ -1,0 +1,142 @@
+/**
+ * Runs the toolchain's wasm_exec.js in a scope of its own, so that Go sees only the clocks, randomness and globals of a
+ * simulated host. Each boot evaluates it again: `syscall/js` can change its global object.
+ */
+import { compileFunction } from "node:vm";
+import { engine } from "../wasm.ts";
+
+export type Glue = (...scope: unknown[]) => void;
+
+/** What a Go runtime needs of its surroundings. */
+export type Surroundings = {
+  readonly argv: readonly string[];
+  readonly env: { readonly [name: string]: string };
+  /** For `js.Global()`. */
+  readonly globals: { readonly fs: object; readonly [name: string]: object };
+  monotonicUs(): number;
+  wallUs(): number;
+  uint32(): number;
+  setTimeout(callback: () => void, delayMs: number): () => void;
+  onExit(code: number): void;
+};
+
+/** Each call runs Go until all goroutines wait. */
+export type GoRuntime = {
+  start(): void;
+  /** Tells Go that nothing can wake it, so that it prints its goroutines and exits. */
+  reportDeadlock(): void;
+};
+
+type Imports = { [name: string]: (stackPointer: number) => void };
+/** The parts of the class `Go` that are the same from Go 1.19 on. */
+type Go = {
+  argv: readonly string[];
+  env: Surroundings["env"];
+  exit: Surroundings["onExit"];
+  mem: DataView;
+  importObject: { gojs?: Imports; go?: Imports };
+  run(instance: object): Promise<void>;
+  _pendingEvent: { id: number };
+  _resume(): void;
+};
+
+/** The names that the glue file uses without `globalThis`. */
+const SCOPE = "globalThis fs crypto performance Date console TextDecoder setTimeout clearTimeout WebAssembly".split(
+  " ",
+);
+/** Go refuses a monotonic clock that reads zero. */
+const UPTIME_NS = 1_000_000_000;
+const WORD = 0x1_0000_0000;
+const ASCII_BYTES_MAX = 32;
+
+export function compileGlue(source: string): Glue {
+  return compileFunction(source, SCOPE, { filename: "wasm_exec.js" }) as Glue;
+}
+
+export function instantiate(glue: Glue, compiled: object, around: Surroundings): GoRuntime {
+  const scope: { [name: string]: unknown } = {
+    ...{ Object, Array, Uint8Array, TextEncoder, TextDecoder: NameDecoder, Date: UtcDate },
+    ...around.globals,
+    crypto: { getRandomValues: (bytes: Uint8Array) => fill(bytes, around) },
+    performance: { now: () => 0 },
+    console: { log: () => {}, warn: () => {}, error: () => {} },
+  };
+  const hidden: { [name: string]: unknown } = {
+    globalThis: scope,
+    setTimeout: around.setTimeout,
+    clearTimeout: (cancel?: () => void) => cancel?.(),
+    WebAssembly: { Instance: Object },
+  };
+  glue(...SCOPE.map((name) => hidden[name] ?? scope[name]));
+  const go = new (scope["Go"] as new () => Go)();
+  Object.assign(go, { argv: around.argv, env: around.env, exit: around.onExit });
+  Object.assign((go.importObject.gojs ?? go.importObject.go)!, clockImports(go, around));
+  const { exports } = new engine.Instance(compiled, go.importObject);
+  // `run` is async, and would turn an error of Go's first slice into a rejection. So it only prepares the arguments.
+  let start = (): void => {
+    throw new RangeError("The arguments and the environment of a Go program must fit into 8 kB.");
+  };
+  const run = (...args: number[]): void => {
+    start = () => (exports["run"] as typeof run)(...args);
+  };
+  go.run({ exports: { ...exports, run } }).catch(() => {});
+  return {
+    start,
+    reportDeadlock: () => {
+      go._pendingEvent = { id: 0 };
+      go._resume();
+    },
+  };
+}
+
+/** The glue's own clocks compute with floats, and its wall clock has only milliseconds. */
+function clockImports(go: Go, around: Surroundings): Imports {
+  const store = (address: number, value: number): void => {
+    go.mem.setUint32(address, value % WORD, true);
+    go.mem.setInt32(address + 4, Math.floor(value / WORD), true);
+  };
+  let lastUs = 0;
+  let readings = 0;
+  return {
+    "runtime.nanotime1": (stack) => store((stack >>> 0) + 8, UPTIME_NS + around.monotonicUs() * 1000),
+    "runtime.walltime": (stack) => {
+      const nowUs = around.wallUs();
+      // Two readings differ by a nanosecond, as on a real machine: programs make names from UnixNano.
+      readings = nowUs === lastUs ? Math.min(readings + 1, 999) : 0;
+      lastUs = nowUs;
+      const seconds = Math.floor(nowUs / 1_000_000);
+      store((stack >>> 0) + 8, seconds);
+      go.mem.setInt32((stack >>> 0) + 16, (nowUs - seconds * 1_000_000) * 1000 + readings, true);
+    },
+  };
+}
+
+function fill(bytes: Uint8Array, { uint32 }: Surroundings): Uint8Array {
+  for (let i = 0; i < bytes.length; i++) bytes[i] = uint32();
+  return bytes;
+}
+
+/** Go asks it for the local time zone. */
+class UtcDate {
+  static now(): number {
+    return 0;
+  }
+
+  getTimezoneOffset(): number {
+    return 0;
+  }
+}
+
+/** Go passes the name of a property with every access, and TextDecoder is slow for short texts. */
+class NameDecoder {
+  decode(view: DataView): string {
+    const length = view.byteLength;
+    let text = "";
+    for (let i = 0; i < length; i++) {
+      const byte = view.getUint8(i);
+      if (byte > 0x7f || length > ASCII_BYTES_MAX) return Buffer.from(view.buffer, view.byteOffset, length).toString();
+      text += String.fromCharCode(byte);
+    }
+    return text;
+  }
+}

@@ -1,0 +1,87 @@
+/** Go programs as programs of simulated hosts (docs/simulation/go.md). */
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import { z } from "zod";
+import type { Host } from "../../../sim/host.ts";
+import { callerIn } from "../../caller.ts";
+import { quoted, UsageError } from "../../errors.ts";
+import { loadGo } from "./module.ts";
+import { startGo } from "./process.ts";
+import { printer } from "./streams.ts";
+import { GO_PAGE } from "./toolchain.ts";
+
+/** Options of `go`. */
+export type GoOptions = {
+  /** Command-line arguments, which follow the program's name in `os.Args`. */
+  readonly argv?: readonly string[];
+  /** Environment variables, besides HOSTNAME and HOME. The real environment is not inherited. */
+  readonly env?: { readonly [name: string]: string };
+  /** Build tags. */
+  readonly tags?: readonly string[];
+  /** If true, the run fails the property "guest-runs" whenever the program exits, not only at the start of its first boot. */
+  readonly mustRun?: boolean;
+  /** If true, the program may exit at any time. */
+  readonly isScript?: boolean;
+};
+
+/** A `Program`. As the server of a workload it gets its neighbors, and passes them on in PEERS and SERVERS. */
+export type GoProgram = (
+  host: Host,
+  neighbors?: { readonly peers: readonly string[]; readonly servers: readonly string[] },
+) => void;
+
+const OPTIONS = z.strictObject({
+  argv: z.array(z.string()).optional(),
+  env: z.record(z.string(), z.string()).optional(),
+  tags: z.array(z.string().regex(/^[\w.]+$/)).optional(),
+  mustRun: z.boolean().optional(),
+  isScript: z.boolean().optional(),
+});
+
+/**
+ * Returns a program that runs a Go main package on a simulated host. `source` is its folder, a single .go file, or a
+ * module built for GOOS=js; a relative path is resolved from the calling file. It builds the package now, with the
+ * installed toolchain, and throws UsageError if that fails.
+ */
+export function go(source: string | URL, options: GoOptions = {}): GoProgram {
+  const [issue] = OPTIONS.safeParse(options).error?.issues ?? [];
+  if (issue !== undefined)
+    throw new UsageError(`go(): ${["options", ...issue.path].join(".")}: ${issue.message}. ${GO_PAGE} lists them.`);
+  const { argv = [], env = {}, tags = [], mustRun = false, isScript = false } = options;
+  if (mustRun && isScript) throw new UsageError("go(): a program cannot have both mustRun and isScript.");
+  const module = loadGo(absolute(source), tags);
+  return (host, neighbors) => {
+    const print = printer("stderr");
+    let lastWords: Uint8Array = new Uint8Array();
+    let isStarting = true;
+    startGo(host, module, {
+      argv,
+      env: { ...(neighbors && { PEERS: neighbors.peers.join(), SERVERS: neighbors.servers.join() }), ...env },
+      onStderr: (bytes) => {
+        lastWords = bytes;
+        print(bytes);
+      },
+      onExit: (code) => {
+        const mayEnd = isScript || !(mustRun || (isStarting && host.boot.incarnation === 1));
+        const when = isStarting ? "as soon as it had started" : "while it was running";
+        const said = Buffer.from(lastWords).toString().trim().slice(-300);
+        const after = said === "" ? "." : `. Its last output was: ${said}`;
+        host.always(mayEnd, "guest-runs", () => `${module.command} exited with status ${code} ${when}${after}`);
+      },
+    });
+    isStarting = false;
+  };
+}
+
+function absolute(source: string | URL): string {
+  if (source instanceof URL) return path.resolve(fileURLToPath(source));
+  if (typeof source !== "string" || source === "")
+    throw new UsageError(`go(): expected the path of a Go package, found ${quoted(source)}.`);
+  if (path.isAbsolute(source)) return path.resolve(source);
+  const here = path.dirname(fileURLToPath(import.meta.url));
+  const isOwn = (file: string): boolean => path.dirname(file) === here && path.parse(file).name === "go";
+  const caller = callerIn(new Error("where").stack ?? "", isOwn);
+  if (caller === null)
+    throw new UsageError(`go(): cannot determine the calling file. Pass ${quoted(source)} as a URL.`);
+  return path.resolve(path.dirname(caller), source);
+}

@@ -1,0 +1,106 @@
+/** A Go program that is ready to boot: built or read, checked, and compiled once for the process. */
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { UsageError } from "../../errors.ts";
+import { runAs } from "../../guards.ts";
+import { GO_PROGRAM } from "../../undecided.ts";
+import { engine } from "../wasm.ts";
+import { compileGlue, type Glue } from "./glue.ts";
+import { build, GO_PAGE, GO_VARIABLE, type Toolchain, toolchainFor } from "./toolchain.ts";
+
+export type GoModule = {
+  /** The name under which results record `hash`. It has the package's import path, which is the same on every machine. */
+  readonly name: string;
+  /** `os.Args[0]`. */
+  readonly command: string;
+  readonly hash: string;
+  readonly compiled: object;
+  readonly glue: Glue;
+};
+
+const WASM_MAGIC = "\0asm";
+const ARCHIVE_MAGIC = "!<arch>";
+/** The module that Go's runtime imports from; before Go 1.21 it was "go". */
+const RUNTIME_IMPORTS = ["gojs", "go"];
+/** What precedes the build information that `go version -m` prints. */
+const BUILD_INFO = Buffer.concat([Buffer.from("3077af0c9274080241e1c107e6d618e6", "hex"), Buffer.from("path\t")]);
+const REBUILD = "Give the folder of its Go package, or build it with GOOS=js GOARCH=wasm go build.";
+
+const modules = new Map<string, GoModule>();
+
+/** `file` is the absolute path of a package's folder, a .go file or a module. Throws UsageError with the next step. */
+export function loadGo(file: string, tags: readonly string[] = []): GoModule {
+  const key = JSON.stringify([file, tags]);
+  const module = modules.get(key) ?? runAs(null, () => load(file, tags));
+  modules.set(key, module);
+  return module;
+}
+
+function load(file: string, tags: readonly string[]): GoModule {
+  if (!fs.existsSync(file)) throw new UsageError(`${file} does not exist. Give the folder of a Go main package.`);
+  const status = fs.statSync(file);
+  const isSource = status.isDirectory() || file.endsWith(".go");
+  if (!isSource && tags.length > 0) throw new UsageError(`${file} is already built, so tags would have no effect.`);
+  // A file that cannot run needs no toolchain to be refused.
+  const given = isSource ? null : compile(file, status.isFile() ? fs.readFileSync(file) : Buffer.alloc(0));
+  const toolchain = toolchainFor(status.isDirectory() ? file : path.dirname(file));
+  const { bytes, compiled } = given ?? compile(file, build(toolchain, file, tags));
+  requireVersion(file, compiled, toolchain);
+  const importPath = importPathOf(bytes) ?? path.basename(file);
+  return {
+    name: `${GO_PROGRAM}${importPath}${tags.length === 0 ? "" : ` (${tags.join()})`}`,
+    command: path.posix.basename(importPath),
+    hash: createHash("sha256").update(bytes).digest("hex"),
+    compiled,
+    glue: compileGlue(toolchain.glue),
+  };
+}
+
+function compile(file: string, bytes: Buffer): { readonly bytes: Buffer; readonly compiled: object } {
+  const head = bytes.toString("latin1", 0, 8);
+  if (head.startsWith(ARCHIVE_MAGIC))
+    throw new UsageError(`${file} is not a main package. Give the folder that has \`func main\`, such as ./cmd/NAME.`);
+  if (!head.startsWith(WASM_MAGIC))
+    throw new UsageError(`${file} is not a WebAssembly module, and native programs cannot be simulated. ${REBUILD}`);
+  let compiled: object;
+  try {
+    compiled = new engine.Module(bytes);
+  } catch (error) {
+    throw new UsageError(`${file} is not a valid WebAssembly module (${(error as Error).message}). ${REBUILD}`);
+  }
+  const imports = engine.Module.imports(compiled);
+  if (imports.some(({ module }) => module.startsWith("wasi")))
+    throw new UsageError(
+      `${file} was built for WASI (GOOS=wasip1, TinyGo or Rust), which is not supported. ${REBUILD}`,
+    );
+  if (builderOf(compiled) === undefined) throw new UsageError(`${file} was not built by Go. ${REBUILD}`);
+  const foreign = imports.find(({ module }) => !RUNTIME_IMPORTS.includes(module));
+  if (foreign !== undefined)
+    throw new UsageError(
+      `${file} imports ${foreign.module}.${foreign.name}, which Seedbed does not provide. Remove that go:wasmimport (${GO_PAGE}).`,
+    );
+  return { bytes, compiled };
+}
+
+/** The glue file may change with each minor version. */
+function requireVersion(file: string, compiled: object, { version }: Toolchain): void {
+  const builder = builderOf(compiled)!; // compile has refused a module without one
+  if (builder === /go1\.\d+/.exec(version)?.[0]) return;
+  throw new UsageError(
+    `${file} was built by ${builder}, and needs the wasm_exec.js of that version, but the toolchain is ${version}.\nGive the folder of its Go package, or set ${GO_VARIABLE} to the bin directory of ${builder}.`,
+  );
+}
+
+/** Such as "go1.26". */
+function builderOf(compiled: object): string | undefined {
+  const [section] = engine.Module.customSections(compiled, "producers");
+  return section && /go1\.\d+/.exec(Buffer.from(section).toString("latin1"))?.[0];
+}
+
+/** Null for a program that was built from a list of files. */
+function importPathOf(bytes: Buffer): string | null {
+  const at = bytes.indexOf(BUILD_INFO);
+  const found = at < 0 ? null : bytes.toString("utf8", at + BUILD_INFO.length, bytes.indexOf("\n", at));
+  return found === "command-line-arguments" ? null : found;
+}

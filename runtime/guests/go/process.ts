@@ -1,0 +1,107 @@
+/** One boot of a Go program on a simulated host: its start, its standard streams, and the ways in which it ends. */
+import type { Host } from "../../../sim/host.ts";
+import { current } from "../../guards/kit.ts";
+import { UNDECIDED, type Undecided } from "../../undecided.ts";
+import { collectIfLarge } from "../garbage.ts";
+import { CRASH_START, crashError } from "./crash.ts";
+import { makeFiles } from "./files.ts";
+import { instantiate } from "./glue.ts";
+import type { GoModule } from "./module.ts";
+import { Scheduler } from "./scheduler.ts";
+import { makeSockets } from "./sockets.ts";
+import { printer, type Sink, Stdin } from "./streams.ts";
+
+export type GoProcessOptions = {
+  readonly argv?: readonly string[];
+  readonly env?: { readonly [name: string]: string };
+  /** By default, standard input is at its end. */
+  readonly isStdinOpen?: boolean;
+  /** They get chunks, not lines, and are never called from inside Go. By default the output goes to the host's prints. */
+  readonly onStdout?: Sink;
+  readonly onStderr?: Sink;
+  /** Called before the host exits, if `main` has returned or called `os.Exit`. */
+  readonly onExit?: (code: number) => void;
+};
+
+/** Standard input. A call runs Go at once, so it must come from an event of its host. */
+export type GoProcess = { write(data: string | Uint8Array): void; end(): void };
+
+/** The property of a run in which a Go program never waits. */
+const ENDLESS_LOOP = "endless-loop";
+/** Go reads the clock whenever it switches goroutines, so this limit also ends loops of channel operations. */
+const READINGS_MAX = 2_000_000;
+/** For what the runtime prints in one slice, such as the stacks of thousands of goroutines. */
+const RUNTIME_WRITES_MAX = 50_000;
+const CRASH_CODE = 2;
+const SPINNING = new Error("The Go program does not wait.");
+
+/** Runs the program until all goroutines wait. A panic, a fatal error or a deadlock is an uncaught error of the host. */
+export function startGo(host: Host, module: GoModule, options: GoProcessOptions = {}): GoProcess {
+  const { onStdout = printer("stdout"), onStderr = printer("stderr") } = options;
+  const { uncaught } = current()!; // a program starts in an event of its host
+  collectIfLarge();
+  host.identify(module.name, module.hash);
+  let exitCode: number | null = null;
+  // These three belong to the present slice.
+  let output: (readonly [Sink, Uint8Array])[] = [];
+  let crash: string | null = null;
+  let readings = 0;
+
+  const write = (descriptor: number, bytes: Uint8Array): void => {
+    output.push([descriptor === 1 ? onStdout : onStderr, bytes]);
+  };
+  const writeSync = (descriptor: number, view: Uint8Array): void => {
+    if (output.length > RUNTIME_WRITES_MAX) return;
+    const bytes = Buffer.from(view);
+    const text = bytes.toString("latin1");
+    if (crash !== null || CRASH_START.test(text)) crash = (crash ?? "") + text;
+    write(descriptor, bytes);
+  };
+  const slice = (enter: () => void): boolean => {
+    [crash, readings] = [null, 0];
+    try {
+      enter();
+    } catch (error) {
+      if (error === SPINNING) host.observe(UNDECIDED, () => spinning(host, module));
+      // The glue may resume a program that has exited.
+      else if (exitCode === null) uncaught(error);
+      if (exitCode === null) return false;
+    }
+    const written = output;
+    output = [];
+    for (const [sink, bytes] of written) sink(bytes);
+    if (exitCode === null) return true;
+    if (exitCode === CRASH_CODE && crash !== null) uncaught(crashError(Buffer.from(crash, "latin1").toString()));
+    else options.onExit?.(exitCode);
+    host.exit(`exit status ${exitCode}`);
+    return false;
+  };
+
+  const scheduler: Scheduler = new Scheduler(host, { slice, onStuck: () => scheduler.post(runtime.reportDeadlock) });
+  const stdin = new Stdin(scheduler, options.isStdinOpen === true);
+  const runtime = instantiate(module.glue, module.compiled, {
+    argv: [module.command, ...(options.argv ?? [])],
+    env: { HOSTNAME: host.name, HOME: "/root", ...options.env },
+    globals: { ...makeFiles(host, scheduler, { stdin, write, writeSync }), seedbed: makeSockets(host, scheduler) },
+    monotonicUs: () => {
+      if (++readings > READINGS_MAX) throw SPINNING;
+      return host.clock.monotonicUs();
+    },
+    wallUs: host.clock.wallUs,
+    uint32: host.random.uint32,
+    setTimeout: (callback, delayMs) => scheduler.after(delayMs * 1000, callback),
+    onExit: (code) => {
+      exitCode = code;
+    },
+  });
+  scheduler.post(runtime.start);
+  return stdin;
+}
+
+function spinning(host: Host, { command }: GoModule): Undecided {
+  return {
+    property: ENDLESS_LOOP,
+    cause: `${command} on ${host.name} seems to be in an endless loop: it read the clock or switched goroutines ${READINGS_MAX} times without waiting`,
+    remedy: "Virtual time passes only while all goroutines wait. Use time.Sleep, a timer or a channel in that loop.",
+  };
+}

@@ -1,0 +1,188 @@
+/**
+ * The JavaScript half of the Go package seedbed/simnet: non-blocking sockets over the host's connections. A call returns
+ * its result or the name of an errno. After "EAGAIN", the socket calls its `wake` once, when another try may succeed.
+ * Users may vendor the Go half, so this interface only grows.
+ */
+import type { Address, Connection, ConnectionHandlers, Host, Listener, NetError } from "../../../sim/host.ts";
+import { current } from "../../guards/kit.ts";
+import { addressOf, hostAt, isLoopback, isOwnAddress } from "../addresses.ts";
+import type { Scheduler } from "./scheduler.ts";
+import { takeInto } from "./streams.ts";
+
+/** As on Linux (tcp_syn_retries). */
+const CONNECT_US = 127_000_000;
+const BACKLOG_MAX = 4096;
+/** What Go sets on every connection. */
+const KEEP_ALIVE = { idleUs: 15_000_000, intervalUs: 15_000_000, probesMax: 9 };
+/** From here on the connection's own receive buffer fills, and then the peer blocks. */
+const UNREAD_BYTES_MAX = 4096;
+/** What `Listen` gets for port 0, in turn. */
+const ANY_PORT_FIRST = 33_000;
+const ANY_PORT_COUNT = 7000;
+const IP_ADDRESS = /^[\d.]+$|:/;
+
+export function makeSockets(host: Host, scheduler: Scheduler): object {
+  const { hasHost, deny } = current()!; // a program starts in an event of its host
+  const isOwn = (name: string): boolean => ["", "localhost", host.name].includes(name) || isOwnAddress(name, host.name);
+  let portCount = 0;
+  return {
+    listen: (name: string, port: number): Socket | string => {
+      if (!isOwn(name)) return "EADDRNOTAVAIL";
+      const ip = name === "localhost" ? "127.0.0.1" : name === host.name ? addressOf(name) : name || "::";
+      return new Socket(scheduler).listen(host, ip, port || ANY_PORT_FIRST + (portCount++ % ANY_PORT_COUNT));
+    },
+    dial: (name: string, port: number): Socket | string => {
+      const target = isOwn(name) ? host.name : IP_ADDRESS.test(name) ? hostAt(name) : name;
+      if (target !== null && hasHost?.(target) !== false)
+        return new Socket(scheduler).dial(host, { host: target, port });
+      if (IP_ADDRESS.test(name)) return "ENETUNREACH";
+      deny?.("unresolved", name);
+      return "ENOTFOUND";
+    },
+  };
+}
+
+class Socket {
+  /** Go sets it. */
+  wake: () => void = () => {};
+  local: Endpoint = { ip: "", port: 0 };
+  remote: Endpoint = { ip: "", port: 0 };
+  readonly #scheduler: Scheduler;
+  #complete: ((enter?: () => void) => void) | null = null;
+  #isClosed = false;
+  #listener: Listener | null = null;
+  readonly #accepted: Socket[] = [];
+  #cancelDial: (() => void) | null = null;
+  #connection: Connection | null = null;
+  readonly #unread: Uint8Array[] = [];
+  #unreadBytes = 0;
+  #hasPeerEnded = false;
+  #hasEnded = false;
+  #isFull = false;
+  #error: string | null = null;
+
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler;
+  }
+
+  listen(host: Host, ip: string, port: number): Socket | string {
+    const accept = (connection: Connection): ConnectionHandlers => {
+      const socket = new Socket(this.#scheduler);
+      const handlers = socket.#attach(connection);
+      const isForeign = isLoopback(ip) && connection.remote.host !== host.name;
+      if (isForeign || this.#accepted.length >= BACKLOG_MAX) connection.reset();
+      else {
+        this.#accepted.push(socket);
+        // Not now: the connection has no handlers yet.
+        host.timers.after(0, () => this.#notify());
+      }
+      return handlers;
+    };
+    try {
+      this.#listener = host.net.listen(port, accept, { backlogMax: BACKLOG_MAX });
+    } catch (error) {
+      return (error as NetError).code;
+    }
+    this.local = { ip, port };
+    return this;
+  }
+
+  dial(host: Host, to: Address): Socket {
+    const options = { timeoutUs: CONNECT_US, onStart: (cancel: () => void) => (this.#cancelDial = cancel) };
+    host.spawn("dial", async () => {
+      const connecting = host.net.connect(to, (connection) => this.#attach(connection), options);
+      await connecting.catch((error: NetError) => (this.#error = error.code));
+      this.#cancelDial = null;
+      this.#notify();
+    });
+    return this;
+  }
+
+  accept(): Socket | string {
+    return this.#accepted.shift() ?? this.#again();
+  }
+
+  connected(): true | string {
+    return this.#connection !== null || (this.#error ?? this.#again());
+  }
+
+  /** As on Linux, data that has arrived is read before an error. */
+  read(length: number): Uint8Array | string {
+    if (this.#unreadBytes === 0) return this.#hasPeerEnded ? "EOF" : (this.#error ?? this.#again());
+    const bytes = new Uint8Array(Math.min(length, this.#unreadBytes));
+    this.#unreadBytes -= takeInto(bytes, this.#unread);
+    if (this.#unreadBytes < UNREAD_BYTES_MAX) this.#connection!.resume();
+    return bytes;
+  }
+
+  /** Takes all of the bytes, or none. */
+  write(bytes: Uint8Array): true | string {
+    if (this.#hasEnded || (this.#error !== null && this.#hasPeerEnded)) return "EPIPE";
+    if (this.#error !== null) return this.#error;
+    if (this.#isFull) return this.#again();
+    this.#isFull = !this.#connection!.write(bytes);
+    return true;
+  }
+
+  closeWrite(): true | string {
+    if (this.#error !== null) return "ENOTCONN";
+    this.#hasEnded = true;
+    this.#connection!.end();
+    // A write that is blocked now fails.
+    this.#notify();
+    return true;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#complete?.();
+    this.#complete = null;
+    this.#listener?.close();
+    for (const socket of this.#accepted.splice(0)) socket.#connection!.reset();
+    if (this.#connection === null) this.#cancelDial?.();
+    else if (this.#unreadBytes > 0) this.#connection.reset();
+    else this.#connection.close();
+  }
+
+  #attach(connection: Connection): ConnectionHandlers {
+    const { local, remote } = connection;
+    const ipOf = (name: string): string => (local.host === remote.host ? "127.0.0.1" : addressOf(name));
+    this.local = { ip: ipOf(local.host), port: local.port };
+    this.remote = { ip: ipOf(remote.host), port: remote.port };
+    this.#connection = connection;
+    connection.setKeepAlive(KEEP_ALIVE);
+    return {
+      onData: (bytes) => {
+        this.#unread.push(bytes);
+        this.#unreadBytes += bytes.length;
+        if (this.#unreadBytes >= UNREAD_BYTES_MAX) connection.pause();
+        this.#notify();
+      },
+      onDrain: () => {
+        this.#isFull = false;
+        this.#notify();
+      },
+      onEnd: () => {
+        this.#hasPeerEnded = true;
+        this.#notify();
+      },
+      onClose: (error) => {
+        this.#error = error?.code ?? "EPIPE";
+        this.#notify();
+      },
+    };
+  }
+
+  #again(): string {
+    this.#complete ??= this.#scheduler.expect();
+    return "EAGAIN";
+  }
+
+  #notify(): void {
+    const complete = this.#complete;
+    this.#complete = null;
+    complete?.(() => this.#isClosed || this.wake());
+  }
+}
+
+type Endpoint = { readonly ip: string; readonly port: number };
