@@ -4,7 +4,7 @@
  *
  * Wall time and memory are a backstop, never a verdict about the system: such a run is unknown.
  */
-import { episodeNumber } from "../run/episodes.ts";
+import { EPISODES_TIME_FACTOR, episodeNumber } from "../run/episodes.ts";
 import type { ChildProcess } from "node:child_process";
 import { isHeapFull, residentBytes } from "../runtime/spawn.ts";
 import type { Measurement } from "./coverage/measurement.ts";
@@ -16,9 +16,6 @@ export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
 export type PoolResult =
   | Extract<FromRunner, { type: "done" } | { type: "error" }>
   | { readonly type: "killed"; readonly id: number; readonly reason: KillReason };
-
-/** A run of episodes does the work of many others. */
-const EPISODES_TIME_FACTOR = 10;
 
 export type PoolOptions = {
   readonly workers: number;

@@ -38,10 +38,9 @@ export function realTimeCrewOf(
     "--queue": queue,
     "--coverage": coverage,
     "--verify-determinism": running.isVerifyingAll,
-    "--run-timeout": running.runMsMax,
     "--no-monitors": running.hasMonitors === false,
   });
-  return scenario.realTime && new RealTimeCrew(running.workers, realTime);
+  return scenario.realTime && new RealTimeCrew(running.workers, { ...realTime, runMsMax: running.runMsMax });
 }
 
 class RealTimeCrew implements Elsewhere {

@@ -118,6 +118,9 @@ const REPLY_MIN = 24;
 /** A longer source line gets a line of its own. */
 const SITE_MAX = 44;
 
+/** A run of episodes does the work of many others, so it may take this many times `--run-timeout`. */
+export const EPISODES_TIME_FACTOR = 10;
+
 export function episodeSeed(number: number, isExhaustive = false): string {
   return `episodes/${isExhaustive ? "exhaustive/" : ""}${number}`;
 }

@@ -7,6 +7,8 @@ export type RealTimeOptions = {
   /** False runs the project's commands without namespaces. No file can set it. Default: true. */
   readonly isIsolated?: boolean | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
+  /** `--run-timeout`. Default: only the budgets and the limits on single waits. */
+  readonly runMsMax?: number | undefined;
   /** For `try`, whose probe has already run the scenario's `prepare` commands. */
   readonly prepared?: object | undefined;
 };

@@ -14,6 +14,7 @@ import {
   type Mismatch,
   messagesOf,
   type Reference,
+  rowCountsOf,
   type Script,
   statusesOf,
 } from "./execution.ts";
@@ -39,7 +40,7 @@ export const POINT_US_MAX = 200_000_000;
 const SHORT_US = 20_000_000;
 /** So that times which are rounded to seconds differ. */
 const APART_US = 1_100_000;
-/** In real time: how often to repeat an execution that goes another way, or a reference for its noise. */
+/** How often to repeat an execution that misses its hold. */
 const RETRIES = 2;
 
 export class Bench {
@@ -57,10 +58,6 @@ export class Bench {
     label: "A twice",
     script: (session) => this.inTurn(session, [this.step, this.step]),
   };
-  /** Whether the programs boot for every execution. */
-  alwaysBoots = false;
-  /** Whether to wait for work that goes on after the programs have fallen silent. */
-  isLate: boolean;
   /** The findings in times or in data that expires, which the longer waits of a confirmation can hide. */
   readonly timeSensitive: Set<string> = new Set();
   readonly #parts: BenchParts;
@@ -70,18 +67,19 @@ export class Bench {
   #usual: readonly Message[] = [];
   #point: Point | null;
   #mustBoot: boolean;
+  /** Whether the programs boot for every execution. */
+  #alwaysBoots = false;
+  /** Whether to wait for work that goes on after the programs have fallen silent. */
+  #isLate: boolean;
   #pointUsMax = POINT_US_MAX;
 
   constructor(parts: BenchParts) {
     const { lab, flow, index, profiles, idle, isConfirming } = parts;
     this.#parts = parts;
-    this.lab = lab;
-    this.flow = flow;
-    this.step = flow.steps[index]!;
+    [this.lab, this.flow, this.step] = [lab, flow, flow.steps[index]!];
     this.route = routeOfStep(this.step);
-    this.profiles = profiles;
-    this.profile = profiles[index]!;
-    this.isLate = (isConfirming && !lab.pace) || this.profile.isLate;
+    [this.profiles, this.profile] = [profiles, profiles[index]!];
+    this.#isLate = (isConfirming && lab.pace.rules.confirmsSlowly) || this.profile.isLate;
     this.#point = this.profile.point;
     this.isConfirming = isConfirming;
     this.#mustBoot = isConfirming;
@@ -90,7 +88,18 @@ export class Bench {
 
   /** The wait after a fault that a finding rests on. */
   get recoveryUs(): number {
-    return this.isConfirming && this.lab.pace ? this.lab.pace.patienceUs : this.lab.recoveryUs;
+    return this.isConfirming ? this.lab.pace.limits.patienceUs : this.lab.recoveryUs;
+  }
+
+  get alwaysBoots(): boolean {
+    return this.#alwaysBoots;
+  }
+
+  /** Does work that also waits for what is late in `partner`, or with `boots` boots for every execution. */
+  with<T>(needs: { readonly partner?: Profile; readonly boots?: true }, work: () => Promise<T>): Promise<T> {
+    const [isLate, alwaysBoots] = [this.#isLate, this.#alwaysBoots];
+    [this.#isLate, this.#alwaysBoots] = [isLate || needs.partner?.isLate === true, alwaysBoots || needs.boots === true];
+    return work().finally(() => ([this.#isLate, this.#alwaysBoots] = [isLate, alwaysBoots]));
   }
 
   /** Executes A alone, finds out what it takes to repeat that, and learns its noise. */
@@ -105,12 +114,12 @@ export class Bench {
     let again = await this.execute(this.once.script);
     this.#excuseCaches(again);
     if (!this.isAsUsual(solo) || !this.isAsUsual(again)) {
-      this.alwaysBoots = true;
+      this.#alwaysBoots = true;
       [solo, again] = [await this.execute(this.once.script), await this.execute(this.once.script)];
     }
     this.noise.learn(solo.change, again.change);
-    // Real programs fill their caches first.
-    for (let i = 0; this.lab.pace && i < RETRIES && messagesOf(solo).length !== messagesOf(again).length; i++)
+    // Programs may fill their caches first.
+    for (let i = 0; i < this.lab.pace.limits.warmUpsMax && messagesOf(solo).length !== messagesOf(again).length; i++)
       [solo, again] = [again, await this.execute(this.once.script)];
     this.#usual = messagesOf(again);
     this.#references.set(this.once.key, again);
@@ -119,13 +128,8 @@ export class Bench {
 
   /** Whether A alone has the same status and row counts as in the first pass. */
   isAsUsual({ sent, change }: Execution): boolean {
-    const shapeOf = ({ changed }: Change): string =>
-      changed
-        .filter(({ collection }) => collection.isExpiring !== true && !this.noise.collections.has(collection.name))
-        .filter(({ added, removed }) => added.length !== removed.length)
-        .map(({ collection, added, removed }) => `${collection.name} ${added.length - removed.length}`)
-        .join();
-    return sent[0]!.response!.status === this.profile.status && shapeOf(change) === shapeOf(this.profile.change);
+    const isSame = rowCountsOf(change, this.noise) === rowCountsOf(this.profile.change, this.noise);
+    return sent[0]!.response!.status === this.profile.status && isSame;
   }
 
   /** Makes the next execution start from a boot. */
@@ -139,7 +143,7 @@ export class Bench {
     for (let i = 0; i < RETRIES && execution.missed; i++) execution = await this.#executeOnce(script);
     // A rate limiter counts in memory.
     const isLimited = execution.sent.some(({ response }) => response?.status === TOO_MANY_REQUESTS);
-    if (isLimited && !this.alwaysBoots && !this.lab.hasStoredLimit) {
+    if (isLimited && !this.#alwaysBoots && !this.lab.hasStoredLimit) {
       this.reboot();
       execution = await this.#executeOnce(script);
     }
@@ -190,8 +194,8 @@ export class Bench {
     const isUneven = execution.change.changed.some(({ collection }) => this.noise.collections.has(collection.name));
     if ((await compare(isIgnored)) === null && !isUneven) return null;
     const isSerious = (await compare(isExcused)) !== null;
-    const timesMax = !isSerious ? 1 : this.lab.pace ? RETRIES : Number.POSITIVE_INFINITY;
-    // In real time, a reference from another replay of the flow always has noise left to learn.
+    const timesMax = isSerious ? this.lab.pace.limits.noiseRoundsMax : 1;
+    // A reference from another replay of the flow always has noise left to learn.
     const isDue = ({ key }: Reference): boolean =>
       (this.#learned.get(key) ?? 0) < timesMax || (isSerious && this.#references.get(key)?.point !== execution.point);
     for (const each of references.filter(isDue)) {
@@ -199,8 +203,7 @@ export class Bench {
       const first = await this.reference(each);
       // Each replay of the flow generates other keys.
       if (first.point === this.#point && first.point !== execution.point) this.#point = null;
-      const passedUs = this.lab.pace ? 1000 * (this.lab.nowMs - first.change.span!.endMs) : 0;
-      await this.lab.sleep(Math.max(0, APART_US - passedUs));
+      await this.lab.pace.untilAfter(first.change.span!.endMs, APART_US);
       const second = await this.execute(each.script);
       if (statusesOf(first) === statusesOf(second)) this.noise.learn(first.change, second.change);
       this.#references.set(each.key, second);
@@ -244,14 +247,15 @@ export class Bench {
 
   async settle(): Promise<void> {
     await this.lab.untilQuiet();
-    if (this.isLate) await this.lab.sleep(this.lab.settleUs);
-    if (this.isConfirming) await this.lab.pace?.untilPolled(this.isLate ? 0 : this.lab.settleUs >> 3);
+    if (this.#isLate) await this.lab.sleep(this.lab.settleUs);
+    if (this.isConfirming) await this.lab.pace.untilPolled(this.#isLate);
     await this.lab.untilUp();
   }
 
-  /** Filling a cache once is not worth a real boot for every execution. */
+  /** Filling a cache once is not worth a costly boot for every execution. */
   #excuseCaches({ change }: Execution): void {
-    for (const name of this.lab.pace ? cachesFilledBy(this.profile, change) : []) this.noise.collections.add(name);
+    if (!this.lab.pace.rules.avoidsBoots) return;
+    for (const name of cachesFilledBy(this.profile, change)) this.noise.collections.add(name);
   }
 
   async #executeOnce(script: Script): Promise<Execution> {
@@ -279,7 +283,7 @@ export class Bench {
     const { lab, flow, index, initial, profiles } = this.#parts;
     const point = this.#point;
     const isUsable = point !== null && point.boots === lab.boots && lab.nowUs - point.madeUs < this.#pointUsMax;
-    const boots = this.alwaysBoots || this.#mustBoot || (await lab.needsBoot(isUsable ? point.snapshots : initial));
+    const boots = this.#alwaysBoots || this.#mustBoot || (await lab.needsBoot(isUsable ? point.snapshots : initial));
     this.#mustBoot = false;
     if (isUsable && !boots) {
       await lab.restore(point.snapshots, false);

@@ -28,14 +28,14 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
       kind: "limit",
       reason: `it has ${points.length} partial states, and was killed at the first ${KILLS_MAX}`,
     });
-  const suspects = context.bench.lab.pace?.suspects;
+  const { suspects, rules } = context.bench.lab.pace;
   const keyOf = ({ holdAt }: CrashPoint): string => `${context.bench.route} ${holdAt}`;
   const again = context.bench.isConfirming ? points.filter((each) => suspects?.has(keyOf(each))) : [];
   let hasFailedMidway = false;
   for (const point of again.length > 0 ? again : points.slice(0, killsMax)) {
     const onFinding: Context["onFinding"] = (finding) => {
-      // A route has one such finding, and in real time more kills are not free.
-      hasFailedMidway ||= suspects !== undefined && !point.isAcknowledged;
+      // A route has one such finding.
+      hasFailedMidway ||= rules.endsEarly && !point.isAcknowledged;
       suspects?.add(keyOf(point));
       context.onFinding(finding);
     };
@@ -98,9 +98,9 @@ async function killAcknowledged(context: Context, point: CrashPoint): Promise<vo
 /** Whether a restart before or after a whole A has the same effect, because the program changes data when it starts. */
 async function isOfRestart(context: Context, execution: Execution, when: "before" | "after"): Promise<boolean> {
   const [{ bench }, restart, comparison] = [context, restartOf(context, when), comparisonAfter("a fault", context)];
-  // Learning the noise of a restart takes real time, and most restarts change nothing.
-  if (bench.lab.pace && (await bench.mismatchOf(await bench.reference(restart), [bench.once], comparison)) === null)
-    return false;
+  // Learning the noise of a restart takes time, and most restarts change nothing.
+  const plain = bench.lab.pace.rules.triesPlainRestart && (await bench.reference(restart));
+  if (plain && (await bench.mismatchOf(plain, [bench.once], comparison)) === null) return false;
   return (await bench.mismatchOf(execution, [restart], comparison)) === null;
 }
 
@@ -173,7 +173,7 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   if (broken.length > 0 && !(await failsAnyway(context, broken[0]![0])))
     return report(`${routeOfStep(broken[0]![0])} then fails`, mismatch ?? undefined);
   if (mismatch === null || (await isOfSkippedId(context, execution))) return;
-  const restarted = lab.pace && (await bench.reference(restartOf(context, "before"))).sent[0]!;
+  const restarted = lab.pace.rules.triesPlainRestart && (await bench.reference(restartOf(context, "before"))).sent[0]!;
   if (restarted && !isExpected(bench.step, restarted.response!))
     return context.onNote(
       `a kill in the middle of ${route} leaves a part of its work. A retry was not tested: any restart makes it fail, as with a session in memory`,

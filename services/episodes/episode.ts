@@ -3,6 +3,7 @@ import type { CHECKS, Finding } from "../../run/episodes.ts";
 import type { Gap, GapKind } from "../gaps.ts";
 import type { Bench } from "./bench.ts";
 import { type Execution, messagesOf } from "./execution.ts";
+import { type Candidates, type Cost, holdsIn } from "./pruning.ts";
 
 export type CheckName = (typeof CHECKS)[number];
 
@@ -34,12 +35,14 @@ export type Context = {
   readonly onLeftOut: (what: string) => void;
 };
 
-const HOLDS_MAX = 60;
-const CHEAP_MESSAGES_MAX = 12;
+export function hasCostlyBoots({ alwaysBoots, lab }: Bench): boolean {
+  return alwaysBoots && lab.pace.rules.avoidsBoots;
+}
 
-/** In real time, such a request is raced with itself like with another route, and an episode ends at its first finding. */
-export function isCostly({ bench, solo }: Pick<Context, "bench" | "solo">): boolean {
-  return bench.lab.pace !== undefined && (bench.alwaysBoots || messagesOf(solo).length > CHEAP_MESSAGES_MAX);
+/** A costly request is raced with itself like with another route, and each of its episodes ends at the first finding. */
+export function costOf({ bench, solo }: Pick<Context, "bench" | "solo">): Cost | null {
+  if (hasCostlyBoots(bench)) return "boots";
+  return messagesOf(solo).length > bench.lab.pace.limits.cheapMessagesMax ? "messages" : null;
 }
 
 /** Of reads that fail on what a route has half done. */
@@ -47,17 +50,13 @@ export function halfDoneCause(route: string): string {
   return `reads in the middle of ${route}`;
 }
 
+export function candidatesOf({ bench, solo, isExhaustive }: Context): Candidates {
+  return { route: bench.route, solo, holdsMax: bench.lab.pace.limits.holdsMax, isExhaustive };
+}
+
 /** The numbers of the messages of A that can be held. */
-export function holdsOf({ bench, solo, onGap, isExhaustive }: Context): number[] {
-  const holds = messagesOf(solo).flatMap(({ embedded }, i) => (embedded?.isSynchronous ? [] : [i]));
-  // Real time has a budget instead.
-  if (isExhaustive || bench.lab.pace) return holds;
-  const count = holds.length;
-  if (count > HOLDS_MAX)
-    onGap({
-      subject: bench.route,
-      kind: "budget",
-      reason: `it sends ${count} messages, and was suspended only at the first ${HOLDS_MAX}`,
-    });
-  return holds.slice(0, HOLDS_MAX);
+export function holdsOf(context: Context): readonly number[] {
+  const { holds, gaps } = holdsIn(candidatesOf(context));
+  for (const gap of gaps) context.onGap(gap);
+  return holds;
 }

@@ -1,6 +1,7 @@
 /** One execution of requests from a restored state, and its comparison with others. */
 import type { Change } from "../../checkers/states/change.ts";
 import type { Difference, Effect } from "../../checkers/states/effect.ts";
+import type { Noise } from "../../checkers/states/noise.ts";
 import { isSuccess } from "../default-client/http-request.ts";
 import type { Session } from "../flows/session.ts";
 import type { Sent } from "./lab.ts";
@@ -34,6 +35,15 @@ export function statusesOf({ sent }: Pick<Execution, "sent">): string {
   return sent
     .map(({ response }) => ("hasOnlyErrors" in response! ? "errors" : (response!.status ?? "none")))
     .join(" and ");
+}
+
+/** By how many rows each table has grown. */
+export function rowCountsOf({ changed }: Change, noise: Noise): string {
+  return changed
+    .filter(({ collection }) => collection.isExpiring !== true && !noise.collections.has(collection.name))
+    .filter(({ added, removed }) => added.length !== removed.length)
+    .map(({ collection, added, removed }) => `${collection.name} ${added.length - removed.length}`)
+    .join();
 }
 
 export function messagesOf({ log }: Pick<Execution, "log">): Message[] {

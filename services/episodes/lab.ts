@@ -10,6 +10,7 @@ import type { Session } from "../flows/session.ts";
 import type { Gap } from "../gaps.ts";
 import { Counters } from "./counters.ts";
 import type { Deployment } from "./deployment.ts";
+import { type Pace, until } from "./pace.ts";
 import type { Message, Tap } from "./tap.ts";
 
 /** One for each store. */
@@ -29,21 +30,14 @@ export type LabParts = {
   readonly tap: Tap;
   /** How long the application may work after a response. */
   readonly settleUs: number;
-  /** The longest of its timeouts. */
-  readonly timeoutUs: number;
   readonly onGap: (gap: Gap) => void;
   readonly onLeftOut: (what: string) => void;
   /** The scenario's `compare`. */
   readonly compare: readonly string[];
 };
 
-/** The programs are done when they have sent nothing for this long. */
-export const QUIET_US = 100_000;
-const BUSY_US_MAX = 1_000_000;
-const START_US_MAX = 120_000_000;
-const POLL_US = { min: 500, max: 250_000 };
-/** In real time. Prisma ends a transaction after 5 s. */
-const OPEN_US_MAX = 6_000_000;
+/** While a transaction is open, the data is read this often before the programs are killed. */
+const READS = { apartUs: 100_000, triesMax: 10, killsMax: 10 };
 
 export class Lab {
   readonly tap: Tap;
@@ -62,12 +56,12 @@ export class Lab {
   readonly crashes: string[] = [];
   readonly deployment: Deployment;
   readonly jobSteps: Deployment["jobSteps"];
-  readonly pace: Deployment["pace"];
+  readonly pace: Pace;
   /** Asked before further work. True if the time for this episode is spent; the owner then reports the gap. */
   isOverdue: () => boolean = () => false;
   readonly counters: Counters = new Counters();
   readonly #parts: LabParts;
-  /** A program has failed to start since the last kill. Real time is too short to wait for it again. */
+  /** A program has failed to start since the last kill. */
   #staysDown = false;
   #stores: readonly Store[] = [];
   #catalog: readonly CatalogEntry[] = [];
@@ -82,7 +76,7 @@ export class Lab {
     this.pace = deployment.pace;
     this.onGap = parts.onGap;
     this.settleUs = parts.settleUs;
-    this.recoveryUs = (this.pace ? 0 : 2 * parts.timeoutUs) + parts.settleUs;
+    this.recoveryUs = this.pace.limits.recoveryUs;
     const onCrash = (name: string, reason: string): void => {
       this.crashes.push(`${name} ended: ${reason}`);
       tap.log.push(this.crashes.at(-1)!);
@@ -94,7 +88,7 @@ export class Lab {
   }
 
   get nowUs(): number {
-    return this.#parts.host.clock.monotonicUs();
+    return this.pace.nowUs;
   }
 
   get nowMs(): number {
@@ -125,59 +119,41 @@ export class Lab {
   }
 
   /** Waits for work that no response announces. */
-  observe(durationUs: number = this.settleUs): Promise<void> {
-    return this.pace?.observe(durationUs) ?? this.sleep(durationUs);
+  observe(isAfterRead = false): Promise<void> {
+    return this.pace.observe(isAfterRead);
   }
 
   sleep(durationUs: number): Promise<void> {
-    if (this.jobSteps) this.jobSteps.isRecovering = durationUs >= this.recoveryUs;
-    return this.#parts.host.timers.sleep(durationUs);
+    return this.pace.sleep(durationUs);
   }
 
   /** False if the condition is still false after that time. */
-  async until(isTrue: () => boolean, withinUs: number): Promise<boolean> {
-    const startUs = this.nowUs;
-    while (!isTrue()) {
-      const waitedUs = this.nowUs - startUs;
-      if (waitedUs >= withinUs) return false;
-      await this.sleep(Math.min(POLL_US.max, Math.max(POLL_US.min, waitedUs >> (this.pace ? 4 : 1))));
-    }
-    return true;
+  until(isTrue: () => boolean, withinUs: number): Promise<boolean> {
+    return until(this.pace, isTrue, withinUs);
   }
 
   /** Waits until the programs fall silent, or the condition is true. */
-  async untilQuiet(isDone: () => boolean = () => false): Promise<void> {
-    if (this.pace) return this.pace.untilQuiet(isDone);
-    const endUs = this.nowUs + BUSY_US_MAX;
-    for (let seen = -1; seen !== this.tap.activity && this.nowUs < endUs; ) {
-      seen = this.tap.activity;
-      if (await this.until(isDone, QUIET_US)) return;
-    }
+  untilQuiet(isDone: () => boolean = () => false): Promise<void> {
+    return this.pace.untilQuiet(isDone);
   }
 
-  /** Waits until B has its response, or waits for A. In simulation, silence shows that. False after a timeout. */
-  async untilBlocked(b: Sent, usual: readonly Message[]): Promise<boolean> {
-    const isDone = (): boolean => b.response !== undefined;
-    if (this.pace) return this.pace.untilBlocked(isDone, usual);
-    await this.untilQuiet(isDone);
-    return true;
+  /** Waits until B has its response, or waits for A. False after a timeout. */
+  untilBlocked(b: Sent, usual: readonly Message[]): Promise<boolean> {
+    return this.pace.untilBlocked(() => b.response !== undefined, usual);
   }
 
   /** False if a transaction stays open. Some drivers end one by a timeout. */
   untilClosed(): Promise<boolean> {
     const open = this.tap.transactions;
-    return this.until(
-      () => !this.tap.transactions.some((each) => open.includes(each)),
-      (this.pace ? OPEN_US_MAX : this.#parts.timeoutUs) + this.settleUs,
-    );
+    return this.until(() => !this.tap.transactions.some((each) => open.includes(each)), this.pace.limits.openUs);
   }
 
   /** False if a program does not come up. */
   async untilUp(): Promise<boolean> {
     const isUp = (): boolean => this.deployment.isUp;
-    if (this.pace && this.#staysDown) return false;
+    if (this.pace.rules.avoidsBoots && this.#staysDown) return false;
     if (isUp()) return true;
-    this.#staysDown = !(await this.until(isUp, this.pace?.restartUs ?? START_US_MAX));
+    this.#staysDown = !(await this.until(isUp, this.pace.limits.restartUs));
     if (this.#staysDown) return false;
     await this.untilQuiet();
     return true;
@@ -222,20 +198,23 @@ export class Lab {
     return snapshots;
   }
 
+  /** Throws StoreError if a transaction is open after every start. */
   async read(): Promise<Snapshots> {
-    for (let tries = 0; tries < 10; tries++) {
-      const snapshots = await this.peek();
-      if (snapshots !== null) return snapshots;
-      await this.sleep(QUIET_US);
+    for (let kills = 0; kills < READS.killsMax; kills++) {
+      for (let tries = 0; tries < READS.triesMax; tries++) {
+        const snapshots = await this.peek();
+        if (snapshots !== null) return snapshots;
+        await this.sleep(READS.apartUs);
+      }
+      await this.kill(this.programs);
     }
-    await this.kill(this.programs);
-    return this.read();
+    throw new StoreError("The data cannot be read: the application keeps a transaction open, also after a restart.");
   }
 
   /** Reads the data that flows start from. */
   async readInitial(): Promise<Snapshots> {
     const initial = await this.read();
-    if (this.pace) await this.counters.remember(this.#stores);
+    if (this.pace.rules.rewindsCounters) await this.counters.remember(this.#stores);
     return initial;
   }
 

@@ -1,7 +1,7 @@
 /** `releases-resources`: no transaction, lock or pooled connection stays taken after a failed statement or an abort. */
 import type { Session } from "../flows/session.ts";
 import { type Execution, isError, messagesOf } from "./execution.ts";
-import { type Context, holdsOf } from "./episode.ts";
+import { type Context, hasCostlyBoots, holdsOf } from "./episode.ts";
 import { evidenceOf } from "./evidence.ts";
 import { footprintOf } from "./footprints.ts";
 import type { Sent } from "./lab.ts";
@@ -143,7 +143,7 @@ async function failAt(
     }
     if (connection === null || failed.has(connection) || !lab.tap.connections.has(connection)) break;
     // A boot fills the pool again.
-    if (lab.pace && (bench.alwaysBoots || context.isDone())) break;
+    if (hasCostlyBoots(bench) || (lab.pace.rules.endsEarly && context.isDone())) break;
     failed.add(connection);
     first ??= execution;
   }

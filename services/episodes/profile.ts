@@ -72,8 +72,7 @@ export async function replayed(
     if (isHarmful && status === null) continue;
     history.push(lab.send(step, session));
     const response = await lab.responseOf(history.at(-1)!);
-    // Real programs also keep their files until a boot.
-    const isStale = lab.pace !== undefined && works && !isExpected(step, response);
+    const isStale = !lab.pace.rules.restoresFiles && works && !isExpected(step, response);
     if ((isStale || (response.status === TOO_MANY_REQUESTS && status !== TOO_MANY_REQUESTS)) && mindsLimits)
       return null;
     session = session.after(step, response);
@@ -119,7 +118,7 @@ export async function profilesOf(
     const answered = tap.messages;
     await lab.untilQuiet();
     const [early, { activity, version }] = [await lab.peek(), tap];
-    await lab.observe(lab.pace && !isWriteStep(step) ? lab.settleUs >> 2 : lab.settleUs);
+    await lab.observe(!isWriteStep(step));
     const { messages } = tap;
     // In a program that never rests, what follows the response may be the work of a timer.
     const requested = (tap.activity === activity ? tap.messages : answered).filter(({ from }) =>

@@ -1,33 +1,27 @@
 /** Holds A at each of its messages while B runs. */
 import { isSameRequest, methodOf, routeOfStep, type Step } from "../flows/flow.ts";
-import { type Context, holdsOf, isCostly } from "./episode.ts";
+import { type Context, candidatesOf, costOf, holdsOf } from "./episode.ts";
 import { withHistory } from "./evidence.ts";
-import { type Execution, hasSucceeded, messagesOf, type Reference } from "./execution.ts";
-import { footprintOf, isWriting } from "./footprints.ts";
+import { hasSucceeded, messagesOf, type Reference } from "./execution.ts";
+import { isWriting } from "./footprints.ts";
 import { NUMBER } from "./profile.ts";
+import { type Pairing, prune, type Raced, SHIFTS } from "./pruning.ts";
 import { judge, type Pair } from "./race-verdict.ts";
-import { areIndependent, areTransparent, equalsPreviousHold, isAwaited, rivalsIn } from "./reduction.ts";
-import type { Held, Message } from "./tap.ts";
+import type { Held } from "./tap.ts";
 
 /** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. `asOther` is A from another account. */
 export type Partner = { readonly index: number; readonly hasOtherValues: boolean; readonly asOther?: Step | undefined };
 
 /** The number of A's message. Without one, both requests are sent at once. */
 type Hold = { readonly at: number | null; readonly instead?: "reply" | "commit" };
-/** `hasWaited`: B could not finish while A was held. `timeout`: the gap, if nothing showed that it waited for A. */
-type Race = {
-  readonly execution: Execution;
-  readonly held: Held | null;
-  readonly hasWaited: boolean;
-  readonly timeout: string | null;
-};
+/** `timeout`: the gap, if nothing showed that B waited for A. */
+type Race = Raced & { readonly timeout: string | null };
+type Counts = { raced: number; unreached: number };
 
 const TIMEOUTS_MAX = 3;
-const SHIFTS = [0, 1, -1, 2, -2];
 
 export async function race(context: Context, partner: Partner): Promise<void> {
   const { bench } = context;
-  const { isLate, alwaysBoots } = bench;
   const profile = bench.profiles[partner.index]!;
   const pair = pairOf(context, partner);
   if (profile !== bench.profile && (profile.status === null || profile.isHarmful))
@@ -37,7 +31,7 @@ export async function race(context: Context, partner: Partner): Promise<void> {
       reason: "races with it, since it fails without any fault",
     });
   for (const [host, why] of context.solo.undecoded)
-    if (why === "broken" || bench.lab.pace)
+    if (why === "broken" || !bench.lab.pace.rules.allowsOtherProtocols)
       context.onUntested("traffic", `its traffic with ${host} could not be decoded`);
     else
       context.onGap({
@@ -45,51 +39,43 @@ export async function race(context: Context, partner: Partner): Promise<void> {
         kind: "traffic",
         reason: "its traffic is not decoded, so no request was suspended there",
       });
-  bench.isLate ||= profile.isLate;
-  let { raced, unreached } = await raceAll(context, pair);
-  // B may have changed what the programs keep in memory, such as a session.
-  const mayBeSpoiled = unreached > 0 || methodOf(pair.other) !== "GET";
-  if (!alwaysBoots && !context.isDone() && mayBeSpoiled && !bench.isAsUsual(await bench.execute(bench.once.script))) {
-    // A B without messages, such as a logout, is not worth a boot for each hold.
-    const isSilent = raced + unreached === 0 && messagesOf(await bench.reference(pair.alone)).length === 0;
-    bench.alwaysBoots = true;
-    bench.forgetReferences();
-    if (isSilent)
-      context.onGap({
-        subject: routeOfStep(pair.other),
-        kind: "memory",
-        reason: "races with it, since it changes only memory",
-      });
-    else ({ raced, unreached } = await raceAll(context, pair, true));
-    bench.reboot();
-  }
+  const { raced, unreached } = await bench.with({ partner: profile }, () => raceUnspoiled(context, pair));
   for (let i = 0; i < raced; i++) context.onSchedule("as-if-serial", "no-new-errors");
   if (unreached > 0)
     context.onUntested(
       "suspensions",
       "a suspension was not reached: the request behaves differently when it is repeated",
     );
-  Object.assign(bench, { isLate, alwaysBoots });
 }
 
-/** With `sharesMemory`, the requests are known to affect each other without any message. */
-async function raceAll(
-  context: Context,
-  pair: Pair,
-  sharesMemory = false,
-): Promise<{ raced: number; unreached: number }> {
+/** B may change what the programs keep in memory, such as a session. The races are then repeated with a boot for each. */
+async function raceUnspoiled(context: Context, pair: Pair): Promise<Counts> {
+  const { bench } = context;
+  const counts = await raceAll(context, pair, false);
+  const mayBeSpoiled = counts.unreached > 0 || methodOf(pair.other) !== "GET";
+  if (bench.alwaysBoots || context.isDone() || !mayBeSpoiled) return counts;
+  if (bench.isAsUsual(await bench.execute(bench.once.script))) return counts;
+  // A B without messages, such as a logout, is not worth a boot for each hold.
+  const isSilent = counts.raced + counts.unreached === 0 && messagesOf(await bench.reference(pair.alone)).length === 0;
+  bench.forgetReferences();
+  if (isSilent)
+    context.onGap({
+      subject: routeOfStep(pair.other),
+      kind: "memory",
+      reason: "races with it, since it changes only memory",
+    });
+  const repeated = isSilent ? counts : await bench.with({ boots: true }, () => raceAll(context, pair, true));
+  bench.reboot();
+  return repeated;
+}
+
+async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Promise<Counts> {
   const { bench, solo } = context;
   const counts = { raced: 0, unreached: 0 };
   const messages = messagesOf(solo);
   const alone = await bench.reference(pair.alone);
-  const isReadOnly = !messagesOf(alone).some(isWriting);
-  // Requests of one route run the same code, and so share its variables.
-  const isRival = isSameRequest(pair.other, bench.step) && hasSucceeded(alone.sent[0]!);
-  const isLong = isCostly(context);
-  const prunes = !context.isExhaustive && !sharesMemory && (isLong || !isRival) && areTransparent(solo, alone);
-  if (prunes && areIndependent(solo, alone)) return counts;
   let timeouts = 0;
-  const suspects = bench.lab.pace?.suspects;
+  const { suspects } = bench.lab.pace;
   const keyOf = (at: number | null): string => `${bench.route} ${pair.alone.key} ${at}`;
   const check = async (hold: Hold, isRepeated = false): Promise<Race> => {
     let outcome = await interleave(context, pair, hold);
@@ -102,7 +88,7 @@ async function raceAll(
       let isDoubtful = false;
       const onFinding: Context["onFinding"] = (finding) => {
         const name = `${bench.route} ${finding.accept ?? finding.cause}`;
-        // Real programs draw real random numbers, so the same difference has to show twice.
+        // Where executions vary, the same difference has to show twice.
         isDoubtful = bench.isConfirming && suspects?.has(name) === false;
         suspects?.add(name).add(keyOf(hold.at));
         if (!isDoubtful) context.onFinding(context.searched ? withHistory(finding, bench, history) : finding);
@@ -115,27 +101,24 @@ async function raceAll(
     else if (!bench.isAsUsual(outcome.execution)) counts.unreached++;
     return outcome;
   };
-  /** What B has sent at the previous hold; null if that says nothing about the next. */
-  let rivals: readonly Message[] | null = null;
-  // In real time, a confirmation goes to the holds that have failed. A cache may have shifted their numbers.
-  const holds = holdsOf(context);
-  const near = bench.isConfirming ? SHIFTS.flatMap((by) => holds.filter((at) => suspects?.has(keyOf(at - by)))) : [];
-  for (const at of near.length > 0 ? new Set(near) : holds) {
+  const places = bench.isConfirming ? [...Array(messages.length + Math.max(...SHIFTS)).keys()] : [];
+  const pairing: Pairing = {
+    ...candidatesOf(context),
+    alone,
+    isRival: isSameRequest(pair.other, bench.step) && hasSucceeded(alone.sent[0]!),
+    sharesMemory,
+    cost: costOf(context),
+    suspects: places.filter((at) => suspects?.has(keyOf(at))),
+  };
+  const races = new Map<number, Race>();
+  for (;;) {
+    const { holds, gaps, isIndependent } = prune(pairing, races);
+    for (const gap of gaps) context.onGap(gap);
+    if (isIndependent) return counts;
+    const [at] = holds;
+    if (at === undefined) break;
     if (timeouts >= TIMEOUTS_MAX || context.isDone()) return counts;
-    if (near.length === 0 && rivals !== null && equalsPreviousHold(messages, at, rivals)) continue;
-    // Before A's only pending message, a B that writes nothing runs as it does alone.
-    if (prunes && isReadOnly && at === 0 && isAwaited(messages, 0)) {
-      rivals = messagesOf(alone);
-      continue;
-    }
-    const { execution, held, hasWaited } = await check({ at });
-    const isAligned = held !== null && footprintOf(held.message) === footprintOf(messages[at]!);
-    rivals = prunes && isAligned && !hasWaited ? [...messagesOf(alone), ...rivalsIn(execution, solo)] : null;
-    // While A's transaction goes on, B gets no further than this.
-    if (isLong && prunes && isAligned && hasWaited && held.message.isInTransaction) {
-      const log = messagesOf(execution);
-      rivals = log.slice(0, log.indexOf(held.message)).filter(({ who }) => who === "B");
-    }
+    const { held, hasWaited } = races.set(at, await check({ at })).get(at)!;
     // B cannot overtake A on a connection that they share. It can while A waits for a slow reply on another.
     const before = messages[at - 1];
     if (before === undefined || !(hasWaited || context.isExhaustive)) continue;
@@ -149,6 +132,7 @@ async function raceAll(
     } else if (before.connection !== messages[at]!.connection || context.isExhaustive)
       await check({ at: at - 1, instead: "reply" });
   }
+  const isReadOnly = !messagesOf(alone).some(isWriting);
   for (const at of isReadOnly && !context.isExhaustive ? [] : implicitCommitsOf(context))
     if (!context.isDone()) await check({ at, instead: "commit" });
   // Between two synchronous statements A may wait for something that is no message, such as a password hash.

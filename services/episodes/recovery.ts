@@ -7,8 +7,7 @@ const EXTRA_WAITS = 8;
 
 /**
  * A queue can take several of its timeouts to repeat the job of a killed worker. While more jobs are unfinished than in
- * the `usual` state, this waits for up to one more recovery time.
- * In real time, it waits for up to three.
+ * the `usual` state, this waits longer.
  */
 export async function untilRecovered(
   { lab, recoveryUs }: Bench,
@@ -18,7 +17,7 @@ export async function untilRecovered(
   lab.recoveringUs += recoveryUs;
   if (jobsIn(atKill) === 0) return;
   const stepUs = Math.ceil(lab.recoveryUs / EXTRA_WAITS);
-  for (let us = 0; us < (lab.pace ? 3 * lab.pace.patienceUs : lab.recoveryUs); us += stepUs) {
+  for (let us = 0; us < lab.pace.limits.jobsUs; us += stepUs) {
     const now = await lab.peek();
     if (now === null || jobsIn(stateOf(now)) <= jobsIn(usual)) return;
     await lab.sleep(stepUs);

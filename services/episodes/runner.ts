@@ -3,13 +3,14 @@ import type { EpisodeReport, Finding } from "../../run/episodes.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { type Flow, isExpected, namesOf } from "../flows/flow.ts";
 import type { GapKind } from "../gaps.ts";
+import { UsageError } from "../../runtime/errors.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Baseline } from "./baseline.ts";
 import { Bench } from "./bench.ts";
 import type { Execution } from "./execution.ts";
 import { leftOutBy } from "./comparison.ts";
 import { crash } from "./crashes.ts";
-import { type CheckName, type Context, halfDoneCause, isCostly } from "./episode.ts";
+import { type CheckName, type Context, costOf, halfDoneCause, hasCostlyBoots } from "./episode.ts";
 import { acceptedIn, adding, type Found, noteRecurrences, recurrenceOf } from "./found.ts";
 import { evidenceOf, responseText, withSetup } from "./evidence.ts";
 import { isStoring } from "./footprints.ts";
@@ -61,7 +62,8 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
   other: async (context, { step }) => {
     if (context.solo.change.changed.length === 0 && !context.isExhaustive && !context.searchesStates) return;
     for (const index of [step, ...partnersOf(context.bench.flow, step)])
-      if (!(context.bench.lab.pace && context.isDone())) await race(context, { index, hasOtherValues: false });
+      if (!(context.bench.lab.pace.rules.endsEarly && context.isDone()))
+        await race(context, { index, hasOtherValues: false });
   },
 };
 
@@ -108,8 +110,8 @@ export class Runner {
       await this.#perform(lab, operation, flow, given);
       return this.untested === null ? { type: "ok" } : { type: "fail", error: this.untested };
     } catch (error) {
-      this.trouble =
-        error instanceof StoreError ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
+      const isKnown = error instanceof StoreError || error instanceof UsageError;
+      this.trouble = isKnown ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
       const step = flow?.steps[given.step];
       if (step !== undefined) this.tally.onUntested(step, "routes", "its episodes did not finish");
       return { type: "fail", error: this.trouble.split("\n")[0]! };
@@ -208,7 +210,7 @@ export class Runner {
     await episode(this.#contextOf(fresh, open));
     lab.tap.wantsSites = false;
     // What it leaves in memory must not show in later episodes.
-    if (fresh.bench.alwaysBoots && lab.pace) bench.reboot();
+    if (hasCostlyBoots(fresh.bench)) bench.reboot();
     else if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
     const acceptedAgain = acceptedIn(fresh.found, this.#rules.accept);
     for (const key of open) {
@@ -233,7 +235,7 @@ export class Runner {
   #hasEnough(station: Station): boolean {
     const accepted = acceptedIn(station.found, this.#rules.accept);
     const isNew = (key: string): boolean => !this.#judged.has(key) && !accepted.includes(key);
-    return !this.#rules.isExhaustive && isCostly(station) && [...station.found.keys()].some(isNew);
+    return !this.#rules.isExhaustive && costOf(station) !== null && [...station.found.keys()].some(isNew);
   }
 
   async #open(lab: Lab, flow: Flow, index: number, isConfirming: boolean): Promise<Station> {
@@ -253,7 +255,7 @@ export class Runner {
       onExecution,
     });
     const solo = await bench.open();
-    if (lab.pace && bench.alwaysBoots)
+    if (hasCostlyBoots(bench))
       this.tally.notes.add(`${bench.route} depends on memory or files, so each execution needs a slow restart`);
     if (solo.crashes.length > 0)
       onFinding({

@@ -8,7 +8,7 @@ import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { isServer, type Job } from "../definition.ts";
 import { identifyFlows } from "../flows/of-application.ts";
 import type { Layout, Node } from "../layout.ts";
-import { SimulatedDeployment } from "../simulated/deployment.ts";
+import { SimulatedDeployment, type SimulatedParts } from "../simulated/deployment.ts";
 import type { Supervisor } from "../simulated/supervisor.ts";
 import type { CheckName } from "./episode.ts";
 import { Lab, type LabParts } from "./lab.ts";
@@ -21,7 +21,7 @@ import { Jobs } from "../jobs/jobs.ts";
 import type { Program } from "../../sim/host.ts";
 
 export type EpisodeParts = Rules &
-  Pick<LabParts, "settleUs" | "timeoutUs"> & {
+  Pick<SimulatedParts, "settleUs" | "timeoutUs"> & {
     /** The scenario with random faults. */
     readonly random: Scenario;
     readonly layout: Layout;
@@ -111,7 +111,7 @@ function runsOf(
         settleUs,
         timeoutUs,
       });
-      const lab = new Lab({ host, deployment, tap, settleUs, timeoutUs, compare, onLeftOut, onGap });
+      const lab = new Lab({ host, deployment, tap, settleUs, compare, onLeftOut, onGap });
       const takeLog = (): string[] => control!.world.prints.splice(0).map(({ host, text }) => `${host}: ${text}`);
       if (runs[0]?.[0]?.f === WALK) return walker(lab, parts, takeLog);
       return {

@@ -29,7 +29,7 @@ export class Tally {
   onExecution({ lab, step, route }: Context["bench"], execution: Execution): void {
     this.episodes++;
     const { missed } = execution;
-    const objection = lab.pace?.objectionTo(messagesOf(execution));
+    const objection = lab.pace.objectionTo(messagesOf(execution));
     if (objection) this.onUntested(step, "data", objection);
     if (missed === undefined) return;
     const reason = `a suspension was not reached: ${shownStatement(missed.text)}`;

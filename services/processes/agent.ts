@@ -12,8 +12,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 export type Verbs = {
   start(name: string, argv: readonly string[], cwd: string, env: NodeJS.ProcessEnv): void;
   signal(name: string, signal: NodeJS.Signals): void;
-  /** Returns when all of its processes are gone. */
-  kill(name: string): Promise<void>;
+  /** Returns when all of its processes are gone. False if one outlasts the limit, as in disk I/O. */
+  kill(name: string): Promise<boolean>;
   /** On a port of loopback, or a Unix socket. Returns the port. */
   listen(label: string, at: number | string): Promise<number>;
   connect(port: number): Promise<net.Socket>;
@@ -37,6 +37,7 @@ type Program = { readonly child: ChildProcess; readonly log: number; read: numbe
 
 const OUTPUT = { everyMs: 50, bytesMax: 16_384, fileBytesMax: 1 << 22 };
 const SHUTDOWN_MS_MAX = 2_000;
+const KILL_MS_MAX = 60_000;
 const [mode, logFolder, owner] = process.argv.slice(2) as [string, string, string?];
 const programs = new Map<string, Program>();
 
@@ -55,20 +56,23 @@ const verbs: Verbs = {
   signal: (name, signal) => void programs.get(name)?.child.kill(signal),
   kill: async (name) => {
     const program = programs.get(name);
-    if (program === undefined) return;
+    if (program === undefined) return true;
     const { child } = program;
     const isRunning = (): boolean => child.pid !== undefined && child.exitCode === null && child.signalCode === null;
     child.removeAllListeners("exit");
     // In a PID namespace, a daemon that belongs to no other program is taken to be this one's.
     const own = (): number[] => [...owners()].flatMap(([pid, of = name]) => (of === name ? [pid] : []));
+    const endMs = performance.now() + KILL_MS_MAX;
     let pids = own();
     do {
+      if (performance.now() > endMs) return false;
       for (const pid of [-child.pid!, ...pids]) attempt(() => process.kill(pid, "SIGKILL"));
       await sleep(2);
       pids = own();
     } while (pids.length > 0 || isRunning());
     sendOutput();
     if (programs.get(name) === program && programs.delete(name)) fs.closeSync(program.log);
+    return true;
   },
   listen: async (label, at) => {
     const listening = async (where: net.ListenOptions): Promise<number> => {

@@ -5,6 +5,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
 import { scratchFolder } from "./scratch.ts";
+import { WAIT_MS_MAX, WORK_MS_MAX } from "./time-limit.ts";
 import { isWithin, outermost, SYSTEM, toolchainOf, writableStateFolders } from "./visible.ts";
 
 export type Mount = { readonly at: string; readonly args: readonly string[] };
@@ -47,6 +48,7 @@ export function socketsIn(files: readonly string[]): string[] {
   const { stdout, error } = spawnSync("find", ["-H", ...folders, "-type", "s", "-print0"], {
     encoding: "utf8",
     cwd: "/",
+    timeout: WORK_MS_MAX,
   });
   if (error) throw new UsageError(`The sandbox's folders cannot be searched for sockets: ${error.message}.`);
   return stdout.split("\0");
@@ -100,6 +102,7 @@ function isSystemLink(file: string): boolean {
 /** Null if bubblewrap can run a program with these mounts. */
 function failureOf(mounts: readonly string[]): string | null {
   const args = [...BASE, "--ro-bind", "/", "/", "--proc", "/proc", "--dev", "/dev", ...mounts, "/bin/sh", "-c", ":"];
-  const { status, error, stderr } = spawnSync("bwrap", args, { encoding: "utf8", cwd: "/" });
+  const { status, error, stderr } = spawnSync("bwrap", args, { encoding: "utf8", cwd: "/", timeout: WAIT_MS_MAX });
+  if ((error as NodeJS.ErrnoException | undefined)?.code === "ETIMEDOUT") return "bubblewrap did not end";
   return status === 0 ? null : error ? "bubblewrap is not installed" : stderr.trim().replace(/\.$/, "");
 }

@@ -6,9 +6,8 @@ import type { Launch } from "./definition.ts";
 import { firstPortOf } from "./programs.ts";
 import { endText } from "./sandbox.ts";
 import { type Prepared, Stack } from "./stack.ts";
+import { WORK_MS_MAX } from "./time-limit.ts";
 import { workspaceOf } from "./workspace.ts";
-
-const MINUTES_MAX = 15;
 
 /** Rejects with UsageError. */
 export async function prepare(
@@ -24,9 +23,9 @@ export async function prepare(
     await [...stack.servers.values()][0]!.start();
     for (const command of launch.prepare ?? []) {
       onProgress?.(`running ${command}`);
-      const timeout = stack.host.timers.sleep(MINUTES_MAX * 60_000_000);
+      const timeout = stack.host.timers.sleep(1000 * WORK_MS_MAX);
       const end = await Promise.race([stack.run("prepare", command, firstPortOf(launch)), timeout]);
-      const what = end === undefined ? `did not end within ${MINUTES_MAX} minutes` : endText(end);
+      const what = end === undefined ? `did not end within ${WORK_MS_MAX / 60_000} minutes` : endText(end);
       if (end !== 0) throw commandError(stack, { name: "prepare", command }, what);
     }
     if (!isIsolated && launch.prepare?.length && stack.proxy.used.size === 0)

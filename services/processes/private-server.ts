@@ -11,6 +11,7 @@ import { bound, readOnly, withSystem } from "./isolation.ts";
 import { type Link, linkOver } from "./link.ts";
 import { endText, Sandbox } from "./sandbox.ts";
 import { copy, remove, scratchFolder } from "./scratch.ts";
+import { TimeLimitError, WAIT_MS_MAX, WORK_MS_MAX, within } from "./time-limit.ts";
 import { inheritedVariables, toolchainOf } from "./visible.ts";
 
 /** `image` is what `save` has returned. */
@@ -19,6 +20,7 @@ type Options = {
   readonly isIsolated: boolean;
   readonly image: string | undefined;
   readonly isAlias: boolean;
+  readonly onFailure: (error: Error) => void;
 };
 
 const NOBODY = 65_534;
@@ -28,6 +30,7 @@ export class PrivateServer {
   readonly address: Address;
   readonly standalone: Standalone;
   readonly #kind: ServerName;
+  readonly #title: string;
   readonly #options: Options;
   readonly #folder: string = scratchFolder();
   readonly #statements: Map<string, Promise<unknown>> = new Map();
@@ -40,6 +43,7 @@ export class PrivateServer {
 
   constructor(kind: ServerName, options: Options) {
     this.#kind = kind;
+    this.#title = `The private ${SERVERS[kind].title}`;
     this.#options = options;
     this.address = { host: kind, port: SERVERS[kind].port };
     this.standalone = SERVERS[kind].standalone!;
@@ -55,6 +59,11 @@ export class PrivateServer {
   async connect(make: (link: Link) => ConnectionHandlers, isOwn: boolean): Promise<Link> {
     await this.start();
     const socket = net.connect(path.join(this.#folder, this.standalone.socket));
+    // Seedbed's own connections carry one request each, so silence means that the server hangs.
+    if (isOwn)
+      socket.setTimeout(WAIT_MS_MAX, () =>
+        this.#options.onFailure(new TimeLimitError(`${this.#title} did not reply`, WAIT_MS_MAX)),
+      );
     const once = (sql: string): Promise<unknown> =>
       this.#statements.get(sql) ?? this.#statements.set(sql, this.#ask(sql)).get(sql)!;
     return linkOver(socket, this.address, make, (wires) =>
@@ -77,7 +86,7 @@ export class PrivateServer {
     if (this.#started === undefined) return undefined;
     await this.#started;
     await (await this.#sandbox)!.ask("signal", "serve", this.standalone.stopSignal);
-    await this.#ended;
+    await within(WAIT_MS_MAX, `${this.#title} did not shut down`, this.#ended!);
     const image = scratchFolder();
     fs.renameSync(path.join(this.#folder, "data"), path.join(image, "data"));
     return image;
@@ -102,8 +111,10 @@ export class PrivateServer {
     const run = (name: "initialize" | "serve"): Promise<number | string> =>
       sandbox.run(name, this.standalone.commands(folder, this.#options.isAlias)[name], folder, env);
     const failure = (name: string, what: string): UsageError =>
-      new UsageError([`The private ${SERVERS[this.#kind].title} ${what}.`, ...sandbox.lastOutputOf(name)].join("\n"));
-    if (image === undefined && (await run("initialize")) !== 0) throw failure("initialize", "could not be initialized");
+      new UsageError([`${this.#title} ${what}.`, ...sandbox.lastOutputOf(name)].join("\n"));
+    const initialize = (): Promise<unknown> =>
+      within(WORK_MS_MAX, `${this.#title} was not initialized`, run("initialize"));
+    if (image === undefined && (await initialize()) !== 0) throw failure("initialize", "could not be initialized");
     let end: string | undefined;
     this.#ended = run("serve")
       .then(endText, String)

@@ -7,6 +7,7 @@ import { commandError } from "./advice.ts";
 import { type Launch, microseconds } from "./definition.ts";
 import { endText } from "./sandbox.ts";
 import type { Stack } from "./stack.ts";
+import { TimeLimitError } from "./time-limit.ts";
 
 export type Program = {
   readonly name: string;
@@ -85,7 +86,9 @@ export class Programs {
   async kill(names: readonly string[]): Promise<void> {
     const programs = this.all.filter(({ name }) => names.includes(name));
     for (const program of programs) Object.assign(program, { state: "down", changes: program.changes + 1 });
-    await Promise.all(programs.map(({ name }) => this.#stack.sandbox.ask("kill", name)));
+    const areGone = await Promise.all(programs.map(({ name }) => this.#stack.sandbox.ask("kill", name)));
+    if (areGone.includes(false))
+      throw new TimeLimitError(`A process of ${programs[areGone.indexOf(false)]!.name} did not end after SIGKILL`);
     await this.#stack.proxy.drop(names);
     for (const { name } of programs) this.onDown(name);
   }
@@ -112,7 +115,7 @@ export class Programs {
       },
     );
     for (const work of [stack.run(name, command, program.offered).then(onEnd), ready])
-      work.catch((error) => isCurrent() && stack.fail(error));
+      work.catch((error) => (isCurrent() || error instanceof TimeLimitError) && stack.fail(error));
   }
 
   async #untilServing(program: Program, isCurrent: () => boolean): Promise<void> {

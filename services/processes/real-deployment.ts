@@ -8,7 +8,7 @@ import { isSetup, routeOfStep, type Step } from "../flows/flow.ts";
 import { type HttpRequest, type Pending, sendHttp } from "../flows/http.ts";
 import { signed } from "../flows/signature.ts";
 import { NO_DATABASE, responseOfSql } from "../flows/sql.ts";
-import { kindsOf, type Launch, microseconds, type Processes } from "./definition.ts";
+import { kindsOf, type Launch, type Processes } from "./definition.ts";
 import { Programs } from "./programs.ts";
 import { REQUEST_US_MAX, RealPace } from "./real-pace.ts";
 import { RealTap } from "./real-tap.ts";
@@ -22,9 +22,9 @@ export class RealDeployment implements Deployment {
   readonly servers: readonly ServerName[];
   readonly pending: string = "The application did not start.";
 
-  constructor(launch: Launch & Pick<Processes, "recovery">, prepared: Prepared) {
+  constructor(launch: Launch & Pick<Processes, "recovery" | "settle">, prepared: Prepared) {
     this.stack = new Stack(launch, prepared, this.tap);
-    this.pace = new RealPace(this.stack, this.tap, microseconds(launch.recovery ?? "30s"));
+    this.pace = new RealPace(this.stack, this.tap, launch);
     this.processes = new Programs(this.stack);
     this.servers = kindsOf(launch);
   }

@@ -1,10 +1,10 @@
 /** Decides when real programs have finished, and whether one request waits for another. */
 import { mayWrite } from "../../servers/kit/statement.ts";
 import { ROWS_MAX } from "../../servers/store.ts";
-import type { Pace } from "../episodes/deployment.ts";
+import type { Pace, PaceLimits, PaceRules } from "../episodes/pace.ts";
 import type { Message } from "../episodes/tap.ts";
 import type { Pending } from "../flows/http.ts";
-import { microseconds } from "./definition.ts";
+import { microseconds, type Processes } from "./definition.ts";
 import { STARTUP } from "./programs.ts";
 import type { RealTap } from "./real-tap.ts";
 import type { Stack } from "./stack.ts";
@@ -21,10 +21,21 @@ const BUSY_US_MAX = { statements: 1_000_000, processor: 100_000 };
 const TIMEOUT = { factor: 10, usMin: 1_000_000, idlePolls: 3 };
 const PERIOD_US_MAX = 3_000_000;
 const LOCK_ROUNDS = 3;
+/** Prisma ends a transaction after 5 s. */
+const OPEN_US_MAX = 6_000_000;
 
 export class RealPace implements Pace {
-  readonly patienceUs: number;
-  readonly restartUs: number;
+  readonly limits: PaceLimits;
+  readonly rules: PaceRules = {
+    avoidsBoots: true,
+    endsEarly: true,
+    confirmsSlowly: false,
+    triesPlainRestart: true,
+    rewindsCounters: true,
+    restoresFiles: false,
+    allowsOtherProtocols: false,
+  };
+  readonly settleUs: number;
   readonly suspects: Set<string> = new Set();
   /** The tables that are too large to be restored. */
   readonly large: Set<string> = new Set();
@@ -36,33 +47,60 @@ export class RealPace implements Pace {
   /** The silence that the requests since the last quiet period may have. */
   #lagUs = 0;
 
-  constructor(stack: Stack, tap: RealTap, patienceUs: number) {
+  constructor(stack: Stack, tap: RealTap, { recovery = "30s", settle = "1s" }: Pick<Processes, "recovery" | "settle">) {
     this.#stack = stack;
     this.#tap = tap;
-    this.patienceUs = patienceUs;
-    this.restartUs = microseconds(stack.launch.startup ?? STARTUP) + patienceUs;
+    const patienceUs = microseconds(recovery);
+    this.settleUs = microseconds(settle);
+    this.limits = {
+      recoveryUs: this.settleUs,
+      patienceUs,
+      jobsUs: 3 * patienceUs,
+      restartUs: microseconds(stack.launch.startup ?? STARTUP) + patienceUs,
+      openUs: OPEN_US_MAX + this.settleUs,
+      pollDivisor: 16,
+      // The budget limits them instead.
+      holdsMax: Number.POSITIVE_INFINITY,
+      cheapMessagesMax: 12,
+      warmUpsMax: 2,
+      noiseRoundsMax: 2,
+    };
+  }
+
+  get nowUs(): number {
+    return this.#stack.host.clock.monotonicUs();
+  }
+
+  sleep(durationUs: number): Promise<void> {
+    return this.#stack.host.timers.sleep(durationUs);
+  }
+
+  untilAfter(sinceMs: number, durationUs: number): Promise<void> {
+    return this.sleep(Math.max(0, 1000 * sinceMs + durationUs - this.#stack.host.clock.wallUs()));
   }
 
   /** Call it for every request. */
   timed(route: string, { response, abort }: Pending): Pending {
-    const [times, startUs] = [this.#routes.get(route) ?? { fastestUs: REQUEST_US_MAX, lagUs: 0 }, this.#nowUs];
+    const [times, startUs] = [this.#routes.get(route) ?? { fastestUs: REQUEST_US_MAX, lagUs: 0 }, this.nowUs];
     this.#routes.set(route, times);
     this.#tap.hasHadRequest = true;
     this.#last = times;
     this.#lagUs = Math.max(this.#lagUs, times.lagUs);
     void response.then(({ status }) => {
-      if (status !== null && status < 400) times.fastestUs = Math.min(times.fastestUs, this.#nowUs - startUs);
+      if (status !== null && status < 400) times.fastestUs = Math.min(times.fastestUs, this.nowUs - startUs);
       // The handler goes on without its client.
       else if (status === null) this.#lagUs = Math.max(this.#lagUs, times.fastestUs % REQUEST_US_MAX);
     });
     return { response, abort };
   }
 
-  async observe(durationUs: number): Promise<void> {
-    const [silenceUs, endUs] = [this.#silence(), this.#nowUs + durationUs];
-    for (let beforeUs = 0; this.#nowUs < endUs; ) {
-      await this.#stack.host.timers.sleep(5 * POLL_US);
-      this.#tap.isIdle = durationUs - (endUs - this.#nowUs) > LAG_US_MAX;
+  /** Also learns what the programs do after the last response or, before the first one, by themselves. */
+  async observe(isAfterRead: boolean): Promise<void> {
+    const durationUs = isAfterRead ? this.settleUs >> 2 : this.settleUs;
+    const [silenceUs, endUs] = [this.#silence(), this.nowUs + durationUs];
+    for (let beforeUs = 0; this.nowUs < endUs; ) {
+      await this.sleep(5 * POLL_US);
+      this.#tap.isIdle = durationUs - (endUs - this.nowUs) > LAG_US_MAX;
       const nowUs = silenceUs();
       if (nowUs === 0 && beforeUs < LAG_US_MAX) this.#last.lagUs = Math.max(this.#last.lagUs, beforeUs + 20 * POLL_US);
       beforeUs = nowUs;
@@ -70,14 +108,15 @@ export class RealPace implements Pace {
     this.#tap.isIdle = false;
   }
 
-  async untilPolled(durationUs: number): Promise<void> {
-    await this.#stack.host.timers.sleep(durationUs + Math.min(PERIOD_US_MAX, Math.ceil(1100 * this.#tap.periodMs)));
+  async untilPolled(hasSettled: boolean): Promise<void> {
+    const durationUs = hasSettled ? 0 : this.settleUs >> 3;
+    await this.sleep(durationUs + Math.min(PERIOD_US_MAX, Math.ceil(1100 * this.#tap.periodMs)));
     await this.untilQuiet(() => false);
   }
 
   async untilQuiet(isDone: () => boolean): Promise<void> {
-    const [silenceUs, quietUs, startUs] = [this.#silence(), QUIET_US + 1.5 * this.#lagUs, this.#nowUs];
-    for (; this.#nowUs - startUs < quietUs + BUSY_US_MAX.statements; await this.#poll(startUs)) {
+    const [silenceUs, quietUs, startUs] = [this.#silence(), QUIET_US + 1.5 * this.#lagUs, this.nowUs];
+    for (; this.nowUs - startUs < quietUs + BUSY_US_MAX.statements; await this.#poll(startUs)) {
       if (isDone()) return;
       if (silenceUs() < quietUs || this.#unanswered().length > 0) continue;
       const isBusy = await this.#stack.sandbox.ask("isBusy");
@@ -87,10 +126,10 @@ export class RealPace implements Pace {
   }
 
   async untilBlocked(isDone: () => boolean, usual: readonly Message[]): Promise<boolean> {
-    const [tap, silenceUs, startUs] = [this.#tap, this.#silence(), this.#nowUs];
+    const [tap, silenceUs, startUs] = [this.#tap, this.#silence(), this.nowUs];
     const limitUs = Math.max(TIMEOUT.usMin, TIMEOUT.factor * (this.#last.fastestUs % REQUEST_US_MAX));
     // A is held meanwhile, and must not reach its own timeout.
-    for (let askUs = QUIET_US, idle = 0; this.#nowUs - startUs < REQUEST_US_MAX / 2; await this.#poll(startUs)) {
+    for (let askUs = QUIET_US, idle = 0; this.nowUs - startUs < REQUEST_US_MAX / 2; await this.#poll(startUs)) {
       if (isDone() || tap.held === null || tap.held.blocksB) return true;
       if (silenceUs() === 0) askUs = QUIET_US;
       const pending = this.#unanswered().filter(({ who }) => who === "B");
@@ -114,20 +153,16 @@ export class RealPace implements Pace {
       : `the table ${table} was written, which has over ${ROWS_MAX} rows and is not restored`;
   }
 
-  get #nowUs(): number {
-    return this.#stack.host.clock.monotonicUs();
-  }
-
   #poll(startUs: number): Promise<void> {
-    return this.#stack.host.timers.sleep(Math.max(POLL_US, (this.#nowUs - startUs) >> 4));
+    return this.sleep(Math.max(POLL_US, (this.nowUs - startUs) >> 4));
   }
 
   /** Returns a function that measures the time since the last message or reply. */
   #silence(): () => number {
-    let [seen, sinceUs] = [this.#tap.activity, this.#nowUs];
+    let [seen, sinceUs] = [this.#tap.activity, this.nowUs];
     return () => {
-      if (seen === this.#tap.activity) return this.#nowUs - sinceUs || 1;
-      [seen, sinceUs] = [this.#tap.activity, this.#nowUs];
+      if (seen === this.#tap.activity) return this.nowUs - sinceUs || 1;
+      [seen, sinceUs] = [this.#tap.activity, this.nowUs];
       return 0;
     };
   }

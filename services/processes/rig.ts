@@ -1,5 +1,5 @@
 /** One running copy of an application with its servers, which executes runs of episodes one after the other. */
-import { episodeNumber, episodeSeed } from "../../run/episodes.ts";
+import { EPISODES_TIME_FACTOR, episodeNumber, episodeSeed } from "../../run/episodes.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/errors.ts";
@@ -11,13 +11,13 @@ import { type EpisodeValue, planEpisodes } from "../episodes/plan.ts";
 import { type Rules, Runner } from "../episodes/runner.ts";
 import { WALK } from "../episodes/scenario.ts";
 import { walker } from "../episodes/walk.ts";
-import { namesOf } from "../flows/flow.ts";
+import { namesOf, type Step } from "../flows/flow.ts";
 import { type Group, groupsOf } from "./budget.ts";
 import { type Launch, microseconds, type Processes } from "./definition.ts";
 import { outcomeOf } from "./outcome.ts";
 import { RealDeployment } from "./real-deployment.ts";
-import { REQUEST_US_MAX } from "./real-pace.ts";
 import type { Prepared } from "./stack.ts";
+import { TimeLimitError, within } from "./time-limit.ts";
 
 export type Subject = { readonly definition: Processes & Launch; readonly rules: Rules };
 
@@ -43,8 +43,7 @@ export class Rig {
       host: deployment.stack.host,
       deployment,
       tap: deployment.tap,
-      settleUs: microseconds(subject.definition.settle ?? "1s"),
-      timeoutUs: REQUEST_US_MAX,
+      settleUs: deployment.pace.settleUs,
       compare: subject.rules.compare,
       onGap: (gap) => this.#runner.tally.onGap(gap),
       onLeftOut: (what) => void this.#runner.tally.leftOut.add(what),
@@ -57,27 +56,43 @@ export class Rig {
   }
 
   /** A given workload has no budget. Rejects with UsageError if the application does not start. */
-  execute(input: RunInput): Promise<RunOutcome> {
-    return Promise.race([this.#execute(input), this.deployment.stack.failed]);
+  async execute(input: RunInput, runMsMax?: number): Promise<RunOutcome> {
+    const { operations, isExhaustive } = planOf(this.#subject, input);
+    const outcomes = new Map<PlannedOperation, Outcome>();
+    this.#runner = new Runner({ ...this.#subject.rules, isExhaustive }, this.#baseline);
+    const isUnlimited = isExhaustive || input.workload !== undefined;
+    const work = Promise.race([this.#execute(operations, isUnlimited, outcomes), this.deployment.stack.failed]);
+    const what = "killed: time. With this --run-timeout, the run did not end";
+    await (runMsMax === undefined ? work : within(EPISODES_TIME_FACTOR * runMsMax, what, work)).catch((error) => {
+      if (!(error instanceof TimeLimitError)) throw error;
+      this.#runner.trouble = error.message;
+      for (const step of operations.flatMap((each) => (outcomes.has(each) ? [] : (this.#stepOf(each) ?? []))))
+        this.#runner.tally.onUntested(step, "routes", "its episodes did not finish");
+    });
+    return outcomeOf(this.#subject.definition, input.seed, this.#runner, outcomes);
   }
 
-  async #execute(input: RunInput): Promise<RunOutcome> {
-    const { definition, rules } = this.#subject;
-    const { operations, isExhaustive } = planOf(this.#subject, input);
-    this.#runner = new Runner({ ...rules, isExhaustive }, this.#baseline);
+  #stepOf({ value }: PlannedOperation): Step | undefined {
+    const { flow, step } = (value ?? {}) as EpisodeValue;
+    return this.#subject.rules.flows.find(({ name }) => name === flow)?.steps[step];
+  }
+
+  async #execute(
+    operations: readonly PlannedOperation[],
+    isUnlimited: boolean,
+    outcomes: Map<PlannedOperation, Outcome>,
+  ): Promise<void> {
+    const { rules } = this.#subject;
     if (!this.#hasStarted) await this.deployment.processes.start(this.#onProgress);
     this.#hasStarted = true;
-    const outcomes = new Map<PlannedOperation, Outcome>();
     if (operations[0]?.f === WALK) {
       const client = walker(this.#lab, rules, () => this.deployment.stack.lines.splice(0));
       for (const operation of operations) outcomes.set(operation, await client.invoke(operation));
     } else {
       await this.#profile(operations);
-      for (const group of groupsOf(operations, rules.flows))
-        await this.#perform(group, isExhaustive || input.workload !== undefined, outcomes);
+      for (const group of groupsOf(operations, rules.flows)) await this.#perform(group, isUnlimited, outcomes);
       this.#reportLimits();
     }
-    return outcomeOf(definition, input.seed, this.#runner, outcomes);
   }
 
   /** Before any budget begins. */
@@ -96,8 +111,7 @@ export class Rig {
     const spentUs = (): number => lab.nowUs - lab.recoveringUs;
     const endUs = spentUs() + microseconds(budget) * group.budgets;
     for (const operation of group.operations) {
-      const { flow, step: index } = operation.value as EpisodeValue;
-      const step = this.#subject.rules.flows.find(({ name }) => name === flow)?.steps[index];
+      const step = this.#stepOf(operation);
       const route = step === undefined ? (operation.key ?? "") : namesOf(step).join(", ");
       lab.isOverdue = () => {
         if (isUnlimited || spentUs() < endUs) return false;

@@ -9,6 +9,7 @@ import { escapeControls } from "../../runtime/printable.ts";
 import type { AgentEvent, AgentMessage, Verbs } from "./agent.ts";
 import { bound, bubblewrapArguments, type Mount } from "./isolation.ts";
 import { scratchFolder } from "./scratch.ts";
+import { WAIT_MS_MAX, within } from "./time-limit.ts";
 
 export type SandboxOptions = {
   /** Null for no isolation. */
@@ -78,12 +79,14 @@ export class Sandbox {
     });
   }
 
+  /** Rejects with TimeLimitError if there is no reply. */
   ask<V extends keyof Verbs>(verb: V, ...args: Parameters<Verbs[V]>): Promise<Awaited<ReturnType<Verbs[V]>>> {
-    return new Promise((resolve, reject) => {
+    const reply = new Promise<never>((resolve, reject) => {
       if (this.#failure !== undefined) return reject(this.#failure);
       this.#replies.set(++this.#count, (value, error) => (error ? reject(error) : resolve(value as never)));
       this.#child.send({ id: this.#count, verb, args }, () => {});
     });
+    return within(WAIT_MS_MAX, `The sandbox did not reply to "${verb}"`, reply);
   }
 
   /** Resolves to the exit code or the signal if the program ends by itself, and never after a `kill`. */
@@ -109,7 +112,12 @@ export class Sandbox {
 
   async close(): Promise<void> {
     if (this.#child.connected) this.#child.disconnect();
-    await this.#exited;
+    await within(WAIT_MS_MAX, "The sandbox did not end", this.#exited).catch(() => {
+      // Nothing more can be done about a process that outlasts this.
+      this.#child.kill("SIGKILL");
+      this.#child.stderr!.destroy();
+      this.#child.unref();
+    });
   }
 }
 

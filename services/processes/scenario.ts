@@ -101,7 +101,7 @@ function sessionOf(subject: Subject, options: RealTimeOptions, fixed: Partial<Ru
         stop.signal.throwIfAborted();
         const rig = idle.pop() ?? new Rig(subject, prepared, options.onProgress);
         all.add(rig);
-        const result = await rig.execute(input);
+        const result = await rig.execute(input, options.runMsMax);
         if (rig.isBroken) await rig.deployment.stack.close();
         else idle.push(rig);
         for (const each of all) if (!idle.includes(each) && !each.isBroken) options.onProgress?.(each.progress);

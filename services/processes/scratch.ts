@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import { promisify } from "node:util";
+import { WAIT_MS_MAX, WORK_MS_MAX, within } from "./time-limit.ts";
 
 /** Overlays leave folders without any permission, and a dying server may still create a file. */
 const REMOVAL = 'for i in 1 2 3 4 5 6 7 8; do chmod -R u+rwX "$0"; rm -rf "$0" && break; sleep 0.2; done';
@@ -32,23 +33,28 @@ export function scratchFolder(): string {
     janitor.unref();
     (janitor.stdin as Socket).unref();
     process.once("exit", () => {
-      if (spawnSync("/bin/sh", ["-c", REMOVAL, folder]).status === 0) janitor.kill();
+      if (spawnSync("/bin/sh", ["-c", REMOVAL, folder], { timeout: WAIT_MS_MAX }).status === 0) janitor.kill();
     });
     root = folder;
   }
   return fs.mkdtempSync(`${root}/`);
 }
 
+/** What it leaves is removed at the end of this process. */
 export async function remove(folder: string): Promise<void> {
-  await promisify(execFile)("/bin/sh", ["-c", REMOVAL, folder]);
+  const removal = promisify(execFile)("/bin/sh", ["-c", REMOVAL, folder], { timeout: WAIT_MS_MAX });
+  await within(WAIT_MS_MAX, `${folder} was not removed`, removal).catch(() => {});
 }
 
 /** Copies the contents of a folder into another. Links stay links. It leaves out what this user cannot read or create. */
 export async function copy(from: string, to: string): Promise<void> {
   const options = { env: { PATH: process.env["PATH"], LC_ALL: "C" }, maxBuffer: Number.POSITIVE_INFINITY };
-  await promisify(execFile)("cp", ["-a", `${from}/.`, to], options).catch((error) => {
-    const lines: string[] = error.stderr.trim().split("\n");
-    error.stderr = lines.filter((line) => !LEFT_OUT.test(line)).join("\n");
-    if (error.code !== 1 || error.stderr !== "") throw error;
-  });
+  const copying = promisify(execFile)("cp", ["-a", `${from}/.`, to], { ...options, timeout: WORK_MS_MAX }).catch(
+    (error) => {
+      const lines: string[] = error.stderr.trim().split("\n");
+      error.stderr = lines.filter((line) => !LEFT_OUT.test(line)).join("\n");
+      if (error.code !== 1 || error.stderr !== "") throw error;
+    },
+  );
+  await within(WORK_MS_MAX, "the copy did not end", copying);
 }

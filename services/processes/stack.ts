@@ -64,12 +64,13 @@ export class Stack {
     const host = { name: "seedbed", clock: realClock(), timers: this.#timers.timers, net: { connect } } as Host;
     this.host = host;
     this.proxy = new DatabaseProxy(host, tap);
+    const shared = { host, isIsolated, onFailure: (error: Error) => this.fail(error) };
     const isAlias = (kind: string): boolean =>
       launch.servers.some((each) => placeOf(each)!.kind === kind && !each.startsWith(kind));
     this.servers = new Map(
       kindsOf(launch).map((kind) => [
         kind,
-        new PrivateServer(kind, { host, isIsolated, image: images?.get(kind), isAlias: isAlias(kind) }),
+        new PrivateServer(kind, { ...shared, image: images?.get(kind), isAlias: isAlias(kind) }),
       ]),
     );
   }

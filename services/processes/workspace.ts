@@ -71,7 +71,7 @@ async function unisolated(root: string): Promise<Workspace> {
 }
 
 async function copied(from: string, to: string): Promise<string> {
-  await copy(from, to).catch(({ stderr }: { stderr: string }) => {
+  await copy(from, to).catch(({ message, stderr = message }: { message: string; stderr?: string }) => {
     throw new UsageError(`${from} cannot be copied: ${stderr.split("\n")[0]}`);
   });
   return to;

@@ -13,6 +13,7 @@ import { runSql, type SqlContext } from "../flows/sql.ts";
 import { isJob, JobSteps } from "../jobs/job-steps.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import type { Node } from "../layout.ts";
+import { SimulatedPace } from "./pace.ts";
 import type { Supervisor } from "./supervisor.ts";
 
 export type SimulatedParts = SqlContext & {
@@ -27,6 +28,7 @@ export type SimulatedParts = SqlContext & {
 
 export class SimulatedDeployment implements Deployment {
   readonly jobSteps: JobSteps;
+  readonly pace: SimulatedPace;
   readonly setSpare?: (step: Step | null) => void;
   readonly #parts: SimulatedParts;
   /** The programs, with the spare replica while it runs. */
@@ -36,6 +38,7 @@ export class SimulatedDeployment implements Deployment {
     this.#parts = parts;
     this.#nodes = parts.layout.programs;
     this.jobSteps = new JobSteps(parts);
+    this.pace = new SimulatedPace(parts, this.jobSteps);
     if (parts.spareOf !== null) this.setSpare = (step) => this.#setSpare(step);
     parts.tap.eventUs = () => parts.control.nowUs;
   }

@@ -105,6 +105,11 @@ describe.concurrent("real processes", { timeout: 900_000 }, () => {
     expect(await counter("serial", "serial").expect(CAMPAIGN, 2)).toMatch(/untested .*released by timeout/);
   });
 
+  test("a run ends at --run-timeout, and is unknown", async () => {
+    const folder = counter("hangs", "racy", { start: ["sleep 900"] });
+    expect(await folder.expect(`${CAMPAIGN} --run-timeout 200ms`, 2)).toContain("the run did not end within 2s");
+  });
+
   test("a write that a handler sends only sometimes is listed", async () => {
     const { output } = await counter("sometimes", "sometimes").run(CAMPAIGN);
     expect(output).toMatch(/only sometimes, such as|suspension was not reached/);
