@@ -17,6 +17,9 @@ export type PoolResult =
   | Extract<FromRunner, { type: "done" } | { type: "error" }>
   | { readonly type: "killed"; readonly id: number; readonly reason: KillReason };
 
+/** A run that reports progress may take this many times its limit. */
+const PROGRESS_TIME_FACTOR = 30;
+
 export type PoolOptions = {
   readonly workers: number;
   /** A run that takes longer is killed, milliseconds of wall time. */
@@ -45,6 +48,8 @@ type Runner = {
   /** Families of scenarios that it has run: their code is loaded and compiled there. */
   readonly families: Set<string>;
   startedMs: number;
+  /** When a run last reported progress. */
+  progressMs: number;
   /** It has started a run. The time before, to boot and load a scenario, has its own limit. */
   isReady: boolean;
   killing: KillReason | null;
@@ -133,6 +138,7 @@ export class Pool {
       sent: [],
       families: new Set(),
       startedMs: Date.now(),
+      progressMs: 0,
       isReady: false,
       killing: null,
     };
@@ -199,6 +205,10 @@ export class Pool {
       if (message.type === "start") runner.isReady = true;
       return;
     }
+    if (message.type === "progress") {
+      if (Date.now() - runner.startedMs < PROGRESS_TIME_FACTOR * this.#options.runMsMax) runner.progressMs = Date.now();
+      return;
+    }
     if (message.type === "coverage") {
       this.#options.measurement?.add(message.scripts);
       return;
@@ -239,8 +249,8 @@ export class Pool {
       const bytes = runner.process.pid === undefined ? null : residentBytes(runner.process.pid);
       if (bytes !== null && bytes > this.residentBytesPeak) this.residentBytesPeak = bytes;
       const factor = episodeNumber(runner.sent[0]!.input.seed) === null ? 1 : EPISODES_TIME_FACTOR;
-      if (nowMs - runner.startedMs > (runner.isReady ? factor * this.#options.runMsMax : BOOT_MS_MAX))
-        runner.killing = "killed: time";
+      const silentMs = nowMs - Math.max(runner.startedMs, runner.progressMs);
+      if (silentMs > (runner.isReady ? factor * this.#options.runMsMax : BOOT_MS_MAX)) runner.killing = "killed: time";
       else if (bytes !== null && bytes > this.#options.residentMbMax * 1024 * 1024) runner.killing = "killed: memory";
       if (runner.killing !== null) runner.process.kill("SIGKILL");
     }

@@ -49,6 +49,8 @@ export type ToRunner =
 export type FromRunner =
   | { readonly type: "ready" }
   | { readonly type: "start"; readonly id: number }
+  /** The present run has called `noteProgress`. */
+  | { readonly type: "progress" }
   /** What a run executed of the measured code. Its "done" follows. */
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }
   | {

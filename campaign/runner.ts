@@ -3,6 +3,7 @@
  * attributed.
  */
 import { installGuards } from "../runtime/guards.ts";
+import { onProgress } from "../runtime/progress.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
 import type { Collector } from "./coverage/collector.ts";
@@ -30,6 +31,14 @@ export function measureWith(given: Collector): void {
 function send(message: FromRunner): void {
   process.send?.(message);
 }
+
+const PROGRESS_MS = 200;
+let progressMs = 0;
+onProgress(() => {
+  if (performance.now() - progressMs < PROGRESS_MS) return;
+  progressMs = performance.now();
+  send({ type: "progress" });
+});
 
 process.on("message", (message: ToRunner) => {
   if (message.type === "stop") isStopping = true;

@@ -27,8 +27,8 @@ export function demandWords(words: readonly string[]): readonly string[] {
   // A shell that asks for completions passes unfinished words, the last of them often empty.
   if (isCompleting(words)) return words;
   const end = words.indexOf("--");
-  // What follows is the user's own command or text, and reaches `record` and `organize add` or `list` word for word.
-  const takesText = /^organize,(add|list)$/.test(words.slice(0, 2).join());
+  // What follows is the user's own command or text, and reaches these commands word for word.
+  const takesText = /^(?:organize,(?:add|list)|maelstrom,test)$/.test(words.slice(0, 2).join());
   if (end > 0 && (commandIn(words.slice(0, end))?.name === "record" || takesText))
     return [...demandWords(words.slice(0, end)), ...words.slice(end)];
   const empty = words.indexOf("");

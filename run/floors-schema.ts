@@ -15,6 +15,7 @@ export const floorsSchema: z.ZodObject = z.strictObject({
 
 export const limitsSchema: z.ZodObject = z.strictObject({
   eventsMax: count.optional(),
+  isEventsMaxUnknown: z.boolean().optional(),
   livenessUsMax: count.max(US_MAX).optional(),
   checkerStepsMax: count.optional(),
   finalUsMax: count.max(US_MAX).optional(),

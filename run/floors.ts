@@ -31,6 +31,8 @@ export type Floors = {
 
 export type Limits = {
   readonly eventsMax: number;
+  /** If true, a run that reaches `eventsMax` is unknown. By default it fails. */
+  readonly isEventsMaxUnknown?: boolean;
   /** The deadline for the liveness operations, in microseconds of true time after healing. */
   readonly livenessUsMax: number;
   /** The time that the final operations may take, in microseconds, besides their `afterUs` pauses. Default: 10 s. */

@@ -414,6 +414,11 @@ export class Run {
     return `${none}: ${why.join("; ")}`;
   }
 
+  #undecidedBound(): Undecided | undefined {
+    const [bound] = this.#limits.isEventsMaxUnknown === true ? this.#bounds : [];
+    return bound && { property: bound.name, cause: bound.reason, remedy: "Look for a loop of timers or messages." };
+  }
+
   #unused(): Pick<RunResult, "unused"> {
     const { choices, reseeds } = this.#control.world.unused();
     const unused = [
@@ -448,7 +453,7 @@ export class Run {
       soughtProperty: this.#soughtProperty,
       lacksFinal: !this.#hasReadFinally && !this.#isStopped && hasFinalOperations(this.#scenario, this.#context),
       thrown: this.#workload.thrown(),
-      undecided: this.#undecided(),
+      undecided: this.#undecided() ?? this.#undecidedBound(),
     });
     const result: RunResult = {
       scenario: this.#scenario.name,

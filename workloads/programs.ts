@@ -13,6 +13,7 @@ import type { Host, Program } from "../sim/host.ts";
 import type { Definition, GuestFile, Neighbors, Server } from "./definition.ts";
 
 const HERE = path.dirname(fileURLToPath(import.meta.url));
+const OWN_FOLDERS = [HERE, path.join(HERE, "maelstrom")];
 
 /** To be called while the scenario's file calls the workload. */
 export function serverOf(server: Server): (neighbors: Neighbors) => Program {
@@ -60,11 +61,12 @@ function locate(given: GuestFile): { readonly file: string; readonly options: Gu
   return { file, options };
 }
 
-function absolute(entry: string): string {
+/** A path from the file that calls a workload. */
+export function absolute(entry: string): string {
   if (path.isAbsolute(entry)) return entryOf(entry);
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 20;
-  const caller = callerIn(new Error("where").stack ?? "", (file) => path.dirname(file) === HERE);
+  const caller = callerIn(new Error("where").stack ?? "", (file) => OWN_FOLDERS.includes(path.dirname(file)));
   Error.stackTraceLimit = stackTraceLimit;
   if (caller === null) throw new UsageError(`Cannot determine the calling file. Pass ${entry} as a URL.`);
   return entryOf(path.resolve(path.dirname(caller), entry));

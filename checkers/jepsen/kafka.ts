@@ -166,13 +166,13 @@ type Last = { readonly rank: number; readonly poll: Poll };
 /** Each poll of a process goes on where the one before ended, until the process is given other partitions. */
 function pollOrderErrors(index: KafkaIndex, calls: readonly Call[]): KafkaFinding[] {
   const subscribes = calls.some((call) => call.invoke.f === "subscribe" && call.outcome !== "fail");
-  const resets = calls.filter((call) => ["assign", "subscribe", "crash"].includes(call.invoke.f));
+  const resetsBefore = countResets(calls);
   const found: KafkaFinding[] = [];
   const lastOf = new Map<string, Last>();
   for (const poll of index.polls) {
     const name = `${poll.call.invoke.process} ${poll.key}`;
     const before = lastOf.get(name);
-    const isReset = before !== undefined && resets.some((call) => isBetween(call, before.poll.call, poll.call));
+    const isReset = before !== undefined && resetsBefore[before.poll.call.id] !== resetsBefore[poll.call.id];
     let last = isReset ? undefined : before;
     for (const { offset } of poll.messages) {
       const rank = index.rankOf.get(poll.key)!.get(offset)!; // every polled offset has a rank
@@ -188,9 +188,15 @@ function pollOrderErrors(index: KafkaIndex, calls: readonly Call[]): KafkaFindin
   return found;
 }
 
-function isBetween(call: Call, before: Call, after: Call): boolean {
-  const isSame = call.invoke.process === after.invoke.process;
-  return isSame && call.invoke.index > before.invoke.index && call.invoke.index < after.invoke.index;
+/** For each call, by its id: how often its process had been given other partitions. */
+function countResets(calls: readonly Call[]): number[] {
+  const counts = new Map<number, number>();
+  const byId: number[] = [];
+  for (const { id, invoke } of calls) {
+    byId[id] = (counts.get(invoke.process) ?? 0) + Number(["assign", "subscribe", "crash"].includes(invoke.f));
+    counts.set(invoke.process, byId[id]);
+  }
+  return byId;
 }
 
 function stepError(

@@ -24,6 +24,7 @@ import {
   withDefault,
   zeroOrMore,
 } from "../../runtime/command/flags.ts";
+import { MAELSTROM } from "./maelstrom.ts";
 import { MUTATE } from "./mutation.ts";
 
 const CAMPAIGN_INPUT = {
@@ -92,6 +93,7 @@ export const RUNNING: CommandGroup = {
       flags: { ...RUN_INPUT, validate: VALIDATE, ...OUTPUT },
       run: async (args) => (await import("../commands/run.ts")).runCommand(args),
     }),
+    MAELSTROM,
     command({
       name: "list",
       summary: "list what is built in, or describe scenarios",

@@ -38,6 +38,13 @@ export const HELP: { readonly [command: string]: Help } = {
       [REAL_PROCESSES]: "start prepare server startup budget isolation",
     },
   },
+  maelstrom: {
+    examples: {
+      "maelstrom test -w broadcast --bin node.js --time-limit 20 --nemesis partition": "one test, as in Maelstrom",
+      "maelstrom test -w echo --bin ./cmd/echo --test-count 100": "a Go package, with many seeds",
+    },
+    page: "simulation/maelstrom.md",
+  },
   flows: { examples: { "flows --flow checkout": "send the requests of one flow" }, page: "services/flows.md" },
   record: {
     examples: { "record -- npm test": "keep the requests that the tests send" },

@@ -1,4 +1,5 @@
 /** What the parts of one booted guest share. */
+import type { Readable } from "node:stream";
 import type { Host } from "../../sim/host.ts";
 import type { Internals } from "./internals.ts";
 import type { MachineOptions } from "./machine.ts";
@@ -59,9 +60,17 @@ export type GuestOptions = {
   readonly machine?: MachineOptions;
 };
 
+/** Connects the standard streams of a program to its caller, as pipes do. Standard input stays open. */
+export type Pipes = {
+  readonly stdin: Readable;
+  readonly stdout: (chunk: string | Uint8Array) => void;
+  readonly stderr: (chunk: string | Uint8Array) => void;
+  readonly onExit: (code: number) => void;
+};
+
 export type Boot = {
   readonly host: Host;
-  readonly options: GuestOptions;
+  readonly options: GuestOptions & { readonly pipes?: Pipes };
   readonly internals: Internals;
   /** Calls back in an event of its own, by default at this instant: as the event loop does with what has completed. */
   soon(callback: () => void, delayUs?: number): void;
@@ -90,7 +99,7 @@ export type Waiting = { hasRef(): boolean; readonly isConnected?: boolean };
 /** More than a person reads, and far less than fills the memory. */
 export const PRINTED_MAX = 1_000_000;
 
-export function makeBoot(host: Host, options: GuestOptions, internals: Internals, fingerprint: Fingerprint): Boot {
+export function makeBoot(host: Host, options: Boot["options"], internals: Internals, fingerprint: Fingerprint): Boot {
   const { getErrorMap } = internals.internalBinding("uv");
   const numbers = new Map<string, number>();
   const reasons = new Map<string, string>();
@@ -122,6 +131,10 @@ export function makeBoot(host: Host, options: GuestOptions, internals: Internals
     print: (stream, output) => {
       if (boot.hasExited || printed > PRINTED_MAX) return;
       const chunk = typeof output === "string" ? withoutColumns(output) : output;
+      if (options.pipes !== undefined) {
+        options.pipes[stream](chunk);
+        return;
+      }
       printed += chunk.length;
       process[stream].write(printed > PRINTED_MAX ? chunk.slice(0, PRINTED_MAX - printed + chunk.length) : chunk);
       if (printed > PRINTED_MAX)

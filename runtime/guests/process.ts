@@ -39,6 +39,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
       isExiting = true;
       events.emit("exit", status);
     }
+    if (!boot.hasExited) options.pipes?.onExit(status);
     boot.hasExited = true;
     host.exit(`process.exit(${status})`);
     throw new GuestExit(status);
@@ -53,7 +54,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     execPath: "/usr/bin/node",
     title: "node",
     exitCode: undefined as number | undefined,
-    stdin: Object.assign(input(options.stdin), { fd: 0, isTTY: false }),
+    stdin: Object.assign(options.pipes?.stdin ?? input(options.stdin), { fd: 0, isTTY: false }),
     stdout: output(boot, "stdout", 1),
     stderr: output(boot, "stderr", 2),
     cwd: () => cwd,

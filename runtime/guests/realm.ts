@@ -2,7 +2,7 @@
 import * as nodeModule from "node:module";
 import { eventHooks, finishEarlierBoots, scrutiny } from "../event-hooks.ts";
 import type { Host } from "../../sim/host.ts";
-import { type GuestOptions, makeBoot } from "./boot.ts";
+import { type Boot, makeBoot } from "./boot.ts";
 import { makeCryptoJobs } from "./bindings/crypto-jobs.ts";
 import { makeHttpParser } from "./bindings/http-parser.ts";
 import { makeHttp2 } from "./bindings/http2.ts";
@@ -43,7 +43,7 @@ const USE_TCP = "let the program listen on a port.";
 export function bootGuest(
   host: Host,
   program: GuestProgram,
-  options: GuestOptions,
+  options: Boot["options"],
   role: "service" | "client",
 ): { readonly module: { readonly exports: Internal }; readonly running?: Promise<void> | undefined } {
   finishEarlierBoots();
@@ -120,7 +120,7 @@ export function bootGuest(
   const loader = new Loader({ boot, program, assets, globals, builtin: (id) => library.load(id), databases });
   modules["module"] = loader.Module;
   if (role === "service" && options.isScript === true) endWhenIdle(boot, process);
-  else if (role === "service") watchStart(boot, process);
+  else if (role === "service" && options.pipes === undefined) watchStart(boot, process);
   try {
     const { module, running } = loader.start(role === "service");
     if (options.isScript === true && running !== undefined) {

@@ -1,0 +1,129 @@
+/** `seedbed maelstrom test`: writes the scenario that Maelstrom's flags describe, and runs a campaign of it. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import { hashJson } from "../../campaign/repro.ts";
+import { type RunLine, readLines } from "../../campaign/run-line.ts";
+import { StoredCampaign } from "../../campaign/stored-campaign.ts";
+import { StoredFailure } from "../../campaign/stored-failure.ts";
+import { integerOf } from "../../runtime/command/values.ts";
+import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { shellPath } from "../../runtime/shell.ts";
+import { portable } from "../../runtime/sources.ts";
+import { maelstrom } from "../../workloads/maelstrom/index.ts";
+import type { CampaignArguments } from "../campaign-arguments.ts";
+import { definitionOf, type FileDefinition, type TestFlags } from "../maelstrom/flags.ts";
+import { LOGS_FOLDER, type LogFlags, logLines, writeNodeLogs } from "../maelstrom/logs.ts";
+import type { Terminal } from "../report/reporters.ts";
+import { makeTerminal } from "../terminal.ts";
+import { tracedRun } from "../traced-run.ts";
+import { campaignWithShrinking } from "./campaign.ts";
+
+export type MaelstromArguments = TestFlags &
+  LogFlags &
+  Omit<CampaignArguments, "scenarios" | "set" | "bail" | "lastFailed" | "all" | "monitors"> & {
+    readonly testCount?: string | undefined;
+  };
+
+const FOLDER = path.join(".seedbed", "maelstrom");
+
+export async function maelstromCommand(args: MaelstromArguments): Promise<number> {
+  const terminal = makeTerminal(args);
+  const definition = definitionOf(args, (message) => terminal.err(`${message}\n`));
+  const hasSeeds = args.seeds !== undefined || args.seed.length > 0;
+  if (args.testCount !== undefined && hasSeeds)
+    throw new UsageError("--test-count cannot be given with --seed or --seeds.");
+  const seeds = hasSeeds ? args.seeds : `${integerOf("--test-count", args.testCount ?? "1", 1)}`;
+  // Builds the program, so that its errors come before anything is written.
+  const nodes = maelstrom(definition).nodeNames!;
+  const file = writeScenario(definition);
+  const { exitCode, stored } = await campaignWithShrinking({
+    ...args,
+    // These two flags have Maelstrom's meanings, and are part of the scenario.
+    ...{ timeLimit: undefined, nemesis: undefined },
+    ...{ scenarios: [file], seeds, bail: args.testCount !== undefined },
+    ...{ set: [], lastFailed: false, all: false, monitors: true },
+  });
+  if (stored === undefined || exitCode === EXIT.interrupted) return exitCode;
+  const { lines } = readLines(new StoredCampaign(stored.folder).path("results"), () => {});
+  const shown =
+    lines.find(({ verdict }) => verdict === "failed") ?? lines.find(({ repro }) => repro !== null) ?? lines[0];
+  if (shown?.digest) await showLogs(shown, { args, file, nodes, folder: path.join(stored.folder, LOGS_FOLDER) });
+  if (!args.json) for (const line of figuresOf(stored.report.scenarios[0]!, lines.length)) terminal.out(`${line}\n`);
+  if (!args.json && !args.quiet) printNextSteps(terminal, { file, lines });
+  return exitCode;
+}
+
+/** The same flags give the same file, and other flags another, so that earlier repros keep their scenario. */
+function writeScenario(definition: FileDefinition): string {
+  const node = { ...definition.node, file: portable(path.relative(FOLDER, definition.node.file)) };
+  const name = `${definition.workload}-${hashJson({ ...definition, node }).slice(0, 6)}`;
+  const fields = Object.entries({ name, ...definition, node }).map(
+    ([key, value]) => `  ${key}: ${JSON.stringify(value)},`,
+  );
+  const file = path.join(FOLDER, `${name}.mjs`);
+  const text = [
+    'import { maelstrom } from "seedbed/maelstrom";',
+    "",
+    "export default maelstrom({",
+    ...fields,
+    "});",
+    "",
+  ];
+  try {
+    fs.mkdirSync(FOLDER, { recursive: true });
+    fs.writeFileSync(file, text.join("\n"));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new UsageError(`${file} cannot be written (${code}). Run the command in a directory that you can write to.`);
+  }
+  return file;
+}
+
+type LogRequest = {
+  readonly args: MaelstromArguments;
+  readonly file: string;
+  readonly nodes: readonly string[];
+  readonly folder: string;
+};
+
+/** A run that did not hold has its trace. Any other is executed again, if a flag asks for its logs. */
+async function showLogs({ repro, seed }: RunLine, { args, file, nodes, folder }: LogRequest): Promise<void> {
+  const terminal = makeTerminal(args);
+  const failure = repro === null ? null : new StoredFailure(path.dirname(repro));
+  const isAsked = args.logStderr || args.logNetSend || args.logNetRecv;
+  if (!isAsked && failure?.has("trace") !== true) return;
+  const run = repro === null ? { target: file, seed, plan: args.plan } : { target: repro };
+  const trace = isAsked ? (await tracedRun("maelstrom test", { ...run, set: [] })).outcome.trace : failure!.trace();
+  for (const line of isAsked ? logLines(trace, args) : []) terminal.err(`${line}\n`);
+  writeNodeLogs(folder, nodes, trace);
+  if (!args.json) terminal.err(`node logs of seed ${JSON.stringify(seed)}: ${path.relative(process.cwd(), folder)}\n`);
+}
+
+function figuresOf({ floors: { counts } }: ScenarioReport, runs: number): string[] {
+  const of = (name: string): number | undefined => counts[name]?.median;
+  const scope = runs > 1 ? ` (median of ${runs} runs)` : "";
+  const messages = `${of("serverMessagesPerOperation")} between servers, ${of("allMessagesPerOperation")} in all`;
+  const latencies = ["Median", "P95", "P99", "Max"].map(
+    (name) => `${name.toLowerCase()} ${of(`stableLatencyMs${name}`)}`,
+  );
+  return [
+    ...(of("allMessagesPerOperation") ? [`messages per operation: ${messages}${scope}`] : []),
+    ...(of("stableLatencyMsMax") === undefined ? [] : [`stable latency in ms: ${latencies.join(", ")}${scope}`]),
+    ...(counts["malformedReplies"]?.runsPerCent
+      ? ['some replies were malformed, and count as unknown outcomes: replay a seed, and look for "replied without"']
+      : []),
+  ];
+}
+
+function printNextSteps(
+  { err, command }: Terminal,
+  { file, lines }: { file: string; lines: readonly RunLine[] },
+): void {
+  if (lines.some(({ reason }) => reason === "killed: time"))
+    err(
+      "A node did not return to its event loop. Look for an endless loop; in Go, also for one that waits without blocking.\n",
+    );
+  if (lines.length === 1 && lines[0]!.verdict === "held")
+    err(`One seed is one test. For more, add --test-count 100, or run\n  ${command(`campaign ${shellPath(file)}`)}\n`);
+}

@@ -1,0 +1,85 @@
+/** Turns Maelstrom's flags into the argument of `maelstrom()`. */
+import * as path from "node:path";
+import { argumentName } from "../../runtime/command/flags.ts";
+import { INTEGER, type Notation, readValue } from "../../runtime/command/values.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { idleFields, type MaelstromDefinition, testOf } from "../../workloads/maelstrom/definition.ts";
+
+export type TestFlags = {
+  readonly bin?: string | undefined;
+  readonly node: readonly string[];
+  readonly nodes?: string | undefined;
+  readonly nodeCount?: string | undefined;
+  /** What follows `--`: the arguments of the node. */
+  readonly "--"?: readonly string[] | undefined;
+};
+
+export type FileDefinition = Omit<MaelstromDefinition, "node"> & {
+  readonly node: { readonly file: string; readonly argv?: readonly string[] };
+};
+
+const NUMBER: Notation<number> = {
+  expected: "a number",
+  parse: (text) => (/^(?:\d+\.?\d*|\.\d+)$/.test(text) ? Number(text) : null),
+};
+const WORD: Notation<string> = { expected: "a word", parse: (text) => text };
+const WORDS: Notation<string[]> = { expected: "words", parse: (text) => text.split(",").map((word) => word.trim()) };
+
+function microseconds(expected: string, unitUs: number, minUs: number): Notation<number> {
+  const parse = (text: string): number | null => {
+    const us = Math.round((NUMBER.parse(text) ?? -1) * unitUs);
+    return us >= minUs && us <= 86_400_000_000 ? us : null;
+  };
+  return { expected: `a number of ${expected}, at most a day`, parse };
+}
+
+const SECONDS = microseconds("seconds above 0", 1_000_000, 1);
+
+/** For each field: its flag, and how to read it. `testOf` checks the values. */
+const FLAGS: { readonly [field: string]: readonly [string, Notation<unknown>] } = {
+  workload: ["workload", WORD],
+  concurrency: ["concurrency", { ...WORD, parse: (text) => INTEGER.parse(text) ?? text }],
+  rate: ["rate", NUMBER],
+  timeLimitUs: ["time-limit", SECONDS],
+  latencyUs: ["latency", microseconds("milliseconds", 1_000, 0)],
+  latencyDist: ["latency-dist", WORD],
+  nemesis: ["nemesis", WORDS],
+  nemesisIntervalUs: ["nemesis-interval", SECONDS],
+  availability: ["availability", { ...WORD, parse: (text) => NUMBER.parse(text) ?? text }],
+  topology: ["topology", WORD],
+  consistencyModels: ["consistency-models", WORDS],
+  keyCount: ["key-count", INTEGER],
+  maxTxnLength: ["max-txn-length", INTEGER],
+  maxWritesPerKey: ["max-writes-per-key", INTEGER],
+  maxMessages: ["max-messages", INTEGER],
+};
+
+/** Throws UsageError that names the flag. Maelstrom accepts a flag that has no effect, so that only gets a notice. */
+export function definitionOf(flags: TestFlags, notice: (message: string) => void): FileDefinition {
+  if (flags.bin === undefined)
+    throw new UsageError(
+      "--bin is missing. Give the node's JavaScript or TypeScript file, or its Go package's folder.",
+    );
+  const given = Object.entries(FLAGS).flatMap(([field, [flag, notation]]) => {
+    const text = Reflect.get(flags, argumentName(flag)) as string | undefined;
+    return text === undefined ? [] : [[field, readValue(`--${flag}`, text, notation)]];
+  });
+  const names = [...(readValue("--nodes", flags.nodes, WORDS) ?? []), ...flags.node];
+  const count = readValue("--node-count", flags.nodeCount, INTEGER);
+  if (count !== undefined && names.length > 0) notice("--node-count overrides the names of --nodes and --node.");
+  const argv = flags["--"] ?? [];
+  const definition: FileDefinition = {
+    workload: "lin-kv",
+    node: { file: path.resolve(flags.bin), ...(argv.length > 0 && { argv }) },
+    ...((count !== undefined || names.length > 0) && { nodes: count ?? names }),
+    ...Object.fromEntries(given),
+  };
+  const flagOf = (field: string): string => `--${FLAGS[field]?.[0] ?? (count === undefined ? "nodes" : "node-count")}`;
+  const idle = idleFields(definition);
+  for (const [field] of idle) Reflect.deleteProperty(definition, field);
+  testOf(definition, (field, what) => {
+    throw new UsageError(`${flagOf(field)}: ${what}`);
+  });
+  for (const [field, reason] of idle) notice(`${flagOf(field)} has no effect: ${reason}`);
+  return definition;
+}

@@ -1,0 +1,104 @@
+/** The checks that only Maelstrom's workloads need. */
+import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
+import {
+  type Call,
+  conclude,
+  onCalls,
+  pairCalls,
+  same,
+  textOf,
+  type Violation,
+} from "../../checkers/jepsen/support.ts";
+import type { Verdict } from "../../checkers/verdict.ts";
+import { unknownVerdict, validVerdict, violatedVerdict } from "../../run/checks.ts";
+import type { Check, RunData, RunEnd } from "../../run/scenario.ts";
+import type { Cluster } from "./cluster.ts";
+import { ERROR } from "./messages.ts";
+
+export const SERVED = "requests-served";
+
+/** Errors with which a node that works refuses a request. */
+const REFUSAL = new RegExp(`^error (?:${ERROR.keyDoesNotExist}|${ERROR.preconditionFailed}|${ERROR.txnConflict}) `);
+const VALUES_SHOWN_MAX = 8;
+
+type Finder = (calls: readonly Call[], nodeOf: (call: Call) => string, run: RunData) => readonly Violation[];
+
+function checkOf(name: string, needsFinal: boolean, find: Finder): Check {
+  const check = (run: RunData): Verdict => {
+    const nodeOf = ({ invoke }: Call): string => run.nodes[(invoke.process % run.clients.length) % run.nodes.length]!;
+    return onCalls(name, run.history, (calls) =>
+      conclude({ checker: name, property: name, calls, violations: find(calls, nodeOf, run), details: null }),
+    );
+  };
+  return { name, needsFinal, check };
+}
+
+const resultOf = ({ completion }: Call): PlainJson => completion!.value;
+const withOutcome = (calls: readonly Call[], f: string, outcome: Call["outcome"]): Call[] =>
+  calls.filter((call) => call.invoke.f === f && call.outcome === outcome);
+
+/** The last read of each client. In a run that came to its end, that is its final one. */
+function finalReads(calls: readonly Call[], { clients }: RunData): Call[] {
+  const reads = withOutcome(calls, "read", "ok");
+  return [...new Map(reads.map((read) => [read.invoke.process % clients.length, read])).values()];
+}
+
+export const ECHOED: Check = checkOf("echoed", false, (calls, nodeOf) =>
+  withOutcome(calls, "echo", "ok")
+    .filter((call) => !same(call.invoke.value, resultOf(call)))
+    .map((call) => ({
+      sentence: `${nodeOf(call)} echoed ${textOf(resultOf(call))} in the place of ${textOf(call.invoke.value)}.`,
+      calls: [call],
+    })),
+);
+
+/** `set-full` is content if the very last read has an element. This asks it of every node. */
+export const SETS_CONVERGE: Check = checkOf("converged", true, (calls, nodeOf, run) => {
+  const adds = withOutcome(calls, "add", "ok");
+  const reads = new Map(finalReads(calls, run).map((read) => [nodeOf(read), read]));
+  return [...reads].flatMap(([node, read]) => {
+    const elements = new Set(resultOf(read) as readonly PlainJson[]);
+    const missing = adds.filter(({ invoke }) => !elements.has(invoke.value));
+    if (missing.length === 0) return [];
+    const values = missing.slice(0, VALUES_SHOWN_MAX).map(({ invoke }) => invoke.value);
+    const more = missing.length > values.length ? ` and ${missing.length - values.length} more` : "";
+    const sentence = `the final read of ${node} lacks acknowledged values: ${values.join(", ")}${more}.`;
+    return [{ sentence, calls: [missing[0]!, read] }];
+  });
+});
+
+/** Each final read is the sum of the acknowledged additions and of some of those whose outcome is unknown. */
+export const COUNTERS_CONVERGE: Check = checkOf("converged", true, (calls, nodeOf, run) => {
+  const deltas = (outcome: Call["outcome"]): number[] =>
+    withOutcome(calls, "add", outcome).map(({ invoke }) => Number(invoke.value));
+  const certain = deltas("ok").reduce((sum, delta) => sum + delta, 0);
+  const sums = new Set([certain]);
+  for (const delta of deltas("info")) for (const sum of [...sums]) sums.add(sum + delta);
+  const range =
+    sums.size === 1
+      ? ""
+      : ` (those without a result allow some sums from ${Math.min(...sums)} to ${Math.max(...sums)})`;
+  return finalReads(calls, run)
+    .filter((read) => !sums.has(Number(resultOf(read))))
+    .map((read) => ({
+      sentence: `the final read of ${nodeOf(read)} returned ${resultOf(read)}, but the acknowledged additions sum to ${certain}${range}.`,
+      calls: [read],
+    }));
+});
+
+/** Every kind of request must be served at least once. If only faults may have prevented that, the run is unknown. */
+export function servedVerdict({ history, faultWindows }: RunEnd, cluster: Cluster): Verdict {
+  const completed = cluster.hasViolation ? [] : pairCalls(history).flatMap(({ completion }) => completion ?? []);
+  const isServed = ({ type, error = "" }: HistoryEvent): boolean => type === "ok" || REFUSAL.test(`${error}`);
+  const served = new Set(completed.filter(isServed).map(({ f }) => f));
+  const failures = completed.filter(({ f }) => !served.has(f));
+  const malformed = failures.find(({ error }) => cluster.malformed.has(`${error}`));
+  const example = malformed ?? failures.at(-1);
+  if (example === undefined) return validVerdict(SERVED, completed.length);
+  const sentence = `no ${example.f} succeeded`;
+  const attempts = failures.filter(({ f }) => f === example.f).length;
+  const lines = [`${sentence} (${attempts} failed), for example:`, `${example.error}`];
+  return malformed !== undefined || faultWindows.length === 0
+    ? violatedVerdict(SERVED, completed.length, sentence, lines)
+    : unknownVerdict(SERVED, completed.length, lines.join(" "));
+}

@@ -1,0 +1,110 @@
+/** A client's requests to its node, one at a time. */
+import type { PlainJson } from "../../checkers/history.ts";
+import type { Outcome } from "../../run/scenario.ts";
+import type { DatagramSocket, Host } from "../../sim/host.ts";
+import type { Cluster } from "./cluster.ts";
+import { type Body, CODEC, DEFINITE_ERRORS, Message, PORT, shortened } from "./messages.ts";
+
+export type Reply = { readonly type: "ok"; readonly value: PlainJson } | Exclude<Outcome, { readonly type: "ok" }>;
+
+/** How to take the result from a reply. `from` returns undefined if the reply does not have what is `expected`. */
+export type Result = { readonly expected: string; readonly from: (body: Body) => PlainJson | undefined };
+
+export const TIMEOUT_US = 5_000_000;
+const POLL_US = 10_000;
+const NO_RESULT: Result = { expected: "", from: () => null };
+
+export class Caller {
+  readonly node: string;
+  readonly #host: Host;
+  readonly #cluster: Cluster;
+  readonly #socket: DatagramSocket<Message>;
+  readonly #timeoutUs: number;
+  #pending: { readonly id: number; readonly settle: (reply: Message | null) => void } | null = null;
+
+  constructor(host: Host, cluster: Cluster, node: string, timeoutUs: number) {
+    this.node = node;
+    this.#host = host;
+    this.#cluster = cluster;
+    this.#timeoutUs = timeoutUs;
+    this.#socket = host.net.open({
+      port: PORT,
+      codec: CODEC,
+      onMessage: (message) => {
+        if (this.#pending !== null && message.body["in_reply_to"] === this.#pending.id) this.#pending.settle(message);
+      },
+    });
+  }
+
+  /** A request that changes nothing, so that one without a result has failed. */
+  async read(request: Body, result: Result): Promise<Reply> {
+    const reply = await this.call(request, result);
+    return reply.type === "info" ? { ...reply, type: "fail" } : reply;
+  }
+
+  /** A request whose reply only acknowledges it. */
+  async write(request: Body): Promise<Outcome> {
+    const reply = await this.call(request, NO_RESULT);
+    return reply.type === "ok" ? { type: "ok" } : reply;
+  }
+
+  async call(request: Body, result: Result): Promise<Reply> {
+    const cluster = this.#cluster;
+    while (cluster.started.size < cluster.test.nodes.length) await this.#host.timers.sleep(POLL_US);
+    const reply = await this.#exchange(request);
+    if (reply === null)
+      return { type: "info", error: `${this.node} did not reply within ${this.#timeoutUs / 1000} ms` };
+    const body = reply.exactBody;
+    if (body["type"] === "error") return errorOf(body);
+    const isOk = body["type"] === `${request["type"]}_ok`;
+    const value = isOk ? result.from(body) : undefined;
+    if (value !== undefined) return { type: "ok", value };
+    const expected = isOk ? result.expected : `the type ${request["type"]}_ok`;
+    const error = `${this.node} replied without ${expected}: ${shortened(reply.line)}`;
+    cluster.malformed.add(error);
+    return { type: "info", error };
+  }
+
+  #exchange(request: Body): Promise<Message | null> {
+    const { name, timers } = this.#host;
+    const id = this.#cluster.requestIds.get(name)! + 1;
+    this.#cluster.requestIds.set(name, id);
+    this.#cluster.sent.clients++;
+    return new Promise((resolve) => {
+      const settle = (reply: Message | null): void => {
+        this.#pending = null;
+        timer.cancel();
+        resolve(reply);
+      };
+      const timer = timers.after(this.#timeoutUs, () => settle(null));
+      this.#pending = { id, settle };
+      this.#socket.send({ host: this.node, port: PORT }, new Message(name, this.node, { ...request, msg_id: id }));
+    });
+  }
+}
+
+function errorOf({ code = null, text }: Body): Reply {
+  const name = DEFINITE_ERRORS.get(code);
+  const error = `error ${JSON.stringify(code)}${name === undefined ? "" : ` (${name})`}`;
+  return {
+    type: name === undefined ? "info" : "fail",
+    error: typeof text === "string" ? `${error}: ${shortened(text)}` : error,
+  };
+}
+
+/** The field `name`, whatever it holds. */
+export function field(name: string): Result {
+  return { expected: `the field "${name}"`, from: (body) => body[name] };
+}
+
+export function integer(name: string): Result {
+  return {
+    expected: `an integer in "${name}"`,
+    from: (body) => (Number.isInteger(body[name]) ? body[name] : undefined),
+  };
+}
+
+/** Go writes an empty slice as null. Undefined if the value is no list. */
+export function listIn(value: PlainJson | undefined): readonly PlainJson[] | undefined {
+  return value === null ? [] : Array.isArray(value) ? value : undefined;
+}

@@ -1,0 +1,127 @@
+/** What the nodes and clients of one run share: the links, the limits, and the first violation of the protocol. */
+import type { Verdict } from "../../checkers/verdict.ts";
+import { validVerdict, violatedVerdict } from "../../run/checks.ts";
+import type { ScenarioContext, WatchOptions } from "../../run/scenario.ts";
+import { noteProgress } from "../../runtime/progress.ts";
+import { UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Latency } from "../../sim/net/properties.ts";
+import type { Random } from "../../sim/random.ts";
+import type { Test } from "./definition.ts";
+import type { Message } from "./messages.ts";
+import { runService, SERVICE_NAMES } from "./services.ts";
+
+export const PROTOCOL = "protocol";
+/** The sender of `init` and `topology`. It has no host. */
+export const SETUP_CLIENT = "c0";
+
+/** What pipes and processes add to each message. Without it, no two operations would overlap at a latency of 0. */
+export const OVERHEAD_US = { min: 100, mean: 400, max: 700 } as const;
+const PROGRESS_MESSAGES = 256;
+
+export class Cluster {
+  readonly test: Test;
+  readonly latencyUs: number;
+  /** The nodes that have completed their setup, in any boot. */
+  readonly started: Set<string> = new Set();
+  /** For each client, the id of its latest request. They count from 1. */
+  readonly requestIds: Map<string, number>;
+  /** The errors of replies that did not have the expected form. */
+  readonly malformed: Set<string> = new Set();
+  readonly sent: { servers: number; clients: number } = { servers: 0, clients: 0 };
+  /** The number of lines that nodes have received. */
+  delivered = 0;
+  readonly #control: Control;
+  readonly #options: WatchOptions;
+  readonly #isSteady: boolean;
+  readonly #random: Random;
+  /** The nodes, and the services that have been called. */
+  readonly #servers: Set<string> = new Set();
+  readonly #types: Map<unknown, number> = new Map();
+  #admitted = 0;
+  #violation: Verdict | null = null;
+
+  constructor(test: Test, control: Control, { settings, clients }: ScenarioContext, options: WatchOptions) {
+    this.test = test;
+    this.latencyUs = settings.latencyUs;
+    this.requestIds = new Map(clients.map((client) => [client, 0]));
+    this.#control = control;
+    this.#options = options;
+    this.#isSteady = settings.isSteady;
+    this.#random = control.random("maelstrom/links");
+    for (const node of test.nodes) this.#connect(node);
+  }
+
+  get nowUs(): number {
+    return this.#control.nowUs;
+  }
+
+  get hasViolation(): boolean {
+    return this.#violation !== null;
+  }
+
+  has(name: string): boolean {
+    return this.#servers.has(name) || this.requestIds.has(name) || SERVICE_NAMES.includes(name);
+  }
+
+  /** Counts a message that a node sends. Returns false if it is one too many, which ends the run. */
+  admit(host: Host, { dest, body }: Message): boolean {
+    const { sent } = this;
+    if (this.requestIds.has(dest)) sent.clients++;
+    else sent.servers += SERVICE_NAMES.includes(dest) ? 2 : 1;
+    const count = (this.#types.get(body["type"]) ?? 0) + 1;
+    if (typeof body["type"] === "string") this.#types.set(body["type"], count);
+    if (sent.servers + sent.clients > this.test.maxMessages) {
+      host.observe(UNDECIDED, () => this.#storm(host.name));
+      return false;
+    }
+    if (++this.#admitted % PROGRESS_MESSAGES === 0) noteProgress();
+    if (!this.#servers.has(dest) && !this.requestIds.has(dest)) this.#startService(dest);
+    return true;
+  }
+
+  #storm(node: string): Undecided {
+    const [type] = [...this.#types].reduce((most, each) => (each[1] > most[1] ? each : most), ["", 0]);
+    return {
+      property: "bounded",
+      cause: `the nodes sent more than ${this.test.maxMessages} messages in ${Math.ceil(this.nowUs / 1000)} ms; ${node} sent the last, and the most frequent type is ${JSON.stringify(type)}`,
+      remedy: "Look for messages that are forwarded or retried without end, or raise --max-messages (maxMessages).",
+    };
+  }
+
+  /** Fails the run. `sentence` names no value, since it identifies the kind of failure. */
+  violate(sentence: string, details: readonly string[]): void {
+    if (this.#violation !== null || !this.#options.hasMonitors) return;
+    const first = `${sentence}, at ${(this.nowUs / 1000).toFixed(3)} ms${details.length > 0 ? ":" : "."}`;
+    this.#violation = violatedVerdict(PROTOCOL, this.#admitted, sentence, [first, ...details]);
+    this.#options.onViolation();
+  }
+
+  verdict(): Verdict {
+    return this.#violation ?? validVerdict(PROTOCOL, this.#admitted + this.started.size);
+  }
+
+  /** Only when it is first called, so that reports show no idle hosts. The nemesis does not know it. */
+  #startService(name: string): void {
+    this.#control.addHost({ name, program: runService });
+    this.#connect(name);
+    this.#control.boot(name, true);
+  }
+
+  #connect(name: string): void {
+    for (const other of this.#servers) {
+      this.#control.network.setLink(name, other, { latency: this.#latency() });
+      this.#control.network.setLink(other, name, { latency: this.#latency() });
+    }
+    this.#servers.add(name);
+  }
+
+  /** The overhead is constant for each link, so that a constant latency keeps messages in order. */
+  #latency(): Latency {
+    const overheadUs = this.#isSteady ? OVERHEAD_US.mean : this.#random.between(OVERHEAD_US.min, OVERHEAD_US.max);
+    const shape = this.#isSteady ? "constant" : this.test.latencyDist;
+    const meanUs = overheadUs + this.latencyUs;
+    return { shape, minUs: shape === "constant" ? meanUs : overheadUs, meanUs };
+  }
+}

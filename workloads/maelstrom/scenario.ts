@@ -1,0 +1,156 @@
+/** Makes a scenario from one of Maelstrom's workloads and a node program. */
+import { satisfies } from "../../run/checks.ts";
+import {
+  type PlannedOperation,
+  type Scenario,
+  type ScenarioContext,
+  scenario,
+  type Watch,
+} from "../../run/scenario.ts";
+import type { Setting, SettingValue } from "../../run/settings.ts";
+import type { Random } from "../../sim/random.ts";
+import { SERVED, servedVerdict } from "./checks.ts";
+import { Caller, TIMEOUT_US } from "./client.ts";
+import { Cluster, OVERHEAD_US, PROTOCOL } from "./cluster.ts";
+import { type MaelstromDefinition, type MaelstromWorkload, type Test, testOf } from "./definition.ts";
+import { planOf } from "./faults.ts";
+import { kafka } from "./kafka.ts";
+import { NodeProcess, SETUP_US_MAX } from "./node.ts";
+import { launcherOf } from "./program.ts";
+import { broadcast, growOnlySet } from "./sets.ts";
+import { transactions } from "./transactions.ts";
+import { counter, echo, linearizableStore, uniqueIds } from "./values.ts";
+import type { Clients, Workload } from "./workload.ts";
+
+const WORKLOADS: { readonly [name in MaelstromWorkload]: (test: Test) => Workload } = {
+  broadcast,
+  echo,
+  "g-counter": counter,
+  "g-set": growOnlySet,
+  kafka,
+  "lin-kv": linearizableStore,
+  "pn-counter": counter,
+  "txn-list-append": transactions,
+  "txn-rw-register": transactions,
+  "unique-ids": uniqueIds,
+};
+
+/** With the second that every run waits after healing, the nodes have Maelstrom's 10 s to converge. */
+const FINAL_PAUSE_US = 9_000_000;
+const FINAL_US_MAX = 120_000_000;
+/** Maelstrom's network drops nothing. The limit of messages bounds the memory instead. */
+const PACKETS_MAX = 2_000_000_000;
+
+type Run = { readonly cluster: Cluster; readonly clients: Clients; invoked: number };
+
+/** Returns the scenario that `seedbed maelstrom test` runs. Throws UsageError for an invalid field or program. */
+export function maelstrom(definition: MaelstromDefinition): Scenario {
+  const test = testOf(definition);
+  const launch = launcherOf(test.node);
+  const workload = WORKLOADS[test.workload](test);
+  const { setup = [], final = [], timeoutUs = TIMEOUT_US } = workload;
+  const runs = new WeakMap<ScenarioContext, Run>();
+  const available = { "ok-permille-min": Math.ceil((test.availability ?? 0) * 1000) };
+  return scenario({
+    name: test.name,
+    title: workload.title,
+    nodeNames: test.nodes,
+    settings: {
+      clients: only(test.concurrency, "number of clients"),
+      chaosUs: only(test.timeLimitUs, "how long operations and faults go on, in microseconds"),
+      latencyUs: only(Math.max(1, test.latencyUs), "mean latency between nodes, in microseconds"),
+      hasFaults: { kind: "boolean", truePerMillion: 1_000_000, about: "whether faults are injected" },
+      healing: only("all", "all nodes run after the chaos phase"),
+    },
+    node: (_name, context) => (host) => void new NodeProcess(host, runs.get(context)!.cluster, launch, setup),
+    client: (host, context) => {
+      const run = runs.get(context)!;
+      const process = context.clients.indexOf(host.name);
+      const caller = new Caller(host, run.cluster, test.nodes[process % test.nodes.length]!, timeoutUs);
+      const invoke = run.clients.invoker(caller, process);
+      return {
+        invoke: (operation) => {
+          run.invoked++;
+          return invoke(operation);
+        },
+      };
+    },
+    operations: (random, context) => operationsOf(workload, test.rate, random, context),
+    finalOperations: ({ clients }) =>
+      clients.flatMap((_, process) =>
+        final.map((step, i) => ({ process, afterUs: i === 0 ? FINAL_PAUSE_US : 0, ...step })),
+      ),
+    faults: { kinds: test.nemesis, clientKinds: [] },
+    plan: (random, context) => planOf(test, random, context),
+    // The links of clients. `Cluster` sets those between servers.
+    network: ({ settings }) => {
+      const shape = settings.isSteady ? "constant" : "exponential";
+      const latency = { shape, minUs: OVERHEAD_US.min, meanUs: OVERHEAD_US.mean } as const;
+      return { link: { latency, capacityPackets: PACKETS_MAX } };
+    },
+    // Maelstrom's nodes share the clock of one machine.
+    ...(!test.nemesis.some((kind) => kind.startsWith("clock-")) && { clocks: () => ({ offsetUsMax: 0 }) }),
+    watch: (control, context, options) => {
+      const cluster = new Cluster(test, control, context, options);
+      const run = { cluster, clients: workload.start(cluster), invoked: 0 };
+      runs.set(context, run);
+      return watchOf(run);
+    },
+    checks: [...workload.checks, ...(test.availability === null ? [] : [satisfies("availability", available)])],
+    limits: {
+      eventsMax: 4 * test.maxMessages + 1_000_000,
+      isEventsMaxUnknown: true,
+      livenessUsMax: 2 * timeoutUs + SETUP_US_MAX,
+      finalUsMax: FINAL_US_MAX,
+      checkerStepsMax: 100_000_000,
+    },
+  });
+}
+
+function only(value: SettingValue, about: string): Setting {
+  return { kind: "choice", of: [value], about };
+}
+
+/** Each client pauses for a random time after each reply, so that all together send at about the given rate. */
+function operationsOf(workload: Workload, rate: number, random: Random, context: ScenarioContext): PlannedOperation[] {
+  const { clients, settings } = context;
+  const pauseUsMax = Math.min(Math.ceil((2_000_000 * clients.length) / rate), Number.MAX_SAFE_INTEGER);
+  const times: { process: number; afterUs: number; atUs: number }[] = [];
+  for (const process of rate === 0 ? [] : clients.keys()) {
+    // The first pause is shorter, as for a client that was already running.
+    let afterUs = random.below(Math.ceil(Math.min(pauseUsMax / 2, settings.chaosUs)));
+    for (let atUs = afterUs; atUs < settings.chaosUs; atUs += afterUs) {
+      times.push({ process, afterUs, atUs });
+      afterUs = random.between(1, pauseUsMax);
+    }
+  }
+  const next = workload.generator(random.fork("operations"));
+  times.sort((x, y) => x.atUs - y.atUs || x.process - y.process);
+  return times.map(({ process, afterUs }) => ({ process, afterUs, ...next(process) }));
+}
+
+function watchOf(run: Run): Watch {
+  const { cluster, clients } = run;
+  const { nodes } = cluster.test;
+  const perOperation = (count: number): number => Math.round((100 * count) / Math.max(1, run.invoked)) / 100;
+  return {
+    monitors: [
+      { name: PROTOCOL, verdict: () => cluster.verdict() },
+      { name: SERVED, verdict: (end) => servedVerdict(end, cluster) },
+    ],
+    // A short run must not end before the deadline of a node's setup, or with requests outstanding.
+    silently: [
+      {
+        name: "initialized",
+        withinUs: 3 * SETUP_US_MAX,
+        pending: () => (cluster.started.size === nodes.length ? null : "a node has not completed its setup"),
+      },
+    ],
+    counts: () => ({
+      serverMessagesPerOperation: perOperation(cluster.sent.servers),
+      allMessagesPerOperation: perOperation(cluster.sent.servers + cluster.sent.clients),
+      malformedReplies: cluster.malformed.size,
+      ...clients.counts?.(),
+    }),
+  };
+}

@@ -1,0 +1,129 @@
+/** The services that nodes may call. Each is as weak as its name allows. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { canonicalText, isSameValue } from "../../checkers/values.ts";
+import type { Host } from "../../sim/host.ts";
+import { type Body, CODEC, ERROR, Message, PORT } from "./messages.ts";
+
+/** Returns the body of the reply. */
+type Service = (request: Body, caller: string) => Body;
+
+/** A key's value, or undefined if it has none. */
+type Value = PlainJson | undefined;
+
+/** How many changes a caller of seq-kv can be behind. */
+const SEQUENTIAL_LAG_MAX = 31;
+const REPLICAS = 5;
+const GOSSIP_US_MAX = 50_000;
+/** How far a timestamp of lww-kv can be ahead. */
+const SKEW_US_MAX = 5_000;
+
+const SERVICES: { readonly [name: string]: (host: Host) => Service } = {
+  "lin-kv": linearizableStore,
+  "seq-kv": sequentialStore,
+  "lww-kv": lastWriteWinsStore,
+  "lin-tso": timestampOracle,
+};
+
+export const SERVICE_NAMES: readonly string[] = Object.keys(SERVICES);
+
+/** The program of a host that has the name of a service. */
+export function runService(host: Host): void {
+  const service = SERVICES[host.name]!(host);
+  // A fault may duplicate a datagram, which the caller of a service has no way to guard against.
+  const seen = new WeakSet<Message>();
+  const socket = host.net.open<Message>({
+    port: PORT,
+    codec: CODEC,
+    sync: true,
+    onMessage: (message) => {
+      if (seen.has(message)) return;
+      seen.add(message);
+      const { src, exactBody } = message;
+      const reply = { ...service(exactBody, src), in_reply_to: exactBody["msg_id"] ?? null };
+      socket.send({ host: src, port: PORT }, new Message(host.name, src, reply));
+    },
+  });
+}
+
+const error = (code: number, text: string): Body => ({ type: "error", code, text });
+const unsupported = ({ type = null }: Body): Body => error(ERROR.notSupported, `no request ${canonicalText(type)}`);
+const keyOf = ({ key = null }: Body): string => canonicalText(key);
+
+/** Applies a request to the value of its key. `written` is absent if it only reads. */
+function apply(request: Body, value: Value): { readonly reply: Body; readonly written?: PlainJson } {
+  const { type, from = null, to = null } = request;
+  if (type === "write") return { reply: { type: "write_ok" }, written: request["value"] ?? null };
+  if (type !== "read" && type !== "cas") return { reply: unsupported(request) };
+  if (value === undefined && !(type === "cas" && request["create_if_not_exists"] === true))
+    return { reply: error(ERROR.keyDoesNotExist, "key does not exist") };
+  if (type === "read") return { reply: { type: "read_ok", value } };
+  if (value === undefined || isSameValue(value, from)) return { reply: { type: "cas_ok" }, written: to };
+  return { reply: error(ERROR.preconditionFailed, "the key has another value") };
+}
+
+function linearizableStore(): Service {
+  const values = new Map<string, PlainJson>();
+  return (request) => {
+    const key = keyOf(request);
+    const { reply, written } = apply(request, values.get(key));
+    if (written !== undefined) values.set(key, written);
+    return reply;
+  };
+}
+
+/**
+ * A request is tried on any version of the store since the last one that its caller saw. If it changes nothing there,
+ * as a read or a failed cas, that is its result. Otherwise it applies to the latest version.
+ */
+function sequentialStore({ random }: Host): Service {
+  const changes = new Map<string, { readonly version: number; readonly value: PlainJson }[]>();
+  const seenBy = new Map<string, number>();
+  let latest = 0;
+  return (request, caller) => {
+    const key = keyOf(request);
+    const ofKey = changes.get(key) ?? [];
+    const version = random.between(Math.max(seenBy.get(caller) ?? 0, latest - SEQUENTIAL_LAG_MAX), latest);
+    const old = ofKey.findLast((change) => change.version <= version)?.value;
+    const past = apply(request, old);
+    if (past.written === undefined || (old !== undefined && isSameValue(old, past.written))) {
+      seenBy.set(caller, version);
+      return past.reply;
+    }
+    const { reply, written } = apply(request, ofKey.at(-1)?.value);
+    if (written !== undefined)
+      changes.set(key, [...ofKey.slice(-SEQUENTIAL_LAG_MAX), { version: ++latest, value: written }]);
+    seenBy.set(caller, latest);
+    return reply;
+  };
+}
+
+/** A random replica serves each request. Writes reach the other replicas later, and the highest timestamp wins. */
+function lastWriteWinsStore({ random, clock }: Host): Service {
+  type Write = { readonly value: PlainJson; readonly timestamp: number; readonly arrivalsUs: readonly number[] };
+  /** By timestamp. */
+  const writes = new Map<string, Write[]>();
+  return (request) => {
+    const [key, replica, nowUs] = [keyOf(request), random.below(REPLICAS), clock.monotonicUs()];
+    const ofKey = writes.get(key) ?? [];
+    const seen = ofKey.findLast(({ arrivalsUs }) => arrivalsUs[replica]! <= nowUs);
+    const { reply, written } = apply(request, seen?.value);
+    if (written === undefined) return reply;
+    const timestamp = Math.max(nowUs + random.below(SKEW_US_MAX), (seen?.timestamp ?? 0) + 1);
+    const arrivalsUs = Array.from(
+      { length: REPLICAS },
+      (_, i) => nowUs + (i === replica ? 0 : random.below(GOSSIP_US_MAX)),
+    );
+    const settled = ofKey.findLastIndex((write) => write.arrivalsUs.every((atUs) => atUs <= nowUs));
+    const kept = [...ofKey.slice(Math.max(settled, 0)), { value: written, timestamp, arrivalsUs }];
+    writes.set(
+      key,
+      kept.toSorted((x, y) => x.timestamp - y.timestamp),
+    );
+    return reply;
+  };
+}
+
+function timestampOracle(): Service {
+  let next = 0;
+  return (request) => (request["type"] === "ts" ? { type: "ts_ok", ts: next++ } : unsupported(request));
+}

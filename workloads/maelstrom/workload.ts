@@ -1,0 +1,37 @@
+/** What each of Maelstrom's workloads defines. */
+import type { Check, Client, PlannedOperation } from "../../run/scenario.ts";
+import type { Random } from "../../sim/random.ts";
+import type { Step } from "../assemble.ts";
+import type { Caller } from "./client.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Body } from "./messages.ts";
+
+export type Workload = {
+  readonly title: string;
+  /** Requests that each node gets after `init`. */
+  readonly setup?: readonly Body[];
+  /** How long a client waits for a reply. Default: 5 s. */
+  readonly timeoutUs?: number;
+  /** Returns a function that draws the operations of a run, in the order of their planned times. */
+  readonly generator: (random: Random) => (process: number) => Step;
+  /** What each client does once the system has had time to converge. */
+  readonly final?: readonly Step[];
+  /** Called for each run. */
+  readonly start: (cluster: Cluster) => Clients;
+  readonly checks: readonly Check[];
+};
+
+export type Clients = {
+  /** Called for each client. */
+  readonly invoker: (caller: Caller, process: number) => Client["invoke"];
+  readonly counts?: () => { readonly [name: string]: number };
+};
+
+/** For a workload whose clients keep no state. */
+export function stateless(
+  invoke: (caller: Caller, operation: PlannedOperation) => ReturnType<Client["invoke"]>,
+): Workload["start"] {
+  return () => ({ invoker: (caller) => (operation) => invoke(caller, operation) });
+}
+
+export const READ: Step = { f: "read", value: null };
