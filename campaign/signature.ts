@@ -48,14 +48,14 @@ export function describeSignature({ property, anomaly }: Signature): string {
 }
 
 function anomalyOf(evidence: Evidence, { name, monitor }: PropertyResult, keys: ReadonlySet<string>): string {
-  const { property, sentence } = evidence;
+  const { property, sentence, signatureLine } = evidence;
   const lines = sentencesOf(evidence);
   const frame = lines.findIndex((line) => /^\s+at /.test(line));
   if (frame > 0) return `${sentenceKind(lines[frame - 1]!, keys)} ${placeKind(lines[frame]!)}`;
   // A monitor may watch several invariants, each with a name of its own.
   if (monitor && property !== name) return property;
   if (monitor) return sentence === undefined ? "" : sentenceKind(sentence.split(": ")[0]!, keys); // there is a first part
-  return sentenceKind(lines[0] ?? "", keys);
+  return sentenceKind(signatureLine ?? lines[0] ?? "", keys);
 }
 
 /**

@@ -35,6 +35,8 @@ export type Evidence = {
   readonly property: string;
   /** The explanation in at most ten lines. Failure signatures derive from the first, so keep its wording stable. */
   readonly lines: readonly string[];
+  /** The line from which a check's signature derives instead, so that the first of `lines` can be more specific. */
+  readonly signatureLine?: string;
   /** For a monitor: the message of its first violation, without the time or other prefix that `lines` adds. */
   readonly sentence?: string;
   /** The operations that prove it, in order of invocation. */

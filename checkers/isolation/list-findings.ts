@@ -8,6 +8,7 @@
 import { type PlainJson, show } from "../history.ts";
 import { elementAt, type ListIndex, versionRead } from "./list-index.ts";
 import { APPEND, describeKey, eventIndex, keyName, listOf, READ, type TransactionRecords, title } from "./records.ts";
+import { showApart } from "./sentences.ts";
 import { addFinding, FAIL, type Findings, INFO, OK } from "./types.ts";
 
 export function findListAnomalies(index: ListIndex, findings: Findings): void {
@@ -134,8 +135,9 @@ function addIncompatible(records: TransactionRecords, shorter: number, longer: n
   addFinding(findings, "incompatible-order", () => {
     const values = [listOf(records, shorter), listOf(records, longer)];
     const [first, second] = rows.map((row) => title(records, row));
+    const [one, other] = showApart(values[0]!, values[1]!);
     return {
-      sentence: `${first} read ${describeKey(records, shorter)} as ${show(values[0])} and ${second} as ${show(values[1])}: neither is a prefix of the other.`,
+      sentence: `${first} read ${describeKey(records, shorter)} as ${one} and ${second} as ${other}: neither is a prefix of the other.`,
       transactions: rows,
       details: { key: keyName(records, shorter), values, ops: rows.map((row) => eventIndex(records, row)) },
     };

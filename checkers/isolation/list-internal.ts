@@ -5,8 +5,9 @@
  * without a read only how the list must end. A read that shows an element which the same transaction appends later is
  * a future-read.
  */
-import { type PlainJson, show } from "../history.ts";
+import { show } from "../history.ts";
 import { APPEND, describeKey, eventIndex, keyName, listOf, READ, type TransactionRecords, title } from "./records.ts";
+import { showApart } from "./sentences.ts";
 import { addFinding, type Findings, OK, type Scalar } from "./types.ts";
 
 /** What the transaction has learned of a key. */
@@ -84,9 +85,10 @@ function addInternal(
   findings: Findings,
 ): void {
   const row = records.opRow[read]!;
-  const wanted: PlainJson = expected.isWhole ? expected.elements : ["...", ...expected.elements];
+  const wanted = expected.isWhole ? expected.elements : ["...", ...expected.elements];
+  const [found, implied] = showApart(list, wanted);
   addFinding(findings, "internal", () => ({
-    sentence: `${title(records, row)} read ${describeKey(records, read)} as ${show(list)}, but its own earlier reads and appends imply ${show(wanted)}.`,
+    sentence: `${title(records, row)} read ${describeKey(records, read)} as ${found}, but its own earlier reads and appends imply ${implied}.`,
     transactions: [row],
     details: {
       op: eventIndex(records, row),

@@ -5,6 +5,15 @@ import { type PlainJson, show } from "../history.ts";
 import { eventIndex, operationsOf, type TransactionRecords } from "./records.ts";
 import type { Cycle, Step } from "./types.ts";
 
+/** Two lists that differ. If one is too long to show whole, both begin just before their first difference. */
+export function showApart(left: readonly PlainJson[], right: readonly PlainJson[]): readonly [string, string] {
+  const same = left.findIndex((element, i) => element !== right[i]);
+  const from = (same === -1 ? left.length : same) - 1;
+  const isCut = from > 0 && [left, right].some((list) => show(list).endsWith("..."));
+  const shown = (list: readonly PlainJson[]): string => (isCut ? `[…,${show(list.slice(from)).slice(1)}` : show(list));
+  return [shown(left), shown(right)];
+}
+
 /** Transactions of a longer cycle that are still told one by one. */
 const STEPS_MAX = 8;
 

@@ -15,7 +15,7 @@ import { buildLinearization } from "./witness.ts";
 import type { Model } from "./model.ts";
 import { findMisplaced, type Special, type SpecialResult, unsuited } from "./special/special.ts";
 import { compareText } from "../values.ts";
-import type { Unknown, Verdict } from "../verdict.ts";
+import { type Evidence, type Unknown, type Verdict, withMismatch } from "../verdict.ts";
 
 export type LinearizabilityOptions = {
   readonly budget?: Budget;
@@ -41,7 +41,8 @@ export function checkLinearizability<S>(
       checkPartition(some, model, meter, options.isShrinking ?? true);
     const verdict = checkSpecially(part, options.special, decide) ?? decide(part);
     checkers.add(verdict.checker);
-    if (verdict.kind === "invalid") return { ...verdict, operations: operations.length };
+    if (verdict.kind === "invalid")
+      return { ...verdict, operations: operations.length, evidence: inPlainWords(verdict.evidence, part, model) };
     if (verdict.kind === "unknown") unknown ??= { ...verdict, operations: operations.length };
     else for (const id of verdict.linearization ?? []) linearization.push(id);
     if (meter.steps >= meter.budget.stepsMax) break;
@@ -49,6 +50,23 @@ export function checkLinearizability<S>(
   if (unknown !== undefined) return unknown;
   const checker = checkers.size === 0 ? "frontier" : [...checkers].join(", ");
   return { kind: "valid", checker, operations: operations.length, linearization };
+}
+
+/** Replaces the algorithm's reasoning by the name of the anomaly, if the model knows one. The signature stays. */
+function inPlainWords<S>(evidence: Evidence, operations: readonly Operation[], model: Model<S>): Evidence {
+  const anomaly = model.anomalyIn?.(operations, evidence.proof);
+  const { key } = operations[0]!; // an invalid history has operations
+  const about = key === undefined || model.keyOf === undefined ? [] : [`key ${JSON.stringify(key)}`];
+  if (anomaly === undefined) return withMismatch(evidence, { about });
+  const proof = [...new Map([...evidence.proof, ...anomaly.operations].map((each) => [each.id, each])).values()];
+  const differences = anomaly.values === undefined ? [] : [{ about: about[0] ?? "the value", ...anomaly.values }];
+  const plain = {
+    ...evidence,
+    lines: [`${anomaly.name}: ${anomaly.text}`],
+    signatureLine: evidence.lines[0] ?? "",
+    proof: proof.sort((left, right) => left.call - right.call),
+  };
+  return withMismatch(plain, { about, differences });
 }
 
 /** The verdict of a special algorithm; undefined when it is unsuited. Throws when its order is not a linearization. */

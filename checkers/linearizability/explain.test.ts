@@ -69,7 +69,7 @@ describe("the evidence of an invalid history", () => {
 
   it("names the return that nothing explains, the states before it, and why each open operation does not help", () => {
     const operations = [write(0, 1, 0, 1), cas(1, 1, 2, 2, 9), read(2, 3, 4, 6), write(3, 7, 5, 12)];
-    const verdict = checkLinearizability(operations, casRegisterModel());
+    const verdict = checkLinearizability(operations, { ...casRegisterModel(), anomalyIn: undefined });
     expect(verdict.kind === "invalid" && verdict.evidence.lines).toMatchInlineSnapshot(`
       [
         "no valid order of the operations allows read() -> 3 (operation 2, process 2), which returned at entry 6",

@@ -9,7 +9,17 @@
  * correctly. model-traits.long.test.ts tests the promises of every model here.
  */
 import type { Meter } from "../budget.ts";
-import type { Operation } from "../history.ts";
+import type { Operation, PlainJson } from "../history.ts";
+
+/** A violation of linearizability that a few operations show, such as a stale read. */
+export type Anomaly = {
+  readonly name: string;
+  /** One sentence without its full stop. */
+  readonly text: string;
+  readonly operations: readonly Operation[];
+  /** The value that was found and the one that should have been, if `text` cuts them short. */
+  readonly values?: { readonly actual: PlainJson; readonly expected: PlainJson };
+};
 
 export type Model<S> = {
   readonly name: string;
@@ -30,6 +40,8 @@ export type Model<S> = {
   keyOf?(operation: Operation): string;
   describe(operation: Operation): string;
   describeState(state: S): string;
+  /** Names what is wrong in the operations of one key, given those that prove that they are not linearizable. */
+  anomalyIn?(operations: readonly Operation[], proof: readonly Operation[]): Anomaly | undefined;
 
   /** True only if the operation never changes the state: in every state it is illegal or a no-op. */
   isPure?(operation: Operation): boolean;

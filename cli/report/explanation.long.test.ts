@@ -101,10 +101,11 @@ test("a fault after the violation is no suspect, and is the first thing that shr
 test("a system that reports nothing is explained by its messages, with the step whose timing decides", async () => {
   const { lines, explanation } = await explained(lessonStaleRead, STALE_READ);
   expect(lines.join("\n").replaceAll(/\.ts:\d+/g, ".ts:NN")).toMatchInlineSnapshot(`
-    "linearizable fails: the register would have to hold two values at once
-      process 0   write "v70" ok                       1032.8 - 1087.6 ms
-      process 0   read -> "v70"                        2089.0 - 2093.8 ms
-      process 1   read -> null                         2089.0 - 2093.8 ms
+    "linearizable fails: stale read: client c2 read null, although client c1's write of "v70" had
+      completed 1,001 ms earlier
+      client c1   write "v70" ok                       1032.8 - 1087.6 ms
+      client c1   read -> "v70"                        2089.0 - 2093.8 ms
+      client c2   read -> null                         2089.0 - 2093.8 ms
     Needs the partition (halves) on n3 at 1035.254 ms for 5.000 ms, which dropped 1 packet (copy) on
       n1→n3. 12 of 20 reruns with other timing fail with it, 0 without.
     First difference in state, at 1037.570 ms: only without it, n3 gets copy from n1: sends copied to n1

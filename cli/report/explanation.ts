@@ -2,6 +2,7 @@
 import type { Explanation, StoryLine } from "../../campaign/explain/explain.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
+import { clientsOf, withClientNames } from "./client-names.ts";
 import { noteLines, operationLines } from "./failure.ts";
 import { failedIn } from "./story/story.ts";
 import { cut, ms } from "./story/words.ts";
@@ -23,10 +24,13 @@ export function explanationLines({ wrong, story = [] }: Explanation, outcome: Ru
   const failed = failedIn(outcome);
   const evidence = wrong?.evidence ?? failed.evidence;
   const eventWidth = `#${outcome.result.events}`.length;
+  const clients = clientsOf(outcome.trace);
   return [
-    ...paragraph("", `${failed.name} fails: ${sentenceOf(evidence)}`),
+    ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
-    ...operationLines(evidence.proof, OPERATIONS_MAX).map((line) => cut(line, WIDTH_MAX)),
+    ...operationLines(evidence.proof, OPERATIONS_MAX).map((line) =>
+      cut(`  ${withClientNames(line.trimStart(), clients)}`, WIDTH_MAX),
+    ),
     ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];

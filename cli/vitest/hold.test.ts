@@ -15,7 +15,7 @@ test("a seed that holds passes, and one that fails says why and how to see it", 
   await expect(lessonStaleRead).toHoldFor({ seed: "1" });
   await expect(lessonStaleRead).not.toHoldFor({ seed: "13" });
   const text = await messageOf(expect(lessonStaleRead).toHoldFor({ seed: "13" }));
-  expect(text).toMatch(/^lesson-stale-read fails with seed "13"\nlinearizable: the register would have to hold two/);
+  expect(text).toMatch(/^lesson-stale-read fails with seed "13"\nlinearizable: stale read: /);
   expect(text).toMatch(
     /\nreplay: npx seedbed replay 'scenarios\/lessons\/stale-read\.ts#lesson-stale-read' --seed 13$/,
   );

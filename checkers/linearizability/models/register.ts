@@ -10,6 +10,7 @@
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import type { Model } from "../model.ts";
+import { type Access, registerAnomaly } from "../register-anomalies.ts";
 import { isSameValue, keyOfValue } from "../../values.ts";
 
 export type RegisterOptions = {
@@ -101,6 +102,7 @@ function makeRegister(name: string, functions: readonly string[], options: Regis
     keyOf: (operation) => operation.key ?? "",
     describe,
     describeState: show,
+    anomalyIn: (operations, proof) => registerAnomaly(options.init ?? null, operations.map(accessOf), proof),
     isPure,
     isBlind: isWrite,
     elementOf,
@@ -114,6 +116,14 @@ function step(state: PlainJson, operation: Operation): readonly PlainJson[] {
   const isEqual = isSameValue(state, from);
   if (operation.isPending || operation.output !== false) return isEqual ? [to] : [];
   return isEqual ? [] : [state];
+}
+
+function accessOf(operation: Operation): Access {
+  if (isRead(operation)) return operation.isPending ? { operation } : { operation, found: operation.output };
+  if (isWrite(operation)) return { operation, wrote: writtenBy(operation) };
+  const [from, to] = casArgument(operation);
+  if (operation.isPending) return { operation, wrote: to };
+  return operation.output === false ? { operation, missed: from } : { operation, found: from, wrote: to };
 }
 
 function isPure(operation: Operation): boolean {
