@@ -2,7 +2,7 @@
 import { episodeNumber } from "../run/episodes.ts";
 import type { FaultCounts } from "../run/result.ts";
 import { type AimedReport, PairCoverage } from "./search/aimed.ts";
-import type { Account } from "./account.ts";
+import type { Account } from "../run/service.ts";
 import { episodesOf, type EpisodesReport } from "./episodes.ts";
 import { Novelty, type NoveltyReport, perRun } from "./novelty.ts";
 import { Reachability } from "./reachability.ts";

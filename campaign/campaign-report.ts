@@ -1,7 +1,6 @@
 /** What a campaign came to: its document and its exit code. */
 import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
-import { accountOf, uncovered } from "./account.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { CodeCoverage } from "./coverage/summary.ts";
 import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
@@ -84,7 +83,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const leftOut =
     totals.failed > 0 || isInterrupted
       ? []
-      : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...uncovered(each)]);
+      : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...(each.account?.objections ?? [])]);
   const vacuous = [...idle, ...scenarios.flatMap(mostlyUntested), ...scenarios.flatMap(idleMonitors), ...leftOut];
   const isUnsound = determinism.differed > 0 || conclusion.hasBug;
   const isUnknown =
@@ -126,14 +125,15 @@ function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioRe
 }
 
 function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusion): ScenarioReport {
-  const { routes, episodes } = plan.entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
-  if (routes === undefined || routes.all.length === 0 || report.runs + report.corpusRuns === 0) return report;
-  const account = accountOf(routes, {
+  const { service } = plan.entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
+  if (service?.verdictOf === undefined || report.runs + report.corpusRuns === 0) return report;
+  const account = service.verdictOf({
     episodes: earlierEpisodes ?? report.episodes,
-    plansAllEpisodes: earlierEpisodes !== undefined || episodesPlanned(plan, report.name) === episodes?.count,
+    plansAllEpisodes:
+      earlierEpisodes !== undefined || episodesPlanned(plan, report.name) === (service.episodes?.count ?? 0),
     hasRandomRuns: report.runs > (report.episodes?.runs ?? 0),
   });
-  return { ...report, account };
+  return account.routes.length === 0 && !account.objections?.length ? report : { ...report, account };
 }
 
 /**

@@ -36,7 +36,7 @@ export function episodeRuns(
   isExhaustive = false,
 ): PlannedRun[] {
   if (choice === "skip") return [];
-  if ((choice === "only" || isExhaustive) && selected.every(({ scenario }) => scenario.episodes === undefined))
+  if ((choice === "only" || isExhaustive) && selected.every(({ scenario }) => scenario.service?.episodes === undefined))
     throw new UsageError(
       `${isExhaustive ? "--exhaustive" : "--episodes only"}: no selected scenario has episodes: true.`,
     );
@@ -57,17 +57,13 @@ export function episodesPlanned(plan: RunPlan, scenario: string): number {
   return count;
 }
 
-/** Why the episodes of a scenario cannot pass: a run is missing, or a write of its flows no longer works. */
+/** Why the episodes of a scenario cannot pass: a run is missing. */
 export function episodesLeftOut(
   plan: RunPlan,
   { name, episodes }: { readonly name: string; readonly episodes?: EpisodesReport },
 ): string[] {
   const missing = episodesPlanned(plan, name) - (episodes?.runs ?? 0);
-  const { missed = [] } = episodes ?? {};
-  return [
-    ...(missing > 0 ? [`the campaign ended before ${missing} of the runs of episodes of ${name}`] : []),
-    ...(missed.length > 0 ? [`${missed.join(", ")} of ${name} did not succeed without faults: correct the flows`] : []),
-  ];
+  return missing > 0 ? [`the campaign ended before ${missing} of the runs of episodes of ${name}`] : [];
 }
 
 /** `lines` are those of runs of episodes, in any order. The campaign had `planned` of them. */

@@ -1,5 +1,5 @@
 /** Executes the runs of real processes in this process. They mostly wait, and they share one prepared database. */
-import { demandRealTime, demandSimulated, type RealTimeOptions, withSession } from "../run/real-time.ts";
+import { demandRealTime, demandSimulated, isRealTime, type RealTimeOptions, withSession } from "../run/real-time.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { StopReason } from "./campaign-report.ts";
 import type { Cataloged } from "./catalog.ts";
@@ -9,8 +9,8 @@ import type { Elsewhere, RemoteListener, Task } from "./crew.ts";
 
 /** Real processes have only runs of episodes. Throws UsageError for a choice that needs others. */
 export function realTimeChoice(choice: RunChoice, selected: readonly Cataloged[]): RunChoice {
-  const real = selected.find(({ scenario }) => scenario.realTime !== undefined)?.scenario;
-  const simulated = selected.find(({ scenario }) => scenario.realTime === undefined)?.scenario;
+  const real = selected.find(({ scenario }) => isRealTime(scenario))?.scenario;
+  const simulated = selected.find(({ scenario }) => !isRealTime(scenario))?.scenario;
   if (real === undefined) return choice;
   if (simulated !== undefined)
     throw new UsageError(
@@ -40,7 +40,8 @@ export function realTimeCrewOf(
     "--verify-determinism": running.isVerifyingAll,
     "--no-monitors": running.hasMonitors === false,
   });
-  return scenario.realTime && new RealTimeCrew(running.workers, { ...realTime, runMsMax: running.runMsMax });
+  if (!isRealTime(scenario)) return undefined;
+  return new RealTimeCrew(running.workers, { ...realTime, runMsMax: running.runMsMax });
 }
 
 class RealTimeCrew implements Elsewhere {

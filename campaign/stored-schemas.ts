@@ -85,6 +85,7 @@ const scenario = z.looseObject({
       leftOut: texts,
       warnings: texts,
       limits: texts.optional(),
+      objections: texts.optional(),
     })
     .optional(),
   failures: z.array(z.looseObject({ ...run, reason: z.string().optional(), signature: z.string().optional() })),

@@ -57,24 +57,6 @@ export type Gap<Kind extends string = string> = {
 /** Earlier versions stored no `kind`. */
 export type RouteGap = { readonly route: string; readonly reason: string; readonly kind?: string };
 
-/** Begins the entry of `accept` that lets a route stay untested. */
-export const UNTESTED = "untested: ";
-
-/** A route of an application, before any run. */
-export type KnownRoute = {
-  readonly route: string;
-  readonly isWrite: boolean;
-  /** It is a handler, and flows send routes that lie behind it. */
-  readonly hidesRoutes: boolean;
-  /** The names under which episodes report its steps. */
-  readonly inEpisodes: readonly string[];
-  /** Why nothing sends it; null if something does. */
-  readonly gap: string | null;
-  readonly isAccepted: boolean;
-};
-
-export type KnownRoutes = { readonly mustCover: boolean; readonly all: readonly KnownRoute[] };
-
 export type EpisodeReport = {
   /** The write routes whose episodes ran. */
   readonly routes: readonly string[];
@@ -190,12 +172,6 @@ export function scenarioFor(scenario: Scenario, seed: string): Scenario {
   return episodeRunsOf(scenario, seed === episodeSeed(number, true))?.scenarioOf(number) ?? scenario;
 }
 
-export function episodeRunsOf({ episodes }: Scenario, isExhaustive: boolean): EpisodeRuns | undefined {
-  return isExhaustive ? episodes?.exhaustive?.() : episodes;
+export function episodeRunsOf({ service }: Scenario, isExhaustive: boolean): EpisodeRuns | undefined {
+  return isExhaustive ? service?.episodes?.exhaustive?.() : service?.episodes;
 }
-
-export type FlowRuns = {
-  readonly file: string;
-  readonly names: readonly string[];
-  readonly scenarioOf: (names: readonly string[]) => Scenario;
-};

@@ -9,7 +9,7 @@ import { invalidVerdict } from "./checks.ts";
 import { malformedOperations } from "./malformed-operations.ts";
 import { withProfile } from "./learn.ts";
 import { Run, type RunOptions } from "./phases.ts";
-import { demandSimulated, withSession } from "./real-time.ts";
+import { demandSimulated, isRealTime, withSession } from "./real-time.ts";
 import { drawsFromProfile, needsProfile, resolveParts, type WholeInput } from "./resolve.ts";
 import type { ResolvedInput, RunInput, RunOutcome, RunResult } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
@@ -28,7 +28,7 @@ export async function run(scenario: Scenario, input: RunInput, options: RunOptio
 
 /** Like `run`, but also returns the history, the trace and the evidence. */
 export async function execute(scenario: Scenario, input: RunInput, options: RunOptions = {}): Promise<RunOutcome> {
-  if (scenario.realTime !== undefined) {
+  if (isRealTime(scenario)) {
     demandSimulated(scenario, {
       "A trace": options.isTracing,
       "A plan": input.plan,
@@ -88,10 +88,12 @@ async function executeGuarded(
   };
   const isValidating = (options.isValidating ?? hasOwnSpecification(sound)) && sound.specification !== undefined;
   const validate = isValidating ? (await import("./validate.ts")).validateRun.bind(null, mayBatch) : null;
+  // Only a trace shows decoded traffic, so no other run loads the protocols of servers.
+  const describeWrite = options.isTracing ? (await import("../servers/traffic.ts")).trafficDecoder() : undefined;
   return withNodeEngine(engineOptions, async (engine) => {
     let made: Run;
     try {
-      made = new Run(sound, parts as WholeInput, options, engine, validate, input.aim);
+      made = new Run(sound, parts as WholeInput, { ...options, describeWrite }, engine, validate, input.aim);
     } catch (error) {
       const found = troubleOf(error);
       if (found === null) throw error;

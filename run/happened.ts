@@ -38,13 +38,13 @@ function watched({ optionalMonitors = [] }: Scenario, { control, watch, topics, 
   };
 }
 
-function faulted({ routes, faults }: Scenario, { control, context: { clients } }: Facts): Happened {
+function faulted({ service, faults }: Scenario, { control, context: { clients } }: Facts): Happened {
   const injected = injectedFaults(control);
   const { connectionsOpened, connectionsBroken } = control.network;
   const hasConnections = injected.length > 0 ? connectionsOpened > 0 : connectionsBroken > 0;
   // The clients of an application are Seedbed's own.
   const areSpared = faults.clientKinds?.length === 0;
-  const hasClients = clients.length > 0 && !areSpared && routes === undefined && injected.length > 0;
+  const hasClients = clients.length > 0 && !areSpared && service === undefined && injected.length > 0;
   const isHit = injected.some(({ hosts }) => hosts.some((host) => clients.includes(host)));
   return {
     ...(hasConnections && faults.kinds.length > 0 && { connectionBroke: connectionsBroken > 0 }),

@@ -12,6 +12,12 @@ const NO_CLIENT: Scenario["client"] = Object.assign(
 );
 const NO_OPERATIONS: Scenario["operations"] = Object.assign(() => [], MARK);
 
+/** What a scenario leaves out if its service executes all runs. The type `Scenario` demands these fields. */
+export const NO_SIMULATION: Pick<ScenarioDefinition, "node" | "faults"> = {
+  node: () => () => {},
+  faults: { kinds: [] },
+};
+
 /** Whether the scenario's author gave this `client` or `operations`. */
 export function isGiven(part: unknown): boolean {
   return typeof part === "function" && !("isPlaceholder" in part);
@@ -29,6 +35,7 @@ type Parts = {
   readonly [Field in "client" | "operations" | "livenessOperations" | "finalOperations" | "watch"]?: unknown;
 } & {
   readonly checks?: readonly unknown[] | undefined;
+  readonly service?: { readonly realTime?: unknown } | undefined;
   readonly settings?: object | undefined;
   readonly faults: { readonly killsClients?: unknown; readonly clientKinds?: unknown };
 };
@@ -46,6 +53,6 @@ export function missingPart(parts: Parts): { readonly field: "client" | "operati
     }).find(([, isUsed]) => isUsed);
     if (user !== undefined) return { field: "client", why: `the scenario has ${user[0]}` };
   }
-  if (isGiven(parts.operations) || parts.watch !== undefined) return null;
+  if (isGiven(parts.operations) || parts.watch !== undefined || parts.service?.realTime !== undefined) return null;
   return { field: isGiven(parts.client) ? "operations" : "client", why: "there is no watch" };
 }

@@ -17,6 +17,7 @@ import { remainingOperations, shortfallsOf } from "./catch-up.ts";
 import { simulatedClients } from "./client-stage.ts";
 import { type Bound, completeAll, FINAL_US_MAX, hasFinalOperations } from "./completion.ts";
 import { ScenarioError } from "./scenario-error.ts";
+import type { DescribeWrite } from "../sim/kernel.ts";
 import type { Topic } from "../sim/channel.ts";
 import { Control } from "../sim/control.ts";
 import { STEADY_DISK } from "../sim/disk/options.ts";
@@ -45,7 +46,6 @@ import type { RunOutcome, RunResult, NodeState } from "./result.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
-import { trafficDecoder } from "../servers/traffic.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
 import { untestedIn } from "./untested.ts";
 import { finishUpgrade, hasOldVersion, installNewVersion, wasUpgraded } from "./upgrade.ts";
@@ -53,6 +53,8 @@ import type { RunValidation, ValidateRun } from "./validation.ts";
 import { Workload } from "./workload.ts";
 
 export type { RunOptions };
+
+type Options = RunOptions & { readonly describeWrite?: DescribeWrite | undefined };
 
 export const LIMITS: Limits = {
   eventsMax: 4_000_000,
@@ -124,7 +126,7 @@ export class Run {
   constructor(
     scenario: Scenario,
     input: WholeInput,
-    options: RunOptions,
+    options: Options,
     engine: Engine,
     validate: ValidateRun | null,
     aim?: PairHits,
@@ -184,7 +186,7 @@ export class Run {
     }
   }
 
-  #controlOptions(options: RunOptions, engine: Engine): ConstructorParameters<typeof Control>[0] {
+  #controlOptions(options: Options, engine: Engine): ConstructorParameters<typeof Control>[0] {
     const scenario = this.#scenario;
     const { settings } = this.#context;
     return {
@@ -198,7 +200,7 @@ export class Run {
       isTracing: options.isTracing ?? false,
       isTracingContents: options.isTracingContents ?? false,
       callSite: callSites(),
-      describeWrite: trafficDecoder(),
+      describeWrite: options.describeWrite,
       isDeepChecking: options.isDeepChecking ?? false,
       isBuggified: settings.isBuggified,
       supervisorDelayUs: SUPERVISOR_DELAY_US,

@@ -19,12 +19,16 @@ export type RealTimeSession = { execute(input: RunInput): Promise<RunOutcome>; c
 /** Set by `processes`, whose runs are not simulated. */
 export type RealTime = (options: RealTimeOptions) => RealTimeSession;
 
+export function isRealTime({ service }: Scenario): boolean {
+  return service?.realTime !== undefined;
+}
+
 export async function withSession<T>(
-  { realTime }: Scenario,
+  { service }: Scenario,
   options: RealTimeOptions,
   work: (session: RealTimeSession) => Promise<T>,
 ): Promise<T> {
-  const session = realTime!(options);
+  const session = service!.realTime!(options);
   try {
     return await work(session);
   } finally {
@@ -33,14 +37,16 @@ export async function withSession<T>(
 }
 
 /** Throws UsageError if the scenario has real processes, and one of these features is asked for. */
-export function demandSimulated({ name, realTime }: Scenario, features: { readonly [name: string]: unknown }): void {
+export function demandSimulated(scenario: Scenario, features: { readonly [name: string]: unknown }): void {
   const [feature] = Object.entries(features).find(([, isWanted]) => isWanted) ?? [];
-  if (realTime !== undefined && feature !== undefined)
-    throw new UsageError(`${feature} needs a simulation, and ${name} runs real processes (docs/start/modes.md).`);
+  if (isRealTime(scenario) && feature !== undefined)
+    throw new UsageError(
+      `${feature} needs a simulation, and ${scenario.name} runs real processes (docs/start/modes.md).`,
+    );
 }
 
 /** Throws UsageError if `--no-isolation` would have no effect. */
-export function demandRealTime({ name, realTime }: Scenario, { isIsolated }: RealTimeOptions = {}): void {
-  if (realTime === undefined && isIsolated === false)
-    throw new UsageError(`--no-isolation applies to real processes, and ${name} is simulated.`);
+export function demandRealTime(scenario: Scenario, { isIsolated }: RealTimeOptions = {}): void {
+  if (!isRealTime(scenario) && isIsolated === false)
+    throw new UsageError(`--no-isolation applies to real processes, and ${scenario.name} is simulated.`);
 }

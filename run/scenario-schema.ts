@@ -55,6 +55,14 @@ const oneSpecification = z.strictObject({
 
 const specification = oneSpecification.extend({ also: z.array(oneSpecification).optional() });
 
+const serviceMembers = {
+  realTime: anyFunction.optional(),
+  flows: z.strictObject({ file: text, names: z.array(text), scenarioOf: anyFunction }).optional(),
+  episodes: z
+    .strictObject({ count: z.int().min(0), scenarioOf: anyFunction, exhaustive: anyFunction.optional() })
+    .optional(),
+};
+
 const scenarioSchema = z.strictObject({
   name: z.string(),
   title: text,
@@ -77,12 +85,9 @@ const scenarioSchema = z.strictObject({
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
-  realTime: anyFunction.optional(),
-  flows: z.strictObject({ file: text, names: z.array(text), scenarioOf: anyFunction }).optional(),
+  service: z.strictObject({ ...serviceMembers, verdictOf: anyFunction.optional() }).optional(),
+  ...serviceMembers,
   routes: z.strictObject({ mustCover: z.boolean(), all: z.array(z.looseObject({})) }).optional(),
-  episodes: z
-    .strictObject({ count: z.int().min(0), scenarioOf: anyFunction, exhaustive: anyFunction.optional() })
-    .optional(),
   floors: floorsSchema.optional(),
   limits: limitsSchema.optional(),
   network: anyFunction.optional(),
@@ -202,7 +207,7 @@ function requireSense(scenario: Shape, complain: Complain): void {
   const missing = missingPart(scenario);
   if (missing !== null) complain(missing.field, `is missing, and ${missing.why}.`, NEXT[missing.field]!);
   const names = (scenario.checks ?? []).map(({ name }) => name);
-  if (names.length === 0 && scenario.watch === undefined) {
+  if (names.length === 0 && scenario.watch === undefined && scenario.service?.realTime === undefined) {
     const what = scenario.checks === undefined ? "missing" : "empty";
     complain("checks", `is ${what}, and there is no watch: nothing would be checked.`, NEXT["checks"]!);
   }

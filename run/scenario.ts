@@ -12,14 +12,14 @@ import type { Host, Program } from "../sim/host.ts";
 import type { NetworkOptions } from "../sim/net/network.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
-import type { EpisodeReport, EpisodeRuns, FlowRuns, KnownRoutes } from "./episodes.ts";
+import type { EpisodeReport } from "./episodes.ts";
 import { type FaultPolicy, type FaultsDefinition, withAutoTiming } from "./fault-policy.ts";
 import type { Floors, Limits } from "./floors.ts";
 import { withDefaults } from "./optional-parts.ts";
-import type { RealTime } from "./real-time.ts";
 import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./scenario-schema.ts";
 import type { Sentences } from "./sentences.ts";
+import { type ReleasedFields, type Service, withReleasedFields } from "./service.ts";
 import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
 import { withAbsoluteFolders } from "./specification-files.ts";
 import type { StateReaders } from "./states.ts";
@@ -184,7 +184,7 @@ export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
 };
 
 /** A test definition; create one with `scenario()`. `S` types the settings that its functions read. */
-export type Scenario<S extends SettingsSpec = SettingsSpec> = {
+export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly name: string;
   /** One line for `list`. */
   readonly title: string;
@@ -220,13 +220,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly sentences?: () => Sentences | Promise<Sentences>;
   /** Returns a custom fault plan. If absent, Seedbed generates one from `faults`. */
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
-  /** Set by `application`: runs that a campaign has before its seeds (docs/services/episodes.md). */
-  readonly episodes?: EpisodeRuns;
-  /** Set by `application`: what the account of routes lists. */
-  readonly routes?: KnownRoutes;
-  /** Set by `application`: its flows, and the run in which `seedbed flows` sends some of them. */
-  readonly flows?: FlowRuns;
-  readonly realTime?: RealTime;
+  /** Set by `application` and `processes`. */
+  readonly service?: Service;
   readonly floors?: Floors;
   readonly limits?: Partial<Limits>;
   /** Options of the simulated network and disks; default: latency from the setting latencyUs. */
@@ -267,7 +262,9 @@ export function scenario<const S extends SettingsSpec = NoSettings>(
 export function scenario(definition: ScenarioDefinition): Scenario {
   requireScenario(definition);
   rememberPlace(definition);
-  const located = withAbsoluteFolders(withDefaults(withAutoTiming(definition)), () => fileOf(definition));
+  const located = withAbsoluteFolders(withReleasedFields(withDefaults(withAutoTiming(definition))), () =>
+    fileOf(definition),
+  );
   rememberPlace(located);
   return located;
 }

@@ -29,9 +29,11 @@ const DRIVER: Traits = { usesNode: true, changesRuns: true, carries: true };
 const SHIPPED: Traits = { usesNode: true, changesRuns: true, carries: false };
 const TOOL: Traits = { usesNode: true, changesRuns: false, carries: true };
 
-const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime", "servers"];
+/** Runs and campaigns know no server and no service. They reach those through run/service.ts. */
+const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime"];
 const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
-const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "campaign", "tla/runner", "campaign/bugs"];
+const GUEST_IMPORTS = [...RUN_IMPORTS, "servers", "run", "runtime/guests"];
+const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "servers", "campaign", "tla/runner", "campaign/bugs"];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
 
 /** What every system's node/ folder may import. A server therefore loads nothing of the simulator. */
@@ -81,9 +83,10 @@ export const LAYERS: readonly Layer[] = [
   },
   { name: "servers", path: "servers", imports: ["sim", "checkers", "runtime", "runtime/guests"], ...DRIVER },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
-  { name: "run", path: "run", imports: RUN_IMPORTS, ...DRIVER },
-  { name: "services", path: "services", imports: [...RUN_IMPORTS, "run", "runtime/guests", "runtime/real"], ...DRIVER },
-  { name: "workloads", path: "workloads", imports: [...RUN_IMPORTS, "run", "runtime/guests"], ...DRIVER },
+  // A run loads that one file only to write a trace.
+  { name: "run", path: "run", imports: [...RUN_IMPORTS, "servers/traffic.ts"], ...DRIVER },
+  { name: "services", path: "services", imports: [...GUEST_IMPORTS, "runtime/real"], ...DRIVER },
+  { name: "workloads", path: "workloads", imports: GUEST_IMPORTS, ...DRIVER },
   // They read a user's project and its requests for `try` and `record`.
   { name: "project", path: "services/project", imports: ["runtime", "servers", "run", "services"], ...TOOL },
   {
@@ -109,7 +112,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "targets",
     path: "cli/targets",
-    imports: [...CAMPAIGN_IMPORTS, "run/live", "runtime/real", "systems/etcd/node"],
+    imports: [...CAMPAIGN_IMPORTS, "servers", "run/live", "runtime/real", "systems/etcd/node"],
     ...TOOL,
   },
   {

@@ -26,7 +26,7 @@ import { type Flow, routeOfStep } from "./flows/flow.ts";
 import { flowOfRequests, flowsOf, identifyFlows } from "./flows/of-application.ts";
 import { idempotent } from "./idempotent.ts";
 import { checkOf, QUERY } from "./invariants.ts";
-import { knownRoutesOf } from "./known-routes.ts";
+import { knownOf } from "./known-routes.ts";
 import { Layout } from "./layout.ts";
 import { watchLostUpdates } from "./lost-updates.ts";
 import { responderOf } from "./outside/responder.ts";
@@ -34,6 +34,7 @@ import { defaultFaultsOf } from "./outside/service.ts";
 import { Supervisor } from "./simulated/supervisor.ts";
 import { templateOf } from "./simulated/template.ts";
 import { Upgrade, withAbsoluteUpgrade } from "./upgrade.ts";
+import { verdictOf } from "./verdict.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
 import { writeFloors } from "./writes.ts";
 
@@ -91,7 +92,8 @@ export function application(definition: Application): Scenario {
     if (on !== undefined && !layout.programs.some(({ group }) => group === on))
       throw new TypeError(`jobs[${i}].on: there is no program ${JSON.stringify(on)}.`);
   }
-  const routes = knownRoutesOf(whole, flows);
+  const known = knownOf(whole, flows);
+  const routes = { mustCover: known.rule !== "none", all: known.routes };
   const client = clientOf(whole, layout, flows, { startupUs, settleUs });
   const hasSqlite = Object.values(whole.hosts).some((host) => "sqlite" in host);
   const hasServers = programs.length < layout.nodes.length || hasSqlite;
@@ -158,7 +160,11 @@ export function application(definition: Application): Scenario {
       ...Object.keys(whole.skipped ?? {}),
       ...routes.all.flatMap(({ isAccepted, inEpisodes }) => (isAccepted || routes.mustCover ? inEpisodes : [])),
     ],
-    flows: whole.flows === undefined ? [flowOfRequests(whole)] : flows,
+    // Only episodes show whether a request writes.
+    flows: [
+      ...flows,
+      ...(whole.flows === undefined || (whole.needsEvidence && !whole.client) ? [flowOfRequests(whole)] : []),
+    ],
     searchesStates: whole.searchesStates === true,
     makeSupervisor: () => new Supervisor(layout, setup, {}, templateOf(layout, setup)),
   };
@@ -167,13 +173,16 @@ export function application(definition: Application): Scenario {
     names: flows.map((flow) => flow.name),
     scenarioOf: (names: readonly string[]) => ({
       ...walkOf(parts, names),
-      routes: knownRoutesOf({ ...whole, episodes: true }, flows),
+      service: { verdictOf: verdictOf.bind(null, knownOf({ ...whole, episodes: true, needsEvidence: false }, flows)) },
     }),
   };
   return scenario({
     ...random,
-    ...(walks && { flows: walks }),
-    ...(whole.episodes && { episodes: episodeRuns(parts) }),
+    service: {
+      ...(walks && { flows: walks }),
+      ...(whole.episodes && { episodes: episodeRuns(parts) }),
+      verdictOf: (evidence) => verdictOf(known, evidence),
+    },
   });
 }
 

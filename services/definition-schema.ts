@@ -5,7 +5,7 @@ import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import { bsonOf } from "../servers/mongodb/json.ts";
-import { CHECKS, UNTESTED } from "../run/episodes.ts";
+import { CHECKS } from "../run/episodes.ts";
 import { isNodeName, NODE_NAMES } from "../run/node-names.ts";
 import { needsDisk } from "../run/undecided.ts";
 import { SERVERS } from "../servers/kinds.ts";
@@ -23,6 +23,7 @@ import {
 import { CALL_PATTERN } from "./outside/call.ts";
 import { requireQueries } from "./definition-queries.ts";
 import { requireUpgrade } from "./upgrade.ts";
+import { RULE_FIELDS, UNTESTED } from "./gaps.ts";
 import { JOBS } from "./jobs/schema.ts";
 
 const HOSTS_MAX = 20;
@@ -142,6 +143,7 @@ const application = z.strictObject({
   skipped: strings.optional(),
   routes: z.record(z.string(), z.strictObject({ gap: text.optional() })).optional(),
   mustCover: z.boolean().optional(),
+  ...RULE_FIELDS,
   jobs: JOBS.optional(),
   spareReplica: z.boolean().optional(),
   startup: duration.optional(),

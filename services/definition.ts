@@ -10,6 +10,7 @@ import { SERVER_NAMES, SERVERS, type ServerName } from "../servers/kinds.ts";
 import type { RealServer } from "../servers/kit/real-server.ts";
 import type { Query, QueryField, Row } from "../servers/query.ts";
 import type { Check } from "../run/scenario.ts";
+import type { AcceptableKind } from "./gaps.ts";
 import type { OutsideCall, OutsideOptions } from "./outside/call.ts";
 
 export const REPLICAS_MAX = 9;
@@ -124,6 +125,8 @@ export type Job = {
   readonly clock?: string;
   /** Why it is not tested. */
   readonly gap?: string;
+  /** Its gap prevents no pass, because it has no recurring work on shared data. */
+  readonly isHarmless?: boolean;
 };
 
 export type Application = {
@@ -193,6 +196,10 @@ export type Application = {
   readonly routes?: { readonly [route: string]: { readonly gap?: string } };
   /** A campaign is unknown if a write route is untested, unless `accept` has an entry such as "untested: POST /login". */
   readonly mustCover?: boolean;
+  /** A campaign passes only with a tested write or job, and no gap that could hide a race (docs/services/account.md). */
+  readonly needsEvidence?: boolean;
+  /** The kinds of gaps that do not prevent a pass. */
+  readonly acceptGaps?: readonly AcceptableKind[];
   /** How long the application needs to start; faults begin after that. Default: "3s". */
   readonly startup?: Duration;
   /** How long the application may work without requests before the invariants are checked. Default: "5s". */

@@ -1,10 +1,15 @@
 /** What a test of an application has left out (docs/services/account.md). */
+import { z } from "zod";
 import type { Gap as AnyGap } from "../run/episodes.ts";
+
+/** Begins the entry of `accept` that accepts the gaps of one subject. */
+export const UNTESTED = "untested: ";
 
 /** A gap of these kinds can hide a race, so it prevents a pass unless it is accepted. The value is the next step. */
 export const NEXT_STEPS = {
   routes: "supply a flow in which each request works and changes data (docs/services/flows.md)",
-  jobs: "supply a flow that gives each job work (docs/services/jobs.md)",
+  reads: "supply a flow in which each works, which shows whether it writes (docs/services/flows.md)",
+  jobs: "simulate the application with a flow that gives each job work (docs/services/jobs.md)",
   budget: "raise --budget for real processes, or pass --exhaustive",
   suspensions: "make the request behave the same each time, and let the server handle two requests at once",
   memory: "pass --exhaustive",
@@ -13,7 +18,16 @@ export const NEXT_STEPS = {
   data: "keep the data where Seedbed compares it (docs/services/episodes.md)",
 } as const;
 
+export type AcceptableKind = keyof typeof NEXT_STEPS;
+export const ACCEPTABLE_KINDS: readonly AcceptableKind[] = Object.keys(NEXT_STEPS) as readonly AcceptableKind[];
+
 /** `limit`: a bound of the method, which every application has. It is printed, and does not prevent a pass. */
-export type GapKind = keyof typeof NEXT_STEPS | "limit";
+export type GapKind = AcceptableKind | "limit";
 
 export type Gap = AnyGap<GapKind>;
+
+/** Validates the fields of a scenario that choose its rule. */
+export const RULE_FIELDS: { readonly needsEvidence: z.ZodType; readonly acceptGaps: z.ZodType } = {
+  needsEvidence: z.boolean().optional(),
+  acceptGaps: z.array(z.enum(ACCEPTABLE_KINDS)).optional(),
+};

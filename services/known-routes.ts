@@ -1,18 +1,35 @@
-/** The routes of an application's definition, each with the steps and requests that send it. */
-import { type KnownRoute, type KnownRoutes, UNTESTED } from "../run/episodes.ts";
-import { type Application, isWrite } from "./definition.ts";
+/** What an application's definition says that it has: its routes, each with the steps that send it, and its jobs. */
+import type { KnownRoute } from "../run/service.ts";
+import { type Application, isServer, isWrite } from "./definition.ts";
 import { isBehind, routeAmong } from "./discovery/routes.ts";
 import { type Flow, isWriteStep, namesOf, type Step } from "./flows/flow.ts";
 import { flowOfRequests } from "./flows/of-application.ts";
 import { routeOfJob } from "./jobs/job-steps.ts";
+import { UNTESTED } from "./gaps.ts";
+import type { Known } from "./verdict.ts";
 
-export function knownRoutesOf(application: Application, flows: readonly Flow[]): KnownRoutes {
-  const { skipped = {}, routes = {}, accept = [], mustCover = false, client } = application;
+/** A pass says nothing about these, and nothing in a run shows whether the application has them. */
+const LIMITS: readonly string[] = [
+  "only the requests that were sent are tested: not a route that middleware hides, or an action that another value of a parameter selects",
+  "only two requests of one flow are raced, and memory is not compared; races through variables that two routes share need --exhaustive",
+];
+
+export function knownOf(application: Application, flows: readonly Flow[]): Known {
+  const {
+    name,
+    skipped = {},
+    routes = {},
+    accept = [],
+    acceptGaps = [],
+    jobs = [],
+    needsEvidence,
+    client,
+  } = application;
   const listed = { ...Object.fromEntries(Object.entries(skipped).map(([route, gap]) => [route, { gap }])), ...routes };
   const names = Object.keys(listed);
   const requested = client === undefined ? flowOfRequests(application).steps : [];
   const hasEpisodes = (step: Step): boolean =>
-    application.episodes === true && (flows.length === 0 || !requested.includes(step));
+    application.episodes === true && (flows.length === 0 || needsEvidence === true || !requested.includes(step));
   const sent = [...flows.flatMap(({ steps }) => steps), ...requested].flatMap((step) =>
     namesOf({ ...step, route: routeAmong(names, step) }).map((route, i) => ({ route, step, name: namesOf(step)[i]! })),
   );
@@ -33,10 +50,24 @@ export function knownRoutesOf(application: Application, flows: readonly Flow[]):
       isAccepted: accept.includes(UNTESTED + route),
     };
   });
-  for (const job of application.jobs ?? []) {
+  for (const job of jobs) {
     const route = routeOfJob(job);
     const gap = job.gap ?? (application.episodes === true ? null : "the scenario has no episodes");
-    all.push({ route, isWrite: false, hidesRoutes: false, inEpisodes: [route], gap, isAccepted: false });
+    all.push({
+      route,
+      isWrite: false,
+      hidesRoutes: false,
+      inEpisodes: [route],
+      gap,
+      isAccepted: accept.includes(UNTESTED + route),
+    });
   }
-  return { mustCover, all };
+  // Mails commute, and a request is suspended at its next message to a database.
+  const mailHosts = Object.entries(application.hosts).filter(([, host]) => isServer(host) && host.server === "smtp");
+  const harmless = [
+    ...mailHosts.map(([subject]) => ({ subject, kind: "traffic" })),
+    ...jobs.filter(({ isHarmless }) => isHarmless).map((job) => ({ subject: routeOfJob(job), kind: "jobs" })),
+  ];
+  const rule = needsEvidence ? "evidence" : application.mustCover ? "routes" : "none";
+  return { name, rule, routes: all, accept, acceptGaps, harmless, limits: needsEvidence ? LIMITS : [] };
 }

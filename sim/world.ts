@@ -63,7 +63,7 @@ export type WorldOptions = {
   /** With `isTracingContents`, returns the source location that is sending a message. */
   readonly callSite?: () => string | undefined;
   /** With `isTracing`, decodes what is written to connections. */
-  readonly describeWrite?: DescribeWrite;
+  readonly describeWrite?: DescribeWrite | undefined;
   readonly isDeepChecking?: boolean;
 };
 

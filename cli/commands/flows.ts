@@ -1,7 +1,6 @@
 /** `seedbed flows`: sends the flows of an application once without faults, for someone who is writing them. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { accountOf } from "../../campaign/account.ts";
 import { SCENARIO_FILE } from "../../campaign/catalog.ts";
 import { suggestion } from "../../nemesis/issue.ts";
 import { demandRealTime } from "../../run/real-time.ts";
@@ -28,6 +27,7 @@ type FlowsArguments = Looks &
   };
 
 const SCENARIO = /\.scenario\.[cm]?[jt]s$/;
+const NO_ACCOUNT: FlowsReport["account"] = { mustCover: false, routes: [], gaps: [], leftOut: [], warnings: [] };
 const EXAMPLE = '{ "format": 1, "flows": [{ "name": "first", "steps": [{ "request": "POST /users", "body": {} }] }] }';
 
 export async function flowsCommand(args: FlowsArguments): Promise<number> {
@@ -41,14 +41,14 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
   const { ref, scenario } = await oneScenario(target);
   const realTime = { isIsolated: args.isolation };
   demandRealTime(scenario, realTime);
-  const { file = path.resolve(usual), names = [] } = scenario.flows ?? {};
+  const { file = path.resolve(usual), names = [] } = scenario.service?.flows ?? {};
   const nearby = fs.readdirSync(".").filter((name) => /(?<!(?:generated|processes)\.)flows\.json$/i.test(name));
   for (const other of [...given, ...nearby].filter((each) => path.resolve(each) !== file)) {
     const advice = `${target} does not use ${other}. Name it in the scenario's flows, or move its flows to ${path.relative(".", file)}.`;
     if (given.includes(other)) throw new UsageError(advice);
     terminal.err(`warning: ${advice}\n`);
   }
-  if (scenario.flows === undefined && fs.existsSync(file))
+  if (scenario.service?.flows === undefined && fs.existsSync(file))
     throw new UsageError(
       `${target} has no flows. Add flows: ${quoted(`./${path.basename(file)}`)}, episodes: true to its application.`,
     );
@@ -56,7 +56,7 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
   if (unknown !== undefined)
     throw new UsageError(`--flow: no flow is named ${quoted(unknown)}. ${suggestion(unknown, names, "Flows")}`);
   const chosen = names.filter((name) => args.flow.length === 0 || args.flow.includes(name));
-  const walk = scenario.flows?.scenarioOf(chosen);
+  const walk = scenario.service?.flows?.scenarioOf(chosen);
   const { history = [], result } =
     walk === undefined ? {} : (await timed({ ref, scenario: walk }, { seed: "flows" }, { realTime })).outcome;
   const flows: FlowsReport["flows"] = history
@@ -69,16 +69,14 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
   ];
   const troubles =
     flows.length === chosen.length ? [] : [causes.find(Boolean) ?? "The run ended before the last flow."];
-  const { routes = { mustCover: false, all: [] } } = walk ?? scenario;
   const episodes = result?.episodes && {
     ...result.episodes,
     effective: steps.flatMap(({ routes, gap }) => (gap === null ? routes : [])),
-    ineffective: [
-      ...steps.flatMap(({ routes, gap }) => routes.map((route) => ({ route, reason: gap ?? "" }))),
-      ...routes.all.flatMap(({ inEpisodes }) => inEpisodes.map((route) => ({ route, reason: "its flow did not run" }))),
-    ],
+    ineffective: steps.flatMap(({ routes, gap }) => routes.map((route) => ({ route, reason: gap ?? "" }))),
   };
-  const account = accountOf(routes, { episodes, plansAllEpisodes: true, hasRandomRuns: false });
+  const evidence = { episodes, plansAllEpisodes: true, hasRandomRuns: false, isWalk: true };
+  // A walk has no verdict.
+  const { objections: _, limits: __, ...account } = (walk ?? scenario).service?.verdictOf?.(evidence) ?? NO_ACCOUNT;
   const hasFailed = steps.some(({ error }) => error !== null);
   const exitCode = EXIT[hasFailed ? "failed" : troubles.length > 0 ? "unknown" : walk ? "held" : "nothingMatched"];
   const report: FlowsReport = {

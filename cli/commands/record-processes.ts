@@ -1,8 +1,8 @@
 /** `seedbed record --start`: runs the application in a sandbox while a browser or a test suite uses it. */
 import { integerOf } from "../../runtime/command/values.ts";
+import { mayWrite } from "../../servers/kit/statement.ts";
 import { prepare } from "../../services/processes/prepare.ts";
-import { Programs } from "../../services/processes/programs.ts";
-import { Stack } from "../../services/processes/stack.ts";
+import { RealDeployment } from "../../services/processes/real-deployment.ts";
 import { withPhases } from "../report/progress.ts";
 import { makeTerminal } from "../terminal.ts";
 import { hasStart, type LaunchArguments, launchOf, launchText } from "../try/launch.ts";
@@ -19,19 +19,27 @@ export async function recordEither({ port: given, ...args }: Arguments): Promise
   const prepared = await withPhases(terminal, (onProgress) =>
     prepare(launch, { isIsolated: args.isolation, onProgress }),
   );
-  const stack = new Stack(launch, prepared);
+  const { stack, tap, processes: programs } = new RealDeployment(launch, prepared);
   try {
-    const programs = new Programs(stack);
     await withPhases(terminal, (onProgress) => programs.start(onProgress));
     const ended = new Promise<string>((resolve) => {
       programs.onCrash = (name, reason) =>
         resolve([`${name}: ${reason}.`, ...stack.sandbox.lastOutputOf(name)].join("\n"));
       stack.failed.catch(({ message }) => resolve(message));
     });
+    tap.listening.add(programs.names[0]!);
     const own = programs.all[0]!.port;
+    let writes = 0;
     const target = {
       connect: () => stack.sandbox.ask("connect", own),
       port: own,
+      writes: (): number => {
+        writes += tap.messages.filter(
+          ({ from, statement }) => from === programs.names[0] && mayWrite(statement),
+        ).length;
+        tap.begin();
+        return writes;
+      },
       ended,
       tryArguments: launchText(args),
     };

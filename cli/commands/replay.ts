@@ -4,7 +4,7 @@ import { changedPrograms, firstInvalid } from "../../campaign/repro.ts";
 import { divergenceText, printReplay } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
-import { demandRealTime } from "../../run/real-time.ts";
+import { demandRealTime, isRealTime } from "../../run/real-time.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { isValidated } from "../../run/validation.ts";
@@ -38,7 +38,7 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
     if (args.seed === undefined)
       throw new UsageError(`replay ${args.target}: give the seed with --seed, or the path of a repro.json.`);
     const { scenario } = await oneScenario(args.target);
-    if (isRealTime(args, scenario)) return replayProcesses(args, scenario, { seed: args.seed });
+    if (needsProcesses(args, scenario)) return replayProcesses(args, scenario, { seed: args.seed });
     return args.until === undefined
       ? runSeed({ ...args, scenario: args.target })
       : stopSeed({ ...args, scenario: args.target, seed: args.seed, until: args.until });
@@ -52,7 +52,7 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
     if (!args.json) for (const each of found) terminal.err(`${terminal.style.yellow("differs:")} ${each}\n`);
   });
   const { repro, entry } = opened;
-  if (isRealTime(args, entry.scenario)) return replayProcesses(args, entry.scenario, repro.input, repro);
+  if (needsProcesses(args, entry.scenario)) return replayProcesses(args, entry.scenario, repro.input, repro);
   // As it was when the failure was recorded, unless the user says otherwise: a mismatch ends a run early.
   const recorded = recordedOptions(opened);
   const isValidating =
@@ -73,11 +73,11 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
   }
 }
 
-function isRealTime({ times, isolation }: ReplayArguments, scenario: Scenario): boolean {
+function needsProcesses({ times, isolation }: ReplayArguments, scenario: Scenario): boolean {
   demandRealTime(scenario, { isIsolated: isolation });
-  if (times !== undefined && scenario.realTime === undefined)
+  if (times !== undefined && !isRealTime(scenario))
     throw new UsageError(`--times applies to real processes. ${scenario.name} is simulated, and replays exactly.`);
-  return scenario.realTime !== undefined;
+  return isRealTime(scenario);
 }
 
 function conclude(

@@ -3,13 +3,13 @@
  * episodes. If those find nothing, it injects random faults and explains the first failure.
  */
 import * as path from "node:path";
-import { uncovered } from "../../campaign/account.ts";
 import type { CampaignResult } from "../../campaign/conduct.ts";
 import { forgetUserFile } from "../../campaign/load-file.ts";
 import { type FailureKind, FailureKinds, isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { PropertyResult } from "../../run/result.ts";
 import { EXIT, worstExit } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
+import { isJob } from "../../services/jobs/job-steps.ts";
 import { accountLines } from "../report/account.ts";
 import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
 import { counted } from "../report/style.ts";
@@ -55,7 +55,7 @@ async function tryOnce(
   choice: EngineChoice,
   isRepeated: boolean,
 ): Promise<number> {
-  const { scenario, retention, isFailing, failing, record } = prepare(args, terminal, choice, isRepeated);
+  const { scenario, retention, isFailing, failing, record, isSilent } = prepare(args, terminal, choice, isRepeated);
   if (isFailing) return EXIT.failed;
   const { workers, base, color, seeds = SEEDS } = args;
   const shared = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color };
@@ -100,15 +100,25 @@ async function tryOnce(
   await explainFirst(reprosOf(kinds.list(), shrunk), args, terminal);
   if (failing.length > 0) terminal.out(`failing without any fault, as shown above: ${failing.join(", ")}\n`);
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
-  if (stored?.report.scenarios.flatMap(uncovered).length) {
+  const { routes = [], objections = [] } = stored?.report.scenarios[0]?.account ?? {};
+  const code = worstExit([exitCode, ofEpisodes, failing.length === 0 ? EXIT.held : EXIT.failed]);
+  if (isSilent && code === EXIT.unknown)
+    terminal.out(
+      "\nnext: no program opened a port. Name the file that listens (try FILE), or set its variables (--env).\n",
+    );
+  else if (objections.length > 0 && routes.some((each) => each.status === "untested" && !isJob(each))) {
     const source = record
       ? `record the project's tests (${record})`
       : "put working requests in an .http, HAR or Postman file";
     terminal.out(`\nnext: to reach the untested routes, ${source}, and run try again.\n`);
     terminal.out(`To write a flow yourself, start with ${terminal.command(`flows ${shellPath(scenario)}`)}\n`);
     terminal.out(`Or accept them in ${scenario}, then run\n  ${go}\n`);
-  } else terminal.out(`\nnext: add your own invariants to ${scenario}, then run\n  ${go}\n`);
-  return worstExit([exitCode, ofEpisodes, failing.length === 0 ? EXIT.held : EXIT.failed]);
+  } else if (code === EXIT.unknown)
+    terminal.out(
+      `\nnext: resolve each line that begins with "unknown", and run try again, or after editing ${scenario} run\n  ${go}\n`,
+    );
+  else terminal.out(`\nnext: add your own invariants to ${scenario}, then run\n  ${go}\n`);
+  return code;
 }
 
 /** Progress, and one line at the end: the failure that follows says more than a table. */

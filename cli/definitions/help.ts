@@ -33,7 +33,7 @@ export const HELP: { readonly [command: string]: Help } = {
     },
     page: "start/modes.md",
     groups: {
-      "Both modes": "env files flows exhaustive workers",
+      "Both modes": "env files flows exhaustive accept-gaps workers",
       "Simulated Node services": "setup engine replicas client durable seeds base",
       [REAL_PROCESSES]: "start prepare server startup budget isolation",
     },

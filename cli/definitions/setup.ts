@@ -34,6 +34,7 @@ export const STARTING: CommandGroup = {
         flows: list("a HAR, Postman, .http or flows file with requests (default: those in the project)"),
         durable: toggle("also check that no acknowledged write is lost"),
         exhaustive: toggle("skip no schedule of the episodes, however long that takes"),
+        "accept-gaps": list("let a kind of gap pass, such as budget; the verdict names the kinds"),
         seeds: text("number of runs (default 30)"),
         base: BASE,
         workers: WORKERS,

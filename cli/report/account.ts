@@ -1,5 +1,5 @@
 /** The account of routes as text. */
-import type { Account, RouteCoverage } from "../../campaign/account.ts";
+import type { Account, RouteCoverage } from "../../run/service.ts";
 import { gapRecordsOf, gapText } from "../../run/episodes.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 

@@ -1,4 +1,7 @@
 /** Which routes the probe has reached, which it has not, and which fail without any fault, as the user sees it. */
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { endsAs } from "../../services/discovery/unsent.ts";
+import { ACCEPTABLE_KINDS } from "../../services/gaps.ts";
 import { isWriteStep, namesOf } from "../../services/flows/flow.ts";
 import { type Answer, type Application, isWrite, type Known, type Looked } from "../../services/probe/looked.ts";
 import { escapeControls } from "../../runtime/printable.ts";
@@ -16,6 +19,8 @@ export type Coverage = {
   readonly routes: NonNullable<Application["routes"]>;
 };
 
+export type Rule = Pick<Application, "needsEvidence" | "acceptGaps">;
+
 type Probed = Pick<Looked, "spoken" | "replayed">;
 
 const RESPONSE_CHARS_MAX = 90;
@@ -25,12 +30,30 @@ const FLOWS_SHOWN_MAX = 5;
 const FAILURES_SHOWN_MAX = 5;
 const REFUSAL = /\bGuestError: (.*)/;
 
+/** The rule of a new scenario. Throws UsageError if `--accept-gaps` names an unknown kind. */
+export function ruleOf(flags: readonly string[] = []): Rule {
+  const given = flags.flatMap((each) => each.split(","));
+  const acceptGaps = ACCEPTABLE_KINDS.filter((kind) => given.includes(kind));
+  const unknown = given.find((each) => !acceptGaps.some((kind) => kind === each));
+  if (unknown !== undefined)
+    throw new UsageError(`--accept-gaps must be one of ${ACCEPTABLE_KINDS.join(", ")}, not ${quoted(unknown)}.`);
+  return { needsEvidence: true, ...(acceptGaps.length > 0 && { acceptGaps }) };
+}
+
 export function requestsOf({ spoken }: Pick<Looked, "spoken">): readonly Known[] {
   return Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
 }
 
-/** Without flows, the requests that need no other are tested. */
-export function coverageOf(looked: Probed, usesFlows: boolean): Coverage {
+/**
+ * Without flows, the requests that need no other are tested. `declared`: the write routes in the sources.
+ * `documented`: the routes that the caller lists itself.
+ */
+export function coverageOf(
+  looked: Probed,
+  usesFlows: boolean,
+  declared: readonly string[] = [],
+  documented: readonly string[] = [],
+): Coverage {
   const steps = looked.replayed.flatMap(({ flow }) => flow.steps).filter(isWriteStep);
   // A test may expect a refusal.
   const done = steps.filter(({ status }) => status! < 400);
@@ -56,13 +79,38 @@ export function coverageOf(looked: Probed, usesFlows: boolean): Coverage {
       : [["ALL /*", `the messages of a ${each.speaks} port are not known`]],
   );
   const supplied = looked.replayed.filter(({ isDiscovered }) => !isDiscovered);
-  // A step that was meant to work shows a route, and why that is not reached.
+  // A step that was meant to work shows a route, and why that is not reached. Only a whole list of routes can refute it.
+  const isListWhole = hidden.length === 0 && requestsOf(looked).length > 0;
   const failed = supplied
     .flatMap((each) => each.dropped)
-    .filter(({ route, isWrite, status }) => isWrite && status !== 404 && !refused.some(([other]) => other === route))
-    .filter(({ route, isSent }) => isSent || hidden.some(([other]) => other === route))
+    .filter(({ route, isWrite }) => isWrite && !refused.some(([other]) => other === route))
+    .filter(({ isSent, status }) => !isListWhole || (isSent && status !== 404))
     .map((each): [string, string] => [each.route, responseOf(each)]);
-  const gaps = new Map([...refused, ...hidden, ...failed].filter(([route]) => !reached.has(route)));
+  const named = [
+    ...requestsOf(looked).map(({ route }) => route),
+    ...documented,
+    ...reached.keys(),
+    ...failed.map(([route]) => route),
+  ];
+  const unserved = declared
+    .filter((route) => ![...named, ...done.map(({ request }) => request)].some((other) => endsAs(other, route)))
+    .map((route): [string, string] => [route, "the sources declare it, but no request has reached it"]);
+  const isSent = (route: string, action: string): boolean =>
+    done.some(
+      (step) =>
+        namesOf(step).includes(route) &&
+        JSON.stringify([step.request, step.body])
+          .split(/[^\w.-]/)
+          .includes(action.split("=")[1]!),
+    );
+  const unsent = requestsOf(looked).flatMap(({ route, actions = [] }) =>
+    (reached.has(route) ? actions : [])
+      .filter((action) => !isSent(route, action))
+      .map((action): [string, string] => [`${route} ${action}`, "its handler has this action, and no flow sends it"]),
+  );
+  const gaps = new Map(
+    [...refused, ...hidden, ...failed, ...unserved, ...unsent].filter(([route]) => !reached.has(route)),
+  );
   // A route that only a supplied flow lists closes the gap of the handler that hides it. A guess does not.
   const sent = supplied.flatMap(({ flow }) => flow.steps.flatMap(namesOf));
   const listed = requestsOf(looked).filter(
@@ -118,7 +166,13 @@ export function flowLines(looked: Probed): string[] {
 /** Crashes, and the 5xx statuses and silences of requests without a guessed part. One for each route. */
 export function failuresOf(looked: Probed): Failure[] {
   const crashes = Object.values(looked.spoken).flatMap((each) => (each.speaks === "http" ? each.crashes : []));
-  const errors = requestsOf(looked).filter(({ status, isGuessed }) => (status ?? 500) >= 500 && !isGuessed);
+  // No guess excuses a connection that is closed without a response.
+  const errors = [
+    ...requestsOf(looked).filter(
+      ({ status, isGuessed, isClosed }) => isClosed || ((status ?? 500) >= 500 && !isGuessed),
+    ),
+    ...looked.replayed.flatMap(({ dropped }) => dropped.filter(({ isClosed }) => isClosed)),
+  ];
   const all = [
     ...crashes.map((each) => ({ ...each, isCrash: true })),
     ...looked.replayed.flatMap(({ dropped }) => dropped.filter(({ isCrash }) => isCrash)),

@@ -11,7 +11,7 @@ import {
   withOutsideFiles,
 } from "../../services/probe/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
-import type { Coverage } from "./coverage.ts";
+import type { Coverage, Rule } from "./coverage.ts";
 import { hasSharedData, relative } from "../../services/project/programs.ts";
 import { wordsOf } from "../../services/project/project.ts";
 import type { Draft } from "./scenario-text.ts";
@@ -25,6 +25,7 @@ export type DraftOptions = Pick<LookRequest, "setup" | "client"> &
     readonly flows: string | null;
     readonly generatedFlows?: string | undefined;
     readonly coverage: Coverage;
+    readonly rule: Rule;
   };
 
 /** A program that keeps its data in files must also survive their errors. */
@@ -71,7 +72,8 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
       aimsFaults: true,
       ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),
       ...(hasServers ? {} : { faults: KINDS_WITHOUT_SERVERS, comesToRest: true }),
-      ...(Object.keys(coverage.routes).length === 0 ? {} : { mustCover: true, routes: coverage.routes }),
+      ...options.rule,
+      ...(Object.keys(coverage.routes).length === 0 ? {} : { routes: coverage.routes }),
     },
     env,
     // If no write works, these are what the user can correct.

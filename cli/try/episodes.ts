@@ -1,7 +1,6 @@
 /** The episodes of `try`: runs all of them, and prints one finding for each cause. */
 import { type Finding, isSameBug } from "../../run/episodes.ts";
 import * as path from "node:path";
-import { uncovered } from "../../campaign/account.ts";
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
@@ -26,7 +25,7 @@ export async function runEpisodes(
   isAbandoned: () => boolean = () => false,
 ): Promise<{ readonly exitCode: number; readonly report?: ScenarioReport | undefined }> {
   const [entry] = await selectScenarios({ arguments: campaign.scenarios, isAll: false });
-  if (!entry?.scenario.episodes?.count) return { exitCode: EXIT.held };
+  if (!entry?.scenario.service?.episodes?.count) return { exitCode: EXIT.held };
   terminal.err("running episodes: races, crashes and errors of each write …\n");
   const progress = progressReporter({ ...terminal, out: () => {} });
   const announced: Finding[] = [];
@@ -55,11 +54,11 @@ export async function runEpisodes(
 }
 
 function linesOf({ scenarios, vacuous = [] }: CampaignReport, { style, replayCommand }: Terminal): string[] {
-  return scenarios.flatMap(({ name, episodes, unknowns }) => {
+  return scenarios.flatMap(({ name, episodes, unknowns, account }) => {
     if (episodes === undefined) return [];
     const replay = ({ repro, seed }: CampaignFinding): string => replayCommand(repro, name, seed);
     const lines = episodeLines(episodes, { style, replay });
-    const reasons = vacuous.filter((reason) => !scenarios.flatMap(uncovered).includes(reason));
+    const reasons = vacuous.filter((reason) => !account?.objections?.includes(reason));
     return [
       ...(episodes.findings.length === 0 ? [] : [""]),
       ...lines,

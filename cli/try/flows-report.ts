@@ -1,5 +1,5 @@
 /** The report of `seedbed flows`. */
-import type { Account } from "../../campaign/account.ts";
+import type { Account } from "../../run/service.ts";
 import { linesOf } from "../../services/episodes/evidence.ts";
 import type { StepReport } from "../../services/episodes/walk.ts";
 import { accountLines } from "../report/account.ts";

@@ -11,7 +11,7 @@ import { commandToRecord, findFlows } from "../../services/importers/find.ts";
 import { isRecorded } from "../../services/importers/stamp.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "../../services/project/clients.ts";
-import { coverageOf, failingLines, failuresOf, flowLines, refusalLines, refusalOf } from "./coverage.ts";
+import { coverageOf, failingLines, failuresOf, flowLines, refusalLines, refusalOf, ruleOf } from "./coverage.ts";
 import { draftOf } from "./draft.ts";
 import type { EngineChoice } from "./engine.ts";
 import { Environment } from "../../services/project/environment.ts";
@@ -20,7 +20,8 @@ import { addressesOf, foundLines, troubleLines, unservedLines } from "./found.ts
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { guessAdvice, outsideFilesOf } from "./outside.ts";
-import { projectFilesOf } from "../../services/project/project-files.ts";
+import { writesIn } from "../../services/discovery/unsent.ts";
+import { projectFilesOf, sourcesOf } from "../../services/project/project-files.ts";
 import { programsOf, relative, withDeclaredReplicas } from "../../services/project/programs.ts";
 import { existingFile, projectOf, REAL_PROCESSES } from "../../services/project/project.ts";
 import { scenarioText } from "./scenario-text.ts";
@@ -34,6 +35,7 @@ export type PrepareArguments = {
   readonly setup: readonly string[];
   readonly files: readonly string[];
   readonly flows?: readonly string[];
+  readonly acceptGaps?: readonly string[];
   readonly durable: boolean;
   /** For `seedbed flows`, which needs no request that works. */
   readonly isForFlows?: true;
@@ -49,6 +51,8 @@ export type Prepared = {
   readonly failing: readonly string[];
   /** The command that records the project's tests, if it has some that have not been recorded. */
   readonly record?: string | null;
+  /** No program has opened a port. */
+  readonly isSilent?: boolean;
 };
 
 /** `isRepeated`: an earlier campaign had to leave its engine. Throws UsageError if there is nothing to test. */
@@ -60,6 +64,7 @@ export function prepare(
 ): Prepared {
   const project = projectOf(args.programs, process.cwd());
   const { stem } = project;
+  const rule = ruleOf(args.acceptGaps);
   const given = args.client === undefined ? null : existingFile(args.client, "Pass a file that exports invoke.");
   if (args.durable && given !== null)
     throw new UsageError("--durable cannot be combined with --client: it checks only requests that `try` discovers.");
@@ -78,7 +83,10 @@ export function prepare(
 
   const { replicas = 1, env = {} } = Object.values(programs)[0]!;
   const flags = { env: flagged, replicas, isDurable: args.durable, client: relative(path.dirname(stem), given ?? own) };
-  if (entries.length + steps.length + args.files.length === 1 && isEarlierScenario(file, flags)) {
+  if (
+    entries.length + steps.length + args.files.length + (args.acceptGaps?.length ?? 0) === 1 &&
+    isEarlierScenario(file, flags)
+  ) {
     say([`using ${scenario} of an earlier version; delete it to probe the service again`]);
     return { scenario, retention: null, isFailing: false, failing: [] };
   }
@@ -123,7 +131,10 @@ export function prepare(
     say(engine);
     throw new UsageError([...troubleLines(looked), ...advice, REAL_PROCESSES].join("\n"));
   }
-  const coverage = coverageOf(looked, usesFlows);
+  // Named programs that all listen may be a part of a larger project. A client sends what Seedbed cannot name.
+  const isPart = args.programs.length > 0 && Object.keys(programs).every((name) => name in looked.spoken);
+  const declared = given === null ? writesIn(sourcesOf(project.root, isPart ? entries : undefined)) : [];
+  const coverage = coverageOf(looked, usesFlows, declared);
   const tests = usesFlows && !flowsFile.own.some(isRecorded) ? commandToRecord(project.root) : null;
   const out = args.programs.length === 0 ? "" : `--out ${shellPath(path.relative(".", flowsFile.file))} `;
   const record = tests === null ? null : terminal.command(`record ${out}-- ${tests}`);
@@ -148,6 +159,7 @@ export function prepare(
       client,
       isDurable: args.durable,
       coverage,
+      rule,
       flows: hasWrites && usesFlows ? flowsFile.file : null,
       generatedFlows: flowsFile.generatedFor(flows),
     },
@@ -191,6 +203,7 @@ export function prepare(
     isFailing: false,
     failing,
     record,
+    isSilent: !Object.values(looked.hosts).some((host) => "port" in host),
   };
 }
 

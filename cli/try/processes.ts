@@ -5,6 +5,7 @@ import { millisecondsOf } from "../../runtime/command/values.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { SERVERS } from "../../servers/kinds.ts";
+import { writesIn } from "../../services/discovery/unsent.ts";
 import { findFlows } from "../../services/importers/find.ts";
 import { kindsOf, type Processes, placeOf } from "../../services/processes/definition.ts";
 import { prepare } from "../../services/processes/prepare.ts";
@@ -14,14 +15,14 @@ import { flowsIn } from "../../services/processes/scenario.ts";
 import { Placeholders } from "../../services/project/placeholders.ts";
 import { relative } from "../../services/project/programs.ts";
 import { projectNameOf } from "../../services/project/project.ts";
-import { codeOf, projectFilesOf } from "../../services/project/project-files.ts";
+import { codeOf, projectFilesOf, sourcesOf } from "../../services/project/project-files.ts";
 import { withoutPasswords } from "../../services/project/secrets.ts";
 import { workerCount } from "../arguments.ts";
 import type { TryArguments } from "../commands/try.ts";
 import { accountLines } from "../report/account.ts";
 import { withPhases } from "../report/progress.ts";
 import type { Terminal } from "../report/reporters.ts";
-import { coverageOf, failingLines, failuresOf, flowLines } from "./coverage.ts";
+import { coverageOf, failingLines, failuresOf, flowLines, ruleOf } from "./coverage.ts";
 import { CAMPAIGN_FLAGS, runEpisodes } from "./episodes.ts";
 import { FlowsFile } from "./flows-file.ts";
 import { demandUnedited, writeGenerated } from "./generated-files.ts";
@@ -51,6 +52,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   );
   if (budget !== undefined) millisecondsOf("--budget", budget);
   workerCount(workers);
+  const rule = ruleOf(args.acceptGaps);
   const launch = launchOf(args);
   const { root, files, env, ...commands } = launch;
   const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
@@ -85,7 +87,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
     return { prepared, probed: await probe(launch, prepared, request) };
   });
   const { servers, port, documented, replayed } = probed;
-  const coverage = coverageOf(probed, true);
+  const coverage = coverageOf(probed, true, writesIn(sourcesOf(root)), probed.documented);
   const failures = failuresOf(probed);
   say(kindsOf(probed).map((kind) => `${kind}: a private ${SERVERS[kind].title} ${requireInstalled(kind).version}`));
   say([...flowLines(probed), ...failingLines(failures)]);
@@ -117,6 +119,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
       .flat()
       .map((file) => relative(root, path.resolve(file))),
     ...(budget !== undefined && { budget }),
+    ...rule,
     routes,
   };
   writeGenerated({ [scenario]: processesText(definition) }, "processes");
@@ -126,6 +129,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   const { exitCode, report } = await runEpisodes(campaign, terminal, { prepared });
   say(accountLines(report?.account));
   if (exitCode === EXIT.interrupted) return exitCode;
+  if (exitCode === EXIT.unknown) say((report?.account?.objections ?? []).map((each) => `unknown: ${each}`));
   const next =
     exitCode === EXIT.failed || failures.length > 0
       ? "fix or accept the findings, and run"

@@ -149,7 +149,7 @@ test.each([
   ["no part has the setting", {}, {}, { settings: { "a.forgetful": { kind: "boolean", about: "" } } }],
   ["expected scenarios by lower-case names", {}, {}, { parts: [] }],
   ["parts.a: expected a scenario", {}, {}, { parts: { a: undefined } }],
-  ["an application cannot be a part", { routes: { mustCover: true, all: [] } }, {}, {}],
+  ["an application cannot be a part", { service: {} }, {}, {}],
 ])("refuses: %s", (message, a, b, more) => {
   expect(() => both(a, b, more)).toThrow(message);
 });

@@ -16,6 +16,7 @@ import { isBehind, isWildcard, loosePaths, nameOf, patternOf, type Route, routes
 import { type Attempt, isAccepted, isDenied } from "./search.ts";
 import type { Sources } from "./sources.ts";
 import { Tour } from "./tour.ts";
+import { actionsIn } from "./unsent.ts";
 
 export type Service = {
   readonly sources: Sources;
@@ -103,7 +104,17 @@ export async function discover(
     if (attempt === undefined && route.isGuessed !== true) return [spared(route)];
     if (attempt === undefined || !exists(route, attempt.outcome, nowhere[route.method === "GET" ? "GET" : "other"]))
       return [];
-    return [{ ...knownOf(route, attempt, sources), isAlone: standsAlone(route, attempt), ...traits.get(route) }];
+    const handlers = declared.filter(({ method, path }) => `${method} ${patternOf(path)}` === nameOf(route));
+    const actions =
+      route.method === "GET" ? [] : actionsIn(handlers.flatMap((each) => each.handlers.map(String)).join("\n"));
+    return [
+      {
+        ...knownOf(route, attempt, sources),
+        ...(actions.length > 0 && { actions }),
+        isAlone: standsAlone(route, attempt),
+        ...traits.get(route),
+      },
+    ];
   });
   const isHidden = ({ isUndeclared, isAccepted, method, route }: Known): boolean =>
     isUndeclared === true && isAccepted && method !== "GET" && !Object.keys(gaps).some((each) => isBehind(each, route));
@@ -124,11 +135,12 @@ export async function discover(
 }
 
 /** What a request has got, for the summary. */
-export function answerOf({ response, log, isCrash }: Outcome): Pick<Known, "status" | "text" | "log"> {
+export function answerOf({ response, log, isCrash }: Outcome): Pick<Known, "status" | "text" | "log" | "isClosed"> {
   const isFailure = (response.status ?? 500) >= 500 || isCrash;
   return {
     status: response.status,
     text: textOf(response).slice(0, TEXT_MAX),
+    ...(response.status === null && response.isClosed && { isClosed: true }),
     ...(isFailure ? { log: log.slice(0, LOG_LINES_MAX) } : {}),
   };
 }

@@ -36,8 +36,10 @@ export type Answered = {
   readonly outgoing?: Outgoing;
 };
 
-/** `isSent` is false if no connection was made, so that the request had no effect. */
-export type HttpResponse = Answered | { readonly status: null; readonly error: string; readonly isSent: boolean };
+/** `isSent` is false if no connection was made, so that the request had no effect. `isClosed`: the server ended it. */
+export type HttpResponse =
+  | Answered
+  | { readonly status: null; readonly error: string; readonly isSent: boolean; readonly isClosed?: true };
 
 export type Pending = { readonly response: Promise<HttpResponse>; readonly abort: () => void };
 
@@ -71,11 +73,13 @@ export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutU
     };
     fail = (error) => end({ status: null, error, isSent: open !== null });
     const timer = host.timers.after(timeoutUs, () => fail(`no response within ${timeoutUs / 1000} ms`));
+    const onClosed = (error: string = "the connection was closed"): void =>
+      end({ status: null, error, isSent: true, isClosed: true });
     const read = (hasEnded: boolean): void => {
       const parsed = parseResponse(received, method, hasEnded);
       if (typeof parsed === "string") fail(parsed);
       else if (parsed !== undefined) end(checked(request, parsed));
-      else if (hasEnded) fail("the connection was closed");
+      else if (hasEnded) onClosed();
     };
     const handlers = {
       onData: (data: Uint8Array) => {
@@ -83,7 +87,10 @@ export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutU
         read(false);
       },
       onEnd: () => read(true),
-      onClose: (error: { readonly code: string } | null) => fail(error?.code ?? "the connection was closed"),
+      onClose: (error: { readonly code: string } | null) =>
+        open !== null && (error === null || error.code === "ECONNRESET")
+          ? onClosed(error?.code)
+          : fail(error?.code ?? "the connection was closed"),
     };
     const onStart = (given: () => void): void => {
       cancel = given;

@@ -11,7 +11,7 @@ import { isToken, type Page, Pages } from "./pages.ts";
 import { FORM, jsonOf, MULTIPART, type Omissions, stepOf } from "./requests.ts";
 
 /** `draft` has the references to JSON responses. */
-type Visit = Page & Cookies & { readonly status: number; readonly draft: Step };
+type Visit = Page & Cookies & { readonly status: number; readonly draft: Step; readonly hasWritten: boolean };
 
 export const TRANSPORT_PATH: RegExp = /^\/(?:socket\.io|sockjs-node)\//;
 const OPERATION_FIELD = /^_*(?:action|method|op|operation|intent|cmd|command|do|controller|handler|(?:rest_)?route)$/i;
@@ -33,6 +33,13 @@ export function browserSteps(
     `${routeOf(plain, plain, pages)} ${entriesOf(plain.body).map(([name]) => name)}`;
   const accepted = new Set(visits.filter(({ redirect }) => redirect !== "").map(formOf));
   const writes = visits.filter(({ plain }) => isWrite(plain));
+  // The first request of a route stands for all, since a session or a counter makes every page write.
+  const writers = new Map(
+    visits
+      .filter(({ hasWritten }) => hasWritten)
+      .map((each) => [routeOf(each.plain, each.plain, pages), each] as const)
+      .reverse(),
+  );
   const needed = new Set<string>();
   const steps: Linked[] = [];
   // Backwards, so that a read is linked only once a later step needs it.
@@ -44,7 +51,10 @@ export function browserSteps(
     const isRejected =
       isWrite(plain) && status === 200 && redirect === "" && /<form\b/i.test(visit.text) && accepted.has(formOf(visit));
     // A link that redirects may have an effect, such as a logout.
-    const isAction = isWrite(plain) || ([302, 303].includes(status) && visit.issued.length > 0);
+    const isAction =
+      isWrite(plain) ||
+      writers.get(routeOf(plain, plain, pages)) === visit ||
+      ([302, 303].includes(status) && visit.issued.length > 0);
     const isWanted = status < 400 && !isPolling && !isRejected && !visit.isScript && (isAction || keepsReads);
     const isSupplier = needed.has(name) || (visit.changesJar && steps.some(({ as }) => as === jar));
     if (!isWanted && !isSupplier) {
@@ -74,7 +84,7 @@ export function browserSteps(
 function visitsOf(exchanges: readonly Exchange[], host: string, omissions: Omissions): Visit[] {
   const origins = new Origins();
   return cookiesAlong(exchanges).flatMap((cookies, i) => {
-    const { method, target, status, response } = exchanges[i]!;
+    const { method, target, status, response, hasWritten = false } = exchanges[i]!;
     if (status < 200 || status >= 500 || method === "OPTIONS" || !target.startsWith("/")) return [];
     const plain = TRANSPORT_PATH.test(target) ? "of a socket transport" : plainStepOf(exchanges[i]!, host);
     if (typeof plain === "string" || referencesOf(plain).length > 0) {
@@ -91,7 +101,18 @@ function visitsOf(exchanges: readonly Exchange[], host: string, omissions: Omiss
     const isScript =
       method === "GET" && /\.(?:m?[jt]sx?|vue|svelte)$/.test(barePathOf(plain)) && !plain.headers?.["x-requested-with"];
     const redirect = redirectOf(response, target) ?? "";
-    return { ...cookies, name, plain, draft, status, text: response.text, redirect, isScript, captures: {} };
+    return {
+      ...cookies,
+      name,
+      plain,
+      draft,
+      status,
+      text: response.text,
+      redirect,
+      isScript,
+      hasWritten,
+      captures: {},
+    };
   });
 }
 

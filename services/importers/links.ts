@@ -10,6 +10,8 @@ export type Exchange = RawRequest & {
   /** The body, if its bytes are known. */
   readonly bytes?: Buffer;
   readonly status: number;
+  /** The application wrote to a server while it handled this request. */
+  readonly hasWritten?: boolean;
   /** The names of the headers are in lower case. */
   readonly response: { readonly headers: HeaderList; readonly text: string };
 };

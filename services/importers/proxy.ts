@@ -17,7 +17,8 @@ import type { HeaderList } from "./recorder/log.ts";
 import { Omissions } from "./requests.ts";
 
 export type ProxyOptions = {
-  readonly target: { connect(): Promise<Socket>; readonly port: number };
+  /** `writes` counts the messages so far that may have written to a server. */
+  readonly target: { connect(): Promise<Socket>; readonly port: number; readonly writes?: () => number };
   readonly port?: number | undefined;
   /** Withholds the sessions that the browser already has, since no flow could obtain them. */
   readonly startsLoggedOut?: boolean;
@@ -107,6 +108,7 @@ export class RecordingProxy {
       [source, headers["content-length"]] = [Readable.from([whole]), String(whole.length)];
     }
     const socket = this.#own(await this.#options.target.connect());
+    const writes = this.#options.target.writes?.();
     const upstream = http.request({
       method,
       path: target,
@@ -129,6 +131,7 @@ export class RecordingProxy {
     const isWhole = size === bytes.length && !headers["content-encoding"];
     await this.#respond(reply, response, {
       ...{ method, target, headers: Object.entries(headers), status: reply.statusCode! },
+      ...(this.#options.target.writes?.() !== writes && { hasWritten: true }),
       ...(isWhole ? { body: String(bytes), bytes } : { body: null }),
     });
   }

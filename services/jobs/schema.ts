@@ -17,6 +17,7 @@ export const JOBS: z.ZodType = z.array(
           'expected a duration such as "25h", or a time such as "2031-01-01T10:00:00Z"',
         ),
       gap: text,
+      isHarmless: z.boolean(),
     })
     .partial()
     .required({ name: true }),

@@ -63,7 +63,7 @@ async function placeOf({ name, on }: Job, flow: Flow, probe: Probe, host: Host):
   const idle: number[] = [];
   for (const clock of CLOCKS) idle.push(await run(clock));
   const usual = await run(undefined);
-  if (isAbsent) return { gap: "it runs only once, or a request starts it" };
+  if (isAbsent) return { gap: "it runs only once, or a request starts it", isHarmless: true };
   const isSilent = supervisor.outbox.mails.length + supervisor.outbox.calls.length === 0;
   let best: { work: number; after: number; clock: Job["clock"] } | undefined;
   let session = new Session(1);
@@ -84,7 +84,7 @@ async function placeOf({ name, on }: Job, flow: Flow, probe: Probe, host: Host):
       if (work >= (best?.work ?? usual) + WRITE) best = { work, after: i + 1, clock };
     }
   }
-  if (!sends) return { gap: "it used no server" };
+  if (!sends) return { gap: "it used no server", isHarmless: true };
   if (
     best === undefined &&
     usual >= WRITE &&

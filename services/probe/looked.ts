@@ -31,6 +31,8 @@ export type Answer = {
   readonly status: number | null;
   /** The start of the response, or the network error. */
   readonly text: string;
+  /** The service closed the connection instead of responding. */
+  readonly isClosed?: true;
   /** What the hosts printed during a request that failed. */
   readonly log?: readonly string[];
 };
@@ -43,6 +45,8 @@ export type Known = Answer & {
   readonly isGuessed: boolean;
   /** Only the sources, or a wildcard, suggest the route. */
   readonly isUndeclared?: boolean;
+  /** Those among which its handler chooses, such as "action=refund". */
+  readonly actions?: readonly string[];
   readonly isAccepted: boolean;
   /** It is accepted without a login, and takes nothing from an earlier response. */
   readonly isAlone: boolean;

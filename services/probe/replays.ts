@@ -1,4 +1,4 @@
-/** Replays the flows of an application in new boots. Discovered flows count only if the others miss a write route. */
+/** Replays the flows of an application in new boots. Discovered flows count only if the others miss a route. */
 import type { Address } from "../../sim/host.ts";
 import { isWrite, type ProgramHost } from "../definition.ts";
 import { type Flow, isSetup, methodOf, namesOf } from "../flows/flow.ts";
@@ -61,14 +61,25 @@ export async function replayAll(
     if (results === null) return null;
     all.push(...results);
   }
-  const covered = new Set(all.flatMap(({ flow }) => writesOf(flow)));
+  // A read may write too. One that needs no other request is among the scenario's requests.
+  const alone = services.flatMap(({ requests }) =>
+    requests.filter(({ isAlone, method }) => isAlone && !isWrite(method)),
+  );
+  const covered = new Set([
+    ...all.flatMap(({ flow }) => flow.steps.flatMap(namesOf)),
+    ...alone.map(({ route }) => route),
+  ]);
   for (const { name, steps } of services) {
     const addressed = name === front ? steps : steps.map((step) => ({ ...step, to: name }));
     let result: Replayed = {
       flow: { name: name === front ? "discovered" : `discovered-${name}`, steps: addressed },
       dropped: [],
     };
-    if (writesOf(result.flow).every((route) => covered.has(route))) continue;
+    if (
+      addressed.flatMap(namesOf).every((route) => covered.has(route)) ||
+      !addressed.some((step) => isWrite(methodOf(step)))
+    )
+      continue;
     for (let pass = 0, isStable = false; pass < PASSES_MAX && !isStable; pass++) {
       const [next] = (await inOneBoot([result.flow])) ?? [];
       if (next === undefined) return null;
@@ -78,8 +89,4 @@ export async function replayAll(
     all.push({ ...result, isDiscovered: true });
   }
   return all;
-}
-
-function writesOf({ steps }: Flow): string[] {
-  return steps.filter((step) => isWrite(methodOf(step))).flatMap(namesOf);
 }

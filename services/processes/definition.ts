@@ -4,8 +4,12 @@ import { parseDuration } from "../../runtime/duration.ts";
 import { demandDocument } from "../../runtime/json-document.ts";
 import { SERVER_NAMES, SERVERS, type ServerName } from "../../servers/kinds.ts";
 import type { Application, Duration } from "../definition.ts";
+import { RULE_FIELDS } from "../gaps.ts";
 
-export type Processes = Pick<Application, "name" | "title" | "ignore" | "compare" | "accept" | "routes"> & {
+export type Processes = Pick<
+  Application,
+  "name" | "title" | "ignore" | "compare" | "accept" | "routes" | "needsEvidence" | "acceptGaps"
+> & {
   /** Shell commands that stay in the foreground. The first one serves HTTP; a copy of it is a replica. */
   readonly start: readonly string[];
   /** Shell commands to run once, in order, against the empty servers. */
@@ -69,6 +73,7 @@ const schema = z.strictObject({
   title: text.optional(),
   ...launch,
   flows: texts.min(1),
+  ...RULE_FIELDS,
   routes: z.record(z.string(), z.strictObject({ gap: z.string().optional() })).optional(),
   ...{ ignore: texts.optional(), compare: texts.optional(), accept: texts.optional() },
   ...{ budget: duration.optional(), settle: duration.optional(), recovery: duration.optional() },

@@ -2,22 +2,26 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import type { EpisodeRuns } from "../../run/episodes.ts";
+import { NO_SIMULATION } from "../../run/optional-parts.ts";
 import type { RealTimeOptions, RealTimeSession } from "../../run/real-time.ts";
 import type { RunInput } from "../../run/result.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
+import type { Service } from "../../run/service.ts";
 import { callerIn } from "../../runtime/caller.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { isTested, planEpisodes } from "../episodes/plan.ts";
 import { WALK } from "../episodes/scenario.ts";
 import { readFlows } from "../flows/file.ts";
 import { type Flow, isSetup } from "../flows/flow.ts";
-import { knownRoutesOf } from "../known-routes.ts";
+import { knownOf } from "../known-routes.ts";
+import { verdictOf } from "../verdict.ts";
 import { kindsOf, type Processes, requireProcesses } from "./definition.ts";
 import { prepare } from "./prepare.ts";
 import { requireInstalled } from "./private-server.ts";
 import { planOf, Rig, type Subject } from "./rig.ts";
 import type { Prepared } from "./stack.ts";
 
+const LIMIT = "a route that is in no flow and no OpenAPI document may be unknown, and scheduled jobs are not raced";
 const HERE = fileURLToPath(import.meta.url);
 
 /**
@@ -33,43 +37,39 @@ export function processes(given: Processes): Scenario {
   const flows = flowsIn(given.flows.map(placed));
   if (!flows.some(({ steps }) => steps.some(isTested)))
     throw new UsageError(`The flows of ${name} have no write to test.`);
-  const routes = knownRoutesOf(
-    { name, hosts: {}, routes: given.routes ?? {}, accept, episodes: true, mustCover: true },
+  const { routes = {}, needsEvidence = false, acceptGaps = [] } = given;
+  const own = knownOf(
+    { name, hosts: {}, routes, accept, episodes: true, mustCover: true, needsEvidence, acceptGaps },
     flows,
   );
-  const skipped = routes.all.flatMap(({ inEpisodes }) => inEpisodes);
+  const known = { ...own, limits: [LIMIT, ...own.limits] };
+  const skipped = known.routes.flatMap(({ inEpisodes }) => inEpisodes);
   const subject = { definition, rules: { flows, ignore, compare, accept, skipped, searchesStates: true } };
-  const refuse = (): never => {
-    throw new UsageError(`${name} runs real processes, and cannot be simulated.`);
-  };
-  const scenarioWith = (fixed: Partial<RunInput>): Scenario => ({
-    ...{
-      name,
-      title,
-      routes,
-      node: refuse,
-      client: refuse,
-      watch: refuse,
-      operations: () => [],
-      faults: { kinds: [] },
-      checks: [],
-    },
-    realTime: (options) => sessionOf(subject, options, fixed),
-  });
+  const scenarioWith = (fixed: Partial<RunInput>, more: Service = {}): Scenario =>
+    scenario({
+      ...{ name, title, ...NO_SIMULATION, routes: { mustCover: true, all: known.routes } },
+      service: {
+        ...more,
+        realTime: (options) => sessionOf(subject, options, fixed),
+        verdictOf: (evidence) => verdictOf(known, evidence),
+      },
+    });
   const runsOf = (isExhaustive: boolean): EpisodeRuns => ({
     count: planEpisodes(flows, isExhaustive, true).length,
     scenarioOf: () => scenarioWith({}),
   });
-  return scenario({
-    ...scenarioWith({}),
-    episodes: { ...runsOf(false), exhaustive: () => runsOf(true) },
-    flows: {
-      file: placed(given.flows[0]!),
-      names: flows.map((flow) => flow.name),
-      scenarioOf: (names) =>
-        scenarioWith({ workload: names.map((key) => ({ process: 0, afterUs: 0, f: WALK, key, value: null })) }),
+  return scenarioWith(
+    {},
+    {
+      episodes: { ...runsOf(false), exhaustive: () => runsOf(true) },
+      flows: {
+        file: placed(given.flows[0]!),
+        names: flows.map((flow) => flow.name),
+        scenarioOf: (names) =>
+          scenarioWith({ workload: names.map((key) => ({ process: 0, afterUs: 0, f: WALK, key, value: null })) }),
+      },
     },
-  });
+  );
 }
 
 /** Of flows with the same name, that of the earlier file counts. */

@@ -18,6 +18,8 @@ const CODE_BYTES_MAX = 16 * MIB;
 const CODE = /\.(?:[cm]?[jt]sx?|sql|prisma|graphql|gql)$|(?:^|[\\/])package\.json$|seed.*\.json$/i;
 /** These may hold copies of the variables. */
 const GENERATED = /\.(?:scenario|flows|outside|postman_\w+)\.\w+$|(?:^|[\\/])(?:dist|build|out)[\\/]/;
+const PROGRAM = /\.[cm]?[jt]s$/;
+const NO_PROGRAM = /[._-](?:test|spec)\.\w+$|(?:^|[\\/])(?:tests?|e2e|mocks?|examples?|docs?)[\\/]/;
 const SKIPPED = /^(?:\..*|node_modules|coverage|vendor|fixtures|__\w+__)$/;
 const DOCUMENT =
   /(?:^|[._-])(?:openapi|swagger|oas)(?:[._-][\w.-]*)?\.(?:json|ya?ml)$|^(?:api|spec|api-?docs?|api-spec)\.(?:json|ya?ml)$/i;
@@ -50,11 +52,21 @@ export function codeSearchOf(root: string): (text: string) => boolean {
   return (text) => known.get(text) ?? known.set(text, contains(text)).get(text)!;
 }
 
+/** The texts of the project's programs, without their tests; or of these files. */
+export function sourcesOf(root: string, files?: readonly string[]): string[] {
+  return (
+    files?.map((file) => textOf(file)) ??
+    codeOf(root, (name) => PROGRAM.test(name) && !NO_PROGRAM.test(name)).split("\0")
+  );
+}
+
 /** Each file ends with a zero. */
-export function codeOf(root: string): string {
+export function codeOf(root: string, isWanted: (name: string) => boolean = () => true): string {
   const names = filesIn(root)
     .map((file) => path.relative(root, file))
-    .filter((name) => (CODE.test(name) || DOCUMENT.test(path.basename(name))) && !GENERATED.test(name));
+    .filter(
+      (name) => (CODE.test(name) || DOCUMENT.test(path.basename(name))) && !GENERATED.test(name) && isWanted(name),
+    );
   const { stdout } = spawnSync("git", ["check-ignore", "-z", "--stdin"], { cwd: root, input: names.join("\0") });
   const ignored = new Set(String(stdout).split("\0"));
   let code = "";

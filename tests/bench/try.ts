@@ -37,7 +37,7 @@ const RACES = `import * as fs from "node:fs";
 import { processes } from "seedbed/services";
 const [{ accept, operation }] = JSON.parse(fs.readFileSync(".seedbed/runs/latest/report.json")).scenarios[0].episodes.findings;
 const definition = { name: "races", start: [process.argv[2]], servers: ["postgres"], flows: ["./payments.flows.json"] };
-const session = processes({ ...definition, accept: [accept] }).realTime({});
+const session = processes({ ...definition, accept: [accept] }).service.realTime({});
 const runs = [];
 for (const count of [1, 1, 30]) {
   const startMs = performance.now();

@@ -181,7 +181,7 @@ test("an .sql file needs a program that connects to Postgres", async () => {
   expect([stderr, code]).toEqual([expect.stringContaining("no program connected to Postgres"), EXIT.usage]);
 });
 
-test("the verdict is unknown if every write is rejected, until the user accepts the gaps", async () => {
+test("the verdict is unknown if every write is rejected, even if the user accepts the gaps", async () => {
   const cwd = folderWith(`require("http").createServer(({ method, url }, response) => {
     if (url !== "/notes") response.writeHead(404).end();
     else if (method === "POST") response.writeHead(401).end("Log in");
@@ -203,5 +203,25 @@ test("the verdict is unknown if every write is rejected, until the user accepts 
   const accepted = await seedbed(["campaign", "server.scenario.mjs", "--seeds", "1", "--base", "a", "-j", "1"], {
     cwd,
   });
-  expect([accepted.code, accepted.stdout]).toEqual([EXIT.held, expect.stringContaining("0 of 2 tested, 2 skipped")]);
+  expect([accepted.code, accepted.stdout]).toEqual([
+    EXIT.unknown,
+    expect.stringMatching(/0 of 2 tested, 2 skipped.*no write and no job/s),
+  ]);
 });
+
+test("a program that never listens does not pass, and its routes are untested", async () => {
+  const cwd = folderWith(`const app = { post() {} }; app.post("/likes", () => {});
+    require("fs").writeFileSync("started", "1"); setInterval(() => {}, 1000);`);
+  const { stdout, code } = await seedbed(["try", "--seeds", "1", "--base", "a", "-j", "1"], { cwd });
+  expect(stdout).toMatch(/untested {2}POST \/likes.*next: no program opened a port/s);
+  expect(code).toBe(EXIT.unknown);
+}, 600_000);
+
+test("a connection that is closed without a response is a failure, whatever was guessed", async () => {
+  const cwd = folderWith(`require("http").createServer((request, response) => {
+    if (request.method === "POST" && request.url.startsWith("/items/")) request.socket.destroy();
+    else response.writeHead(404).end();
+  }).listen(80); const app = { post() {} }; app.post("/items/:id", () => {});`);
+  const { stdout, code } = await seedbed(["try", "server.js"], { cwd });
+  expect([code, stdout]).toEqual([EXIT.failed, expect.stringMatching(/POST \/items\/\S+ fails without any fault/)]);
+}, 600_000);
