@@ -33,7 +33,9 @@ export function foundLines(
     if ("server" in host && host.server === "http") return outsideLines(name, outside);
     if ("server" in host) return [`${name}: simulated ${SERVERS[host.server].title} at ${host.at?.join(", ") ?? name}`];
     if (host.port === undefined)
-      return [`${name}: ${missing.length === 0 ? "a worker, without a port" : "listens on no port"}`];
+      return [
+        `${name}: ${missing.length === 0 && hasPort({ hosts }) ? "a worker, without a port" : "listens on no port"}`,
+      ];
     return portLines(`${name}: port ${host.port}`, spoken[name], coverage);
   });
   const timeouts = timeoutsMs.map(formatDuration).join(", ");
@@ -61,8 +63,14 @@ function portLines(port: string, spoken: Spoken | undefined, coverage: Coverage)
   return [`${port}: HTTP`, ...routeLines(spoken.requests, coverage)];
 }
 
+export function hasPort({ hosts }: Pick<Looked, "hosts">): boolean {
+  return Object.values(hosts).some((host) => "port" in host);
+}
+
+/** Empty if no program has ended, and one listens. */
 export function troubleLines(looked: Looked): readonly string[] {
-  const { trouble, printed } = looked;
+  const { printed } = looked;
+  const trouble = looked.trouble ?? (hasPort(looked) ? null : "No program opened a port.");
   const guessed = guessAdvice(looked);
   if (trouble === null) return [];
   const lines = [trouble, ...printed];
@@ -80,8 +88,8 @@ export function troubleLines(looked: Looked): readonly string[] {
  * and the server is no database or broker: it may only receive telemetry or mail.
  */
 export function unservedLines(looked: Looked): readonly string[] {
-  const { missing, trouble, hosts } = looked;
-  const isServing = trouble === null && Object.values(hosts).some((host) => "port" in host);
+  const { missing, trouble } = looked;
+  const isServing = trouble === null && hasPort(looked);
   const needed = missing.filter(({ protocol }) => !isServing || (protocol !== null && protocol !== "HTTP"));
   if (needed.length === 0) return [];
   const titles = Object.values(SERVERS).map(({ title }) => title);

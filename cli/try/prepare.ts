@@ -11,12 +11,13 @@ import { commandToRecord, findFlows } from "../../services/importers/find.ts";
 import { isRecorded } from "../../services/importers/stamp.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "../../services/project/clients.ts";
+import { choiceLines } from "./choices.ts";
 import { coverageOf, failingLines, failuresOf, flowLines, refusalLines, refusalOf, ruleOf } from "./coverage.ts";
 import { draftOf } from "./draft.ts";
 import type { EngineChoice } from "./engine.ts";
 import { Environment } from "../../services/project/environment.ts";
 import { FlowsFile } from "./flows-file.ts";
-import { addressesOf, foundLines, troubleLines, unservedLines } from "./found.ts";
+import { addressesOf, foundLines, hasPort, troubleLines, unservedLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { guessAdvice, outsideFilesOf } from "./outside.ts";
@@ -119,8 +120,15 @@ export function prepare(
     choice.fallBack(found.refusal);
     return look(setup, mayMigrate);
   };
+  let hasExplained = false;
+  const choices = (looked: Looked): string[] => {
+    const lines = hasExplained ? [] : choiceLines(project, environment, looked);
+    hasExplained = true;
+    return lines;
+  };
   const first = look({ setup: steps }, steps.length === 0);
-  const last = steps.length > 0 ? { ...first, setup: steps } : migrated(first, { project, environment, look, say });
+  const last =
+    steps.length > 0 ? { ...first, setup: steps } : migrated(first, { project, environment, look, say, choices });
   const lacksReplay =
     steps.length + last.setup.length === 0 && first.tables.missing.length > 0 && first.trouble === null;
   const { setup, ...looked } = lacksReplay ? { ...look({ setup: [] }), setup: [] } : last;
@@ -129,7 +137,7 @@ export function prepare(
   const engine = choice.lines(looked);
   if (looked.trouble !== null && looked.missing.length === 0) {
     say(engine);
-    throw new UsageError([...troubleLines(looked), ...advice, REAL_PROCESSES].join("\n"));
+    throw new UsageError([...troubleLines(looked), ...advice, ...choices(looked), REAL_PROCESSES].join("\n"));
   }
   // Named programs that all listen may be a part of a larger project. A client sends what Seedbed cannot name.
   const isPart = args.programs.length > 0 && Object.keys(programs).every((name) => name in looked.spoken);
@@ -172,7 +180,10 @@ export function prepare(
   const then = `then run ${terminal.command(`campaign ${shellPath(scenario)}`)}`;
   const unserved = unservedLines(looked);
   if (unserved.length > 0)
-    throw new UsageError([...unserved, `Add an emulator of your own to the hosts of ${scenario}, ${then}`].join("\n"));
+    throw new UsageError(
+      [...unserved, ...choices(looked), `Add an emulator of your own to the hosts of ${scenario}, ${then}`].join("\n"),
+    );
+  if (!hasPort(looked)) say([...troubleLines(looked), ...advice, ...choices(looked)]);
   if (args.isForFlows) return { scenario, retention: null, isFailing: false, failing: [] };
   const refusals = refusalLines(looked);
   if (refusals.length > 0 && !hasWrites)
@@ -184,16 +195,21 @@ export function prepare(
     looked.missing.length > 0 ? `check whether the service needs ${addressesOf(looked)} for this` : guessAdvice(looked);
   if (failures.length > 0)
     say([...failingLines(failures), "", ...advice, ...(fix === null || !hasWrites ? [] : [`Perhaps ${fix}.`])]);
-  else if (looked.tables.missing.length > 0) say(advice);
+  else if (looked.tables.missing.length > 0 && hasPort(looked)) say(advice);
+  if (looked.misdirected?.length || (failures.length > 0 && !hasWrites)) say(choices(looked));
   if (failures.length > 0 && !hasWrites) {
     say([...coverage.gaps].map(([route, gap]) => escapeControls(`untested: ${route}: ${gap}`)));
-    if (advice.length === 0) say([`next: ${fix ?? "fix the service"},`, `  ${then}`]);
+    if (advice.length === 0) say([`next: ${fix ?? "change these settings or fix the service"},`, `  ${then}`]);
     return { scenario, retention: null, isFailing: true, failing };
   }
   const isHttp = Object.values(looked.spoken).some(({ speaks }) => speaks === "http");
   if (isHttp && !hasWrites && coverage.gaps.size === 0 && Object.keys(draft.application.requests ?? {}).length === 0)
     throw new UsageError(
-      `No request succeeded, even without faults. Add your requests to ${scenario}, ${then}\n${REAL_PROCESSES}`,
+      [
+        `No request succeeded, even without faults. Add your requests to ${scenario}, ${then}`,
+        ...choices(looked),
+        REAL_PROCESSES,
+      ].join("\n"),
     );
   if (args.durable && draft.remembers === null)
     throw new UsageError("--durable has nothing to check: no path returns written data in a later GET.");

@@ -98,7 +98,10 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   }
   if (servers.length === 0)
     throw new UsageError(
-      "The application connected to none of the private servers, so Seedbed cannot see its data. Point it at $DATABASE_URL or $REDIS_URL. SQLite, MongoDB and files can only be simulated.",
+      [
+        ...probed.output,
+        "The application connected to none of the private servers, so Seedbed cannot see its data. Point it at $DATABASE_URL or $REDIS_URL. SQLite, MongoDB and files can only be simulated.",
+      ].join("\n"),
     );
 
   const kept = generated.flowsAfter(replayed.slice(flows.length));

@@ -1,12 +1,22 @@
 /** The usual remedies for a race, in the terms of one kind of server. */
 
 /** docs/services/episodes.md defines them. */
-export type Anomaly = "lostUpdate" | "staleCheck" | "writeSkew" | "duplicate" | "repeatedEffect" | "revival";
+export type Anomaly =
+  | "lostUpdate"
+  | "staleCheck"
+  | "writeSkew"
+  | "duplicate"
+  | "repeatedEffect"
+  | "revival"
+  | "duplicateValue"
+  | "spentToken";
 
 export type Advice = {
   readonly anomalies: { readonly any: string } & { readonly [anomaly in Anomaly]?: string };
   /** A write replaces the whole value of a key, so that a new key can be a lost update too. */
   readonly isKeyValue?: true;
+  /** For a lost update of something other than a number. */
+  readonly lostWrite?: string;
   /** For a transaction that the server has aborted because of another one. */
   readonly conflict?: string;
   /** What inserts a row unless it exists. */
@@ -25,10 +35,16 @@ export const SQL_ADVICE: Required<Omit<Advice, "isKeyValue">> = {
       "begin both transactions by locking one common row, such as the parent (FOR UPDATE), or use SERIALIZABLE with retries.",
     repeatedEffect:
       "claim the row first, with the check in the WHERE of its UPDATE or DELETE, and go on only if that changed a row.",
+    duplicateValue:
+      "lock a parent row (FOR UPDATE) before reading the values that are taken, or add a unique constraint and retry.",
+    spentToken:
+      "spend the token first, with the check in the WHERE of its UPDATE or DELETE, and go on only if that changed a row.",
     revival: "write with an UPDATE, not an upsert such as save(), or read the row FOR UPDATE.",
     lostUpdate:
       "compute the value in the UPDATE (n = n + 1), repeat the check in its WHERE, or read the row FOR UPDATE.",
   },
+  lostWrite:
+    "read the row FOR UPDATE in the transaction that writes it, or repeat what was read in the WHERE of the UPDATE.",
   conflict: "lock rows in one order, and retry the transaction after a deadlock or a serialization failure.",
   upsert: "ON CONFLICT",
   error: "do the reads and writes that belong together in one transaction, with a row lock.",

@@ -6,6 +6,7 @@ import type { Anomaly } from "../../servers/kit/advice.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
 import { type Compared, type Execution, hasSucceeded, type Mismatch, messagesOf, statusesOf } from "./execution.ts";
 import { adviceOf } from "./causes.ts";
+import { differsInNumber, hasDuplicateValue, spendsOneToken } from "./columns.ts";
 import { counterpartOf, namesOf, nearestOf, placesOf } from "./evidence.ts";
 import { FILE_ADVICE } from "./file-store.ts";
 import { conflicts, footprintOf, isFiles, isWriting, uses } from "./footprints.ts";
@@ -43,9 +44,11 @@ export function anomalyOf(
   const differing = entriesOf(nearestOf(mismatch)).map(({ collection }) => collection);
   const all = messagesOf(execution);
   const messages = all.filter((each) => differing.some((collection) => uses(each, collection)));
-  const { anomalies, isKeyValue = false } = differing.every(isFiles)
-    ? FILE_ADVICE
-    : adviceOf(messages.length > 0 ? messages : all);
+  const {
+    anomalies,
+    lostWrite,
+    isKeyValue = false,
+  } = differing.every(isFiles) ? FILE_ADVICE : adviceOf(messages.length > 0 ? messages : all);
   const [symptom, cause] = symptomOf(mismatch, circumstances, isKeyValue);
   const where = `of ${circumstances.route} in ${placesOf(mismatch)}`;
   if (symptom === "call") return { cause, name: cause, remedy: CALL_REMEDY };
@@ -61,14 +64,20 @@ export function anomalyOf(
       name: `a job of ${circumstances.route} that runs before its data is committed`,
       remedy: JOB_REMEDY,
     };
-  const anomaly = diagnosed(symptom, execution, messages, circumstances);
+  const nearest = nearestOf(mismatch);
+  let anomaly = diagnosed(symptom, execution, messages, circumstances);
+  if (anomaly === "lostUpdate" && hasDuplicateValue(mismatch.found, nearest)) anomaly = "duplicateValue";
+  if (anomaly === "lostUpdate" && spendsOneToken(execution)) anomaly = "spentToken";
   const names: { readonly [anomaly in Anomaly]?: string } = {
     lostUpdate: `a lost update ${where}`,
+    duplicateValue: `a duplicate value ${where}`,
+    spentToken: `a reused token ${where}`,
     staleCheck: `a stale check ${where}`,
     writeSkew: `write skew ${where}`,
     repeatedEffect: `a repeated effect ${where}`,
   };
-  return { cause, name: names[anomaly] ?? cause, remedy: anomalies[anomaly] ?? anomalies.any };
+  const special = anomaly === "lostUpdate" && !differsInNumber(nearest.difference) ? lostWrite : undefined;
+  return { cause, name: names[anomaly] ?? cause, remedy: special ?? anomalies[anomaly] ?? anomalies.any };
 }
 
 function symptomOf(mismatch: Mismatch, { route, isSelf }: Circumstances, isKeyValue: boolean): [Symptom, string] {

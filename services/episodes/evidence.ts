@@ -8,6 +8,7 @@ import type { Finding, FindingStep } from "../../run/episodes.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
 import { isSetup } from "../flows/flow.ts";
 import type { Bench } from "./bench.ts";
+import { differingIn } from "./columns.ts";
 import { type Compared, type Execution, hasSucceeded, type Mismatch } from "./execution.ts";
 import { aroundTurns } from "./excerpt.ts";
 import { isWriting, uses } from "./footprints.ts";
@@ -187,6 +188,7 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
   const { extra, missing } = nearestOf({ found, references }).difference;
   const roots = rootsOf([...extra, ...missing]).map(({ name }) => name);
   const rank = ({ collection }: Entry): number => Number(!roots.includes(collection.name));
+  const columns = [...extra, ...missing].flatMap((each) => differingIn(each, { extra, missing }));
   const labelOf = (one: Compared): string =>
     references
       .filter((other) => isSame(other, one))
@@ -200,21 +202,32 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
     lines: linesOf(
       effect.filter(({ collection }) => names.has(collection.name)).sort((x, y) => rank(x) - rank(y)),
       differsInTimes({ extra, missing }) ? () => false : isTimeField,
+      columns,
     ),
   }));
 }
 
 /** "+ users {…}" for a new row, "- users {…}" for a deleted one, and "users id=1: age 30 -> 31". */
-export function linesOf(effect: readonly ChangedRow[], isHidden: typeof isTimeField = isTimeField): string[] {
+export function linesOf(
+  effect: readonly ChangedRow[],
+  isHidden: typeof isTimeField = isTimeField,
+  columns: string[] = [],
+): string[] {
+  // If a line has to be cut, the columns that differ come first.
+  const fitted = (start: string, parts: string[], end: string, max: number): string => {
+    const rank = (part: string): number => Number(!columns.includes(part.split(/[:. ]/)[0]!));
+    const isCut = cut(start + parts.join(", ") + end, max + 1).length > max;
+    return cut(start + (isCut ? parts.toSorted((x, y) => rank(x) - rank(y)) : parts).join(", ") + end, max);
+  };
   const lines = effect.flatMap((entry) => {
     const { collection, isAdded, row } = entry;
     const other = counterpartOf(entry, effect);
     if (other === undefined)
-      return [cut(`${isAdded ? "+" : "-"} ${collection.name} {${fieldsOf(row, isHidden)}}`, TEXT_MAX)];
+      return [fitted(`${isAdded ? "+" : "-"} ${collection.name} {`, fieldsOf(row, isHidden), "}", TEXT_MAX)];
     if (!isAdded) return [];
     const changes = changesOf(other.row, row, "", isHidden);
     const key = collection.key!.map((field) => `${field}=${shown(row[field])}`).join(" ");
-    return [cut(`${collection.name} ${key}: ${changes.join(", ") || "only its times"}`, 2 * TEXT_MAX)];
+    return [fitted(`${collection.name} ${key}: `, changes, changes.length > 0 ? "" : "only its times", 2 * TEXT_MAX)];
   });
   if (lines.length > ROWS_MAX) lines.splice(ROWS_MAX, lines.length, `and ${lines.length - ROWS_MAX} more`);
   return lines.length === 0 ? ["no change"] : lines;
@@ -247,11 +260,9 @@ export function counterpartOf<E extends ChangedRow>(
   );
 }
 
-function fieldsOf(row: Row, isHidden: typeof isTimeField): string {
+function fieldsOf(row: Row, isHidden: typeof isTimeField): string[] {
   const fields = Object.entries(row).filter(([field, value]) => value !== null && !isHidden(field));
-  return fields
-    .map(([field, value]) => `${field}: ${shown(value, fields.length > 2 ? VALUE_MAX : REPLY_MAX)}`)
-    .join(", ");
+  return fields.map(([field, value]) => `${field}: ${shown(value, fields.length > 2 ? VALUE_MAX : REPLY_MAX)}`);
 }
 
 function isTimeField(field: string): boolean {

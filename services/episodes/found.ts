@@ -18,9 +18,14 @@ export function noteRecurrences(findings: Finding[], found: Found): void {
     if (found.has(each.accept)) findings[i] = merged(each, found.get(each.accept)!);
 }
 
+/** Scenarios may accept these under their earlier name. */
+const RENAMED = /^(as-if-serial: )a (?:duplicate value|reused token)/;
+
 export function acceptedIn(found: Found, accept: readonly string[]): string[] {
   return [...found].flatMap(([key, { check, cause }]) =>
-    [key, `${check}: ${cause}`].some((each) => accept.includes(each)) ? [key] : [],
+    [key, key.replace(RENAMED, "$1a lost update"), `${check}: ${cause}`].some((each) => accept.includes(each))
+      ? [key]
+      : [],
   );
 }
 

@@ -3,7 +3,6 @@
  * Whenever a program connects to a new address, the application is booted again with what belongs there.
  */
 import * as fs from "node:fs";
-import { stripVTControlCharacters } from "node:util";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
@@ -14,6 +13,7 @@ import { fileOf, isServer, type ProgramHost, sqliteHostOf, serverFor } from "../
 import { callerOf, onClient } from "../discovery/caller.ts";
 import { speaksOf } from "../discovery/discover.ts";
 import { Sources } from "../discovery/sources.ts";
+import { excerptOf } from "../first-error.ts";
 import { Findings } from "./findings.ts";
 import type { Looked, LookRequest, Refused, Spoken } from "./looked.ts";
 import { measureRetention } from "./memory.ts";
@@ -72,9 +72,7 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
   const { client } = request;
   const { trouble, layout, control } = probe;
   const isProgram = (host: string | null): boolean => layout.programs.some(({ name }) => name === host);
-  const printed = control.world.prints
-    .filter(({ host }) => isProgram(host))
-    .map(({ text }) => stripVTControlCharacters(text));
+  const printed = control.world.prints.filter(({ host }) => isProgram(host)).map(({ text }) => text);
   const operations = client === null ? null : await operationsOf(probe, client);
   const early = jobsIn(probe);
   const spoken: { [program: string]: Spoken } = {};
@@ -92,6 +90,10 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     // Later timeouts belong to requests.
     jobs: request.flows && distinct([...early, ...jobsIn(probe).filter(({ name }) => !/^timeout|#/.test(name))]),
     missing: findings.missing,
+    misdirected: [...probe.selfCalls].flatMap(([address, { from, port, sent }]) => {
+      const isHttp = spoken[from]?.speaks === "http" && (findings.hosts()[from] as ProgramHost).port === port;
+      return isHttp && !/^[A-Z]+ \S+ HTTP\//.test(Buffer.from(sent).toString()) ? address : [];
+    }),
     tables: probe.tables.found,
     stepsDone: probe.stepsDone,
     timeoutsMs,
@@ -104,7 +106,10 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
         ? null
         : await retentionOf(probe, findings, spoken),
     trouble: trouble ?? probe.idleness,
-    printed: [...new Set(printed)].filter((line) => !/^\s+at /.test(line)).slice(-PRINTED_MAX),
+    printed: excerptOf(
+      [...new Set(printed)].filter((line) => !/^\s+at /.test(line)),
+      PRINTED_MAX,
+    ),
     operations,
   };
 }

@@ -131,6 +131,8 @@ export type Looked = {
   readonly replayed: readonly Replayed[];
   readonly jobs?: Application["jobs"];
   readonly missing: readonly Missing[];
+  /** The programs' own HTTP ports to which they have connected without sending HTTP. */
+  readonly misdirected?: readonly string[];
   /** The calls to outside services, each with the source of its response. */
   readonly outside?: { readonly [call: string]: Source };
   readonly tables: Tables;
@@ -144,7 +146,7 @@ export type Looked = {
   readonly retention: readonly Retention[] | null;
   /** Why a program ended by itself before anything was asked of it. */
   readonly trouble: string | null;
-  /** The last lines that the programs printed at startup, each once. */
+  /** The first error and the last lines that the programs printed at startup, each once. */
   readonly printed: readonly string[];
   /** What the client says that it can be asked for (its export `operations`); null: it says nothing. */
   readonly operations: readonly unknown[] | null;

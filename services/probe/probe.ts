@@ -10,6 +10,7 @@ import { isHandshake } from "../../servers/kit/tls.ts";
 import { hostWith } from "../simulated/connections.ts";
 import { type Application, isServer, type SetupStep } from "../definition.ts";
 import { fromNewAddress } from "../episodes/tap.ts";
+import { isErrorLine } from "../first-error.ts";
 import { Layout, type Node, STAND_IN } from "../layout.ts";
 import { Supervisor } from "../simulated/supervisor.ts";
 import { templateOf } from "../simulated/template.ts";
@@ -42,6 +43,8 @@ export class Probe {
   readonly jobs: Jobs;
   /** By address, such as "localhost:5432". */
   readonly strays: Map<string, Stray> = new Map();
+  /** The same for connections of a program to a port of its own. */
+  readonly selfCalls: Map<string, Stray> = new Map();
   /** The ports that each program listens on. */
   readonly ports: Map<string, Set<number>> = new Map();
   readonly timersMs: Set<number> = new Set();
@@ -132,8 +135,13 @@ export class Probe {
   get trouble(): string | null {
     const { uncaught, violations } = this.control.world.properties;
     if (violations[0] !== undefined) return String(violations[0].details);
-    if (this.stepsDone < this.#stepCount && this.control.nowUs >= START_US_MAX)
-      return `The setup is stuck: ${this.#supervisor.pending} after ${START_US_MAX / 1_000_000} s.`;
+    if (this.stepsDone < this.#stepCount && this.control.nowUs >= START_US_MAX) {
+      const isOwn = (host: string | null): boolean => host === this.layout.programs[0]!.name;
+      const late = `${this.#supervisor.pending} after ${START_US_MAX / 1_000_000} s`;
+      return this.control.world.prints.some(({ host, text }) => isOwn(host) && isErrorLine(text))
+        ? `The setup printed an error, and ${late}.`
+        : `The setup did not end: ${late}. It may keep a connection open.`;
+    }
     return uncaught[0] === undefined ? null : uncaught[0].error.split("\n").slice(0, 3).join("\n");
   }
 
@@ -208,13 +216,16 @@ export class Probe {
       },
       connect: (to, handlers, options) => {
         const stray = this.#strayOf(name, group, to);
+        const isOwn = stray === null && to.host === name && this.ports.get(group)?.has(to.port);
+        const seen = isOwn ? { from: group, port: to.port, sent: new Uint8Array() } : stray;
+        if (isOwn) this.selfCalls.set(`localhost:${to.port}`, seen!);
         return net.connect(
           stray === null ? to : SNIFFER,
           (connection) =>
             handlers({
               ...connection,
               write: (bytes) => {
-                if (stray?.sent.length === 0 && !isHandshake(bytes)) stray.sent = bytes;
+                if (seen?.sent.length === 0 && !isHandshake(bytes)) seen.sent = bytes;
                 // A request's timeout, and the renewal of a lock, are pending at this moment.
                 for (const ms of timerDurationsOn(name)) this.timersMs.add(ms);
                 return connection.write(bytes);

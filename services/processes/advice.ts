@@ -1,4 +1,4 @@
-/** The error for a command of the project that fails: its last output, and the next step. */
+/** The error for a command of the project that fails: its output, its variables, and the next step. */
 import { UsageError } from "../../runtime/errors.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 import type { Stack } from "./stack.ts";
@@ -26,20 +26,41 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
     "the commands have no privileges. They can write only to files that you own, and listen only on ports above 1023.",
   ],
 ];
-const OTHERWISE =
-  "check that the command works in this folder. It gets no variables of your shell: pass them with --env NAME=value.";
+const OTHERWISE = "check these variables, and that the command works in this folder.";
+
+/** The variables that a command got from Seedbed, which hide the application's own settings, and how to change them. */
+export function variableLines(stack: Stack, name: string): string[] {
+  const { env = {} } = stack.launch;
+  const own = Object.entries(stack.variablesOf(name)).filter(([key]) => !Object.hasOwn(env, key));
+  const urls = own.filter(([key]) => key.endsWith("_URL"));
+  return [
+    ...[...stack.selfCalls].map(
+      (port) =>
+        `The application connected to its own port ${port} while a request waited. Check the addresses of its servers.`,
+    ),
+    "Seedbed set these variables, which override .env, and which an application may prefer to its other settings:",
+    ...urls.map(([key, value]) => `  ${key}=${value}`),
+    `  ${[...own.filter((each) => !urls.includes(each)).map(([key]) => key), "PORT"].join(", ")}`,
+    `It gets no variables of your shell. Set or replace one with --env NAME=value, or begin the command with "unset NAME;".`,
+  ];
+}
 
 /** `next` is the next step unless the output suggests one. */
 export function commandError(
-  { sandbox }: Stack,
+  stack: Stack,
   { name, command }: { readonly name: string; readonly command: string },
   what: string,
   next: string = OTHERWISE,
 ): UsageError {
-  const output = sandbox.lastOutputOf(name);
+  const output = stack.sandbox.lastOutputOf(name);
   const hint = HINTS.find(([pattern]) => output.some((line) => pattern.test(line)))?.[1];
   const steps = next === OTHERWISE ? [hint ?? next] : [next, ...(hint === undefined ? [] : [hint])];
   return new UsageError(
-    [`\`${escapeControls(command)}\` ${what}.`, ...output, ...steps.map((each) => `next: ${each}`)].join("\n"),
+    [
+      `\`${escapeControls(command)}\` ${what}.`,
+      ...output,
+      ...variableLines(stack, name),
+      ...steps.map((each) => `next: ${each}`),
+    ].join("\n"),
   );
 }

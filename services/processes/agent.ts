@@ -19,6 +19,8 @@ export type Verbs = {
   connect(port: number): Promise<net.Socket>;
   /** The TCP ports on which it listens. */
   ports(name: string): number[];
+  /** Those of them to which it has a connection itself. */
+  selfCalls(name: string): number[];
   /** Whether any thread of a program runs, or waits for a processor or the disk. */
   isBusy(): boolean;
 };
@@ -70,7 +72,7 @@ const verbs: Verbs = {
       await sleep(2);
       pids = own();
     } while (pids.length > 0 || isRunning());
-    sendOutput();
+    for (let i = 0; i < 2; i++) sendOutput();
     if (programs.get(name) === program && programs.delete(name)) fs.closeSync(program.log);
     return true;
   },
@@ -101,6 +103,10 @@ const verbs: Verbs = {
   ports: (name) => {
     const inodes = socketsOf(name);
     return sockets().flatMap(({ port, isListening, inode }) => (isListening && inodes.has(inode) ? [port] : []));
+  },
+  selfCalls: (name) => {
+    const [inodes, all] = [socketsOf(name), sockets()];
+    return verbs.ports(name).filter((port) => all.some(({ peer, inode }) => peer === port && inodes.has(inode)));
   },
   isBusy: () =>
     (mode === "isolated" ? pids() : [...owners().keys()]).some((pid) =>
@@ -176,10 +182,14 @@ function sendOutput(): void {
     // The program may have truncated it.
     const bytes = Buffer.alloc(Math.min(size - (size < program.read ? 0 : program.read), OUTPUT.bytesMax));
     if (bytes.length === 0) continue;
-    fs.readSync(program.log, bytes, 0, bytes.length, size - bytes.length);
+    // The start of the output has the first error. Later, only the end of a burst is sent.
+    const from = program.read === 0 ? 0 : size - bytes.length;
+    fs.readSync(program.log, bytes, 0, bytes.length, from);
     tell({ type: "output", name, text: bytes.toString() });
-    if (size > OUTPUT.fileBytesMax) fs.ftruncateSync(program.log);
-    program.read = size > OUTPUT.fileBytesMax ? 0 : size;
+    program.read = from + bytes.length;
+    if (program.read <= OUTPUT.fileBytesMax) continue;
+    fs.ftruncateSync(program.log);
+    program.read = 0;
   }
 }
 

@@ -8,6 +8,7 @@ import { Sources } from "../discovery/sources.ts";
 import { NUMBER } from "../episodes/profile.ts";
 import { type Flow, pathOf, type Step } from "../flows/flow.ts";
 import type { Looked, Replayed } from "../probe/looked.ts";
+import { variableLines } from "./advice.ts";
 import { type Launch, placeOf } from "./definition.ts";
 import { RealDeployment } from "./real-deployment.ts";
 import type { Prepared } from "./stack.ts";
@@ -25,12 +26,14 @@ export type Probed = Pick<Looked, "spoken" | "replayed"> &
   Pick<Launch, "servers" | "port"> & {
     /** The routes in OpenAPI documents. */
     readonly documented: readonly string[];
-    /** The last lines of the first program, for an error. */
+    /** The output and the variables of the first program, for an error. */
     readonly output: readonly string[];
   };
 
 /** Later flows share the last start. */
 const STARTS_MAX = 4;
+/** A request that takes this long may wait for a connection to the wrong place. */
+const SLOW_US = 1_000_000;
 
 /** `replayed` has `flows` and `drafts` in order, or else the discovered flow. Rejects with UsageError. */
 export async function probe(launch: Launch, prepared: Prepared, request: ProbeRequest): Promise<Probed> {
@@ -46,7 +49,8 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
       if (port !== offered) moved = { port };
       await Promise.race([task((step) => callerOf(deployment, step)), deployment.stack.failed]);
       for (const kind of deployment.stack.proxy.used) used.add(kind);
-      found.output = deployment.stack.sandbox.lastOutputOf(deployment.programs[0]!, "The application");
+      const [{ stack }, name] = [deployment, deployment.programs[0]!];
+      found.output = [...stack.sandbox.lastOutputOf(name, "The application"), ...variableLines(stack, name)];
     } finally {
       await deployment.stack.close();
     }
@@ -90,7 +94,11 @@ function callerOf(deployment: RealDeployment, step: Step = { request: "GET /" })
     processes.onCrash = (name, reason) => void crashes.push(`${name}: ${reason}`);
     stack.lines.length = 0;
     tap.begin();
+    const slow = stack.host.timers.after(SLOW_US, async () => {
+      for (const port of await stack.sandbox.ask("selfCalls", deployment.programs[0]!)) stack.selfCalls.add(port);
+    });
     const response = await deployment.send(step, request, 0).response;
+    slow.cancel();
     await pace.untilQuiet(() => false);
     // For the output, and for the restart of a program that has ended.
     for (let i = 0; i < 600 && (!deployment.isUp || (i === 0 && (response.status ?? 500) >= 500)); i++)

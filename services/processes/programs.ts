@@ -133,6 +133,7 @@ export class Programs {
       for (const port of idle > 0 && idle % OTHER_PORT_POLLS === 0 ? await sandbox.ask("ports", program.name) : [])
         if (program.port === program.offered && (await answers(port, 100 * POLL_US))) program.port = port;
       if (host.clock.monotonicUs() < endUs || this.#hasStarted) continue;
+      for (const port of await sandbox.ask("selfCalls", program.name)) this.#stack.selfCalls.add(port);
       const ports = [...new Set(await sandbox.ask("ports", program.name))].join(", ");
       throw commandError(
         this.#stack,

@@ -3,9 +3,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import type { Socket } from "node:net";
 import * as path from "node:path";
-import { stripVTControlCharacters } from "node:util";
 import { UsageError } from "../../runtime/errors.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { excerptOf } from "../first-error.ts";
 import type { AgentEvent, AgentMessage, Verbs } from "./agent.ts";
 import { bound, bubblewrapArguments, type Mount } from "./isolation.ts";
 import { scratchFolder } from "./scratch.ts";
@@ -20,7 +19,7 @@ export type SandboxOptions = {
   readonly onEvent?: (event: AgentEvent, socket: Socket | undefined) => void;
 };
 
-const OUTPUT = { charsMax: 20_000, lines: 20, widthMax: 240 };
+const OUTPUT = { charsMax: 20_000, lines: 16 };
 const AGENT = "/run/seedbed-agent.mjs";
 
 const living = new Set<ChildProcess>();
@@ -72,8 +71,10 @@ export class Sandbox {
         this.#replies.delete(id);
         return;
       }
-      if (message.type === "output")
-        this.#outputs.set(message.name, (this.outputOf(message.name) + message.text).slice(-OUTPUT.charsMax));
+      if (message.type === "output") {
+        const [text, max] = [this.outputOf(message.name) + message.text, OUTPUT.charsMax];
+        this.#outputs.set(message.name, text.length > 2 * max ? `${text.slice(0, max)}\n${text.slice(-max)}` : text);
+      }
       if (message.type === "exit") this.#ends.get(message.name)?.(message.end);
       onEvent?.(message, socket);
     });
@@ -100,14 +101,10 @@ export class Sandbox {
     return this.#outputs.get(name) ?? "";
   }
 
-  /** For an error message. A long stack trace must not push out the error above it. */
+  /** For an error message: its first error, and its last lines. */
   lastOutputOf(name: string, who: string = "It"): string[] {
-    const isFrame = (line = ""): boolean => /^\s+(?:at|from) |^\S+:\d+:in /.test(line);
-    const lines = stripVTControlCharacters(this.outputOf(name))
-      .split(/[\r\n]+/)
-      .filter((line, i, all) => line.trim() !== "" && !(isFrame(line) && isFrame(all[i - 1])))
-      .map((line) => `  ${escapeControls(line.replaceAll("\t", "  ").slice(0, OUTPUT.widthMax))}`);
-    return lines.length === 0 ? [`${who} printed nothing.`] : [`${who} printed last:`, ...lines.slice(-OUTPUT.lines)];
+    const lines = excerptOf([this.outputOf(name)], OUTPUT.lines).map((line) => `  ${line}`);
+    return lines.length === 0 ? [`${who} printed nothing.`] : [`${who} printed:`, ...lines];
   }
 
   async close(): Promise<void> {

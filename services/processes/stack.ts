@@ -41,6 +41,8 @@ export class Stack {
   /** The last lines that the programs have printed. */
   readonly lines: string[] = [];
   readonly gaps: Map<string, Gap> = new Map();
+  /** The ports of the programs to which they had connected themselves while a request waited. */
+  readonly selfCalls: Set<number> = new Set();
   sandbox!: Sandbox;
   readonly #life: Life;
   readonly #timers: RealTimers;
@@ -101,6 +103,11 @@ export class Stack {
         this.#variables.set(name, { ...this.#variables.get(name), ...standalone.variables(port) });
       }
     }
+  }
+
+  /** What Seedbed sets for a program, before `env`. */
+  variablesOf(name: string): Variables {
+    return this.#variables.get(name) ?? {};
   }
 
   /** Resolves if the command ends by itself. */

@@ -6,7 +6,7 @@ import dotenv from "dotenv";
 import { expand } from "dotenv-expand";
 import { parse } from "yaml";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
-import { isFile, textOf } from "./manifest.ts";
+import { foldersIn, isFile, textOf } from "./manifest.ts";
 import { looksRandom } from "./placeholders.ts";
 
 export type Variables = { readonly [name: string]: string };
@@ -14,6 +14,9 @@ export type Variables = { readonly [name: string]: string };
 const EXAMPLE =
   /^\.?(?:env(?:\.local|\.dev(?:elopment)?)?[._-](?:example|sample|template|dist|defaults)(?:[._-][\w-]+)?|(?:example|sample)[.-]env)$/i;
 const OF_DEVELOPMENT = /^(?:\.env(?:\.stage)?\.(?:dev|development|local)(?:\.local)?|\.?(?:dev|development)\.env)$/;
+const ENV_FILE = /^\.env(?:\.|$)|\.env$/;
+const DEPTH_MAX = 4;
+const UNRELATED = /^(?:dist|build|out|coverage|vendor|tests?|e2e|fixtures|examples?|docs?|__\w+__)$/;
 const COMPOSE_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 /** Takes the place of a dollar sign that begins no reference. */
 const DOLLAR = "\uf8ff";
@@ -46,6 +49,42 @@ export function exampleIn(folder: string): string | null {
   const names = fs.readdirSync(folder).filter((name) => EXAMPLE.test(name) || OF_DEVELOPMENT.test(name));
   const files = names.sort((x, y) => rank(x) - rank(y) || (x < y ? -1 : 1)).map((name) => path.join(folder, name));
   return files.find(isFile) ?? null;
+}
+
+/** The files of variables in a package and its folders, the nearest first. */
+export function envFilesBelow(root: string): string[] {
+  const files: string[] = [];
+  for (let depth = 0, folders = [root]; depth <= DEPTH_MAX; depth++) {
+    folders = folders.filter(isReadable);
+    files.push(
+      ...folders.flatMap((each) =>
+        fs
+          .readdirSync(each)
+          .sort()
+          .filter((name) => ENV_FILE.test(name) || EXAMPLE.test(name))
+          .map((name) => path.join(each, name)),
+      ),
+    );
+    folders = folders
+      .flatMap((each) => foldersIn(each).flatMap((name) => (UNRELATED.test(name) ? [] : path.join(each, name))))
+      .filter((each) => !isFile(path.join(each, "package.json")));
+  }
+  return files.filter(isFile);
+}
+
+/** An example, or a file for development, that a package keeps in one of its folders. */
+export function exampleBelow(root: string): string | null {
+  const isExample = (file: string): boolean => [EXAMPLE, OF_DEVELOPMENT].some((each) => each.test(path.basename(file)));
+  return envFilesBelow(root).find(isExample) ?? null;
+}
+
+function isReadable(folder: string): boolean {
+  try {
+    fs.accessSync(folder, fs.constants.R_OK | fs.constants.X_OK);
+    return true;
+  } catch {
+    return false; // it belongs to another user, as the volume of a container does
+  }
 }
 
 /** The `environment` of the first service that Docker Compose builds from the project; null if there is none. */

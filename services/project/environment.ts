@@ -2,7 +2,7 @@
 import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import * as path from "node:path";
 import { SERVERS } from "../../servers/kinds.ts";
-import { composeVariablesIn, exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
+import { composeVariablesIn, exampleBelow, exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
 import { isFile, textOf } from "./manifest.ts";
 import { Placeholders } from "./placeholders.ts";
 import { codeSearchOf } from "./project-files.ts";
@@ -24,6 +24,8 @@ export class Environment {
   readonly #root: string;
   readonly #given: Variables;
   readonly placeholders: Placeholders;
+  /** The files that `of` has read so far, with the names in each. */
+  readonly files: Map<string, readonly string[]> = new Map();
   readonly #notices: Set<string> = new Set();
   readonly #replaced: Set<string> = new Set();
 
@@ -70,6 +72,14 @@ export class Environment {
     return Object.fromEntries(names.map((name) => [name, env.get(name)!]));
   }
 
+  /** Where a variable of `of` comes from, for the user. */
+  originOf(name: string, { variables }: Context): string {
+    if (Object.hasOwn(this.#given, name)) return "from --env";
+    if (Object.hasOwn(variables, name)) return "from the script";
+    const [file] = [...this.files].findLast(([, names]) => names.includes(name)) ?? [];
+    return file === undefined ? "Seedbed's default" : `from ${path.relative(process.cwd(), file)}`;
+  }
+
   /** The arguments of a script, with its variables filled in and without secrets. */
   arguments(words: readonly string[], env: Variables): string[] {
     return words.map((word, i) => {
@@ -96,12 +106,21 @@ export class Environment {
     for (const file of named)
       if (!isFile(file) && path.basename(file) !== ".env") this.#notices.add(`skipped ${shown(file)}: no such file`);
     for (const file of files) this.#notices.add(`read ${shown(file)}`);
-    const example = files.length > 0 ? null : (exampleIn(folder) ?? exampleIn(this.#root));
-    const compose = files.length > 0 || example !== null ? null : composeVariablesIn(folder);
-    if (compose !== null) this.#notices.add(`read the variables in ${shown(compose.file)}, because there is no .env`);
-    if (example === null) return compose?.variables ?? Object.assign({}, ...files.map(readEnvFile));
+    const noted = (file: string, variables: Variables = readEnvFile(file)): Variables => {
+      this.files.set(file, Object.keys(variables));
+      return variables;
+    };
+    if (files.length > 0) return Object.assign({}, ...files.map((file) => noted(file)));
+    const near = exampleIn(folder) ?? exampleIn(this.#root);
+    const compose = near === null ? composeVariablesIn(folder) : null;
+    if (compose !== null) {
+      this.#notices.add(`read the variables in ${shown(compose.file)}, because there is no .env`);
+      return noted(compose.file, compose.variables);
+    }
+    const example = near ?? (isFile(path.join(folder, "package.json")) ? exampleBelow(folder) : null);
+    if (example === null) return {};
     this.#notices.add(`read ${shown(example)}, because there is no .env`);
-    return completed(readEnvFile(example));
+    return completed(noted(example));
   }
 }
 

@@ -1,4 +1,5 @@
 /** Finds the programs of a project, as `npm start` would run them. */
+import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { type Launch, launchesOf, launchOf } from "./launches.ts";
@@ -13,6 +14,8 @@ export type Project = {
   /** The directory of the nearest package.json, or else of the first program. */
   readonly root: string;
   readonly launches: readonly Launch[];
+  /** Why these programs were chosen, for the user. */
+  readonly origin: string;
   /** Where the scenario goes, without its extension. */
   readonly stem: string;
 };
@@ -21,6 +24,7 @@ const SOURCE = /\.[cm]?[jt]sx?$/;
 const USUAL = ["server", "index", "main", "app"].flatMap((name) => [name, `src/${name}`]);
 const START_SCRIPTS = ["start", "dev", "start:dev", "start:prod", "serve"];
 const WORKER_SCRIPT = /^(?:start:)?(?:worker|consumer|relay)s?\b/;
+const LISTENS = /\.listen\(|\bserve\(/;
 
 /** With no `files`, takes them from the package.json of `folder`. Throws UsageError. */
 export function projectOf(files: readonly string[], folder: string): Project {
@@ -28,16 +32,26 @@ export function projectOf(files: readonly string[], folder: string): Project {
     const entries = files.map((file) => existingFile(file, "Pass the entry file that you would run with node."));
     const first = entries[0]!;
     const root = packageOf(path.dirname(first)) ?? path.dirname(first);
-    return { root, launches: entries.map((entry) => launchOf(entry, root)), stem: first.replace(SOURCE, "") };
+    const launches = entries.map((entry) => launchOf(entry, root));
+    return { root, launches, origin: "as given", stem: first.replace(SOURCE, "") };
   }
   const root = packageOf(folder) ?? folder;
   const { name, main } = manifestOf(root);
   let started = startedIn(root);
+  let origin = `from the script "${startScriptOf(root)}"`;
   if (started.length === 0) {
     const entry = [...(typeof main === "string" ? [main] : []), ...USUAL]
       .map((each) => sourceOf(root, each))
       .find(Boolean);
     started = typeof entry === "string" ? [launchOf(entry, root)] : workspacesOf(root).flatMap(startedIn);
+    origin = typeof entry === "string" ? "by its name, since there is no start script" : "from the workspace's scripts";
+    // Such a file may only export the application.
+    const isSilent = typeof entry === "string" ? !opensPort(entry) : started.length === 0;
+    const [other] = isSilent ? listenersIn(root) : [];
+    if (other !== undefined) {
+      const { script, ...launch } = other;
+      [started, origin] = [[launch], `from the script "${script}"`];
+    }
   }
   if (started.length === 0)
     throw new UsageError(
@@ -55,16 +69,36 @@ export function projectOf(files: readonly string[], folder: string): Project {
   return {
     root,
     launches: all.filter((launch, i) => all.findIndex((other) => idOf(other) === idOf(launch)) === i),
+    origin,
     stem: path.join(root, stem),
   };
 }
 
+/** The files that a script runs, other than for tests or documents, and whose own code opens a port. */
+export function listenersIn(folder: string): (Launch & { readonly script: string })[] {
+  const scripts = [...scriptsOf(folder).keys()].filter((name) => !/test|e2e|mock|bench|docs|example|demo/.test(name));
+  const all = scripts.flatMap((script) => {
+    try {
+      return servicesOf(folder, script).flatMap((launch) => (opensPort(launch.entry) ? { ...launch, script } : []));
+    } catch (error) {
+      if (error instanceof UsageError) return []; // an unrelated script need not be readable
+      throw error;
+    }
+  });
+  return all.filter(({ entry }, i) => all.findIndex((other) => other.entry === entry) === i);
+}
+
+function opensPort(file: string): boolean {
+  return LISTENS.test(fs.readFileSync(file, "utf8"));
+}
+
+function startScriptOf(folder: string): string | undefined {
+  return START_SCRIPTS.find((script) => servicesOf(folder, script).length > 0);
+}
+
 function startedIn(folder: string): Launch[] {
-  for (const script of START_SCRIPTS) {
-    const launches = servicesOf(folder, script);
-    if (launches.length > 0) return launches.map((launch) => withStage(launch, folder));
-  }
-  return [];
+  const script = startScriptOf(folder);
+  return script === undefined ? [] : servicesOf(folder, script).map((launch) => withStage(launch, folder));
 }
 
 /** A bare `start` may rely on a variable that only the other scripts set, such as STAGE=dev. */

@@ -16,13 +16,18 @@ export type Migration = {
   readonly environment: Environment;
   readonly look: (setup: Setup) => Looked;
   readonly say: (lines: readonly string[]) => void;
+  /** What the steps were started with. */
+  readonly choices: (looked: Looked) => readonly string[];
 };
 
 /** Where migration tools record what they have applied. */
 const BOOKKEEPING = /migration|^sequelizemeta$|^schemaversion$/;
 
 /** `first`: the probe without any setup. It stands if the programs need no migrations, or have run their own. */
-export function migrated(first: Looked, { project, environment, look, say }: Migration): Looked & Pick<Setup, "setup"> {
+export function migrated(
+  first: Looked,
+  { project, environment, look, say, choices }: Migration,
+): Looked & Pick<Setup, "setup"> {
   const unchanged = { ...first, setup: [] };
   const { created, missing } = first.tables;
   const own = created.filter((name) => !BOOKKEEPING.test(name));
@@ -61,6 +66,7 @@ export function migrated(first: Looked, { project, environment, look, say }: Mig
   // Programs that missed no table may well work without.
   if (looked.trouble === null || missing.length > 0 || first.trouble !== null) return looked;
   say(failureLines("continuing without the migrations, because the start failed with them", looked));
+  say([...choices(looked), "To run other migrations: --setup FILE"]);
   return unchanged;
 }
 

@@ -144,10 +144,16 @@ describe.concurrent("real processes", { timeout: 900_000 }, () => {
       const prepare = "rm data && node connect.cjs; rm ../data; exit 3";
       const output = await folder.expect(`${prefix} seedbed try ${START} --prepare '${prepare}'`, 64);
       for (const each of decoys) each.close();
-      expect(output).toMatch(/exited with code 3\.\nIt printed last:\n( {2}out of reach\n){3}.*next: /s);
+      expect(output).toMatch(/exited with code 3\.\nIt printed:\n( {2}out of reach\n){3}.*next: /s);
       expect([folder.read("data"), repository.read("data")]).toEqual(["kept", "kept"]);
     },
   );
+
+  test("a failed start shows its first error, and the variables that Seedbed has set", async () => {
+    const start = "echo Error: first; seq 20000; echo Error: last; exit 1";
+    const output = await counter("noisy", "racy").expect(`rm app.*; seedbed try --server redis --start '${start}'`, 64);
+    expect(output).toMatch(/printed:\n {2}Error: first\n.*Error: last\n.*REDIS_URL=redis:.*--env NAME=value/s);
+  });
 
   test.each(["SIGINT", "SIGKILL"])("no process or folder remains after %s", async (signal) => {
     const [folder, scratch] = [project.at(signal), fs.mkdtempSync("/tmp/seedbed-")];

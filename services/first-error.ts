@@ -1,0 +1,30 @@
+/** The part of a program's output that explains a failed start. Later errors usually follow from the first. */
+import { stripVTControlCharacters } from "node:util";
+import { escapeControls } from "../runtime/printable.ts";
+
+const ERROR = /(?:error|exception)\b|\b(?:fatal|panic|failed|cannot|could not|unable to|refused|denied)\b|\bERR[_!]/i;
+/** A count of none, a line of source in a stack trace, a warning, and a route or a file with such a name. */
+const NO_ERROR = /\b(?:0|no) (?:errors?|failed)|^\s*(?:throw|raise) |\bwarn(?:ing)?\b|Warning:|\/errors?\b/i;
+const FRAME = /^\s+(?:at|from) |^\S+:\d+:in /;
+const LINES_AFTER_ERROR = 3;
+const WIDTH_MAX = 240;
+
+export function isErrorLine(line: string): boolean {
+  return ERROR.test(line) && !NO_ERROR.test(line) && !FRAME.test(line);
+}
+
+/** The last `count` lines, and before them the first error if that is earlier. Each stack trace keeps one frame. */
+export function excerptOf(output: readonly string[], count: number): string[] {
+  const lines = output
+    .flatMap((text) => stripVTControlCharacters(text).split(/[\r\n]+/))
+    .filter((line, i, all) => line.trim() !== "" && !(FRAME.test(line) && FRAME.test(all[i - 1] ?? "")));
+  const [first, last] = [lines.findIndex(isErrorLine), Math.max(0, lines.length - count)];
+  const end = first + 1 + LINES_AFTER_ERROR;
+  const kept =
+    first < 0 || first >= last
+      ? lines.slice(last)
+      : end >= last
+        ? lines.slice(first)
+        : [...lines.slice(first, end), "…", ...lines.slice(last)];
+  return kept.map((line) => escapeControls(line.replaceAll("\t", "  ").slice(0, WIDTH_MAX)));
+}
