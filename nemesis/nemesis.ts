@@ -27,7 +27,12 @@ export type NemesisOptions = {
   readonly waitUsMax?: number;
 } & Partial<HarmOptions>;
 
-export type FaultWindow = { readonly kind: FaultKind; readonly startUs: number; readonly endUs: number };
+export type FaultWindow = {
+  readonly kind: FaultKind;
+  readonly hosts?: readonly string[];
+  readonly startUs: number;
+  readonly endUs: number;
+};
 
 /** A planned fault that was never injected, with its index in the plan and the reason. */
 export type Unstruck = {
@@ -136,7 +141,8 @@ export class Nemesis {
   windows(): readonly FaultWindow[] {
     return this.#strikes.flatMap(({ fault, struck, state, endUs }) => {
       if (struck === null) return [];
-      return [{ kind: fault.kind, startUs: struck.timeUs, endUs: state === "active" ? this.#stage.nowUs() : endUs }];
+      const { hosts = [], timeUs: startUs } = struck;
+      return [{ kind: fault.kind, hosts, startUs, endUs: state === "active" ? this.#stage.nowUs() : endUs }];
     });
   }
 

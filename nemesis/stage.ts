@@ -10,6 +10,9 @@ import { strikeFault } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
 import { type Pick, pairsBetween } from "./targets.ts";
 
+/** Why a node is stopped at healing, with the setting `healing: core`. */
+export const KEPT_DOWN: string = "kept down, so that a majority has to recover alone";
+
 export type PointListener = (on: string, name: string, incarnation: Incarnation | null, sender?: string | null) => void;
 
 export type FaultStage = {
@@ -71,7 +74,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
     keepDown: (host) => {
       field.keptDown.add(host);
       control.host(host).isHeldDown = true;
-      control.kill(host, "left out of the core");
+      control.kill(host, KEPT_DOWN);
     },
     quarantine: (host) => {
       control.quarantined.add(host);

@@ -52,7 +52,7 @@ export async function completeAll(
   if (workload.isIdle) return validVerdict(name, operations.length);
   const states = nodes.map((node) => `${node} ${control.stateOf(node)}`).join(", ");
   return invalidVerdict(name, operations.length, [
-    `${(silentUs + withinUs + pausesUs) / 1000} ms after the faults ended, client operations have still not completed (${states}).`,
+    `After ${(silentUs + withinUs + pausesUs) / 1000} ms without faults, client operations have still not completed (${states}).`,
     ...workload.waiting().slice(0, 6),
     ...(isFinal ? ["If the system needs longer, raise limits.finalUsMax."] : []),
   ]);

@@ -43,7 +43,7 @@ test("a claim that does not come true within its bound fails the run, with the r
   expect(result.verdict).toBe("failed");
   expect(result.properties.find(({ name }) => name === "settles")).toMatchObject({
     verdict: "invalid",
-    reason: "2000 ms after the faults ended, the property still does not hold: the node is not settled",
+    reason: "After 2000 ms without faults, the property still does not hold: the node is not settled",
   });
 });
 

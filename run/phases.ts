@@ -309,11 +309,11 @@ export class Run {
     this.#workload.assign([], { mustSucceed: false });
     while (this.#goesOn && !this.#workload.isIdle && this.#control.nowUs < endUs)
       await this.#runUntil(this.#control.nowUs + EVENTUALLY_US);
-    await this.#prove(conditions, this.#control.nowUs, "after the faults ended, and without new operations,");
+    await this.#prove(conditions, this.#control.nowUs, "faults or new operations");
   }
 
   /** The bounds of the claims count from `startUs`. */
-  async #prove(eventually: readonly Eventually[], startUs: number, since = "after the faults ended,"): Promise<void> {
+  async #prove(eventually: readonly Eventually[], startUs: number, absent = "faults"): Promise<void> {
     const firstUs = this.#control.nowUs - startUs;
     while (this.#goesOn) {
       const pending = eventually.flatMap((claim) => {
@@ -328,7 +328,7 @@ export class Run {
       const late = pending.find(({ withinUs, measuredUs = 0 }) => sinceUs >= Math.max(withinUs, firstUs + measuredUs));
       if (late !== undefined && !this.#hasMonitors) return;
       if (late !== undefined) {
-        const what = `${late.withinUs / 1000} ms ${since} the property still does not hold: ${late.reason}`;
+        const what = `After ${late.withinUs / 1000} ms without ${absent}, the property still does not hold: ${late.reason}`;
         for (const { name } of eventually) this.#eventually.delete(name);
         this.#eventually.set(
           late.name,

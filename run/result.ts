@@ -159,4 +159,10 @@ export type NodeState = {
 
 export type Thrown = { readonly error: string; readonly times: number };
 
-export type FaultWindow = { readonly kind: string; readonly startUs: number; readonly endUs: number };
+export type FaultWindow = {
+  readonly kind: string;
+  /** The hosts that it was aimed at; none for a fault of links. */
+  readonly hosts?: readonly string[];
+  readonly startUs: number;
+  readonly endUs: number;
+};

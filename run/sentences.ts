@@ -5,6 +5,8 @@ export type Sentence = {
   readonly text: string;
   /** Its objects, the main ones first, spelled as in the messages of violations: "range 3", an id, a quoted key. */
   readonly about: readonly string[];
+  /** The host's values of objects after this step, in words: `{ "range 3": "keys a to f" }`. */
+  readonly values?: { readonly [object: string]: string };
 };
 
 /** A string is a sentence about no particular object, a list has one for each item of a batch, and null is routine. */

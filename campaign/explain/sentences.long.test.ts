@@ -5,6 +5,12 @@ import { selectScenarios } from "../catalog.ts";
 import { narratorOf } from "./sentences.ts";
 
 test.each([
+  ["kv", "raft.turn", "raft.step", "kv.applied", "kv.read"],
+  ["crdt-maps", "crdt-tap", "crdt-store", "crdt.replica"],
+  ["crdt-lists", "crdt-tap", "crdt-store", "crdt.replica"],
+  ["membership", "membership.view", "membership.record"],
+  ["balancer", "balancer.task", "balancer.step"],
+  ["balancer-tcp", "proxy.socket"],
   ["ranges", "ranges.step", "ranges.read", "ranges.write"],
   ["txn-locks", "txn.coordinator", "txn.served", "txn.applied"],
   ["sql-single", "sql.statement"],
@@ -12,18 +18,20 @@ test.each([
   ["lsm", "lsm-step", "storage-commit", "storage-call"],
   ["supervisor", "supervisor.decided", "supervisor.answer", "supervisor.round"],
   ["mysql", "mysql.stored", "mysql.acknowledged", "mysql.published"],
-])("the sentences of %s fit its records", async (name, ...expected) => {
+])("the sentences of %s fit its records, and change no digest", async (name, ...expected) => {
   const { scenario } = (await selectScenarios({ arguments: [name] }))[0]!;
   const [narrator, kinds] = [await narratorOf(scenario), Object.keys(await scenario.sentences!())];
   const texts: (readonly [kind: string, text: string])[] = [];
   const watch: Scenario["watch"] = (control, context, options) => {
     for (const kind of kinds)
       control.world.onObservation(kind, (host, _boot, record) => {
-        for (const { text } of narrator(kind, record, host)) texts.push([kind, text]);
+        for (const sentence of narrator(kind, record, host)) texts.push([kind, JSON.stringify(sentence)]);
       });
     return scenario.watch!(control, context, options);
   };
-  await execute({ ...scenario, watch }, { seed: "1", plan: { format: 1, faults: [] } }, { eventsMax: 3000 });
+  const input = { seed: "1", plan: { format: 1, faults: [] } } as const;
+  const { result } = await execute({ ...scenario, watch }, input, { eventsMax: 3000 });
+  expect(result.digest).toBe((await execute(scenario, input, { eventsMax: 3000 })).result.digest);
   expect([...new Set(texts.map(([kind]) => kind))]).toEqual(expect.arrayContaining(expected));
   expect(texts.filter(([, text]) => /undefined|NaN|\[object|sentence failed/.test(text))).toEqual([]);
 });

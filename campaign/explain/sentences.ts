@@ -36,7 +36,9 @@ export async function narratorOf({ name, sentences }: Scenario): Promise<Narrato
 
 function sentenceOf(value: unknown): Sentence {
   if (typeof value === "string") return { text: value, about: [] };
-  const { text, about } = Object(value) as Partial<Sentence>;
-  if (typeof text === "string" && Array.isArray(about)) return { text, about: [...new Set(about.map(String))] };
+  const { text, about, values } = Object(value) as Partial<Sentence>;
+  const texts = Object.entries(values ?? {}).map(([object, each]) => [object, String(each)]);
+  if (typeof text === "string" && Array.isArray(about))
+    return { text, about: [...new Set(about.map(String))], ...(values && { values: Object.fromEntries(texts) }) };
   throw new TypeError(`expected a string or { text, about }, found ${quoted(value)}`);
 }

@@ -1,6 +1,7 @@
 /** What a monitor keeps for the current boot of each node, with the node's clock and the end of its last pause. */
+import type { Difference } from "../differences.ts";
 import type { Origin } from "./record.ts";
-import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
+import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX, violationAt } from "./violation.ts";
 
 /** Reads a node's monotonic clock. */
 export type ClockOf = (host: string) => number;
@@ -38,8 +39,9 @@ export class Boots<State> {
     return this.ranUs(origin, dueUs) > TIMER_SLACK_US;
   }
 
-  violate(property: BalancerProperty, { host, incarnation }: Origin, message: string): void {
-    if (this.violations.length < VIOLATIONS_MAX) this.violations.push({ property, host, incarnation, message });
+  violate(property: BalancerProperty, origin: Origin, message: string, differences?: readonly Difference[]): void {
+    if (this.violations.length < VIOLATIONS_MAX)
+      this.violations.push(violationAt(property, origin, message, differences));
   }
 
   #boot({ host, incarnation }: Origin): { readonly state: State; resumedUs: number } {

@@ -7,6 +7,7 @@
  * draws can be: whoever was drawn belongs to them, has the weight that stands in the table, and is of the class that
  * the choice says.
  */
+import type { Difference } from "../differences.ts";
 import { agentOf, splitBackend } from "./backends.ts";
 import type { CandidateRecord, ChoiceRecord } from "./record.ts";
 
@@ -30,6 +31,21 @@ export type Knowledge = {
 
 /** A backend without cost that has an attempt under way scores this at least; docs/systems/balancer.md, "Score". */
 const PENALTY = 68_719_476_736;
+
+/** The classes of candidates, the best first. */
+export const CLASS_NAMES: readonly [string, string, string] = ["available", "unreachable", "blocked by the breaker"];
+
+/** The backends that the balancer put in another class than their reach and their attempts give. */
+export function classDifferences(record: ChoiceRecord, knowledge: Knowledge): readonly Difference[] {
+  const { passedOver, candidateClass } = record;
+  return [...candidatesOf(knowledge).keys()].flatMap((backend) => {
+    const actual = passedOver?.find((each) => each.backend === backend)?.candidateClass ?? candidateClass;
+    const expected = classOf(backend, knowledge);
+    if (passedOver === undefined || actual === expected) return [];
+    const sides = ["to the balancer", "according to its attempts and reach"] as const;
+    return [{ about: backend, actual: CLASS_NAMES[actual], expected: CLASS_NAMES[expected], sides }];
+  });
+}
 
 /** One sentence of what is wrong with the set that was drawn from; null when nothing is. */
 export function poolFault(record: ChoiceRecord, knowledge: Knowledge): string | null {
@@ -61,20 +77,20 @@ function classFault(record: ChoiceRecord, candidates: readonly string[], knowled
   for (const { backend } of drawnOf(record)) {
     const found = classOf(backend, knowledge);
     if (found !== candidateClass)
-      return `${backend} was drawn for ${vip} from class ${candidateClass}, but is in class ${found}`;
+      return `${backend} was drawn for ${vip} as ${CLASS_NAMES[candidateClass]}, but is ${CLASS_NAMES[found]}`;
   }
   if (pool > 1 && record.other === null) return `the choice for ${vip} drew only one of ${pool} backends`;
   const members = classes.filter((each) => each === candidateClass).length;
   if (pool > members)
-    return `the choice for ${vip} drew from ${pool} backends of class ${candidateClass}, but the class has ${members}`;
+    return `the choice for ${vip} drew from ${pool} backends that are ${CLASS_NAMES[candidateClass]}, but there are ${members}`;
   if (candidates.length > knowledge.wholeScanMax)
     return candidateClass === 0 && pool > 2 ? `the scan for ${vip} went on after it had two good candidates` : null;
   const best = Math.min(...classes);
   if (best !== candidateClass)
-    return `the choice for ${vip} drew from class ${candidateClass}, but the better class ${best} has members`;
+    return `the choice for ${vip} drew from backends that are ${CLASS_NAMES[candidateClass]}, but some are ${CLASS_NAMES[best]}`;
   return pool === members
     ? null
-    : `the choice for ${vip} drew from ${pool} backends of class ${best}, but the class has ${members}`;
+    : `the choice for ${vip} drew from ${pool} backends that are ${CLASS_NAMES[best]}, but there are ${members}`;
 }
 
 function candidatesOf({ service, reachable }: Knowledge): ReadonlyMap<string, number> {

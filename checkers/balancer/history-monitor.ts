@@ -59,7 +59,8 @@ export class HistoryMonitor implements Monitor<BalancerRecords> {
     for (const { backend, costQ8 } of other === null ? [chosen] : [chosen, other]) {
       const { valueQ8, errorQ8 } = averaged(backends.get(backend)?.cost ?? NO_COST, 0, atUs, this.#options.decayUs);
       if (Math.abs(costQ8 - valueQ8) <= errorQ8) continue;
-      const message = `the choice for ${record.vip} gave ${backend} the cost ${costQ8}, but its attempts give ${Math.round(valueQ8)}`;
+      const inUs = (q8: number): string => `${(q8 / 256).toFixed(2)} us`;
+      const message = `the choice for ${record.vip} gave ${backend} an average latency of ${inUs(costQ8)}, but its attempts give ${inUs(valueQ8)}`;
       this.#boots.violate("balancer.cost", record, message);
     }
     const { cost = NO_COST, connections = 0 } = backends.get(chosen.backend) ?? {};

@@ -63,6 +63,8 @@ export type ChoiceRecord = Origin & {
   readonly candidates: number;
   /** The number of candidates in the best class, from which the two were drawn. */
   readonly pool: number;
+  /** The candidates that the balancer puts in another class. */
+  readonly passedOver?: readonly { readonly backend: string; readonly candidateClass: 0 | 1 | 2 }[];
 };
 
 /** "balancer.attempt": an attempt began or ended, or a connection was dropped. `pending` is the backend's new count. */
@@ -78,6 +80,9 @@ export type AttemptRecord = Origin & {
   /** How long the attempt took; 0 for the other kinds. */
   readonly tookUs: number;
   readonly pending: number;
+  /** The backend's breaker after this step. */
+  readonly failures?: number;
+  readonly isTripped?: boolean;
 };
 
 /** "balancer.forgot": the balancer discarded its statistics for a backend. */

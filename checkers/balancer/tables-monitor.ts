@@ -5,11 +5,12 @@
  * Names and addresses of the block are a bijection at each node at any time, over the names that are told and the
  * routes to them.
  */
+import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
 import { byText, withoutDoubles } from "./backends.ts";
 import type { BalancerRecords, DiffRecord, EntriesRecord, Origin, ServiceRecord, StepRecord } from "./record.ts";
 import { hostOf, isVip } from "./texts.ts";
-import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
+import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX, violationAt } from "./violation.ts";
 
 type Tables = {
   readonly incarnation: number;
@@ -41,7 +42,8 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
       this.#violate(
         "balancer.diff-exact",
         record,
-        `the diff from ${describe(record.old)} leads to ${describe(found)}, not to ${describe(record.next)}`,
+        "the planned changes do not lead to the wanted services",
+        differing(found, record.next, ["after the changes", "in the wanted table"]),
       );
     const standing = [...tables.services]
       .map(([vip, backends]) => ({ vip, backends }))
@@ -50,7 +52,8 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
       this.#violate(
         "balancer.diff-exact",
         record,
-        `the diff starts at ${describe(record.old)} while ${describe(standing)} is installed`,
+        "the changes were planned from other services than the installed ones",
+        differing(record.old, standing, ["in the plan", "in the installed table"]),
       );
     const touched = [...record.added.map(({ vip }) => vip), ...record.removed, ...record.changed.map(({ vip }) => vip)];
     if (new Set(touched).size !== touched.length)
@@ -100,8 +103,13 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
     }
     expected.sort((x, y) => byText(x.vip, y.vip));
     if (areSame(expected, record.next)) return;
-    const message = `${describe(record.next)} is being installed, but the entries require ${describe(expected)}`;
-    this.#violate("balancer.live-vip-removed", record, message);
+    const message = "the services being installed are not those that the entries require";
+    this.#violate(
+      "balancer.live-vip-removed",
+      record,
+      message,
+      differing(record.next, expected, ["in the new table", "in the replicated map"]),
+    );
   }
 
   #setService(tables: Tables, record: Extract<StepRecord, { readonly backends: readonly string[] }>): void {
@@ -176,8 +184,9 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
     }
   }
 
-  #violate(property: BalancerProperty, { host, incarnation }: Origin, message: string): void {
-    if (this.violations.length < VIOLATIONS_MAX) this.violations.push({ property, host, incarnation, message });
+  #violate(property: BalancerProperty, origin: Origin, message: string, differences?: readonly Difference[]): void {
+    if (this.violations.length < VIOLATIONS_MAX)
+      this.violations.push(violationAt(property, origin, message, differences));
   }
 
   #tablesOf(origin: Origin): Tables {
@@ -218,6 +227,13 @@ function areSame(a: readonly ServiceRecord[], b: readonly ServiceRecord[]): bool
   return a.length === b.length && a.every((service, i) => isSame(service, b[i]!));
 }
 
-function describe(services: readonly ServiceRecord[]): string {
-  return `{${services.map(({ vip, backends }) => `${vip}: ${backends.join(" ")}`).join("; ")}}`;
+function differing(
+  actual: readonly ServiceRecord[],
+  expected: readonly ServiceRecord[],
+  sides: readonly [string, string],
+): readonly Difference[] {
+  return [...new Set([...actual, ...expected].map(({ vip }) => vip))].flatMap((vip) => {
+    const [has, wanted] = [actual, expected].map((services) => services.find((each) => each.vip === vip)?.backends);
+    return has?.join() === wanted?.join() ? [] : [{ about: vip, actual: has, expected: wanted, sides }];
+  });
 }

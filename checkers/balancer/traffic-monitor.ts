@@ -11,8 +11,9 @@
  *
  * Times are those of the host's monotonic clock: a paused or drifting host keeps its promises by its own clock.
  */
+import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
-import { type Entry, parseEntry, poolFault, scoreFault } from "./candidates.ts";
+import { classDifferences, type Entry, type Knowledge, parseEntry, poolFault, scoreFault } from "./candidates.ts";
 import { countMax } from "./load.ts";
 import type {
   BalancerRecords,
@@ -25,7 +26,7 @@ import type {
   BalancerReachRecord,
   StepRecord,
 } from "./record.ts";
-import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
+import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX, violationAt } from "./violation.ts";
 
 export type TrafficOptions = {
   readonly decayUs: number;
@@ -239,7 +240,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   /** Draining, removed and unreachable backends get nothing, and what is tripped or sound here is so for the choice. */
   #checkPool(ledger: Ledger, record: ChoiceRecord): void {
     const { failuresMax, backoffUs, wholeScanMax } = this.#options;
-    const fault = poolFault(record, {
+    const knowledge: Knowledge = {
       service: ledger.services.get(record.vip) ?? [],
       reachable: ledger.reachable,
       admits: (backend) => {
@@ -247,8 +248,9 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
         return failures < failuresMax || record.atUs - lastUs >= backoffUs;
       },
       wholeScanMax,
-    });
-    if (fault !== null) this.#violate("balancer.choice-pool", record, fault);
+    };
+    const fault = poolFault(record, knowledge);
+    if (fault !== null) this.#violate("balancer.choice-pool", record, fault, classDifferences(record, knowledge));
   }
 
   #checkProbe(ledger: Ledger, record: ChoiceRecord): void {
@@ -300,10 +302,10 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     this.#violate("balancer.load-spread", record, message);
   }
 
-  #violate(property: BalancerProperty, { host, incarnation }: Origin, message: string): void {
+  #violate(property: BalancerProperty, origin: Origin, message: string, differences?: readonly Difference[]): void {
     // Kept of each property: what one rule finds all the time must not hide what another finds late.
     const same = this.violations.reduce((count, violation) => count + (violation.property === property ? 1 : 0), 0);
-    if (same < VIOLATIONS_MAX) this.violations.push({ property, host, incarnation, message });
+    if (same < VIOLATIONS_MAX) this.violations.push(violationAt(property, origin, message, differences));
   }
 
   #ledger(origin: Origin): Ledger {

@@ -10,6 +10,7 @@
  *
  * Staleness is measured in true time while the host ran: `stalled` tells of a host that was paused up to now.
  */
+import type { Mismatch } from "../differences.ts";
 import type { Listeners } from "../monitor.ts";
 import { agentOf, byText, splitBackend } from "./backends.ts";
 import type {
@@ -189,12 +190,12 @@ export class TruthMonitor {
   /** Checks the final tables of nodes whose balancers ran long enough. Call once, after the last record. */
   finish(runningNodes: readonly string[]): void {
     if (this.#settledUs === null) return;
-    for (const { message, ...origin } of this.differences(runningNodes))
-      this.#violate("balancer.installed-union", origin, `after the cluster settled, ${message}`);
+    for (const { message, differences, ...origin } of this.differences(runningNodes))
+      this.#violate("balancer.installed-union", origin, `after the cluster settled, ${message}`, differences);
   }
 
   /** Where the tables of these nodes differ from what their tasks require. Entries of other nodes are ignored. */
-  differences(runningNodes: readonly string[]): readonly (Origin & { readonly message: string })[] {
+  differences(runningNodes: readonly string[]): readonly (Origin & { readonly message: string } & Mismatch)[] {
     const live = new Set(runningNodes);
     const wanted = new Map<string, string[]>();
     for (const node of runningNodes) {
@@ -211,7 +212,10 @@ export class TruthMonitor {
         const expected = [...new Set(wanted.get(vip) ?? [])].sort(byText);
         if (installed.join(" ") === expected.join(" ")) return [];
         const message = `${vip} has [${installed.join(" ")}] on the running nodes, but their tasks require [${expected.join(" ")}]`;
-        return [{ host, incarnation: view.incarnation, message }];
+        const differences = [
+          { about: vip, actual: installed, expected, sides: [`at ${host}`, "by the tasks"] as const },
+        ];
+        return [{ host, incarnation: view.incarnation, message, differences }];
       });
     });
   }
@@ -251,8 +255,14 @@ export class TruthMonitor {
     return [...(this.#tasks.get(node)?.running.values() ?? [])].flatMap(({ entries }) => entries);
   }
 
-  #violate(property: BalancerProperty, { host, incarnation }: Origin, message: string): void {
-    if (this.violations.length < VIOLATIONS_MAX) this.violations.push({ property, host, incarnation, message });
+  #violate(
+    property: BalancerProperty,
+    { host, incarnation }: Origin,
+    message: string,
+    differences?: Mismatch["differences"],
+  ): void {
+    if (this.violations.length < VIOLATIONS_MAX)
+      this.violations.push({ property, host, incarnation, message, ...(differences && { differences }) });
   }
 
   #view(origin: Origin): View {

@@ -1,4 +1,5 @@
 /** What the monitors of a balancer find: the rules, each with a name of its own. */
+import type { Difference } from "../differences.ts";
 import type { Violation } from "../monitor.ts";
 import type { Origin } from "./record.ts";
 
@@ -40,6 +41,24 @@ export type BalancerProperty =
   | "balancer.reach-ignored";
 
 export type BalancerViolation = Violation & Origin & { readonly property: BalancerProperty };
+
+/** What a property is about besides the objects that its messages name. */
+const OBJECTS: { readonly [property in BalancerProperty]?: readonly string[] } = {
+  "balancer.forwarding": ["packets"],
+  "balancer.own-pause": ["packets"],
+  "balancer.poll-interval": ["publisher"],
+  "balancer.reach-ignored": ["reachable nodes"],
+};
+
+/** The violation of a rule that depends on one node only. */
+export function violationAt(
+  property: BalancerProperty,
+  { host, incarnation }: Origin,
+  message: string,
+  differences: readonly Difference[] = [],
+): BalancerViolation {
+  return { property, host, incarnation, message, about: [...(OBJECTS[property] ?? []), host], differences };
+}
 
 /** Kept of one monitor, or of one property; later ones of a broken run say nothing new. */
 export const VIOLATIONS_MAX = 50;

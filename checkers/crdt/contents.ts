@@ -12,6 +12,8 @@ export type UpdateId = { readonly actor: string; readonly counter: number };
 /** The updates that a replica has, by actor: ascending, non-adjacent counter intervals as low, high, low, high, …. */
 export type Contents = ReadonlyMap<string, readonly number[]>;
 
+const NAMES_MAX = 32;
+
 /** Throws HistoryError if the value is not valid Contents. */
 export function parseContents(json: PlainJson): Contents {
   if (json === null || typeof json !== "object" || Array.isArray(json)) throw malformed(json);
@@ -93,6 +95,24 @@ function uniteIntervals(a: readonly number[], b: readonly number[]): number[] {
 export function keyOfContents(contents: Contents): string {
   const names = [...contents.keys()].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   return names.map((actor) => `${actor}:${contents.get(actor)!.join()}`).join(" ");
+}
+
+/** For people: "n1#1/1-3 n2#1/1". */
+export function describeContents(contents: Contents): string {
+  const ranges = [...contents].flatMap(([actor, bounds]) =>
+    bounds.flatMap((low, i) =>
+      i % 2 === 1 ? [] : [`${actor}/${low}${bounds[i + 1] === low ? "" : `-${bounds[i + 1]}`}`],
+    ),
+  );
+  return ranges.sort((a, b) => (a < b ? -1 : 1)).join(" ") || "no updates";
+}
+
+/** The names of each actor's last updates, the latest first. */
+export function namesOf(contents: Contents): string[] {
+  return [...contents].flatMap(([actor, bounds]) => {
+    const [low = 1, high = 0] = bounds.slice(-2);
+    return Array.from({ length: Math.min(high - low + 1, NAMES_MAX) }, (_, i) => nameOf({ actor, counter: high - i }));
+  });
 }
 
 export function sizeOfContents(contents: Contents): number {

@@ -41,7 +41,7 @@ it("rejects a stored state that names other contents than it had in memory", () 
   monitor.stored("b", disk("a2", [state("a2", "one")]));
   monitor.stored("b", disk("a2", [state("a2", "two", "k")]));
   expect(sentencesOf(monitor)).toEqual([
-    "The disk of b holds state one, which no replica had when it contained a:1,2.",
-    "The disk of b holds state two of k, which no replica had when it contained a:1,2.",
+    "The disk of b holds a state that no replica had when it contained a/1-2.",
+    "The disk of b holds a state of k that no replica had when it contained a/1-2.",
   ]);
 });

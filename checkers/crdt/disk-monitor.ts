@@ -7,7 +7,15 @@
  * it contained exactly what the record names.
  */
 import type { Violation } from "../monitor.ts";
-import { type Contents, firstMissing, holds, keyOfContents, nameOf, type UpdateId } from "./contents.ts";
+import {
+  type Contents,
+  firstMissing,
+  holds,
+  describeContents,
+  keyOfContents,
+  nameOf,
+  type UpdateId,
+} from "./contents.ts";
 
 export type DiskState = { readonly key: string; readonly holds: Contents; readonly state: string };
 
@@ -50,10 +58,10 @@ export class DiskMonitor {
   stored(replica: string, disk: DiskImage): void {
     const strange = disk.states.find((state) => !this.#wasReached(state));
     if (strange === undefined) return;
-    const { key, state } = strange;
-    const what = `state ${state}${key === "" ? "" : ` of ${key}`}`;
+    const { key } = strange;
+    const what = `a state${key === "" ? "" : ` of ${key}`}`;
     this.violations.push({
-      message: `The disk of ${replica} holds ${what}, which no replica had when it contained ${keyOfContents(strange.holds)}.`,
+      message: `The disk of ${replica} holds ${what} that no replica had when it contained ${describeContents(strange.holds)}.`,
     });
   }
 

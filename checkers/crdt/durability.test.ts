@@ -78,7 +78,7 @@ describe("replicas step by step", () => {
 
   it("rejects two states of the same contents, at whatever times, unless they have forgotten different history", () => {
     expect(watch(["a", 1, "x1", "", "s"], ["b", 1, "x1", "", "t"])).toEqual([
-      "a and b contain the same updates but have states s and t: x:1,1",
+      "a and b contain the same updates but have different states: x/1",
     ]);
     expect(watch(["a", 1, "x1", "", "s"], ["a", 1, "x2", "", "t"], ["b", 1, "x1", "", "s"])).toEqual([]);
     expect(watch(["a", 1, "x1", "", "s"], ["b", 1, "x1", "", "t", "7"])).toEqual([]);

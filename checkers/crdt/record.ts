@@ -71,6 +71,8 @@ export type CrdtSpec = {
   readonly name: string;
   /** Describes why `value` is wrong for the causally closed updates in the view, or returns null. */
   judge(view: View, value: PlainJson): string | null;
+  /** The value that these updates give, where there is only one. A violation then shows how the read differs from it. */
+  expected?(view: View): PlainJson;
   /** The time of an update, by which replicas trim history. Absent for types without history. */
   timeOf?(update: Pick<UpdateRecord, "told">): number;
   /** Checks the updates regardless of reads, for example that timestamps increase in causal order. */

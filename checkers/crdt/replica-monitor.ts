@@ -6,7 +6,7 @@
  * durable is contained.
  */
 import type { Violation } from "../monitor.ts";
-import { type Contents, firstMissing, keyOfContents, nameOf } from "./contents.ts";
+import { type Contents, describeContents, firstMissing, keyOfContents, nameOf, namesOf } from "./contents.ts";
 
 export type ReplicaStep = {
   readonly replica: string;
@@ -20,6 +20,8 @@ export type ReplicaStep = {
   readonly trimmed: string;
   /** A digest of the state. */
   readonly state: string;
+  /** The state itself. Called only to show a difference. */
+  readonly inspect?: () => unknown;
 };
 
 export class ReplicaMonitor {
@@ -41,9 +43,12 @@ export class ReplicaMonitor {
     const twin = this.#states.get(name);
     if (twin === undefined) this.#states.set(name, step);
     else if (twin.state !== step.state) {
-      const states = `states ${twin.state} and ${step.state}`;
+      const about = key === "" ? "state" : `state of ${key}`;
+      const sides = [`at ${replica}`, `at ${twin.replica}${twin.replica === replica ? " before" : ""}`] as const;
       this.violations.push({
-        message: `${twin.replica} and ${replica} contain the same updates but have ${states}: ${keyOfContents(holds)}`,
+        message: `${twin.replica} and ${replica} contain the same updates but have different states: ${describeContents(holds)}`,
+        differences: [{ about, actual: step.inspect?.(), expected: twin.inspect?.(), sides }],
+        about: namesOf(holds),
       });
     }
   }

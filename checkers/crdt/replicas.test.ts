@@ -24,12 +24,15 @@ describe("strong eventual consistency", () => {
 
   it("rejects two replicas that hold the same and show different values", () => {
     const verdict = judge(gSetSpec, updates, [read("a", "a1 b1", ["x", "y"]), read("b", "b1 a1", ["y"])]);
-    expect(tell(verdict)).toBe('a at 0.000 ms and b at 0.000 ms held the same updates but showed ["x","y"] and ["y"].');
+    expect(tell(verdict)).toBe("a at 0.000 ms and b at 0.000 ms held the same updates but showed different values.");
+    expect(verdict).toMatchObject({
+      evidence: { differences: [{ text: 'value is ["y"] at b, but ["x", "y"] at a' }] },
+    });
   });
 
   it("rejects two replicas that hold and show the same in different states", () => {
     const reads = [read("a", "a1 b1", ["x", "y"], "1f"), read("b", "a1 b1", ["x", "y"], "2e")];
-    expect(tell(judge(gSetSpec, updates, reads))).toContain("had states 1f and 2e");
+    expect(tell(judge(gSetSpec, updates, reads))).toContain("had different states");
     const trimmed = [read("a", "a1 b1", ["x", "y"], "1f/7"), read("b", "a1 b1", ["x", "y"], "2e/8")];
     expect(tell(judge(gSetSpec, updates, trimmed))).toBe("valid");
   });

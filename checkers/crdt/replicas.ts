@@ -11,8 +11,9 @@
  *
  * Linear in reads times updates. Says nothing about what a replica should hold: see durability.ts.
  */
-import type { Evidence, Verdict } from "../verdict.ts";
-import { keyOfContents, sizeOfContents } from "./contents.ts";
+import type { PlainJson } from "../history.ts";
+import { type Evidence, type Verdict, withMismatch } from "../verdict.ts";
+import { describeContents, keyOfContents, sizeOfContents } from "./contents.ts";
 import { type CrdtSpec, type ReadRecord, type ReplicaHistory, UpdateIndex } from "./record.ts";
 
 /**
@@ -20,22 +21,26 @@ import { type CrdtSpec, type ReadRecord, type ReplicaHistory, UpdateIndex } from
  */
 export function checkReplicas(history: ReplicaHistory, spec: CrdtSpec): Verdict {
   const operations = history.updates.length + history.reads.length;
-  const invalid = (property: string, lines: readonly string[]): Verdict => {
-    const evidence: Evidence = { property, lines, proof: [] };
-    return { kind: "invalid", checker: spec.name, operations, evidence };
-  };
+  const invalid = (evidence: Evidence): Verdict => ({ kind: "invalid", checker: spec.name, operations, evidence });
+  const ofSpec = { property: `specification of ${spec.name}`, proof: [] };
   const differing = findDifference(history.reads);
-  if (differing !== null) return invalid("strong eventual consistency", differing);
+  if (differing !== null) return invalid(differ(...differing));
   const index = new UpdateIndex(history.updates);
   const contradiction = spec.judgeUpdates?.(index) ?? spec.judgeReads?.(history, index) ?? null;
-  if (contradiction !== null) return invalid(`specification of ${spec.name}`, [contradiction]);
+  if (contradiction !== null) return invalid({ ...ofSpec, lines: [contradiction] });
   let judged = 0;
   for (const read of history.reads) {
     const { known, unknown } = index.within(read.holds);
     if (!index.isClosed(read.holds)) continue;
     judged += 1;
-    const wrong = spec.judge({ updates: known, unanswered: unknown > 0 ? history.unanswered : [] }, read.value);
-    if (wrong !== null) return invalid(`specification of ${spec.name}`, tell(read, wrong));
+    const view = { updates: known, unanswered: unknown > 0 ? history.unanswered : [] };
+    const wrong = spec.judge(view, read.value);
+    if (wrong === null) continue;
+    const evidence = { ...ofSpec, lines: tell(read, wrong), timeUs: read.timeUs };
+    const expected = view.unanswered.length === 0 ? spec.expected?.(view) : undefined;
+    if (expected === undefined) return invalid(evidence);
+    const differences = [{ about: "value", actual: byKey(read.value), expected: byKey(expected) }];
+    return invalid(withMismatch(evidence, { differences }));
   }
   if (judged === 0) return nothingJudged(spec, operations);
   return { kind: "valid", checker: spec.name, operations, details: { judged, reads: history.reads.length } };
@@ -48,39 +53,55 @@ function nothingJudged(spec: CrdtSpec, operations: number): Verdict {
 }
 
 function tell(read: ReadRecord, wrong: string): string[] {
-  return [
-    `${read.replica} at ${(read.timeUs / 1000).toFixed(3)} ms ${wrong}.`,
-    `It held ${sizeOfContents(read.holds)} updates: ${keyOfContents(read.holds)}`,
-  ];
+  return [`${at(read)} ${wrong}.`, `It held ${sizeOfContents(read.holds)} updates: ${describeContents(read.holds)}`];
 }
 
 /** Two reads of the same contents that differ, in what they show or in their states. */
-function findDifference(reads: readonly ReadRecord[]): string[] | null {
+function findDifference(reads: readonly ReadRecord[]): readonly [ReadRecord, ReadRecord] | null {
   const values = new Map<string, ReadRecord>();
   const states = new Map<string, ReadRecord>();
   for (const read of reads) {
     const key = keyOfContents(read.holds);
     const other = values.get(key) ?? read;
     values.set(key, other);
-    if (other !== read) {
-      const [mine, theirs] = [JSON.stringify(read.value), JSON.stringify(other.value)];
-      if (mine !== theirs) return differ(other, read, `showed ${cut(theirs)} and ${cut(mine)}`);
-    }
+    if (other !== read && !showsSame(other, read)) return [other, read];
     if (read.state === null) continue;
     const stateKey = `${key} | ${read.trimmed}`;
     const twin = states.get(stateKey) ?? read;
     states.set(stateKey, twin);
-    if (twin.state !== read.state) return differ(twin, read, `had states ${twin.state} and ${read.state}`);
+    if (twin.state !== read.state) return [twin, read];
   }
   return null;
 }
 
-function differ(first: ReadRecord, second: ReadRecord, what: string): string[] {
-  const at = ({ replica, timeUs }: ReadRecord): string => `${replica} at ${(timeUs / 1000).toFixed(3)} ms`;
-  const held = keyOfContents(first.holds);
-  return [`${at(first)} and ${at(second)} held the same updates but ${what}.`, `They held ${held}`];
+function showsSame(a: ReadRecord, b: ReadRecord): boolean {
+  return JSON.stringify(a.value) === JSON.stringify(b.value);
 }
 
-function cut(text: string): string {
-  return text.length <= 80 ? text : `${text.slice(0, 77)}...`;
+function differ(first: ReadRecord, second: ReadRecord): Evidence {
+  const what = showsSame(first, second) ? "had different states" : "showed different values";
+  const lines = [
+    `${at(first)} and ${at(second)} held the same updates but ${what}.`,
+    `They held ${describeContents(first.holds)}`,
+  ];
+  const sides = [`at ${second.replica}`, `at ${first.replica}`] as const;
+  return withMismatch(
+    { property: "strong eventual consistency", lines, proof: [], timeUs: second.timeUs },
+    {
+      differences: [{ about: "value", actual: byKey(second.value), expected: byKey(first.value), sides }],
+      about: ["state"],
+    },
+  );
+}
+
+/** Maps and trees show lists of entries, each of which begins with its key. */
+function byKey(value: PlainJson): unknown {
+  const isEntry = (item: PlainJson): boolean => Array.isArray(item) && item.length > 1 && typeof item[0] === "string";
+  if (!Array.isArray(value) || !value.every(isEntry) || value.length === 0) return value;
+  const entries = value as readonly PlainJson[][];
+  return new Map(entries.map(([key, ...rest]) => [key, rest.length === 1 ? byKey(rest[0]!) : rest]));
+}
+
+function at({ replica, timeUs }: ReadRecord): string {
+  return `${replica} at ${(timeUs / 1000).toFixed(3)} ms`;
 }

@@ -27,6 +27,7 @@ export const moveTreeSpec: CrdtSpec = {
     const found = JSON.stringify(value);
     return found === expected ? null : `shows ${found}, expected ${expected}`;
   },
+  expected: (view) => replay(view.updates),
   timeOf: (update) => toldOf(update)[0],
   judgeUpdates: judgeStamps,
   judgeDeclined: ({ call }, { updates }) => {

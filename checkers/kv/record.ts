@@ -6,6 +6,7 @@
 /** The records, by the kind under which they are observed. */
 export type KvRecords = {
   readonly "kv.applied": KvAppliedRecord;
+  readonly "kv.read": { readonly key: string; readonly value: string | null; readonly client: string };
   readonly "kv.transfer": KvTransferRecord;
 };
 
@@ -36,6 +37,13 @@ export type KvAppliedRecord = {
   readonly index: number;
   readonly command: KvCommandRecord;
   readonly result: KvResultRecord;
+  /** The store after the entry. `value` is that of the command's key. */
+  readonly store?: {
+    readonly keys: number;
+    readonly sessions: number;
+    readonly logTimeUs: number;
+    readonly value: string | null;
+  };
 };
 
 /** A leader agreed to hand over to the member `to`. */

@@ -68,7 +68,7 @@ test("rejects a write of an expired session that was executed", () => {
   for (let i = 0; i < 3; i += 1) script.after(400).write(2, 1 + i, applied(true));
   script.write(1, 1, applied(true));
   expect(script.violations).toEqual([
-    "n1 applied entry 6 (write 1.1) with the result applied; according to the log, it is unknown-session.",
+    "n1 applied entry 6 (request 1 of session 1) with the result applied; according to the log, it is unknown-session. At most 2 sessions are kept, each for 1 ms after its last request.",
   ]);
 });
 
@@ -76,7 +76,7 @@ test("rejects a session that expires while it is in use", () => {
   const script = new Script().register(registered(1));
   for (let i = 0; i < 3; i += 1) script.after(400).write(1, 1 + i, i < 2 ? applied(true) : UNKNOWN);
   expect(script.violations).toEqual([
-    "n1 applied entry 4 (write 1.3) with the result unknown-session; according to the log, it is applied.",
+    "n1 applied entry 4 (request 3 of session 1) with the result unknown-session; according to the log, it is applied. At most 2 sessions are kept, each for 1 ms after its last request.",
   ]);
 });
 
@@ -98,6 +98,6 @@ test("rejects a replica that answers otherwise than the first, at the same index
   const command = { kind: "write", proposedUs: 10_000, session: 1, sequence: 1, write: PUT } as const;
   script.monitor.applied({ host: "n2", index: 2, command, result: UNKNOWN });
   expect(script.violations).toEqual([
-    "n2 applied entry 2 (write 1.1) with the result unknown-session; according to the log, it is applied.",
+    "n2 applied entry 2 (request 1 of session 1) with the result unknown-session; according to the log, it is applied. At most 2 sessions are kept, each for 1 ms after its last request.",
   ]);
 });

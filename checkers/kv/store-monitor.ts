@@ -53,10 +53,16 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
     const expected = this.#answers.get(index);
     const found = textOf(result);
     if (found === expected || this.violations.length >= VIOLATIONS_MAX) return;
-    const asked = command.kind === "register" ? "register" : `write ${command.session}.${command.sequence}`;
+    const asked =
+      command.kind === "register" ? "register" : `request ${command.sequence} of session ${command.session}`;
     const right = expected ?? "an entry that no replica had applied";
     const message = `${host} applied entry ${index} (${asked}) with the result ${found}; according to the log, it is ${right}.`;
-    this.violations.push({ message });
+    const key = command.kind === "write" ? [JSON.stringify(command.write.key)] : [];
+    const { sessionTtlUs, sessionsMax } = this.#limits;
+    const limits = `At most ${sessionsMax} sessions are kept, each for ${sessionTtlUs / 1000} ms after its last request.`;
+    const isOfSession = [found, expected].includes("unknown-session");
+    const about = [...key, "sessions", "snapshot"];
+    this.violations.push({ message: isOfSession ? `${message} ${limits}` : message, about });
   }
 
   #execute(index: number, command: KvCommandRecord): KvResultRecord {

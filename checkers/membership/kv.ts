@@ -10,6 +10,7 @@
  * - What a node takes another one to have, and will not send it again, that one has.
  * - After healing all running nodes come to hold the same, with every operation that one of them has.
  */
+import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
 import type { KvClock, KvKnown, KvReady, KvRecord, KvTaken, MembershipRecords } from "./record.ts";
 import { VIOLATIONS_MAX, type ViewViolation } from "./views.ts";
@@ -88,6 +89,14 @@ export class KvMonitor implements Monitor<MembershipRecords> {
         timeUs,
         host,
         `${host} and ${other.host} hold different values with the same vector clock for key ${name}`,
+        [
+          {
+            about: key,
+            actual: record.value?.(),
+            expected: other.value?.(),
+            sides: [`at ${host}`, `at ${other.host}`],
+          },
+        ],
       );
     }
   }
@@ -198,8 +207,9 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     return (held !== undefined && covers(held, clock)) || (promised !== undefined && covers(promised, clock));
   }
 
-  #violate(timeUs: number, host: string, message: string): void {
-    if (this.violations.length < VIOLATIONS_MAX) this.violations.push({ host, timeUs, message });
+  #violate(timeUs: number, host: string, message: string, differences?: readonly Difference[]): void {
+    if (this.violations.length < VIOLATIONS_MAX)
+      this.violations.push({ host, timeUs, message, ...(differences && { differences }) });
   }
 }
 

@@ -82,6 +82,8 @@ export type KvRecord = {
   readonly clock: KvClock;
   /** Of key, clock and value. */
   readonly hash: number;
+  /** Decodes the value, to show it. */
+  readonly value?: () => unknown;
 };
 
 /** "membership.detector": a conclusion of a node's failure detector. `atUs` is on the host's monotonic clock. */

@@ -24,11 +24,13 @@ test("accepts what was said in the term, late, twice, or overtaken by what was s
 });
 
 test.each([
-  ["count-round", "answer-round", "counted a response from node 2 in step count-round 5 of term 3"],
-  ["receive-ack", "send-ack", "counted a response from node 2 in step receive-ack 5 of term 3"],
+  ["count-round", "answer-round", "counted a reply to round 5 from node 2 in term 3"],
+  ["receive-ack", "send-ack", "counted an acknowledgement of entry 5 from node 2 in term 3"],
 ])("rejects a %s of an earlier term", (counted, said, message) => {
   const { violations } = monitorOf([2, 1, said, 1, 5], [1, 3, counted, 2, 5]);
-  expect(violations).toEqual([{ message: `n1 ${message}, but that node had sent it no such message in that term.` }]);
+  expect(violations).toMatchObject([
+    { message: `n1 ${message}, but that node had sent it no such message in that term.` },
+  ]);
 });
 
 test("rejects a vote of an earlier term, one that another node gave, and one for another candidate", () => {
@@ -38,10 +40,9 @@ test("rejects a vote of an earlier term, one that another node gave, and one for
 });
 
 test("rejects a round that is above what was answered", () => {
-  expect(monitorOf([2, 1, "answer-round", 1, 4], [1, 1, "count-round", 2, 5]).violations).toEqual([
+  expect(monitorOf([2, 1, "answer-round", 1, 4], [1, 1, "count-round", 2, 5]).violations).toMatchObject([
     {
-      message:
-        "n1 counted a response from node 2 in step count-round 5 of term 1, but that node had sent it at most 4 in that term.",
+      message: "n1 counted a reply to round 5 from node 2 in term 1, but that node had sent it at most 4 in that term.",
     },
   ]);
 });

@@ -35,10 +35,10 @@ export class RaftCountsMonitor implements Monitor<RaftRecords> {
     if (!COUNTED.includes(name) || this.violations.length >= VIOLATIONS_MAX) return;
     const most = this.#saidIn(term, COUNTED.indexOf(name)).get(other * IDS + node);
     if (most !== undefined && upTo <= most) return;
-    const what = upTo === 0 ? name : `${name} ${upTo}`;
+    const what = ["a vote", `an acknowledgement of entry ${upTo}`, `a reply to round ${upTo}`][COUNTED.indexOf(name)];
     const found = most === undefined ? "no such message" : `at most ${most}`;
-    const message = `${host} counted a response from node ${other} in step ${what} of term ${term}, but that node had sent it ${found} in that term.`;
-    this.violations.push({ message });
+    const message = `${host} counted ${what} from node ${other} in term ${term}, but that node had sent it ${found} in that term.`;
+    this.violations.push({ message, about: ["role"] });
   }
 
   #saidIn(term: number, what: number): Map<number, number> {

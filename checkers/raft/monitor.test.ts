@@ -339,7 +339,7 @@ test("rejects equal indexes applied with different results, and what is applied 
 test("tells the numbers of a violation in one sentence and as data", () => {
   const script = committedOnce();
   script.elect(3, 2, [3, 2]);
-  expect(script.monitor.violations).toEqual([
+  expect(script.monitor.violations).toMatchObject([
     {
       property: "raft.leader-completeness",
       host: "n3",

@@ -9,6 +9,7 @@
  *
  * What a monitor cannot see: what clients got. That is the linearizability checker's part.
  */
+import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import {
   describeQuorum,
@@ -69,6 +70,36 @@ export type RaftMonitorOptions = {
 
 /** Violations kept; later ones of a broken run say nothing new. */
 const VIOLATIONS_MAX = 50;
+
+/** The names in a violation's evidence that are indexes of entries. */
+const INDEXES = ["index", "from", "commit", "applied", "durableIndex"] as const;
+
+/** The parts of a node's state that a property is about, if that is not the log alone. */
+const STATE_OF: { readonly [property in RaftProperty]?: readonly string[] } = {
+  "raft.election-safety": ["role"],
+  "raft.election-quorum": ["role", "configuration"],
+  "raft.vote-safety": ["role"],
+  "raft.monotone-term": ["role"],
+  "raft.leader-completeness": ["log", "role"],
+  "raft.commit-quorum": ["log", "configuration"],
+  "raft.durable-state": ["log", "role", "snapshot"],
+  "raft.configuration": ["configuration", "snapshot"],
+  "raft.one-change-at-a-time": ["configuration", "log"],
+};
+
+const OF_ONE_NODE: ReadonlySet<RaftProperty> = new Set([
+  "raft.vote-safety",
+  "raft.log-base",
+  "raft.leader-append-only",
+  "raft.needless-cut",
+  "raft.acknowledged-durable",
+  "raft.monotone-term",
+  "raft.monotone-commit",
+  "raft.monotone-applied",
+  "raft.durable-state",
+  "raft.configuration",
+  "raft.one-change-at-a-time",
+]);
 
 /**
  * One entry as the whole cluster knows it. Equal (index, term) means the same object, unless log matching is broken.
@@ -170,9 +201,14 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     record: RaftStateRecord,
     message: string,
     evidence: RaftViolation["evidence"],
+    differences: readonly Difference[] = [],
   ): void {
     if (this.violations.length >= VIOLATIONS_MAX) return;
-    this.violations.push({ property, host: record.host, incarnation: record.incarnation, message, evidence });
+    const { host, incarnation } = record;
+    const indexes = INDEXES.flatMap((name) => (name in evidence ? [`entry ${evidence[name]}`] : []));
+    const hosts = OF_ONE_NODE.has(property) ? [] : [...this.#mirrors.values()].map((each) => each.record.host);
+    const about = [...indexes, ...(STATE_OF[property] ?? ["log"]), ...hosts];
+    this.violations.push({ property, host, incarnation, message, evidence, about, differences });
   }
 
   // Logs
@@ -258,12 +294,17 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     const evidence = {
       index,
       term: entry.term,
-      hash: entry.hash,
-      otherHash: old.hash,
       prevTerm,
       otherPrevTerm: old.prevTerm,
     };
-    this.#violate("raft.log-matching", record, message, { ...evidence, otherHost: old.host });
+    this.#violate("raft.log-matching", record, message, { ...evidence, otherHost: old.host }, [
+      {
+        about: `entry ${index - 1}`,
+        actual: { term: prevTerm },
+        expected: { term: old.prevTerm },
+        sides: [`at ${record.host}`, `at ${old.host}`],
+      },
+    ]);
     return fresh;
   }
 
@@ -474,9 +515,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     this.#violate("raft.state-machine-safety", record, message, {
       index,
       term: entry.term,
-      hash: entry.hash,
       otherTerm: old.term,
-      otherHash: old.hash,
     });
   }
 
@@ -520,8 +559,20 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     // Started without a group, and not told of one yet.
     const isWaiting = own?.voters.length === 0 && index === 0 && baseIndex === 0;
     if (own === undefined || isWaiting || isSameConfiguration(own, configuration)) return;
-    const message = `${host} uses the voters ${own.voters.join(" ") || "(none)"}, but entry ${index} of its log lists ${configuration.voters.join(" ")}.`;
-    this.#violate("raft.configuration", record, message, { index });
+    const message = `${host} does not use the latest configuration of its ${index > baseIndex ? "log" : "snapshot"}, which is that of entry ${index}.`;
+    const fieldsOf = ({ voters, outgoing, learners }: RaftConfigurationRecord): object => ({
+      voters,
+      outgoing,
+      learners,
+    });
+    this.#violate("raft.configuration", record, message, { index }, [
+      {
+        about: "configuration",
+        actual: fieldsOf(own),
+        expected: fieldsOf(configuration),
+        sides: [`at ${host}`, `in entry ${index}`],
+      },
+    ]);
   }
 
   /**
@@ -559,7 +610,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       this.#applied.set(applied, { hash: appliedHash, host });
     } else if (old.hash !== appliedHash) {
       const message = `${host} and ${old.host} applied different entries, or got different results, up to index ${applied}.`;
-      const evidence = { applied, hash: appliedHash, otherHash: old.hash, otherHost: old.host };
+      const evidence = { applied, otherHost: old.host };
       this.#violate("raft.state-machine-safety", record, message, evidence);
     }
   }

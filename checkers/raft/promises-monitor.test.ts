@@ -23,7 +23,9 @@ test.each([
   ["polled-timeout", "campaigned"],
 ])("rejects a %s until the promise has ended, which counts from when the heartbeat was heard", (name, what) => {
   const message = `n2 ${what} in term 2, 99 us after acknowledging a heartbeat of term 1; it had promised to wait 100 us.`;
-  expect(monitorOf([...ANSWERED, [1_099, 2, 2, name]]).violations).toEqual([{ message, host: "n2", timeUs: 1_099 }]);
+  expect(monitorOf([...ANSWERED, [1_099, 2, 2, name]]).violations).toMatchObject([
+    { message, host: "n2", timeUs: 1_099 },
+  ]);
   const kept = monitorOf([...ANSWERED, [1_100, 2, 2, name]]);
   expect([kept.violations, kept.judged()]).toEqual([[], 1]);
 });

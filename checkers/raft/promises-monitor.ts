@@ -60,6 +60,6 @@ export class RaftPromisesMonitor implements Monitor<RaftRecords> {
     const what = name === "grant-vote" ? "voted" : "campaigned";
     const heartbeat = `acknowledging a heartbeat of term ${promise.term}`;
     const message = `${host} ${what} in term ${term}, ${keptUs} us after ${heartbeat}; it had promised to wait ${this.#promiseUs} us.`;
-    this.violations.push({ message, host, timeUs });
+    this.violations.push({ message, host, timeUs, about: ["role", `term ${promise.term}`] });
   }
 }

@@ -32,21 +32,27 @@ export class RaftWireMonitor implements Monitor<RaftRecords> {
       const count = this.#counts.get(message.kind) ?? 0;
       this.#counts.set(message.kind, count + 1);
       const flaw = count < SAMPLE || count % SAMPLE === 0 ? flawOfEncoding(message) : null;
-      if (flaw !== null) this.violations.push({ host, message: `${host} sent ${describe(message)}, which ${flaw}` });
+      if (flaw !== null)
+        this.violations.push({ ...flaw, host, message: `${host} sent ${describe(message)}, which ${flaw.message}` });
     }
   }
 }
 
-function flawOfEncoding(message: RaftMessageRecord): string | null {
+function flawOfEncoding(message: RaftMessageRecord): Violation | null {
   const envelope = { cluster: CLUSTER, message: message as Message }; // the record is the message itself
   const bytes = raftCodec.encode(envelope);
   const size = raftCodec.sizeOf?.(envelope);
-  if (size !== bytes.length) return `has ${bytes.length} bytes, not the announced ${size}.`;
+  if (size !== bytes.length) return { message: `has ${bytes.length} bytes, not the announced ${size}.` };
   try {
-    return isEqual(raftCodec.decode(bytes), envelope) ? null : "decodes to another message.";
+    const actual = raftCodec.decode(bytes);
+    if (isEqual(actual, envelope)) return null;
+    return {
+      message: "decodes to another message.",
+      differences: [{ about: message.kind, actual, expected: envelope }],
+    };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    return `cannot be decoded: ${error.message}`;
+    return { message: `cannot be decoded: ${error.message}` };
   }
 }
 

@@ -55,7 +55,7 @@ test("a stall: the last change of state, what is repeated from then on, and wher
   const partition = { kind: "partition", shape: "isolate", hosts: ["n2"], atUs: 390_000, forUs: 20_000 };
   const { lines, explanation } = await explained(counterScenario(false), counterInput(partition));
   expect(lines.join("\n")).toMatchInlineSnapshot(`
-    "catches-up fails: 1000 ms after the faults ended, the property still does not hold: n2 has count 3
+    "catches-up fails: After 1000 ms without faults, the property still does not hold: n2 has count 3
     Needs the partition (isolate) on n2 at 390.000 ms for 20.000 ms, which dropped 1 packet (copy) on
       n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
     First difference in state, at 401.005 ms: only without it, n2 gets copy from n1: counter (count 3→4)

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { Operation } from "../../checkers/history.ts";
 import type { PropertyResult, RunResult } from "../../run/result.ts";
 import { invalidVerdict } from "../../run/checks.ts";
+import { signaturesOf } from "../../campaign/signature.ts";
 import { type FailureText, formatFailure } from "./failure.ts";
 import { makeStyle } from "./style.ts";
 
@@ -30,6 +31,18 @@ function textOf(properties: readonly PropertyResult[], change: Partial<FailureTe
 
 const operation = (process: number): Operation =>
   ({ process, f: "read", key: "k", input: null, output: 3, isPending: false, callUs: 1000, returnUs: 2500 }) as never;
+
+test("differences are printed whole after a long first line, and stay out of the signature", () => {
+  const failureWith = (actual) => {
+    const differences = [{ about: "the log", actual: ["x".repeat(900), actual], expected: ["x".repeat(900), {}] }];
+    const verdict = invalidVerdict("sane", 1, ["wrong ".repeat(200)], [], { differences });
+    const properties = [broken("sane", verdict.evidence.lines.join("\n"))];
+    return { result: { properties }, verdicts: [{ name: "sane", verdict }], history: [] };
+  };
+  const { result, verdicts } = failureWith({ term: 2 });
+  expect(textOf(result.properties, { verdicts })).toContain("      the log: [1].term is 2, expected absent");
+  expect(signaturesOf(failureWith({ term: 2 }))).toEqual(signaturesOf(failureWith({ vote: "none" })));
+});
 
 test("names the first broken property, the others next to it, and ends with the command that replays it", () => {
   const lines = textOf([broken("linearizable", "it is not"), broken("one-leader", "two", true)]);

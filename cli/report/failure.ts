@@ -10,6 +10,7 @@ import { NOTE } from "../../run/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { withClientNames } from "./client-names.ts";
 import { describeFates } from "./fates.ts";
+import { listed } from "./story/words.ts";
 import { wrapped } from "./style.ts";
 
 const LINES_MAX = 15;
@@ -154,7 +155,12 @@ function describeFaults(windows: readonly FaultWindow[], violationUs: number, fa
   const later = windows.length - before.length;
   const parts = [
     ...(earlier > 0 ? [`${earlier} earlier`] : []),
-    ...before.slice(-FAULTS_MAX).map(({ kind, startUs, endUs }) => `${kind} ${ms(startUs)}-${ms(endUs)} ms`),
+    ...before
+      .slice(-FAULTS_MAX)
+      .map(
+        ({ kind, hosts = [], startUs, endUs }) =>
+          `${kind}${hosts.length === 0 ? "" : ` (${listed(hosts)})`} ${ms(startUs)}-${ms(endUs)} ms`,
+      ),
     ...(later > 0 ? [`${later} later`] : []),
     ...(fates === null ? [] : [fates]),
   ];

@@ -1,4 +1,5 @@
 /** The load balancer on membership: under every kind of fault, and with backends that are slow but alive. */
+import type { Sentences } from "../../run/sentences.ts";
 import { countMax } from "../../checkers/balancer/load.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
@@ -72,6 +73,7 @@ function balancerScenario(variant: {
       }),
     },
     targets: BALANCER_TARGETS,
+    sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).balancerSentences(),
     watch: watchBalancer,
     checks: [
       { name: "service-before-name", check: ({ history }) => serviceBeforeName(history) },

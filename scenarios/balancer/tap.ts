@@ -71,7 +71,11 @@ function checkPacket(host: Host, packet: Fields, codec: Codec<Fields>): void {
   const decoded = codec.decode(bytes);
   const isSame = Object.keys({ ...packet, ...decoded }).every((field) => decoded[field] === packet[field]);
   const isDescribed = codec.sizeOf?.(packet) === bytes.length && codec.typeOf(packet) === packet["type"];
-  host.always(isSame && isDescribed, "balancer-packets-round-trip", () => ({ packet, decoded }));
+  host.always(isSame && isDescribed, "balancer-packets-round-trip", () => ({
+    about: "the decoded packet",
+    actual: decoded,
+    expected: packet,
+  }));
 }
 
 function withObservedPackets(host: Host): Host {

@@ -1,4 +1,5 @@
 /** The TCP proxy. Every node runs a proxy and a backend, and an operator who changes the proxy's list of backends. */
+import type { Sentences } from "../../run/sentences.ts";
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
@@ -35,6 +36,7 @@ const DRAIN_US = 200_000;
 
 export const balancerTcp: Scenario = scenario({
   ...listed("balancer-tcp"),
+  sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).balancerSentences(),
   settings: SETTINGS,
   node: (_name, context) => (host) => startNode(host, context),
   client: (host, { nodes }) => ({

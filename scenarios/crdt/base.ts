@@ -2,6 +2,7 @@
  * Groups of CRDT stores as a scenario: what crdt-counters, crdt-sets, … share. docs/systems/crdt.md says what they
  * demand.
  */
+import type { Sentences } from "../../run/sentences.ts";
 import { HistoryError, type PlainJson } from "../../checkers/history.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
@@ -160,6 +161,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       return { ...watch, silently: eventually, eventually };
     },
     checks: [{ name: "crdt-spec", check: (run) => judgeClients(run, typeOf(run).spec) }],
+    sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).crdtSentences(),
     floors: floorsOf(15),
     limits: { livenessUsMax: 5_000_000 },
   });

@@ -34,6 +34,7 @@ import { contentsOf, contentsOfCounts } from "./history.ts";
 import { withNameMonitor } from "./name-watch.ts";
 import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
+import { stateIn } from "./states.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
 /** What plans may name: the store that holds the least, and the one that took the most updates. */
@@ -169,8 +170,9 @@ class StoreWatch {
     }
   }
 
-  #step({ host, incarnation, key, seen, durable, trimmed, stateHash }: ReplicaRecord): void {
-    const step = { replica: host, incarnation, key, trimmed, state: stateHash };
+  #step(record: ReplicaRecord): void {
+    const { host, incarnation, key, seen, durable, trimmed, stateHash } = record;
+    const step = { replica: host, incarnation, key, trimmed, state: stateHash, inspect: () => stateIn(record) };
     const [holds, kept] = [contentsOfCounts(key, seen), contentsOfCounts(key, durable)];
     this.#steps.observe({ ...step, holds, durable: kept });
     this.#durability.observe({ kind: "durable", replica: host, holds: kept });

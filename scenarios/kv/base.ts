@@ -123,6 +123,7 @@ export function kvScenario(variant: KvVariant): Scenario {
       return withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
     },
     checks: [linearizable("kv"), durableWrites(), ...(variant.checks ?? [])],
+    sentences: async () => (await import("./sentences.ts")).kvSentences(),
     specification: specificationOf(variant),
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     floors: floorsOf(variant.operationsMin ?? 40),

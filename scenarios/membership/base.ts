@@ -5,6 +5,7 @@
  * probes) are divided by the setting `pace`, so that minutes of its life fit into seconds; pings keep times of their
  * own, because the bound of detection is made of them.
  */
+import type { Sentences } from "../../run/sentences.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import {
   PING_DEFAULTS,
@@ -72,6 +73,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     name: variant.name,
     title: variant.title,
     ...BUILT_IN,
+    sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
     aimsFaults: variant.plan === undefined,
     default: variant.default ?? true,
     settings: { ...MEMBERSHIP_SETTINGS, ...variant.settings },

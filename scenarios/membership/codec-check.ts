@@ -2,7 +2,8 @@
  * The simulated network passes messages by reference, so a run would not use the codecs. This check encodes a sample of
  * the messages that a node sends, and decodes them both intact and with one wrong byte under a valid checksum.
  */
-import { matches } from "../../checkers/membership/protocol/values.ts";
+import { compare } from "../../checkers/differences.ts";
+import { differenceOf, matches } from "../../checkers/membership/protocol/values.ts";
 import type { Codec, Host } from "../../sim/host.ts";
 import { CHECKSUM_BYTES, sealChecksum } from "../../systems/kit/checksum.ts";
 import { DecodeError } from "../../systems/kit/decode-error.ts";
@@ -19,7 +20,14 @@ export function codecChecker<M>(host: Host, codec: Codec<M>): (message: M) => vo
     if (++sample.count < sample.next) return;
     const fault = codecFault(codec, message, sample.next === 1 ? host.clock.monotonicUs() : null);
     sample.next *= 4;
-    host.always(fault === null, PROPERTY, () => ({ type, fault }));
+    host.always(fault === null, PROPERTY, () => {
+      const { differences } = compare({
+        differences: [
+          { ...differenceOf(type, message, codec.decode(codec.encode(message))), sides: ["as sent", "as decoded"] },
+        ],
+      });
+      return { type, fault, differences: differences.map(({ text }) => text) };
+    });
   };
 }
 

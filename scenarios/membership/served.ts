@@ -2,6 +2,7 @@
  * The replicated map and the document store as `seedbed serve` runs them: on a single port, with production timers, and
  * with values around and above the size of a datagram.
  */
+import type { Sentences } from "../../run/sentences.ts";
 import { listenTo } from "../../run/monitors.ts";
 import { type Client, type Scenario, type ScenarioContext, scenario, type Watch } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
@@ -43,6 +44,7 @@ const CLIENT_PORT = 7180;
 
 export const membershipServed: Scenario = scenario({
   ...listed("membership-served"),
+  sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
   settings: SETTINGS,
   node: (_name, context) => (host) => startNode(host, context),
   client,

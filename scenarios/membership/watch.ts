@@ -3,6 +3,7 @@ import { DetectionMonitor } from "../../checkers/membership/detection.ts";
 import { DetectorFactMonitor } from "../../checkers/membership/detector-facts.ts";
 import { KvMonitor } from "../../checkers/membership/kv.ts";
 import { MulticastMonitor, type Subscriber } from "../../checkers/membership/multicast.ts";
+import { objectsOf } from "../../checkers/membership/objects.ts";
 import { HalfLinkMonitor, overlayFault } from "../../checkers/membership/overlay.ts";
 import type { ProtocolMonitor, ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
 import type { MembershipRecords } from "../../checkers/membership/record.ts";
@@ -193,10 +194,17 @@ class MembershipWatch {
   /** In the order in which a reader wants them told: what is deepest first. */
   #converged(): Eventually[] {
     const withinUs = this.#options.healUs;
+    const condition = (name: string, layer: string, pending: () => string | null): Eventually => {
+      const named = (): string[] =>
+        pending()!
+          .split(/\W+/)
+          .filter((word) => this.#nodes.includes(word));
+      return { name, withinUs, pending, mismatch: () => ({ about: objectsOf(layer, named()) }) };
+    };
     return [
-      { name: "membership-overlay-heals", withinUs, pending: () => this.#overlayFault() },
-      { name: "membership-reaches-all", withinUs, pending: () => this.#reach.fault(this.#running()) },
-      { name: "membership-kv-converges", withinUs, pending: () => this.#kv.fault(this.#running()) },
+      condition("membership-overlay-heals", "membership-overlay", () => this.#overlayFault()),
+      condition("membership-reaches-all", "membership-routing", () => this.#reach.fault(this.#running())),
+      condition("membership-kv-converges", "membership-entropy", () => this.#kv.fault(this.#running())),
     ];
   }
 

@@ -6,8 +6,8 @@
  * and counts never disagree.
  */
 import type { Address, DatagramSocket, Host, Timer } from "../../sim/host.ts";
-import { admits } from "./breaker.ts";
-import { choose } from "./choice.ts";
+import { admits, isTripped } from "./breaker.ts";
+import { type Choice, choose } from "./choice.ts";
 import { type Attempt, type Conclusion, type Connection, ConnectionTable, type History } from "./connections.ts";
 import { costQ8At, scoreOf } from "./ewma.ts";
 import type {
@@ -145,6 +145,7 @@ export class Forwarder {
         candidateClass: choice.candidateClass,
         candidates: candidates.length,
         pool: choice.pool,
+        passedOver: this.#passedOver(candidates, choice, nowUs),
       }),
     );
     return connection;
@@ -182,6 +183,15 @@ export class Forwarder {
     const { ewma, pending } = this.#historyOf(backend);
     const costQ8 = costQ8At(ewma, nowUs, this.#options.decayUs);
     return { backend: backendKey(backend), costQ8, pending, score: scoreOf(costQ8, pending), weight: backend.weight };
+  }
+
+  /** The chosen one is not asked again: as a probe, it has just closed its breaker to others. */
+  #passedOver(candidates: readonly Backend[], choice: Choice, nowUs: number): NonNullable<ChoiceRecord["passedOver"]> {
+    const { classOf } = this.#viewOf(candidates, nowUs);
+    return candidates.flatMap((backend, index) => {
+      const candidateClass = index === choice.index ? choice.candidateClass : classOf(index);
+      return candidateClass === choice.candidateClass ? [] : [{ backend: backendKey(backend), candidateClass }];
+    });
   }
 
   /** A packet of a client's connection goes to the backend that it has. */
@@ -293,9 +303,10 @@ export class Forwarder {
   ): void {
     this.#host.observe("balancer.attempt", (): AttemptRecord => {
       const backend = backendKey(connection.backend);
-      const { pending } = this.#connections.historyOf(backend);
+      const { pending, breaker } = this.#connections.historyOf(backend);
+      const state = { pending, failures: breaker.failures, isTripped: isTripped(breaker, this.#options) };
       const { host, incarnation } = this.#origin();
-      return { host, incarnation, kind, waitsFor, request, tookUs, atUs, connection: connection.id, backend, pending };
+      return { host, incarnation, kind, waitsFor, request, tookUs, atUs, connection: connection.id, backend, ...state };
     });
   }
 

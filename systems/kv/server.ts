@@ -102,7 +102,16 @@ class KvServer {
     this.#options = options;
     this.store = new KvStore(settings, {
       onApplied: (entry, result, command) => {
-        host.observe("kv.applied", (): KvAppliedRecord => ({ host: host.name, index: entry.index, command, result }));
+        host.observe(
+          "kv.applied",
+          (): KvAppliedRecord => ({
+            host: host.name,
+            index: entry.index,
+            command,
+            result,
+            store: this.store.summary(command),
+          }),
+        );
         this.#onApplied(entry, result, command);
       },
       // Who waited for an entry that the snapshot skipped will ask again.
@@ -148,7 +157,7 @@ class KvServer {
   #read(node: RaftNode, request: KvRequest & { readonly kind: "get" }, from: Address): void {
     const { key, request: attempt } = request;
     if (request.isStaleOk) {
-      this.#reply(from, attempt, "ok", this.#find(key));
+      this.#reply(from, attempt, "ok", this.#find(key, from));
       return;
     }
     if (!node.isLeader && !this.#options.settings.hasFollowerReads) {
@@ -156,13 +165,15 @@ class KvServer {
       return;
     }
     node.read((isConfirmed) => {
-      if (isConfirmed) this.#reply(from, attempt, "ok", this.#find(key));
+      if (isConfirmed) this.#reply(from, attempt, "ok", this.#find(key, from));
       else this.#reply(from, attempt, "retry");
     });
   }
 
-  #find(key: string): { readonly subject: KvSubject; readonly value: string | null } {
-    return { subject: { kind: "get", key }, value: this.store.get(key) };
+  #find(key: string, from: Address): { readonly subject: KvSubject; readonly value: string | null } {
+    const value = this.store.get(key);
+    this.#host.observe("kv.read", () => ({ key, value, client: from.host }));
+    return { subject: { kind: "get", key }, value };
   }
 
   #propose(node: RaftNode, request: KvRequest & { readonly kind: "register" | "write" }, from: Address): void {

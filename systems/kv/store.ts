@@ -1,4 +1,5 @@
 /** The replicated state machine: a map of strings and the sessions of its clients. */
+import type { KvAppliedRecord } from "../../checkers/kv/record.ts";
 import { ByteReader, ByteWriter, concatenate } from "../kit/bytes.ts";
 import { sizeOfText32 } from "../kit/sizes.ts";
 import type { Entry } from "../raft/message.ts";
@@ -35,6 +36,13 @@ export class KvStore implements StateMachine {
 
   get(key: string): string | null {
     return this.#values.get(key) ?? null;
+  }
+
+  /** For observations. */
+  summary(command: Command): NonNullable<KvAppliedRecord["store"]> {
+    const { size: sessions, logTimeUs } = this.#sessions;
+    const value = command.kind === "write" ? this.get(command.write.key) : null;
+    return { keys: this.#values.size, sessions, logTimeUs, value };
   }
 
   apply(entry: Entry): number {

@@ -37,7 +37,10 @@ export class CodecMonitor {
     if ((count & (count - 1)) !== 0) return;
     const isAltered = this.#isAltering && count === ALTERED_ORDINAL;
     const wrong = roundTrip(codec, message) ?? (isAltered ? alter(codec, message) : null);
-    if (wrong !== null) this.violations.push({ message: `The decoder of "${message.type}" ${wrong}.` });
+    if (wrong === null) return;
+    const actual = attempt(codec, codec.encode(message));
+    const differences = actual instanceof Error ? [] : [{ about: message.type, actual, expected: message }];
+    this.violations.push({ message: `The decoder of "${message.type}" ${wrong}.`, differences });
   }
 }
 

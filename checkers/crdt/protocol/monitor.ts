@@ -32,7 +32,7 @@ export class ProtocolMonitor {
     times: new Map(),
     // After a violation the monitor and the replica disagree, so further ones would say nothing.
     violate: (property, host, message) => {
-      if (this.violations.length === 0) this.violations.push({ property, host, message });
+      if (this.violations.length === 0) this.violations.push({ property, host, message, about: ["updates", "rounds"] });
     },
   };
 

@@ -3,6 +3,7 @@
  * every output has a cause. The rules are local, so they also hold during faults.
  */
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
+import { objectsOf } from "../objects.ts";
 import type { MembershipRecords } from "../record.ts";
 import { VIOLATIONS_MAX } from "../views.ts";
 import type { BoundaryRecord } from "./boundary.ts";
@@ -81,6 +82,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   readonly #nodes: Map<string, NodeModel> = new Map();
   readonly #hasView: WeakSet<NodeModel> = new WeakSet();
   readonly #pausedAtUs: Map<string, number> = new Map();
+  readonly #hosts: Set<string> = new Set();
   readonly #harmed: Set<string> = new Set();
   /** The time and the node of the last record. */
   #timeUs = 0;
@@ -135,12 +137,17 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   }
 
   up(host: string, incarnation: number): void {
-    const node = new NodeModel(host, incarnation, (property, message) => {
-      if (this.violations.length < VIOLATIONS_MAX)
-        this.violations.push({ property, host, timeUs: this.#timeUs, message });
+    const node = new NodeModel(host, incarnation, (property, message, differences) => {
+      if (this.violations.length >= VIOLATIONS_MAX) return;
+      const peers = [...message.split(/[^\w-]+/), node.step?.peer ?? host].filter(
+        (name) => name !== host && this.#hosts.has(name),
+      );
+      const about = objectsOf(property, peers);
+      this.violations.push({ property, host, timeUs: this.#timeUs, message, about, differences });
     });
     node.agenda.isCalm = this.#isCalm;
     this.#nodes.set(host, node);
+    this.#hosts.add(host);
     this.#parts.attach(node, () => this.#harmed.has(host));
   }
 

@@ -1,8 +1,9 @@
 /** One boot of a node as the protocol rules see it: its events, the state that all rules share, and its duties. */
+import type { Difference } from "../../differences.ts";
 import type { DetectorRecord, DownRecord, KvClock, KvKnown, MulticastRecord, ViewFileRecord } from "../record.ts";
 import type { BoundaryEvents, Datagram, KeyClock, Layer, Member, Names, Wires } from "./boundary.ts";
 import { Agenda, Duties, SLACK_US } from "./duties.ts";
-import { matches, shown } from "./values.ts";
+import { differenceOf, matches, shown } from "./values.ts";
 
 export type ViewChange = {
   readonly before: { readonly active: Names; readonly passive: Names };
@@ -40,7 +41,8 @@ type Sender<L extends Layer> = (message: Wires[L], peer: string) => void;
 /** A message that must be sent to the peer, or to one of the peers. Fields that are left out may have any value. */
 export type Expected = { readonly to: string | Names; readonly message: object };
 
-type Report = (property: string, message: string) => void;
+type Report = (property: string, message: string, differences: readonly Difference[]) => void;
+type Fail = (message: string, differences?: readonly Difference[]) => void;
 
 export class NodeModel {
   readonly self: string;
@@ -91,7 +93,9 @@ export class NodeModel {
   }
 
   rules(property: string): Rules {
-    return new Rules(this.agenda, (message) => this.#report(property, `${this.self} ${message}`));
+    return new Rules(this.agenda, (message, differences = []) =>
+      this.#report(property, `${this.self} ${message}`, differences),
+    );
   }
 
   on<Name extends keyof NodeEvents>(name: Name, listener: (data: NodeEvents[Name]) => void): void {
@@ -143,10 +147,10 @@ const NONE: readonly never[] = [];
 
 /** Reports violations of one property. Messages continue a sentence that begins with the node's name. */
 export class Rules {
-  readonly fail: (message: string) => void;
+  readonly fail: Fail;
   readonly #agenda: Agenda;
 
-  constructor(agenda: Agenda, fail: (message: string) => void) {
+  constructor(agenda: Agenda, fail: Fail) {
     this.#agenda = agenda;
     this.fail = fail;
   }
@@ -159,7 +163,7 @@ export class Rules {
   }
 
   equal(actual: unknown, expected: unknown, what: string): void {
-    if (!matches(actual, expected)) this.fail(`${what}: expected ${shown(expected)}, found ${shown(actual)}`);
+    if (!matches(actual, expected)) this.fail(what, [differenceOf("the result", actual, expected)]);
   }
 
   /** Requires that at least `gapUs` have passed since `sinceUs`. */
@@ -180,7 +184,9 @@ export class Rules {
       const isTarget = (peer: string): boolean => (typeof to === "string" ? to === peer : to.includes(peer));
       const at = left.findIndex((sent) => isTarget(sent.peer) && matches(sent.message, message));
       if (at < 0) {
-        this.fail(`received ${cause()}, but did not send ${shown(message)} to ${to}`);
+        const nearest = left.find((sent) => isTarget(sent.peer));
+        const differences = nearest === undefined ? [] : [differenceOf("its reply", nearest.message, message)];
+        this.fail(`received ${cause()}, but did not send ${shown(message)} to ${to}`, differences);
         return;
       }
       left.splice(at, 1);

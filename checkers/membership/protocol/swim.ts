@@ -115,7 +115,7 @@ export function swimRules(node: NodeModel, limits: SwimLimits): void {
       );
     else if (node.step === null && !watched?.unanswered.some(({ atUs }) => node.mayHaveFired(atUs + waitUs)))
       suspicions.fail(
-        `suspected ${peer}, though it has not waited ${waitUs} us for an answer since its last long pause`,
+        `suspected ${peer}, though it has not waited ${waitUs} us for an answer${node.awakeUs > 0 ? " since its last long pause" : ""}`,
       );
     if (watched === undefined) return;
     if (condition === "alive") verdicts.settle(peer);

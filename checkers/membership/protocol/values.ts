@@ -1,4 +1,5 @@
 /** Comparisons of the plain data that the protocol rules work with. */
+import type { Difference } from "../../differences.ts";
 import type { KvClock } from "../record.ts";
 import type { Names, PacketName, Version } from "./boundary.ts";
 
@@ -14,6 +15,16 @@ export function matches(actual: unknown, expected: unknown): boolean {
   const wanted = expected as Record<string, unknown>;
   for (const name in wanted) if (!matches(has[name], wanted[name])) return false;
   return true;
+}
+
+/** For values that fail `matches`. Fields that `expected` leaves open are not compared. */
+export function differenceOf(about: string, actual: unknown, expected: unknown): Difference {
+  const kept = (has: unknown, wanted: unknown): unknown => {
+    if (typeof has !== "object" || has === null || typeof wanted !== "object" || wanted === null) return has;
+    if (Array.isArray(has)) return has.map((item, i) => kept(item, Reflect.get(wanted, i)));
+    return Object.fromEntries(Object.entries(wanted).map(([name, each]) => [name, kept(Reflect.get(has, name), each)]));
+  };
+  return { about, actual: kept(actual, expected), expected };
 }
 
 export function without(names: Names, others: Names): string[] {

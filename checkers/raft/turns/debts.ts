@@ -32,14 +32,20 @@ export class Debts {
       if (!pay(this.#whenDurable, message)) {
         const owed = [...this.#now, ...this.#whenDurable].findLast(({ to }) => to === message.to);
         const instead = owed === undefined ? "which nothing asked for" : `instead of ${describe(owed)}`;
-        report("raft.responses", `sent ${describe(message)} after ${describe(input)}, ${instead}`);
+        const differences =
+          owed?.kind !== message.kind
+            ? []
+            : [{ about: message.kind, actual: message, expected: { ...message, ...owed } }];
+        report("raft.responses", `sent ${describe(message)} after ${describe(input)}, ${instead}`, differences);
       } else if (message.term > after.durableTerm)
         report("raft.responses", `sent ${describe(message)} before that term was durable`);
     }
     const isDurable =
       after.durableTerm === after.term && after.durableVote === after.vote && after.durableIndex === after.lastIndex;
     const unpaid = this.#now[0] ?? (isDurable ? this.#whenDurable[0] : undefined);
-    if (unpaid !== undefined) report("raft.responses", `did not send ${describe(unpaid)} after ${describe(input)}`);
+    if (unpaid === undefined) return;
+    const why = this.#now.length > 0 ? "" : `, though it counts its log as durable up to entry ${after.durableIndex}`;
+    report("raft.responses", `did not send ${describe(unpaid)} after ${describe(input)}${why}`);
   }
 }
 

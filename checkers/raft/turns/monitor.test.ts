@@ -128,7 +128,7 @@ test.each([
   [
     "an unasked change",
     { refuse: { after: { configuration: { voters: [1], outgoing: [], learners: [2] } } } },
-    /requests: n1 has the members/,
+    /requests: n1 has the wrong members/,
   ],
   ["a read without a quorum", { confirm: { input: heard("heartbeat-reply", { round: 0 }) } }, /reads: n1 confirmed/],
   ["a dropped read", { read: { outcomes: [["drop-read", 7]] } }, /reads: n1 dropped read 7 without cause/],

@@ -5,6 +5,7 @@
  * These rules are local. They use one node's inputs and its own clock, so they hold under every fault.
  */
 import type { Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
+import { objectsOf } from "../objects.ts";
 import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord } from "../record.ts";
 import { CompactionRules } from "./compaction.ts";
 import { Debts } from "./debts.ts";
@@ -14,6 +15,18 @@ import { LeadershipRules } from "./leadership.ts";
 import { ConfirmationRules, ReaderRules } from "./reads.ts";
 import { judgeRequestOfFollower, RequestRules } from "./requests.ts";
 import { TIMER_SLACK_US, type Turn, type TurnProperty } from "./turn.ts";
+
+/** The parts of a node's state that the rules of each property depend on. */
+const STATE_OF: { readonly [property in TurnProperty]: readonly string[] } = {
+  "raft.elections": ["role"],
+  "raft.responses": ["log", "role"],
+  "raft.replication": ["log"],
+  "raft.leadership": ["role", "log", "configuration"],
+  "raft.requests": ["log", "configuration", "role"],
+  "raft.reads": ["role", "log"],
+  "raft.compaction": ["snapshot", "log"],
+  "raft.reports": ["log", "role"],
+};
 
 export class RaftTurnsMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.turns";
@@ -45,8 +58,10 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
       this.#nodes.get(host)?.onTurn(record, timeUs <= resumedUs + TIMER_SLACK_US);
       return;
     }
-    const report = (property: TurnProperty, what: string): void => {
-      if (this.violations.length === 0) this.violations.push({ property, host, message: `${host} ${what}.` });
+    const report: Turn["report"] = (property, what, differences = []) => {
+      if (this.violations.length > 0) return;
+      const about = [...STATE_OF[property], ...objectsOf(this.#nodes.get(host)?.last ?? record)];
+      this.violations.push({ property, host, message: `${host} ${what}.`, about, differences });
     };
     const { options } = input;
     const rest = { before: record.after, options, message: null, steps: [], terms: [], isResuming: false, report };
@@ -87,6 +102,10 @@ class NodeRules {
   constructor(boot: Turn) {
     this.#last = boot;
     this.#elections = new ElectionRules(boot, this.#debts);
+  }
+
+  get last(): Turn {
+    return this.#last;
   }
 
   get #applied(): number {

@@ -44,7 +44,9 @@ export class RequestRules {
     if (input.kind === "propose") {
       entries = this.#admit(turn, input.bytes) ? 1 : 0;
       if (input.index !== entries * after.lastIndex)
-        report("raft.requests", `gave a wrong answer to ${describe(input)}`);
+        report("raft.requests", `gave a wrong answer to ${describe(input)}`, [
+          { about: "the command's index (0 refuses it)", actual: input.index, expected: entries * after.lastIndex },
+        ]);
     } else if (message?.kind === "forward" && message.term === after.term) {
       const command = `${message.from} ${message.context}`;
       entries = !this.#forwarded.has(command) && this.#admit(turn, message.data.length) ? 1 : 0;
@@ -67,8 +69,8 @@ export class RequestRules {
       this.#changeIndex = after.lastIndex;
     }
     if (!isSameConfiguration(configuration, after.configuration)) {
-      const [found, due] = [after.configuration, configuration].map((each) => JSON.stringify(each));
-      report("raft.requests", `has the members ${found} after ${describe(input)}, instead of ${due}`);
+      const difference = { about: "configuration", actual: after.configuration, expected: configuration };
+      report("raft.requests", `has the wrong members after ${describe(input)}`, [difference]);
     } else if (after.lastIndex !== before.lastIndex + entries) {
       const appended = after.lastIndex - before.lastIndex;
       report("raft.requests", `appended ${appended} entries after ${describe(input)}, instead of ${entries}`);
@@ -86,7 +88,10 @@ export class RequestRules {
 
   #judgeTransfer({ node, input, before, nowUs, options, report }: Turn, target: number, isStarted: boolean): void {
     const isPossible = this.#transfer === null && target !== node && isVoterOf(before.configuration, target);
-    if (isStarted !== isPossible) report("raft.requests", `gave a wrong answer to ${describe(input)}`);
+    if (isStarted !== isPossible)
+      report("raft.requests", `gave a wrong answer to ${describe(input)}`, [
+        { about: "transfer", actual: { isStarted }, expected: { isStarted: isPossible } },
+      ]);
     if (isStarted) this.#transfer = { target, untilUs: nowUs + options.electionTimeoutUsMax, isCalled: false };
   }
 

@@ -1,4 +1,5 @@
 /** What the rules about a node's inputs are given, and the lookups that they share. */
+import type { Difference } from "../../differences.ts";
 import type { RaftMessageRecord, RaftOptionsRecord, RaftStepRecord, RaftTurnRecord, RaftView } from "../record.ts";
 
 export type TurnProperty =
@@ -25,7 +26,7 @@ export type Turn = RaftTurnRecord & {
   /** The process has just resumed from a pause or a blocking call, so its timers may be overdue. */
   readonly isResuming: boolean;
   /** `what` continues a sentence that begins with the host's name. */
-  readonly report: (property: TurnProperty, what: string) => void;
+  readonly report: (property: TurnProperty, what: string, differences?: readonly Difference[]) => void;
 };
 
 /** How late a timer of a running process may be. It covers rounding and the order of simultaneous events. */

@@ -2,6 +2,7 @@
 import type { Explanation } from "../../../campaign/explain/explain.ts";
 import type { Share } from "../../../campaign/explain/futures.ts";
 import { isTelling, type Suspect, struckBeforeFailure } from "../../../campaign/explain/without.ts";
+import { KEPT_DOWN } from "../../../nemesis/stage.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import { violationUs } from "../../../run/violation-time.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -69,10 +70,17 @@ export function otherFaultsSentence(
     if (told.length > 0) return null;
     if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
       return `Needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
-    return `Fails without any injected fault.${whole.of === 0 ? "" : ` ${rerunsText(whole)} fail.`}`;
+    const reruns = whole.of === 0 ? "" : ` ${rerunsText(whole)} fail.`;
+    const kept = outcome.trace.filter(({ action, data }) => action === "host.kill" && data!["reason"] === KEPT_DOWN);
+    if (kept.length === 0 || kept[0]!.timeUs > (violationUs(outcome) ?? Infinity))
+      return `Fails without any injected fault.${reruns}`;
+    const stop = `stops ${listed(kept.map(({ host }) => host!))} at ${ms(kept[0]!.timeUs)}`;
+    return `The plan injects no fault, but the setting healing=core ${stop}: a majority must recover alone.${reruns}`;
   }
+  const placed = ({ index, kind }: (typeof others)[number]): string =>
+    kind + whereText(strikesOf([index], outcome.trace)[0], outcome.trace);
   const named = (parts: typeof others): string =>
-    `${counted(parts.length, told.length > 0 ? "other fault" : "fault")} (${listed(parts.map(({ kind }) => kind))})`;
+    `${counted(parts.length, told.length > 0 ? "other fault" : "fault")} (${listed(parts.map(placed))})`;
   const idle = others.filter(({ index }) => !hasEffect(index, outcome.trace));
   const effective = others.filter((part) => !idle.includes(part));
   const needed = effective.filter(({ isNeeded }) => isNeeded);
@@ -96,13 +104,25 @@ function evidenceText(part: { readonly with: Share; readonly without: Share }): 
   return `${rerunsText(part.with)} fail with it, ${part.without.failed} without.`;
 }
 
-function faultText({ timeUs, data }: TraceRecord, { trace, result }: RunOutcome): string {
-  const { fault, kind, hosts, links } = data!;
+/** " on n1, n2": the hosts or links that the fault was aimed at, or else the hosts at which it had an effect. */
+function whereText(strike: TraceRecord | undefined, trace: readonly TraceRecord[]): string {
+  const { fault, hosts, links } = strike?.data ?? {};
+  const affected = trace.flatMap(({ action, data }, at) =>
+    action === "nemesis.effect" && data!["fault"] === fault ? (trace[shownAt(trace, at)]!.host ?? []) : [],
+  );
+  const names = [hosts, links, affected].find((each) => Array.isArray(each) && each.length > 0) as
+    | unknown[]
+    | undefined;
+  return names === undefined ? "" : ` on ${listed(names.map(String))}`;
+}
+
+function faultText(strike: TraceRecord, { trace, result }: RunOutcome): string {
+  const { timeUs, data } = strike;
+  const { fault, kind } = data!;
   const isOwn = (record: TraceRecord, action: string): boolean =>
     record.action === action && record.data!["fault"] === fault;
   const heal = trace.find((record) => isOwn(record, "nemesis.heal"));
-  const names = (Array.isArray(hosts) && hosts.length > 0 ? hosts : Array.isArray(links) ? links : []).map(String);
-  const where = names.length === 0 ? "" : ` on ${listed(names)}`;
+  const where = whereText(strike, trace);
   const span = heal === undefined ? `from ${ms(timeUs)} on` : `at ${ms(timeUs)} for ${ms(heal.timeUs - timeUs)}`;
   // A reset may wait for data, but has no duration.
   const when =

@@ -11,6 +11,8 @@ export type Candidate = Sentence & {
   readonly label: string;
   /** It belongs to an operation that proves the violation, or to the record that a monitor rejected. */
   readonly isOfProof: boolean;
+  /** How directly its event led to the violation, along messages: from 0 to about 1. */
+  readonly lead: number;
 };
 
 /** Objects with their weights, up to 1. */
@@ -19,8 +21,8 @@ export type Weights = ReadonlyMap<string, number>;
 /** Only the first objects of a sentence lead to other sentences. */
 export const MAIN_MAX = 4;
 
-/** The weights of an object that a chosen sentence mentions, of a sentence without objects, and of a proof's sentence. */
-const WEIGHT = { mentioned: 0.75, general: 0.45, proof: 0.6 } as const;
+/** The weights of an object that a chosen sentence mentions, of a sentence without objects, of a proof's sentence, and of a lead. */
+const WEIGHT = { mentioned: 0.75, general: 0.45, proof: 0.6, lead: 0.3 } as const;
 /** What is left of an object's weight for each later sentence about it: with the same label, and with any. */
 const LATER = { same: 0.55, any: 0.9 } as const;
 const MENTIONING_MAX = 6;
@@ -34,11 +36,11 @@ export function isNamedIn(anyText: string, anyName: string): boolean {
   return false;
 }
 
-/** `candidates` are in the order of the run; the result has the best first. `hosts`: those that the violation is about. */
+/** `candidates` are in the order of the run; the result has the best first. `hosts`: the weight of each host. */
 export function ranked<T extends Candidate>(
   candidates: readonly T[],
   named: Weights,
-  hosts: ReadonlySet<string>,
+  hosts: (host: string) => number,
 ): readonly T[] {
   const mentioned = new Map<string, number>();
   const first = scored(candidates, named, mentioned, hosts).filter(({ about }) => about.length > 0);
@@ -54,7 +56,7 @@ function scored<T extends Candidate>(
   candidates: readonly T[],
   named: Weights,
   mentioned: Weights,
-  hosts: ReadonlySet<string>,
+  hosts: (host: string) => number,
 ): readonly T[] {
   const labels = groupedBy(candidates, ({ label }) => label);
   const left = new Map<string, number>();
@@ -64,12 +66,12 @@ function scored<T extends Candidate>(
     return before;
   };
   const scores = candidates.toReversed().map((candidate) => {
-    const { about, host, label, isOfProof } = candidate;
+    const { about, host, label, isOfProof, lead } = candidate;
     const rarity = 1 / (1 + 0.4 * Math.log(labels.get(label)!.length));
     const recency = (name: string): number => {
-      const novelty = spend(`${name}\n${label}`, LATER.same);
+      const novelty = spend(`${name}\n${label}`, LATER.same ** hosts(host));
       // A long run of one label does not push the other labels out.
-      return novelty * spend(name, 1 - (1 - LATER.any) * novelty);
+      return novelty * spend(name, 1 - (1 - LATER.any) * novelty * hosts(host));
     };
     const weightOf = (name: string): number =>
       named.has(name) ? named.get(name)! * (0.6 + 0.4 * rarity) : (mentioned.get(name) ?? 0) * (0.3 + 0.7 * rarity);
@@ -80,8 +82,7 @@ function scored<T extends Candidate>(
     // The latest sentence of its label that joins the same named objects is likely the one that the violation cites.
     const joined = about.slice(0, MAIN_MAX).filter((name) => named.get(name) === 1);
     const cited = joined.length > 1 ? WEIGHT.proof * spend(`${joined.join()}\n${label}`, 0) : 0;
-    const where = hosts.size === 0 || hosts.has(host) ? 1 : 0.85;
-    return { candidate, score: own * where + cited + (isOfProof ? WEIGHT.proof : 0) };
+    return { candidate, score: (own + cited) * hosts(host) + (isOfProof ? WEIGHT.proof : 0) + WEIGHT.lead * lead };
   });
   return scores
     .filter(({ score }) => score >= SCORE_MIN)

@@ -20,7 +20,7 @@ const SENTENCES: Sentences<{ "seats.grant": Grant; "seats.last": null }> = {
 };
 
 /** A box office sells seat 1 twice, above a log that reports each write. The monitor rejects the last record of `kind`. */
-function seats(sentences: Scenario["sentences"], kind = "seats.grant"): Scenario {
+function seats(sentences: Scenario["sentences"], kind = "seats.grant", mismatch = {}): Scenario {
   return scenario({
     name: "seats",
     title: "a box office",
@@ -39,7 +39,7 @@ function seats(sentences: Scenario["sentences"], kind = "seats.grant"): Scenario
       const violations: { message: string }[] = [];
       let count = 0;
       const listen = (): void => {
-        if (++count === GRANTS.length) violations.push({ message: "Seat 1 was sold twice." });
+        if (++count === GRANTS.length) violations.push({ message: "Seat 1 was sold twice.", ...mismatch });
       };
       const monitor = { name: "once", violations, listens: { [kind]: listen } };
       return { monitors: watchMonitors(control, nodes, options, [monitor]).monitors };
@@ -73,6 +73,32 @@ test("keeps to the named object and those that it meets, and counts what it leav
       the steps of all layers, and \`show\` prints the trace."
   `);
   expect(explanationPart(explanation).lines.map(({ text }) => text)).toContain("n1 gives seat 1 to ann");
+});
+
+test("shows the difference, and the last change and final value of an object that stayed unchanged", async () => {
+  const valued: typeof SENTENCES = {
+    "seats.grant": ({ seat, guest }) => ({
+      text: `gives seat ${seat} to ${guest}`,
+      about: [`seat ${seat}`],
+      values: { [`seat ${seat}`]: guest, ...(seat === 3 && { "free list": "seats 1 4 5" }) },
+    }),
+  };
+  const differences = [{ about: "free list", actual: { size: 3, first: 1 }, expected: { size: 3, first: 2 } }];
+  const { text } = await explained(seats(() => valued, "seats.grant", { differences }));
+  expect(text).toMatchInlineSnapshot(`
+    "once fails: Seat 1 was sold twice.
+      free list: first is 1, expected 2
+    Fails without any injected fault. 20 of 20 reruns with other timing fail.
+    Steps that led to it:
+        260.004 ms  #3  n1 gives seat 1 to ann
+        262.004 ms  #5  n1 gives seat 3 to cy
+        265.004 ms  #8  n1 gives seat 1 to eve  <- violation
+    At the end of the run:
+      free list at n1: seats 1 4 5 (since 262.004 ms)
+      seat 1 at n1: eve (since 265.004 ms)
+    Left out: 10 observations (log 6, seats 4), 0 messages and 0 disk operations. \`explain --all\` lists
+      the steps of all layers, and \`show\` prints the trace."
+  `);
 });
 
 test("lists all steps of all layers on request", async () => {

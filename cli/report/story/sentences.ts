@@ -1,15 +1,14 @@
 /** The steps of a failure in the system's own sentences, and how much of the run they leave out. */
 import type { StoryLine } from "../../../campaign/explain/explain.ts";
 import type { Recording, Report } from "../../../campaign/explain/recording.ts";
-import type { Evidence } from "../../../checkers/verdict.ts";
+import { type Evidence, sentencesOf } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { counted, grouped } from "../../../runtime/numbers.ts";
 import { type ChainLine, inWords } from "../trace/chain.ts";
-import { describeRecord } from "../trace/describe.ts";
-import { notice } from "./facts.ts";
 import { groupedBy } from "./habits.ts";
-import { type Candidate, isNamedIn, MAIN_MAX, ranked, type Weights } from "./objects.ts";
-import { noticeOf } from "./steps.ts";
+import { type Line, linesOf, merged, textOf } from "./lines.ts";
+import { isNamedIn, MAIN_MAX, ranked, type Weights } from "./objects.ts";
+import { finalLines, type Track, tracksAbout, tracksOf } from "./values.ts";
 import { cut, DECISIVE, listed, unquoted } from "./words.ts";
 
 export type Failure = {
@@ -20,168 +19,174 @@ export type Failure = {
   readonly deeds: readonly ChainLine[];
   /** The event at which the share of failing reruns rises. */
   readonly decisiveEvent: number | undefined;
+  /** By event, how directly it led to the failure. */
+  readonly leads: ReadonlyMap<number, number>;
+  /** The run failed because something never happened. */
+  readonly isStalled: boolean;
 };
 
-type Line = Candidate & {
-  /** Its place in the trace. A report comes before the record at its `at`. */
-  readonly at: number;
-  readonly event: number;
-  readonly timeUs: number;
-  readonly report: Report | null;
-  /** The other hosts that did the same. */
-  readonly others: string[];
-};
-
-const FILE_CHANGE = /^disk\.(write|append|sync|syncDir|truncate|rename|unlink)$/;
 /** How the evidence of a failed `host.always` begins. */
 const OF_ASSERTION = /^.+ at [\d.]+ ms \(event \d+\): /;
+/** After these, a host has only what was on its disk. */
+const LOSS = /^(host\.(boot|wipe)|disk\.(power-loss|harm))$/;
 const STEPS_MAX = 14;
-const TEXT_MAX = 240;
-/** Of a larger record, only the sentences about named objects count. */
-const BATCH_MAX = 6;
+const TEXT_MAX = 340;
 const LAYERS_MAX = 5;
 /** The weight of an object that the violation's text does not name, but its record or its proof has. */
 const IMPLIED = 0.7;
 /** The weight of the host on which the violation showed, for sentences that are about it. */
 const CULPRIT = 0.45;
+/** The weight of a host that the violation does not name: if it lists its objects, and if not. */
+const BYSTANDER = { listed: 0.4, guessed: 0.85 } as const;
+/** The sentences of the violation's own event, and the last changes of its objects, that are always shown. */
+const OWN_MAX = 4;
+const CHANGES_MAX = 7;
+/** The fewest lines that are left for other sentences. */
+const RANKED_MIN = 7;
 
-/** Null if the run has no sentences, or if a monitor rejected a record without one, as of a lower layer. */
+/** Null if the run has no sentences, or if a monitor rejected a record of a layer that has none. */
 export function sentenceSteps(
   { outcome: { trace }, reports }: Recording,
   failure: Failure,
 ): readonly StoryLine[] | null {
   const { evidence, end, deeds, decisiveEvent } = failure;
-  const until = end ?? trace.length;
+  const late = trace.findIndex(({ timeUs }) => timeUs > (evidence.timeUs ?? Infinity));
+  const until = end ?? (late < 0 ? trace.length : late);
+  const record = end === null ? undefined : trace[end]!;
   // The simulator's own marks describe the effects of faults, which have their own lines.
-  const before = reports.filter(({ at, kind }) => at <= until && !/^(net|disk)\./.test(kind));
-  const last = before.at(-1);
+  const ofSystem = reports.filter(({ kind }) => !/^(net|disk)\./.test(kind));
+  const last = ofSystem.findLast(({ at }) => at <= until);
   const isAssertion = OF_ASSERTION.test(evidence.lines[0]!);
-  const isOfMonitor = trace[until]?.action === "property.violated" && !isAssertion;
-  const rejected = isOfMonitor && last?.at === until && last.event === trace[until]!.event ? last : null;
-  if ((rejected === null ? before : [rejected]).every(({ sentences }) => sentences.length === 0)) return null;
+  const isOfMonitor = record?.action === "property.violated" && !isAssertion;
+  const rejected = isOfMonitor && last?.at === until && last.event === record.event ? last : null;
+  const isOwn = ({ event, host }: Report | Line): boolean => event === record?.event && host === record.host;
+  // A system may sum up an event in a record that follows the violation.
+  const isSummedUp = !ofSystem.some((each) => each.at <= until && isOwn(each) && each.sentences.length > 0);
+  const before = ofSystem.filter((each) => each.at <= until || (isSummedUp && isOwn(each)));
+  const isWorded = (each: Report): boolean =>
+    each.sentences.length > 0 && (rejected === null || layerOf(each) === layerOf(rejected));
+  if (!before.some(isWorded)) return null;
 
-  const all = linesOf(trace.slice(0, until), before, evidence, rejected);
-  const text = evidence.lines
-    .slice(0, 2)
+  const all = linesOf(trace.slice(0, until), before, evidence, failure.leads, rejected);
+  const text = [
+    ...sentencesOf(evidence).slice(0, evidence.about === undefined ? 2 : 1),
+    ...(evidence.differences ?? []).map((each) => each.text),
+  ]
     .join(" ")
     .replace(OF_ASSERTION, "")
     .replace(/[\d.]+ ms\b/g, "");
-  const own = all.filter(({ report }) => rejected !== null && report === rejected);
-  const wrong = own.findLast(({ about }) => about.some((name) => isNamedIn(text, name))) ?? own[0];
-  const culprit = trace[until]?.host ?? null;
-  const named = new Map([[culprit ?? "", CULPRIT], ...namedBy(text, evidence, all, wrong)]);
+  const isNamed = (name: string): boolean => evidence.about?.includes(name) === true || isNamedIn(text, name);
+  const own = all.filter((line) => isOwn(line) && line.report !== null);
+  const ofRejected = own.filter(({ report }) => report === rejected);
+  // A missed deadline is noticed at any record, which then has nothing to do with it.
+  const wrong = isOfMonitor
+    ? ((ofRejected.length > 0 ? ofRejected : own).findLast(({ about }) => about.some(isNamed)) ??
+      (evidence.about === undefined ? (ofRejected[0] ?? own.at(-1)) : undefined))
+    : undefined;
+  const culprit = record?.host ?? null;
+  const named = new Map([[culprit ?? "", CULPRIT], ...namedBy(isNamed, evidence, all, wrong)]);
   const hosts = new Set(all.map(({ host }) => host));
-  const involved = new Set([...hosts].filter((host) => host === culprit || isNamedIn(text, host)));
-  const candidates = merged(all.filter((line) => line !== wrong && !deeds.some(({ at }) => at === line.at)));
+  const ofProof = all.filter(({ isOfProof }) => isOfProof).map(({ host }) => host);
+  const involved = new Set([...hosts].filter((host) => host === culprit || isNamed(host) || ofProof.includes(host)));
+  const bystander = evidence.about === undefined ? BYSTANDER.guessed : BYSTANDER.listed;
+  const weightOf = (host: string): number => (involved.size === 0 || involved.has(host) ? 1 : bystander);
+
+  const names = [...(evidence.about ?? []), ...[...named].sort(([, x], [, y]) => y - x).map(([name]) => name)];
+  const tracks = tracksAbout(
+    tracksOf(all).filter(({ host }) => failure.isStalled || weightOf(host) === 1),
+    names.filter((name) => !hosts.has(name)),
+    evidence.about !== undefined,
+  );
+  const trigger = triggerOf(trace, record, wrong !== undefined || (!isOfMonitor && own.length > 0));
+  const required = new Set([
+    ...(wrong === undefined && isOfMonitor
+      ? []
+      : [...own.slice(0, 1), ...own.filter(({ about }) => about.some((name) => named.has(name))).slice(-OWN_MAX)]),
+    ...all.filter(({ host, label }) => involved.has(host) && LOSS.test(label)).slice(-2),
+    ...all.filter(({ event }) => event === trace[trigger]?.event).slice(-1),
+    ...lastChanges(
+      tracks.filter(({ host }) => weightOf(host) === 1),
+      all,
+    ),
+  ]);
+  const others = all.filter((line) => line !== wrong && !deeds.some(({ at }) => at === line.at));
+  const candidates = merged(others, required);
   const decisive = candidates.findLast(({ event }) => event === decisiveEvent);
-  const chosen = [decisive, ...ranked(candidates, named, involved).slice(0, STEPS_MAX - 1 - deeds.length)];
+  const room = Math.max(STEPS_MAX - 1 - deeds.length - required.size, RANKED_MIN);
+  const best = ranked(candidates, named, weightOf).filter((line) => !required.has(line));
+  const chosen = [decisive, ...required, ...best.slice(0, room)];
 
   const stepAt = ({ event, timeUs }: Line | TraceRecord, text: string, mark: string): StoryLine => ({
     part: "step",
     text: cut(text, TEXT_MAX),
     step: { event, timeUs, mark },
   });
+  const isTriggerSilent = trigger >= 0 && !all.some(({ event }) => event === trace[trigger]!.event);
   const steps = [
     ...candidates
       .filter((line) => chosen.includes(line))
       .map((line) => ({ at: line.at, step: stepAt(line, textOf(line), line === decisive ? DECISIVE : "") })),
     ...deeds.map(({ at, text }) => ({ at, step: stepAt(trace[at]!, text, "fault") })),
+    ...(isTriggerSilent ? [{ at: trigger, step: stepAt(trace[trigger]!, inWords(trace[trigger]!), "") }] : []),
   ].sort((x, y) => x.at - y.at);
   const details = isAssertion && evidence.lines.length > 1 ? `: ${evidence.lines[1]}` : "";
-  const violation = trace
-    .slice(until, until + 1)
-    .map((record) =>
-      stepAt(record, wrong === undefined ? unquoted(inWords(record)) + details : textOf(wrong), "violation"),
-    );
+  const violation =
+    record === undefined
+      ? []
+      : [stepAt(record, wrong === undefined ? unquoted(inWords(record)) + details : textOf(wrong), "violation")];
   const shown = new Set([...chosen, wrong].map((line) => line?.report));
   const note = leftOut(
     before.filter((report) => !shown.has(report)),
     trace.slice(0, until),
   );
-  return [...steps.map(({ step }) => step), ...violation, { part: "note", text: note, step: null }];
+  return [
+    ...steps.map(({ step }) => step),
+    ...violation,
+    ...finalLines(tracks).map((text): StoryLine => ({ part: "end", text, step: null })),
+    { part: "note", text: note, step: null },
+  ];
 }
 
-/** In the order of the run: the sentences, what happened to machines, and the changes of a file that is named. */
-function linesOf(
-  trace: readonly TraceRecord[],
-  reports: readonly Report[],
-  { proof, lines }: Evidence,
-  rejected: Report | null,
-): readonly Line[] {
-  const calls = proof.map(({ process, callUs, returnUs, isPending }) => ({
-    client: trace.find(({ action, data }) => action === "client.invoke" && data!["process"] === process)?.host,
-    callUs,
-    returnUs: isPending ? callUs : returnUs,
-  }));
-  const sentences = reports.flatMap((report) =>
-    report.sentences.map(({ text, about }): Line => {
-      const { at, event, timeUs, host, kind } = report;
-      const isOfProof =
-        (report === rejected && report.sentences.length <= BATCH_MAX) ||
-        calls.some(
-          ({ client = null, callUs, returnUs }) =>
-            client !== null && (client === host || about.includes(client)) && timeUs >= callUs && timeUs <= returnUs,
-        );
-      const words = text.replace(/".*?"|\S*\d\S*/g, "").match(/[a-z]+/gi) ?? [];
-      const label = `${kind} ${words.slice(0, 2).join(" ")}`;
-      const objects = about.filter((name) => !calls.some(({ client }) => client === name));
-      return { at: at - 0.5, event, timeUs, host, text, about: objects, label, isOfProof, report, others: [] };
-    }),
+/** Where the datagram was sent that began the violation's event; -1 if none did, or if that event is not shown. */
+function triggerOf(trace: readonly TraceRecord[], violation: TraceRecord | undefined, isShown: boolean): number {
+  const arrival = trace.find(({ event, action }) => event === violation?.event && action === "net.deliver");
+  if (arrival === undefined || !isShown) return -1;
+  return trace.findLastIndex(
+    ({ event, action, data }) => event === arrival.cause && action === "net.send" && data!["to"] === arrival.host,
   );
-  const notices = trace.flatMap((record, at): Line[] => {
-    const { event, timeUs, host, action, data } = record;
-    const about = FILE_CHANGE.test(action) ? [String(data!["path"])].filter((path) => isNamedIn(lines[0]!, path)) : [];
-    const fact = noticeOf(trace, at) ?? (about.length === 0 ? null : notice(action, describeRecord(record)));
-    if (host === null || fact === null) return [];
-    return [
-      {
-        at,
-        event,
-        timeUs,
-        host,
-        text: fact.head,
-        about,
-        label: fact.label,
-        isOfProof: false,
-        report: null,
-        others: [],
-      },
-    ];
-  });
-  return [...sentences, ...notices].sort((x, y) => x.at - y.at);
 }
 
-function namedBy(text: string, { proof }: Evidence, lines: readonly Line[], wrong: Line | undefined): Weights {
+/** The last change of every track, then the one before it, and so on. Each comes with what began its event. */
+function lastChanges(tracks: readonly Track<Line>[], all: readonly Line[]): readonly Line[] {
+  const changes = [1, 2, 3].flatMap((back) => tracks.flatMap((track) => track.changes.at(-back) ?? []));
+  const firstOf = (line: Line): Line => all.find(({ event, host }) => event === line.event && host === line.host)!;
+  return [...new Set(changes.flatMap((line) => [line, firstOf(line)]))].slice(0, CHANGES_MAX);
+}
+
+function namedBy(
+  isNamed: (name: string) => boolean,
+  { proof }: Evidence,
+  lines: readonly Line[],
+  wrong: Line | undefined,
+): Weights {
   const ofProof = JSON.stringify(proof.map(({ key, input }) => [key, input]));
   const implied = new Set(
     lines.flatMap((line) => (line === wrong || line.isOfProof ? line.about.slice(0, MAIN_MAX) : [])),
   );
   const named = new Map<string, number>();
   for (const name of new Set(lines.flatMap(({ about }) => about)))
-    if (isNamedIn(text, name)) named.set(name, 1);
+    if (isNamed(name)) named.set(name, 1);
     else if (implied.has(name) || isNamedIn(ofProof, name)) named.set(name, IMPLIED);
   return named;
 }
 
-/** Replicas that report the same sentence share the line of the first. */
-function merged(lines: readonly Line[]): readonly Line[] {
-  const firsts = new Map<string, Line>();
-  return lines.filter((line) => {
-    const first = line.about.length === 0 ? undefined : firsts.get(line.text);
-    const isCopy = first !== undefined && ![first.host, ...first.others].includes(line.host);
-    if (isCopy) first.others.push(line.host);
-    else firsts.set(line.text, line);
-    return !isCopy;
-  });
-}
-
-function textOf({ host, text, others }: Line): string {
-  return `${host} ${text}${others.length === 0 ? "" : ` (likewise ${listed(others)})`}`;
-}
-
 /** The first word of a kind names its layer: "raft" in "nested/raft.state". */
+function layerOf({ kind }: Report): string {
+  return kind.replace(/^nested\//, "").split(/[.-]/)[0]!;
+}
+
 function leftOut(reports: readonly Report[], trace: readonly TraceRecord[]): string {
-  const layers = [...groupedBy(reports, ({ kind }) => kind.replace(/^nested\//, "").split(/[.-]/)[0]!)]
+  const layers = [...groupedBy(reports, layerOf)]
     .sort(([, x], [, y]) => y.length - x.length)
     .map(([layer, { length }]) => `${layer} ${grouped(length)}`);
   const count = (actions: RegExp, noun: string): string =>

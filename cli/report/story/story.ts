@@ -88,16 +88,36 @@ export function storyOf(
       ? undefined
       : steps.findLast(({ event, host }) => event === trace[at]!.event && host === trace[at]!.host);
   const workloadEndUs = chaosEndUs(context.settings);
-  const stall = end === null && failed.evidence.proof.length === 0 ? stallOf(steps, outcome, workloadEndUs) : null;
+  const stall =
+    end === null && failed.evidence.proof.length === 0 && evidence.timeUs === undefined
+      ? stallOf(steps, outcome, workloadEndUs)
+      : null;
   const leads = leadsTo(causal, end, evidence.proof, callsOf(outcome, workloadEndUs, stall !== null));
   const act = stepAt(leads.act);
   const near = { before: end ?? trace.length, host: act?.host ?? null, events: new Set(leads.events.keys()) };
   const deeds = suspects.flatMap((suspect) => deedsOf(trace, suspect, near));
   const decisive = decisiveIn(steps, explanation);
-  const worded = sentenceSteps(recording, { evidence, end, deeds, decisiveEvent: decisive?.event });
+  const worded = sentenceSteps(recording, {
+    evidence,
+    end,
+    deeds,
+    decisiveEvent: decisive?.event,
+    leads: leads.events,
+    isStalled: stall !== null,
+  });
   if (worded !== null) {
     const shown = worded.some(({ step }) => step?.mark === DECISIVE) ? decisive : undefined;
-    return [...ofFaults, ...worded, ...sentences("note", notesOf(explanation, shown, recording))];
+    // With values, the final state is there already, and only what the hosts keep doing is missing.
+    const hasValues = worded.some(({ part }) => part === "end");
+    const doings =
+      stall === null || !hasValues
+        ? []
+        : waitingLines(steps, stall, { nodes: context.nodes, named: new Set() }, () => []);
+    return [
+      ...ofFaults,
+      ...worded.toSpliced(-1, 0, ...sentences("end", doings)),
+      ...sentences("note", notesOf(explanation, shown, recording)),
+    ];
   }
   const terms = new Terms(evidence, new Set([...context.nodes, ...context.clients]), act);
   const others = needed.map((each) => stepsOf(each.recording, habits).steps);
@@ -132,7 +152,7 @@ export function storyOf(
       (isHereFirst ||
         (i === 0 && here.facts.some(({ sort }) => sort !== "step" && sort !== "change" && sort !== "event")))
     )
-      timeline.add(here, isHereFirst ? "first difference" : "only with the fault");
+      timeline.add(here, isHereFirst && needed.length === 1 ? "first difference" : "only with the fault");
     if (isHereFirst || there === null) return [sentence];
     return [sentence, `First difference in state, at ${ms(there.timeUs)}: only without it, ${timeline.brief(there)}`];
   });

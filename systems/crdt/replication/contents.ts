@@ -132,6 +132,7 @@ export class Contents<S, O> {
       durable,
       trimmed: String(type.trimming?.trimmedAt(state) || ""),
       encoded: encodeState(type, state),
+      decode: (bytes) => decodeState(type, bytes),
     }));
   }
 }

@@ -361,7 +361,14 @@ export class KeyedReplica<S, O> {
   #observe(cause: ReplicaRecord["cause"], key: string): void {
     observeReplica(this.#host, { mode: "keyed", key, cause }, () => {
       const { state, seen, durable } = this.#store.get(key)!; // observed after it was set
-      return { seen, durable, trimmed: "", encoded: encodeState(this.#options.type, state) };
+      const { type } = this.#options;
+      return {
+        seen,
+        durable,
+        trimmed: "",
+        encoded: encodeState(type, state),
+        decode: (bytes) => decodeState(type, bytes),
+      };
     });
   }
 }

@@ -48,6 +48,8 @@ export type ReplicaRecord = {
   readonly trimmed: string;
   /** A 64-bit hash of the state's canonical encoding, in hex. */
   readonly stateHash: string;
+  /** Decodes a copy of the state as it was at this record. */
+  readonly decoded?: () => unknown;
 };
 
 /** The observation "crdt.update", emitted by the replica that created an update as it passes each stage. */
@@ -81,6 +83,7 @@ export type ReplicaView = {
   readonly durable: Clock;
   readonly trimmed: string;
   readonly encoded: Uint8Array;
+  readonly decode: (encoded: Uint8Array) => unknown;
 };
 
 /**
@@ -101,7 +104,7 @@ export function observeReplica(
   view: () => ReplicaView,
 ): void {
   host.observe(REPLICA_KIND, (): ReplicaRecord => {
-    const { seen, durable, trimmed, encoded } = view();
+    const { seen, durable, trimmed, encoded, decode } = view();
     return {
       host: host.name,
       incarnation: host.boot.incarnation,
@@ -113,6 +116,7 @@ export function observeReplica(
       durable: countsOf(durable),
       trimmed,
       stateHash: hash64(encoded),
+      decoded: () => decode(encoded),
     };
   });
 }

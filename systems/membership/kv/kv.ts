@@ -201,6 +201,7 @@ class KvStore implements MembershipKv {
         key: entry.key,
         clock: plainClock(entry),
         hash: hashOf(entry),
+        value: () => plainValue(stateOf(entry)),
       }),
     );
   }

@@ -1,0 +1,24 @@
+/** The objects of Raft, as violations and the sentences of explanations both name them. */
+import type { RaftInput, RaftTurnRecord } from "./record.ts";
+
+const ENTRIES_MAX = 64;
+
+/** The last entry first. */
+export function entries(from: number, to: number): string[] {
+  return Array.from({ length: Math.min(to - from + 1, ENTRIES_MAX) }, (_, i) => `entry ${to - i}`);
+}
+
+/** What an input and the messages that it caused are about, the peers last. */
+export function objectsOf({ input, sent }: Pick<RaftTurnRecord, "input" | "sent">): string[] {
+  const peers = [...("from" in input ? [input.from] : []), ...sent.map(({ to }) => to)];
+  return [...new Set([...[input, ...sent].flatMap(subjectOf), ...peers.map((node) => `node ${node}`)])];
+}
+
+function subjectOf(input: RaftInput): string[] {
+  if (input.kind === "append") return [`entry ${input.prevIndex + input.entries.length}`];
+  if ("snapshotIndex" in input) return [`snapshot ${input.snapshotIndex}`];
+  if (input.kind.startsWith("read") && "context" in input) return [`read ${input.context}`];
+  if ("index" in input) return [`entry ${input.index}`];
+  if ("round" in input) return [`round ${input.round}`];
+  return "term" in input ? [`term ${input.term}`] : [];
+}
