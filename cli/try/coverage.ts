@@ -44,15 +44,21 @@ export function requestsOf({ spoken }: Pick<Looked, "spoken">): readonly Known[]
   return Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
 }
 
-/**
- * Without flows, the requests that need no other are tested. `declared`: the write routes in the sources.
- * `documented`: the routes that the caller lists itself.
- */
+/** The routes that are known without asking the application. */
+type Listed = {
+  /** The writes in its sources. */
+  readonly declared?: readonly string[];
+  /** The writes that an importer had to leave out. */
+  readonly omitted?: readonly string[] | undefined;
+  /** Those that the caller adds to the scenario itself. */
+  readonly documented?: readonly string[];
+};
+
+/** Without flows, the requests that need no other are tested. */
 export function coverageOf(
   looked: Probed,
   usesFlows: boolean,
-  declared: readonly string[] = [],
-  documented: readonly string[] = [],
+  { declared = [], omitted = [], documented = [] }: Listed = {},
 ): Coverage {
   const steps = looked.replayed.flatMap(({ flow }) => flow.steps).filter(isWriteStep);
   // A test may expect a refusal.
@@ -92,9 +98,10 @@ export function coverageOf(
     ...reached.keys(),
     ...failed.map(([route]) => route),
   ];
-  const unserved = declared
-    .filter((route) => ![...named, ...done.map(({ request }) => request)].some((other) => endsAs(other, route)))
-    .map((route): [string, string] => [route, "the sources declare it, but no request has reached it"]);
+  const unserved = [
+    ...declared.map((route): [string, string] => [route, "the sources declare it, but no request has reached it"]),
+    ...(isListWhole ? [] : omitted).map((route): [string, string] => [route, "its request could not be imported"]),
+  ].filter(([route]) => ![...named, ...done.map(({ request }) => request)].some((other) => endsAs(other, route)));
   const isSent = (route: string, action: string): boolean =>
     done.some(
       (step) =>

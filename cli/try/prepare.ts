@@ -97,7 +97,7 @@ export function prepare(
   const flowsFile = new FlowsFile(stem);
   // The writes of a flow would pass for lost ones in the check of --durable.
   const usesFlows = given === null && !args.durable;
-  const imported = usesFlows
+  const imported: ReturnType<typeof findFlows> = usesFlows
     ? findFlows(project.root, args.flows, environment.placeholders)
     : { flows: [], notices: [] };
   if (!isRepeated) say(imported.notices);
@@ -142,7 +142,7 @@ export function prepare(
   // Named programs that all listen may be a part of a larger project. A client sends what Seedbed cannot name.
   const isPart = args.programs.length > 0 && Object.keys(programs).every((name) => name in looked.spoken);
   const declared = given === null ? writesIn(sourcesOf(project.root, isPart ? entries : undefined)) : [];
-  const coverage = coverageOf(looked, usesFlows, declared);
+  const coverage = coverageOf(looked, usesFlows, { declared, omitted: imported.omitted });
   const tests = usesFlows && !flowsFile.own.some(isRecorded) ? commandToRecord(project.root) : null;
   const out = args.programs.length === 0 ? "" : `--out ${shellPath(path.relative(".", flowsFile.file))} `;
   const record = tests === null ? null : terminal.command(`record ${out}-- ${tests}`);

@@ -87,7 +87,11 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
     return { prepared, probed: await probe(launch, prepared, request) };
   });
   const { servers, port, documented, replayed } = probed;
-  const coverage = coverageOf(probed, true, writesIn(sourcesOf(root)), probed.documented);
+  const coverage = coverageOf(probed, true, {
+    declared: writesIn(sourcesOf(root)),
+    omitted: imported?.omitted,
+    documented,
+  });
   const failures = failuresOf(probed);
   say(kindsOf(probed).map((kind) => `${kind}: a private ${SERVERS[kind].title} ${requireInstalled(kind).version}`));
   say([...flowLines(probed), ...failingLines(failures)]);

@@ -9,7 +9,7 @@ import { mainOrigin, splitUrl } from "./origins.ts";
 import { accountNotices, type Sourced } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { repeatable, signUpAmong } from "./repeatable.ts";
-import { FOREIGN_TOKEN, jsonOf, Omissions, stepOf } from "./requests.ts";
+import { FOREIGN_TOKEN, jsonOf, Omissions, OTHER_ORIGINS, stepOf } from "./requests.ts";
 import { assignmentsIn, expectsRefusal } from "./scripts.ts";
 import { Secrets } from "./secrets.ts";
 import { SOME_CREATION, SOME_LOGIN, Variables } from "./variables.ts";
@@ -55,7 +55,7 @@ export function declaredFlows(
   const all = expandedSteps(requests, new Variables(secrets), omissions);
   const origin = mainOrigin(all.map(({ origin, step }) => ({ origin, isWrite: isWrite(step) })));
   const own = all.filter((each) => each.origin === origin || each.origin === "");
-  for (const each of all) if (!own.includes(each)) omissions.add("to other origins", each.step.request);
+  for (const each of all) if (!own.includes(each)) omissions.add(OTHER_ORIGINS, each.step.request);
   const steps: Step[] = [];
   for (const given of ordered(own.map(({ step }) => step))) {
     const step = withGuesses(given, steps);
@@ -67,7 +67,7 @@ export function declaredFlows(
   }
   const complete = repeatable(withLateDeletions(steps), signUpAmong(steps), secrets);
   const flows = steps.length === 0 ? [] : [{ name, source, steps: complete }];
-  return { flows, notices: [...omissions.lines, ...accountNotices(flows)] };
+  return { flows, omitted: omissions.writes, notices: [...omissions.lines, ...accountNotices(flows)] };
 }
 
 /** JSON as people write it in these tools: with comments, final commas, and variables in the place of values. */

@@ -90,7 +90,12 @@ export function findFlows(root: string, named: readonly string[] = [], placehold
   }
   if (named.length > 0 && results.length === 0)
     throw new UsageError("--flows names only an environment. Name its collection too.");
-  return { flows: withUniqueNames(results.flatMap(({ flows }) => flows)), notices };
+  const omitted = results.flatMap((each) => each.omitted ?? []);
+  return {
+    flows: withUniqueNames(results.flatMap(({ flows }) => flows)),
+    notices,
+    ...(omitted.length > 0 && { omitted }),
+  };
 }
 
 /** The test command for `seedbed record`, if the project's tests seem to send requests to it; otherwise null. */

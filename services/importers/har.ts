@@ -75,6 +75,7 @@ export function harFlows(value: unknown, name: string, source: string, placehold
   const notice = `left out ${dropped} of ${all.length} requests: static files, preflights and other origins than ${origin}`;
   return {
     flows,
+    omitted: omissions.writes,
     notices: [...(dropped > 0 && own.length > 0 ? [notice] : []), ...omissions.lines, ...accountNotices(flows)],
   };
 }

@@ -11,7 +11,12 @@ import { accountsOf, renamed, repeatable, signUpAmong, strangeLogins } from "./r
 import { Omissions } from "./requests.ts";
 import { Secrets } from "./secrets.ts";
 
-export type Sourced = { readonly flows: readonly Flow[]; readonly notices: readonly string[] };
+export type Sourced = {
+  readonly flows: readonly Flow[];
+  readonly notices: readonly string[];
+  /** The routes of the writes that no flow could keep. */
+  readonly omitted?: readonly string[];
+};
 
 type Shaped = { readonly steps: readonly Step[]; readonly shapes: readonly string[] };
 

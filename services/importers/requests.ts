@@ -79,6 +79,8 @@ function objectOf(fields: HeaderList): PlainJson {
   return Object.fromEntries([...values].map(([name, all]) => [name, all.length === 1 ? all[0]! : all]));
 }
 
+export const OTHER_ORIGINS = "to other origins";
+
 /** The requests that were left out, by their reasons. */
 export class Omissions {
   readonly #routes: Map<string, string[]> = new Map();
@@ -88,6 +90,12 @@ export class Omissions {
     const route = routeOfStep({ request }).replace(/(?<=\/)(?!(?::?[a-zA-Z_-]{1,24}|v\d+)(?:\/|$))[^/]+/g, ":id");
     if (!this.#routes.has(reason)) this.#routes.set(reason, []);
     this.#routes.get(reason)!.push(route);
+  }
+
+  /** Those of the application. */
+  get writes(): string[] {
+    const routes = [...this.#routes].flatMap(([reason, all]) => (reason === OTHER_ORIGINS ? [] : all));
+    return routes.filter((route) => /^(?:POST|PUT|PATCH|DELETE) \//.test(route));
   }
 
   /** One for each reason. Writes are named first. */

@@ -25,7 +25,8 @@ export function groupsOf(operations: readonly PlannedOperation[], flows: readonl
     return f === "crash" ? 2 : ["race", "repeat", "other"].includes(f) ? 1 : 3;
   };
   // Two writes can lose data; a write and a read can at most fail.
-  const rank = ({ value }: PlannedOperation): number => {
+  const rank = ({ f, value }: PlannedOperation): number => {
+    if (f === "search") return 3;
     const { flow, step, with: other = step, like } = value as EpisodeValue;
     const partner = flows.find(({ name }) => name === flow)?.steps[other];
     return like !== undefined ? 2 : partner === undefined || isTested(partner) ? 0 : 1;

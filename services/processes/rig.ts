@@ -121,8 +121,9 @@ export class Rig {
         else
           runner.tally.onGap({
             subject: route,
-            kind: "budget",
-            reason: `${group.title} beyond the budget of ${budget}`,
+            // The search for states has no natural end.
+            kind: operation.f === "search" ? "limit" : "budget",
+            reason: `${operation.f === "search" ? "other states" : group.title} beyond the budget of ${budget}`,
           });
         return true;
       };
