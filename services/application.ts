@@ -44,6 +44,8 @@ const SHORT_US = 15_000_000;
 const RECOVERY_US = 180_000_000;
 /** Longer than a worker takes to notice a stalled job. */
 const EPISODE_TIMEOUT_US = 30_000_000;
+import { withSecrets } from "./secret-variables.ts";
+
 const HERE = fileURLToPath(import.meta.url);
 
 /**
@@ -54,7 +56,8 @@ export function application(definition: Application): Scenario {
   requireApplication(definition);
   for (const host of Object.values(definition.hosts)) realServerOf(host)?.require();
   const caller = callerIn(new Error("where").stack ?? "", (file) => file === HERE);
-  const whole = withAbsolutePaths(definition, caller === null ? process.cwd() : path.dirname(caller));
+  const folder = caller === null ? process.cwd() : path.dirname(caller);
+  const whole = withAbsolutePaths(withSecrets(definition, ["hosts", "requests", "setup"], folder), folder);
   const {
     name,
     title = `${name} under faults`,

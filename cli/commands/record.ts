@@ -20,6 +20,8 @@ import { makeTerminal } from "../terminal.ts";
 import { packageOf } from "../../services/project/manifest.ts";
 import { Environment } from "../../services/project/environment.ts";
 import { projectNameOf } from "../../services/project/project.ts";
+import { ANY_CODE, codeSearchOf } from "../../services/project/project-files.ts";
+import { SecretKeeper } from "../../services/importers/secret-keeper.ts";
 import { commandWithoutSecrets } from "../../services/project/secrets.ts";
 
 export type RecordArguments = {
@@ -96,6 +98,11 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
   const terminal = makeTerminal(args);
   const say: Say = (lines) => terminal.out(lines.map((line) => `${line}\n`).join(""));
   let file = checkedFile(process.cwd(), args);
+  const keeper = new SecretKeeper(
+    new Placeholders(codeSearchOf(process.cwd(), ANY_CODE)),
+    flowsIn(file),
+    path.dirname(file),
+  );
   const proxy = new RecordingProxy({
     target,
     port: args.port,
@@ -124,7 +131,9 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
     const result = await running.finally(() => proxy.close());
     const end = result.isInterrupted ? "SIGINT" : result.end;
     const command = isClicking ? null : commandWithoutSecrets(words.map(shellWord).join(" "), new Placeholders());
-    const { flows, notices } = clickedFlows(proxy.exchanges, `localhost:${target.port}`, command ?? "clicks");
+    const clicked = clickedFlows(proxy.exchanges, `localhost:${target.port}`, command ?? "clicks");
+    const responses = proxy.exchanges.map(({ response }) => response.text);
+    const [flows, notices] = [clicked.flows.map((flow) => keeper.ofFlow(flow, responses)), clicked.notices];
     const { length } = proxy.exchanges;
     say(["", ...endings, length === 0 ? `no request reached ${url}` : `recorded ${counted(length, "request")}`]);
     say([...proxy.omissions.lines, ...notices, ...keptLines(flows)]);
@@ -136,6 +145,7 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
       file = path.join(path.dirname(file), `${process.pid}-${path.basename(file)}`);
     }
     const isWritten = update(file, flows, command, end, say);
+    if (isWritten) say(keeper.save(flows));
     if (end !== 0 && endings.length === 0) return failed(end, isWritten, say);
     if (isWritten) say([`next: ${terminal.command(`try ${target.tryArguments} --flows ${shellPath(file)}`)}`]);
     return endings.length > 0 ? EXIT.unknown : isWritten ? EXIT.held : EXIT.nothingMatched;

@@ -8,6 +8,8 @@ import { escapeControls } from "../../runtime/printable.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { pairs } from "../arguments.ts";
 import { commandToRecord, findFlows } from "../../services/importers/find.ts";
+import { SecretKeeper } from "../../services/importers/secret-keeper.ts";
+import { mapTexts } from "../../services/secret-variables.ts";
 import { isRecorded } from "../../services/importers/stamp.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "../../services/project/clients.ts";
@@ -147,6 +149,12 @@ export function prepare(
   const out = args.programs.length === 0 ? "" : `--out ${shellPath(path.relative(".", flowsFile.file))} `;
   const record = tests === null ? null : terminal.command(`record ${out}-- ${tests}`);
   say([...foundLines(looked, coverage), ...flowLines(looked), ...engine]);
+  const keeper = new SecretKeeper(environment.placeholders, flowsFile.own);
+  const hidden = mapTexts(flagged, (value, [name]) => keeper.ofVariable(name!, value));
+  // Discovery sends the values of variables, such as an API key.
+  looked.replayed = looked.replayed.map((each, i) =>
+    i < flowsFile.own.length ? each : { ...each, flow: keeper.withoutKnown(each.flow) },
+  );
   const flows = flowsFile.flowsAfter(looked.replayed);
   // The file may give the flow of a job another name.
   const saved = (name: string): string =>
@@ -172,10 +180,16 @@ export function prepare(
       generatedFlows: flowsFile.generatedFor(flows),
     },
   );
-  const texts = { [file]: scenarioText(draft), ...(generated === null ? {} : { [own]: generated }) };
+  const safe = mapTexts(draft, (text, keys) => {
+    const name = keys.at(-1)!;
+    if (keys.at(-2) === "env" && text === flagged[name]) return hidden[name]!;
+    return keys.some((key) => /^(?:env|argv|headers|body|gap)$/.test(key)) ? keeper.inText(text, name) : text;
+  });
+  const texts = { [file]: scenarioText(safe), ...(generated === null ? {} : { [own]: generated }) };
   writeGenerated(texts);
   say(Object.keys(texts).map((each) => `wrote ${path.relative(process.cwd(), each)}`));
   if (usesFlows) say(flowsFile.write(flows));
+  say(keeper.save([safe, flows]));
 
   const then = `then run ${terminal.command(`campaign ${shellPath(scenario)}`)}`;
   const unserved = unservedLines(looked);

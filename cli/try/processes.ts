@@ -7,6 +7,8 @@ import { shellPath } from "../../runtime/shell.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { writesIn } from "../../services/discovery/unsent.ts";
 import { findFlows } from "../../services/importers/find.ts";
+import { SecretKeeper } from "../../services/importers/secret-keeper.ts";
+import { mapTexts } from "../../services/secret-variables.ts";
 import { kindsOf, type Processes, placeOf } from "../../services/processes/definition.ts";
 import { prepare } from "../../services/processes/prepare.ts";
 import { requireInstalled } from "../../services/processes/private-server.ts";
@@ -15,8 +17,7 @@ import { flowsIn } from "../../services/processes/scenario.ts";
 import { Placeholders } from "../../services/project/placeholders.ts";
 import { relative } from "../../services/project/programs.ts";
 import { projectNameOf } from "../../services/project/project.ts";
-import { codeOf, projectFilesOf, sourcesOf } from "../../services/project/project-files.ts";
-import { withoutPasswords } from "../../services/project/secrets.ts";
+import { ANY_CODE, codeOf, codeSearchOf, projectFilesOf, sourcesOf } from "../../services/project/project-files.ts";
 import { workerCount } from "../arguments.ts";
 import type { TryArguments } from "../commands/try.ts";
 import { accountLines } from "../report/account.ts";
@@ -70,8 +71,14 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   const others = given.filter((file) => !own.includes(file));
   // The seeds are real, so the passwords in the requests must stay as they are.
   const imported =
-    given.length > 0 && others.length === 0 ? undefined : findFlows(root, others, new Placeholders(() => true));
-  const [flows, drafts] = [flowsIn(own), generated.newAmong(imported?.flows ?? [])];
+    given.length > 0 && others.length === 0 ? undefined : findFlows(root, others, new Placeholders(undefined, true));
+  const flows = flowsIn(own);
+  const keeper = new SecretKeeper(new Placeholders(codeSearchOf(root, ANY_CODE)), [...flows, ...generated.own]);
+  const settings = {
+    ...mapTexts(commands, (text, [field]) => (/^(?:start|prepare)$/.test(field!) ? keeper.ofCommand(text) : text)),
+    ...(env && { env: mapTexts(env, (value, [key]) => keeper.ofVariable(key!, value)) }),
+  };
+  const drafts = generated.newAmong(imported?.flows ?? []).map((flow) => keeper.ofFlow(flow));
   const { documents } = projectFilesOf(root);
   say(imported?.notices ?? []);
 
@@ -108,29 +115,33 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
       ].join("\n"),
     );
 
-  const kept = generated.flowsAfter(replayed.slice(flows.length));
+  const kept = generated.flowsAfter(
+    replayed.slice(flows.length).map((each, i) => ({
+      ...each,
+      flow:
+        each.isDiscovered || i < generated.own.length
+          ? keeper.withoutKnown(each.flow)
+          : keeper.ofFlow(each.flow, probed.responses),
+    })),
+  );
   const routes = { ...Object.fromEntries(documented.map((route) => [route, {}])), ...coverage.routes };
-  const placeholders = new Placeholders();
   const definition: Processes = {
     name: `${name}-processes`,
-    ...commands,
+    ...settings,
     servers: launch.servers.filter(
       (each) => [...servers, ...(args.server ?? [])].includes(each) || prepared.used!.has(placeOf(each)!.kind),
     ),
     ...(port !== undefined && { port }),
-    ...(env && {
-      env: Object.fromEntries(Object.entries(env).map(([key, value]) => [key, withoutPasswords(value, placeholders)])),
-    }),
     ...(files && { files: files.map((file) => relative(root, file)) }),
     flows: [...own, ...(kept.length === 0 ? [] : [generated.file]), generated.generatedFor(kept) ?? []]
       .flat()
       .map((file) => relative(root, path.resolve(file))),
     ...(budget !== undefined && { budget }),
     ...rule,
-    routes,
+    routes: mapTexts(routes, (text) => keeper.inText(text)),
   };
   writeGenerated({ [scenario]: processesText(definition) }, "processes");
-  say([`wrote ${scenario}`, ...generated.write(kept)]);
+  say([`wrote ${scenario}`, ...generated.write(kept), ...keeper.replacedLines, ...keeper.save([settings, kept])]);
 
   const campaign = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color, exhaustive, isolation };
   const { exitCode, report } = await runEpisodes(campaign, terminal, { prepared });

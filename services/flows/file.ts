@@ -4,12 +4,13 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../..
 import { shownPath, UsageError } from "../../runtime/errors.ts";
 import { findJsonProblem, offsetOf, positionOf } from "../../runtime/json-syntax.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { secretNamesIn } from "../secret-variables.ts";
 import { type Flow, isSetup, REFERENCE, referencesOf, type Step } from "./flow.ts";
 import { OWN_HOST } from "./http.ts";
 
 export const FLOWS_MAX = 500;
 export const STEPS_MAX = 1_000;
-const FORMAT = 2;
+const FORMAT = 3;
 const BYTES_MAX = 16 * MIB;
 const LEVELS_MAX = 100;
 const PARAMS_MAX = 1_000;
@@ -57,7 +58,7 @@ const setup = z.strictObject({
 });
 const flow = z.strictObject({ name: text, source: text.optional(), steps: z.array(z.unknown()).min(1).max(STEPS_MAX) });
 const document = z.strictObject({
-  format: z.literal([1, FORMAT]),
+  format: z.literal([1, 2, FORMAT]),
   generated: text.optional(),
   flows: z.array(z.unknown()).max(FLOWS_MAX),
 });
@@ -160,6 +161,6 @@ export function flowsText(flows: readonly Flow[], generated?: string): string {
     const lines = steps.map((each) => `        { ${fieldsOf(written(each), "          ")} }`);
     return `    {\n      ${fieldsOf(head, "      ")},\n      "steps": [\n${lines.join(",\n")}\n      ]\n    }`;
   });
-  const format = flows.some(({ steps }) => steps.some(needsFormat2)) ? 2 : 1;
+  const format = secretNamesIn(flows).length > 0 ? 3 : flows.some(({ steps }) => steps.some(needsFormat2)) ? 2 : 1;
   return `{\n  ${fieldsOf({ format, generated }, "  ")},\n  "flows": [\n${texts.join(",\n")}\n  ]\n}\n`;
 }

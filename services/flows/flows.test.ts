@@ -27,7 +27,7 @@ test("a file of flows reads back as it was written", () => {
 
 test.each([
   ['{\n"format": 1,\n"flows": [,]}', "f: line 3, column 11: "],
-  ['{ "format": 3 }', "f: format 3 needs a newer version"],
+  ['{ "format": 4 }', "f: format 4 needs a newer version"],
   [fileOf({ request: "/x" }), "column 44: flows[0].steps[0].request: expected a method and a path"],
   [fileOf({ request: "GET /", header: {} }), 'column 62: flows[0].steps[0]: unknown field "header"'],
   [

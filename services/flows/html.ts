@@ -14,10 +14,14 @@ const ATTRIBUTE = /([^\s/=]+)(?:\s*=\s*(?:"([^"]*)"|'([^']*)'|(\S*)))?/g;
 const ENTITIES = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: "\u00a0" };
 const LINK_CHARS_MAX = 5_000;
 
-/** Links and the actions of forms become paths. `path` is the page's own. */
-export function valuesIn(html: string, path: string): PageValues & { readonly forms: readonly Form[] } {
+/** Links and the actions of forms become paths. `path` is the page's own. `passwords` are the names of such inputs. */
+export function valuesIn(
+  html: string,
+  path: string,
+): PageValues & { readonly forms: readonly Form[]; readonly passwords: readonly string[] } {
   const [input, meta, link, form] = Array.from({ length: 4 }, () => Object.create(null));
   const forms: Form[] = [];
+  const passwords: string[] = [];
   let base = path;
   const pathOf = (target: string): string => {
     const origin = `http://localhost${base}`;
@@ -45,6 +49,7 @@ export function valuesIn(html: string, path: string): PageValues & { readonly fo
     };
     const tag = element?.toLowerCase();
     if (tag === "input") add(input, value, name ?? id);
+    if (tag === "input" && /^password$/i.test(type)) passwords.push(name ?? id);
     if (tag === "meta") add(meta, content, name, property);
     if (tag === "form") add(form, pathOf(action), String(forms.length), id, name);
     if (tag === "form") forms.push({ action: pathOf(action), hidden: [] });
@@ -55,7 +60,7 @@ export function valuesIn(html: string, path: string): PageValues & { readonly fo
     const text = unescaped(inner.replace(/<[^<>]*>/g, "")).replace(/\s+/g, " ");
     if (tag === "a" || tag === "link") add(link, pathOf(href), text.trim(), id, rel);
   }
-  return { input, meta, link, form, forms };
+  return { input, meta, link, form, forms, passwords };
 }
 
 /** The hidden inputs of the form with this action that fits `body` best. An input with several values is left out. */

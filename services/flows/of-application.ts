@@ -4,6 +4,7 @@ import { shownPath, UsageError } from "../../runtime/errors.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Application } from "../definition.ts";
 import type { Layout } from "../layout.ts";
+import { loadSecrets } from "../secret-variables.ts";
 import { readFlows } from "./file.ts";
 import type { Flow, Step } from "./flow.ts";
 import { databaseOf, NO_DATABASE } from "./sql.ts";
@@ -21,6 +22,7 @@ export function flowsOf({ flows: file, generatedFlows }: Application, layout: La
   const flows = readFlows(file, checkTarget);
   if (flows.length === 0) throw new UsageError(`${shownPath(file)} has no flow.`);
   const generated = generatedFlows === undefined ? [] : readFlows(generatedFlows, checkTarget);
+  loadSecrets([flows, generated], shownPath(file), file);
   // A copy in the user's file takes the place of a generated flow.
   return [...flows, ...generated.filter(({ name }) => !flows.some((flow) => flow.name === name))];
 }

@@ -2,6 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import type { PlainJson } from "../../checkers/history.ts";
 import { filled } from "../default-client/http-request.ts";
+import { revealed, SECRET } from "../secret-variables.ts";
 import { captured } from "./capture.ts";
 import { decoded, methodOf, pathOf, REFERENCE, type Step } from "./flow.ts";
 import { BOUNDARY, entriesOf, multipartOf, textOf } from "./form.ts";
@@ -24,6 +25,7 @@ type Use = { path: string; readonly body: Step["body"]; readonly jars: ReadonlyM
 export type Unresolved = { readonly missing: string; readonly why: string };
 
 const SHOWN_MAX = 300;
+const REFERENCE_OR_SECRET = new RegExp(`${REFERENCE.source}|${SECRET.source}`, "g");
 
 export class Session {
   /** Stands for `$n`, and its word for `$id`. */
@@ -52,14 +54,16 @@ export class Session {
       return null;
     };
     const inText = (text: string, encode: (value: string, at: number) => string = String): string =>
-      text.replace(REFERENCE, (whole, name: string, part: string, path: string, at: number) =>
-        encode(textOf(referred(whole, name, part, path)), at),
+      text.replace(REFERENCE_OR_SECRET, (whole, name: string | undefined, part: string, path: string, ...rest) =>
+        encode(name === undefined ? revealed(whole) : textOf(referred(whole, name, part, path)), rest.at(-2)),
       );
     const inValue = (value: PlainJson): PlainJson => {
       if (Array.isArray(value)) return value.map(inValue);
       if (typeof value === "object" && value !== null)
         return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, inValue(each)]));
       if (typeof value !== "string") return value;
+      if ([...value.matchAll(SECRET)].some(([whole, , isNumber]) => isNumber && whole === value))
+        return Number(revealed(value));
       const [first] = value.matchAll(REFERENCE);
       return first?.[0] === value ? referred(value, first[1]!, first[2]!, first[3]!) : inText(value);
     };
@@ -115,14 +119,17 @@ export class Session {
       jar: (use) => allDecoded(use.jars.get(step.as ?? "")!),
       html: ({ path, body }) => {
         page ??= valuesIn(response.text, ownPath());
-        const { forms, ...values } = page;
+        const { forms, passwords: _, ...values } = page;
         return { ...values, submitted: submittedAmong(forms, path, body) };
       },
       captures: () =>
         Object.fromEntries(
           Object.entries(step.captures ?? {}).flatMap(([name, capture]) => {
             const text = capture.in === "redirect" ? (redirectOf(response, ownPath()) ?? "") : response.text;
-            const value = captured(text, { ...capture, near: String(filled(capture.near ?? "", this.number)) });
+            const value = captured(text, {
+              ...capture,
+              near: revealed(String(filled(capture.near ?? "", this.number))),
+            });
             return value === undefined ? [] : [[name, value]];
           }),
         ),

@@ -6,7 +6,7 @@ import { type Placeholders, UUID } from "../project/placeholders.ts";
 import { barePathOf, isLogin, isSignUp, isWrite, JWT, mapFields, resourceOf } from "./fields.ts";
 import { hasForeignToken } from "./links.ts";
 import { mainOrigin, splitUrl } from "./origins.ts";
-import { accountNotices, type Sourced } from "./recorded.ts";
+import { type Sourced, secretNotices } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { repeatable, signUpAmong } from "./repeatable.ts";
 import { FOREIGN_TOKEN, jsonOf, Omissions, OTHER_ORIGINS, stepOf } from "./requests.ts";
@@ -67,7 +67,7 @@ export function declaredFlows(
   }
   const complete = repeatable(withLateDeletions(steps), signUpAmong(steps), secrets);
   const flows = steps.length === 0 ? [] : [{ name, source, steps: complete }];
-  return { flows, omitted: omissions.writes, notices: [...omissions.lines, ...accountNotices(flows)] };
+  return { flows, omitted: omissions.writes, notices: [...omissions.lines, ...secretNotices(flows, [secrets])] };
 }
 
 /** JSON as people write it in these tools: with comments, final commas, and variables in the place of values. */

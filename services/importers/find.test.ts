@@ -193,6 +193,7 @@ test("a Postman collection inherits auth, follows its scripts and takes the loca
   expect(notices).toEqual([
     "read 4 requests from docs/api.json",
     "  cannot use 1 request to other origins: POST /track",
+    expect.stringContaining("replaced possible secrets in apiSecret, password, secret by placeholders. To keep one"),
   ]);
 });
 

@@ -7,7 +7,7 @@ import { browserSteps, TRANSPORT_PATH } from "./browser.ts";
 import { isLogin, isSignUp } from "./fields.ts";
 import { type Exchange, hasForeignToken } from "./links.ts";
 import { mainOrigin, splitUrl } from "./origins.ts";
-import { accountNotices, type Sourced, withoutRepeats } from "./recorded.ts";
+import { type Sourced, secretNotices, withoutRepeats } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { repeatable, signUpAmong } from "./repeatable.ts";
 import { FOREIGN_TOKEN, FORM, Omissions } from "./requests.ts";
@@ -67,16 +67,18 @@ export function harFlows(value: unknown, name: string, source: string, placehold
   const steps = withoutRepeats(usable.map(({ as: _, ...step }) => step));
   const hasCredentials = own.some(({ headers }) => headers.some(([key]) => /^(?:authorization|cookie)$/.test(key)));
   const complete = hasCredentials ? steps : withTokens(steps, own);
-  const flows =
-    steps.length === 0
-      ? []
-      : [{ name, source, steps: repeatable(complete, signUpAmong(steps), new Secrets(placeholders)) }];
+  const secrets = new Secrets(placeholders);
+  const flows = steps.length === 0 ? [] : [{ name, source, steps: repeatable(complete, signUpAmong(steps), secrets) }];
   const dropped = all.length - own.length;
   const notice = `left out ${dropped} of ${all.length} requests: static files, preflights and other origins than ${origin}`;
   return {
     flows,
     omitted: omissions.writes,
-    notices: [...(dropped > 0 && own.length > 0 ? [notice] : []), ...omissions.lines, ...accountNotices(flows)],
+    notices: [
+      ...(dropped > 0 && own.length > 0 ? [notice] : []),
+      ...omissions.lines,
+      ...secretNotices(flows, [secrets]),
+    ],
   };
 }
 

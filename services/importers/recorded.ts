@@ -3,7 +3,6 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { STEPS_MAX } from "../flows/file.ts";
 import { type Flow, namesOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Placeholders } from "../project/placeholders.ts";
-import { isSecretName } from "../project/harmless.ts";
 import { browserSteps } from "./browser.ts";
 import { barePathOf, fieldsOf, isLogin, isSignUp, isWrite } from "./fields.ts";
 import { type Exchange, hasForeignToken, type Linked, linked } from "./links.ts";
@@ -34,9 +33,8 @@ export function recordedFlows(
   const groups = all.flatMap(groupsOf).map(withoutRepeats);
   const signUp = signUpAmong(byShapes(groups).flatMap(({ steps }) => steps));
   const kept: Shaped[] = [];
-  for (const each of byShapes(
-    groups.map((steps) => withNamedJars(repeatable(steps, signUp, new Secrets(placeholders)))),
-  ))
+  const secrets = groups.map(() => new Secrets(placeholders));
+  for (const each of byShapes(groups.map((steps, i) => withNamedJars(repeatable(steps, signUp, secrets[i]!)))))
     if (!kept.some(({ shapes }) => isSubsequence(each.shapes, shapes))) kept.push(each);
   const isLoneRead = (steps: readonly Step[]): boolean => steps.length === 1 && !isWrite(steps[0]!);
   const lists = kept.map(({ steps }) => steps);
@@ -47,7 +45,7 @@ export function recordedFlows(
       return { name: last === undefined ? "reads" : routeOfStep(last), source, steps };
     }),
   );
-  const notices = [...omissions.lines, ...accountNotices(flows)];
+  const notices = [...omissions.lines, ...secretNotices(flows, secrets)];
   return { flows, notices, duplicates: groups.length - kept.length };
 }
 
@@ -65,9 +63,6 @@ export function clickedFlows(exchanges: readonly Exchange[], host: string, sourc
   const steps = renamed(all.slice(0, STEPS_MAX)).map(({ as, ...step }, i) =>
     i < start || as === jars[0] ? step : { ...step, as: `client${jars.indexOf(as) + 1}` },
   );
-  const secrets = steps
-    .flatMap(fieldsOf)
-    .filter(({ place, name, value }) => place !== "path" && isSecretName(name) && /^[^{]+$/.test(String(value)));
   const listed = (what: string, names: string[]): string[] =>
     names.length === 0 ? [] : [`${what}: ${[...new Set(names)].join(", ")}`];
   const last = steps.findLast(isWrite) ?? steps.at(-1);
@@ -78,10 +73,6 @@ export function clickedFlows(exchanges: readonly Exchange[], host: string, sourc
       ...listed(
         "these may fail in a replay, because no response gave their token",
         all.filter(hasForeignToken).map(routeOfStep),
-      ),
-      ...listed(
-        "check these fields before you commit the file, which has their real values",
-        secrets.map(({ name }) => name),
       ),
     ],
   };
@@ -98,11 +89,16 @@ export function withUniqueNames(flows: readonly Flow[]): Flow[] {
   });
 }
 
-/** Says which flows depend on an account that they do not create. */
-export function accountNotices(flows: readonly Flow[]): string[] {
+/** Says which values were replaced, and which flows depend on an account that they do not create. */
+export function secretNotices(flows: readonly Flow[], secrets: readonly Secrets[]): string[] {
+  const names = [...new Set(secrets.flatMap((each) => each.names))].join(", ");
+  if (names === "" || flows.length === 0) return [];
   const routes = new Set(flows.flatMap(({ steps }) => strangeLogins(steps)).map(routeOfStep));
   const advice = "its password is a placeholder: put that of a seeded account into the flows file";
-  return [...routes].map((route) => `${route} logs in to an account that no request creates, and ${advice}`);
+  return [
+    ...[...routes].map((route) => `${route} logs in to an account that no request creates, and ${advice}`),
+    `replaced possible secrets in ${names} by placeholders. To keep one, write it into the flows file.`,
+  ];
 }
 
 /** Keeps the first requests of each shape, and those that kept steps depend on. */

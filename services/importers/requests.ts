@@ -4,6 +4,7 @@ import { routeOfStep, type Step } from "../flows/flow.ts";
 import { findJsonProblem } from "../../runtime/json-syntax.ts";
 import { counted } from "../../runtime/numbers.ts";
 import type { HeaderList } from "./recorder/log.ts";
+import { isPlainSegment } from "../project/harmless.ts";
 
 export type RawRequest = {
   readonly method: string;
@@ -92,10 +93,12 @@ export class Omissions {
     this.#routes.get(reason)!.push(route);
   }
 
-  /** Those of the application. */
+  /** Those of the application, without the tokens in their paths. */
   get writes(): string[] {
     const routes = [...this.#routes].flatMap(([reason, all]) => (reason === OTHER_ORIGINS ? [] : all));
-    return routes.filter((route) => /^(?:POST|PUT|PATCH|DELETE) \//.test(route));
+    return routes
+      .filter((route) => /^(?:POST|PUT|PATCH|DELETE) \//.test(route))
+      .map((route) => route.replace(/(?<=\/)[^/]+/g, (segment) => (isPlainSegment(segment) ? segment : ":id")));
   }
 
   /** One for each reason. Writes are named first. */

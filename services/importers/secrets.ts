@@ -5,7 +5,8 @@ import { Placeholders, UUID } from "../project/placeholders.ts";
 import { withoutSecrets } from "../project/secrets.ts";
 import { ACCOUNT_NAME, type Field, fieldsOf, mapFields, PASSWORD_NAME } from "./fields.ts";
 
-const REFERENCES = /(\{\{[\w-]+\.(?:body|headers|cookies|html|captures|jar)[^{}]*\}\}|\$(?:id|n|key)\b)/;
+export const REFERENCES: RegExp =
+  /(\{\{(?:[\w-]+\.(?:body|headers|cookies|html|captures|jar|mail|calls)|SEEDBED_SECRET_)[^{}]*\}\}|\$(?:id|n|key)\b)/;
 const GRAPHQL = /^(?:\s|#.*\n)*(?:(?:query|mutation|subscription|fragment)\b[^{]*)?\{[\s\S]*\}\s*$/;
 /** A string with the name before it, or a comment. */
 const LITERAL = /(?<=(?:(\w+)\s*:\s*)?)(?:"""([\s\S]*?)"""|"((?:[^"\\]|\\.)*)"|#(.*))/g;
@@ -23,6 +24,7 @@ export class Secrets {
   readonly #placeholders: Placeholders;
   /** The values that some field has kept, such as the name of a user. */
   readonly #plain: Set<string> = new Set();
+  readonly #names: Set<string> = new Set();
   readonly #declared: Set<string> = new Set();
   readonly #passwords: Map<string, string> = new Map();
   readonly #replaced: Map<string, string> = new Map();
@@ -31,6 +33,16 @@ export class Secrets {
   constructor(ofProject: Placeholders = new Placeholders()) {
     this.#ofProject = ofProject;
     this.#placeholders = ofProject.fork();
+  }
+
+  /** The secrets that have been replaced. */
+  get originals(): string[] {
+    return [...this.#passwords.keys(), ...this.#placeholders.originals];
+  }
+
+  /** The names of their fields. */
+  get names(): string[] {
+    return [...this.#names];
   }
 
   /** The source says that the header or parameter with this name holds a credential. */
@@ -46,9 +58,10 @@ export class Secrets {
 
   /** The steps without secrets. A secret is also replaced where it appears under a harmless name. */
   removedFrom(steps: readonly Step[]): Step[] {
-    for (const field of steps.flatMap(fieldsOf)) this.#ofField(field);
+    if (this.#ofProject.keepsAll) return [...steps];
+    for (const field of steps.flatMap(fieldsOf)) this.ofField(field);
     return steps
-      .map((step) => mapFields(step, (field) => this.#ofField(field)))
+      .map((step) => mapFields(step, (field) => this.ofField(field)))
       .map((step) => ({
         ...step,
         request: step.request.replace(BARE_PARAMETER, (text) => this.#ofSegment("token", text)),
@@ -57,7 +70,7 @@ export class Secrets {
 
   /** The value of a field or variable with this name. */
   of(name: string, value: string): string {
-    if (value === "" || [...this.#passwords.values()].includes(value)) return value;
+    if (value === "" || this.#ofProject.keepsAll || [...this.#passwords.values()].includes(value)) return value;
     if (
       (name === "query" || (name === "" && !/^\s*\{/.test(value))) &&
       GRAPHQL.test(value) &&
@@ -75,6 +88,7 @@ export class Secrets {
         (shared !== undefined && !this.#ofProject.isPublic(value)
           ? shared
           : withoutSecrets(name, value, this.#placeholders)));
+    if (masked !== value) this.#names.add(name || "a path or text");
     if (masked === value) this.#plain.add(value);
     else if (value.length >= RECOGNIZED_LENGTH_MIN && isSecret) this.#replaced.set(value, masked);
     return masked;
@@ -86,7 +100,7 @@ export class Secrets {
     return Number.isFinite(masked) ? masked : 1;
   }
 
-  #ofField({ place, name, value }: Field): string | number {
+  ofField({ place, name, value }: Field): string | number {
     if (typeof value === "number") return this.ofNumber(name, value);
     if (place === "path") return this.#ofSegment(name, value);
     if (place !== "body" && this.#declared.has(name.toLowerCase())) return this.of("secret", value);

@@ -5,11 +5,14 @@
  */
 import { readFileSync } from "node:fs";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { loadSecrets } from "../secret-variables.ts";
 import { look } from "./look.ts";
 import type { LookRequest } from "./looked.ts";
 
 try {
-  const looked = await look(JSON.parse(readFileSync(0, "utf8")) as LookRequest);
+  const request = JSON.parse(readFileSync(0, "utf8")) as LookRequest;
+  loadSecrets([request.flows, request.drafts], "A flow");
+  const looked = await look(request);
   process.stdout.write(`${JSON.stringify(looked)}\n`);
 } catch (error) {
   if (!(error instanceof UsageError)) throw error;

@@ -9,6 +9,7 @@ import { NUMBER } from "../episodes/profile.ts";
 import { type Flow, pathOf, type Step } from "../flows/flow.ts";
 import type { Looked, Replayed } from "../probe/looked.ts";
 import { variableLines } from "./advice.ts";
+import { loadSecrets } from "../secret-variables.ts";
 import { type Launch, placeOf } from "./definition.ts";
 import { RealDeployment } from "./real-deployment.ts";
 import type { Prepared } from "./stack.ts";
@@ -26,6 +27,8 @@ export type Probed = Pick<Looked, "spoken" | "replayed"> &
   Pick<Launch, "servers" | "port"> & {
     /** The routes in OpenAPI documents. */
     readonly documented: readonly string[];
+    /** The bodies of the responses to the steps of flows. */
+    readonly responses: readonly string[];
     /** The output and the variables of the first program, for an error. */
     readonly output: readonly string[];
   };
@@ -38,8 +41,15 @@ const SLOW_US = 1_000_000;
 /** `replayed` has `flows` and `drafts` in order, or else the discovered flow. Rejects with UsageError. */
 export async function probe(launch: Launch, prepared: Prepared, request: ProbeRequest): Promise<Probed> {
   const { flows, drafts, onProgress } = request;
+  loadSecrets([flows, drafts], "A flow");
   const used = new Set<string>();
-  const found = { spoken: {}, replayed: [] as Replayed[], documented: [] as string[], output: [] as string[] };
+  const found = {
+    spoken: {},
+    replayed: [] as Replayed[],
+    documented: [] as string[],
+    output: [] as string[],
+    responses: [] as string[],
+  };
   let moved: Pick<Launch, "port"> = {};
   const started = async (task: (callOf: (step?: Step) => Call) => Promise<void>): Promise<void> => {
     const deployment = new RealDeployment({ ...launch, ...moved }, prepared);
@@ -61,7 +71,15 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
       onProgress(`sending the ${flow.steps.length} steps of a flow without faults`);
       const isDraft = drafts.includes(flow);
       const fitted = isDraft ? withFittingPaths(flow, found.documented) : flow;
-      const result = await replay(fitted, callOf, found.documented, NUMBER + i, isDraft);
+      const noting =
+        (step: Step): Call =>
+        async (request) => {
+          const outcome = await callOf(step)(request);
+          if (outcome.response.status !== null && outcome.response.status < 400)
+            found.responses.push(outcome.response.text);
+          return outcome;
+        };
+      const result = await replay(fitted, noting, found.documented, NUMBER + i, isDraft);
       found.replayed.push(isDraft || flows.includes(flow) ? result : { ...result, isDiscovered: true });
     }
   };

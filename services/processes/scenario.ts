@@ -8,12 +8,13 @@ import type { RunInput } from "../../run/result.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Service } from "../../run/service.ts";
 import { callerIn } from "../../runtime/caller.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { shownPath, UsageError } from "../../runtime/errors.ts";
 import { isTested, planEpisodes } from "../episodes/plan.ts";
 import { WALK } from "../episodes/scenario.ts";
 import { readFlows } from "../flows/file.ts";
 import { type Flow, isSetup } from "../flows/flow.ts";
 import { knownOf } from "../known-routes.ts";
+import { loadSecrets, withSecrets } from "../secret-variables.ts";
 import { verdictOf } from "../verdict.ts";
 import { kindsOf, type Processes, requireProcesses } from "./definition.ts";
 import { prepare } from "./prepare.ts";
@@ -32,7 +33,11 @@ export function processes(given: Processes): Scenario {
   requireProcesses(given);
   const caller = callerIn(new Error("where").stack ?? "", (file) => file === HERE);
   const placed = (file: string): string => path.resolve(caller === null ? "." : path.dirname(caller), file);
-  const definition = { ...given, root: placed(given.root ?? "."), files: (given.files ?? []).map(placed) };
+  const definition = {
+    ...withSecrets(given, ["start", "prepare", "env"], placed(".")),
+    root: placed(given.root ?? "."),
+    files: (given.files ?? []).map(placed),
+  };
   const { name, title = `${name} as real processes`, ignore = [], compare = [], accept = [] } = definition;
   const flows = flowsIn(given.flows.map(placed));
   if (!flows.some(({ steps }) => steps.some(isTested)))
@@ -74,11 +79,13 @@ export function processes(given: Processes): Scenario {
 
 /** Of flows with the same name, that of the earlier file counts. */
 export function flowsIn(files: readonly string[]): Flow[] {
-  const all = files.flatMap((file) =>
-    readFlows(file, (step) =>
+  const all = files.flatMap((file) => {
+    const flows = readFlows(file, (step) =>
       step.to === undefined || isSetup(step) ? null : "real processes get all requests at the first command.",
-    ),
-  );
+    );
+    loadSecrets(flows, shownPath(file), file);
+    return flows;
+  });
   return all.filter(({ name }, i) => all.findIndex((other) => other.name === name) === i);
 }
 

@@ -19,8 +19,16 @@ export class Placeholders {
   /** Whether the project's code contains a text. */
   readonly isPublic: (text: string) => boolean;
 
-  constructor(isPublic: (text: string) => boolean = () => false) {
+  /** Importers leave all values as they are, because real seeds accept no placeholder. */
+  readonly keepsAll: boolean;
+
+  constructor(isPublic: (text: string) => boolean = () => false, keepsAll: boolean = false) {
+    this.keepsAll = keepsAll;
     this.isPublic = isPublic;
+  }
+
+  get originals(): string[] {
+    return [...this.#bySecret.keys()];
   }
 
   /** A copy, which gives the secrets so far the same placeholders. */

@@ -16,6 +16,7 @@ const SEED_BYTES_MAX = MIB;
 const SEEDS_MAX = 40;
 const CODE_BYTES_MAX = 16 * MIB;
 const CODE = /\.(?:[cm]?[jt]sx?|sql|prisma|graphql|gql)$|(?:^|[\\/])package\.json$|seed.*\.json$/i;
+export const ANY_CODE: RegExp = new RegExp(`${CODE.source}|\\.(?:py|e?rb|php|go|java|kt|cs|rs|exs?)$`, "i");
 /** These may hold copies of the variables. */
 const GENERATED = /\.(?:scenario|flows|outside|postman_\w+)\.\w+$|(?:^|[\\/])(?:dist|build|out)[\\/]/;
 const PROGRAM = /\.[cm]?[jt]s$/;
@@ -34,17 +35,17 @@ export function projectFilesOf(root: string): ProjectFiles {
     /\.(?:[cm]?[jt]s|sql|json)$/.test(file) &&
     fs.statSync(file).size <= SEED_BYTES_MAX;
   return {
-    documents: files.filter((file) => DOCUMENT.test(path.basename(file))).flatMap(documentsIn),
+    documents: files.filter(isDocument).flatMap(documentsIn),
     seeds: files.filter(isSeed).slice(0, SEEDS_MAX),
   };
 }
 
 /** Returns a test of whether the code that the project commits contains a text, as whole words. */
-export function codeSearchOf(root: string): (text: string) => boolean {
+export function codeSearchOf(root: string, languages: RegExp = CODE): (text: string) => boolean {
   let code: string | undefined;
   const known = new Map<string, boolean>();
   const contains = (text: string): boolean => {
-    code ??= codeOf(root);
+    code ??= codeOf(root, (name) => languages.test(name) || isDocument(name));
     for (let at = code.indexOf(text); at >= 0 && text !== ""; at = code.indexOf(text, at + 1))
       if (!/\w/.test(code.charAt(at - 1) + code.charAt(at + text.length))) return true;
     return false;
@@ -61,12 +62,13 @@ export function sourcesOf(root: string, files?: readonly string[]): string[] {
 }
 
 /** Each file ends with a zero. */
-export function codeOf(root: string, isWanted: (name: string) => boolean = () => true): string {
+export function codeOf(
+  root: string,
+  isWanted: (name: string) => boolean = (name) => CODE.test(name) || isDocument(name),
+): string {
   const names = filesIn(root)
     .map((file) => path.relative(root, file))
-    .filter(
-      (name) => (CODE.test(name) || DOCUMENT.test(path.basename(name))) && !GENERATED.test(name) && isWanted(name),
-    );
+    .filter((name) => isWanted(name) && !GENERATED.test(name));
   const { stdout } = spawnSync("git", ["check-ignore", "-z", "--stdin"], { cwd: root, input: names.join("\0") });
   const ignored = new Set(String(stdout).split("\0"));
   let code = "";
@@ -80,6 +82,10 @@ export function codeOf(root: string, isWanted: (name: string) => boolean = () =>
       if (!(error instanceof UsageError)) throw error; // a huge or unreadable file vouches for nothing
     }
   return code;
+}
+
+function isDocument(file: string): boolean {
+  return DOCUMENT.test(path.basename(file));
 }
 
 /** Those nearest to the root first. Links are not followed. */

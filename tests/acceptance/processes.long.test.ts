@@ -84,8 +84,10 @@ describe.concurrent("real processes", { timeout: 900_000 }, () => {
 
   test("try finds a race in a recording, and a replay has three outcomes", async () => {
     const folder = counter("with spaces", "racy");
-    await folder.expect(`rm app.*; seedbed record ${START} -- sh -c 'curl -sf --noproxy "*" -d a=1 "$BASE_URL/hits"'`);
-    const output = await folder.expect(`seedbed try ${START} --budget 5s --workers 1`, 1);
+    const request = `curl -sf --noproxy "*" -d kennwort=geheim4711 "$BASE_URL/hits"`;
+    await folder.expect(`rm app.*; seedbed record ${START} -- sh -c '${request}'`);
+    const output = await folder.expect(`seedbed try ${START} --env KEY=geheim0815 --budget 5s --workers 1`, 1);
+    await folder.expect("grep geheim *.mjs *.json", 1);
     const [, repro] = /as-if-serial: .*?seedbed replay (\S+)/s.exec(output);
     const { code, stdout } = await folder.run(`seedbed replay ${repro} --times 2 --json`);
     expect([code, JSON.parse(stdout).replays]).toEqual([1, { times: 2, recurred: 2, failed: 2, unreached: 0 }]);
@@ -95,6 +97,8 @@ describe.concurrent("real processes", { timeout: 900_000 }, () => {
     expect(await folder.expect(`seedbed replay ${repro} --times 1`)).toContain("reached, with no failure");
     for (const command of ["list", "run"])
       expect(await folder.expect(`seedbed ${command} *.scenario.mjs`, 64)).toContain("needs a simulation");
+    const missing = await folder.expect(`rm -r .seedbed/secrets; SEEDBED_SECRET_KEY=a seedbed replay ${repro}`, 64);
+    expect(missing).toContain("needs SEEDBED_SECRET_KENNWORT in the environment");
   });
 
   test("a handler that computes for 500 ms still races", async () => {

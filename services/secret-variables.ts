@@ -1,0 +1,70 @@
+/** Scenarios and flows hold `{{SEEDBED_SECRET_NAME}}` in the place of a secret (docs/services/services.md). */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { UsageError } from "../runtime/errors.ts";
+import { ancestorsOf } from "../runtime/guests/project/project.ts";
+
+/** With `.number`, a text that is one such reference becomes a JSON number. */
+export const SECRET: RegExp = /\{\{(SEEDBED_SECRET_\w+)(\.number)?\}\}/g;
+/** It has one file for each variable. */
+export const SECRETS_FOLDER: string = path.join(".seedbed", "secrets");
+
+/** Simulated clients cannot read the environment or files, so values are loaded before a run. */
+export const loadedSecrets: Map<string, string> = new Map();
+
+/** From the environment, or else from the nearest file. CI sets a missing secret to the empty text. */
+export function lookUpSecret(name: string, folder: string = "."): string | undefined {
+  const folders = [folder, "."].flatMap((each) => ancestorsOf(path.resolve(each)));
+  const file = folders.map((each) => path.join(each, SECRETS_FOLDER, name)).find((each) => fs.existsSync(each));
+  try {
+    return process.env[name] || (file && fs.readFileSync(file, "utf8").replace(/\r?\n$/, "")) || undefined;
+  } catch (error) {
+    throw new UsageError(`${file} cannot be read (${(error as NodeJS.ErrnoException).code}). Set ${name} instead.`);
+  }
+}
+
+export function secretNamesIn(value: unknown): string[] {
+  const names = new Set<string>();
+  mapTexts(value, (text) => {
+    for (const [, name] of text.matchAll(SECRET)) names.add(name!);
+    return text;
+  });
+  return [...names];
+}
+
+/** Throws UsageError that names every missing variable. `user` begins the message, and files are looked for from `folder` upwards. */
+export function loadSecrets(value: unknown, user: string, folder?: string): void {
+  const found = secretNamesIn(value).map((name) => [name, lookUpSecret(name, folder)] as const);
+  const missing = found.flatMap(([name, secret]) => (secret === undefined ? name : []));
+  if (missing.length > 0)
+    throw new UsageError(
+      `${user} needs ${missing.join(", ")} in the environment. Where the file was written, ${SECRETS_FOLDER} has each value.`,
+    );
+  for (const [name, secret] of found) loadedSecrets.set(name, secret!);
+}
+
+/** Call it after `loadSecrets`. */
+export function revealed(text: string): string {
+  return text.replace(SECRET, (whole, name: string) => loadedSecrets.get(name) ?? whole);
+}
+
+/** A definition with the values of its secrets. Throws as `loadSecrets` does. */
+export function withSecrets<T extends { readonly name: string }>(given: T, fields: (keyof T)[], folder: string): T {
+  const parts = Object.fromEntries(fields.filter((field) => field in given).map((field) => [field, given[field]]));
+  loadSecrets(parts, `The scenario ${given.name}`, folder);
+  return { ...given, ...mapTexts(parts, (text) => revealed(text)) };
+}
+
+/** Changes the strings in lists and plain objects. `keys` lead to each. */
+export function mapTexts<T>(
+  value: T,
+  change: (text: string, keys: readonly string[]) => string,
+  keys: string[] = [],
+): T {
+  if (typeof value === "string") return change(value, keys) as T;
+  if (Array.isArray(value)) return value.map((each) => mapTexts(each, change, keys)) as T;
+  if (typeof value !== "object" || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, each]) => [key, mapTexts(each, change, [...keys, key])]),
+  ) as T;
+}
