@@ -21,7 +21,7 @@ const test = command({
     latency: text("mean latency between nodes, in milliseconds (default 0)"),
     "latency-dist": text("constant (default), uniform or exponential"),
     nemesis: text("faults, with commas: partition; also kill, pause, loss and others"),
-    "nemesis-interval": text("mean seconds between the start and the end of partitions (default 10)"),
+    "nemesis-interval": text("mean length of a fault, and of the time between two, in seconds (default 10)"),
     availability: text("the share of operations that must succeed: 0 to 1, or total"),
     topology: text("for broadcast: grid (default), line, total, tree, tree2, tree3, tree4"),
     "consistency-models": text("for transactions, with commas (default strict-serializable)"),

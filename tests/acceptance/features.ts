@@ -75,6 +75,7 @@ export type FeatureName =
   | "transactions"
   | "crashCheck"
   | "workloads"
+  | "maelstrom"
   | "serve"
   | "membershipAndBalancer"
   | "serveEtcd"
@@ -124,6 +125,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(await project.expect(campaign)).toContain("held: 1 run");
     project.write({ "locked/lock.participant.mjs": "export function aquire() {}" });
     await project.expect(campaign, 64);
+  },
+  maelstrom: async (project) => {
+    const test = "seedbed maelstrom test -w broadcast --bin node_modules/seedbed/examples/maelstrom/broadcast.mjs";
+    const flags = "--time-limit 10 --nemesis partition --seed 1 --workers 1";
+    expect(await project.expect(`${test} ${flags}`)).toMatch(/held: 1 run.*messages per operation: \d/s);
   },
   crashCheck: async (project) => {
     const own = project.at("crashes");

@@ -79,6 +79,7 @@ const LAYOUTS: readonly Layout[] = [
       "postgresEngine",
       "crashCheck",
       "workloads",
+      "maelstrom",
       "supervisor",
       "mysql",
     ],

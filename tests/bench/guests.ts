@@ -1,6 +1,5 @@
 /** Published packages as guests: whether boots leave memory behind, and what a run costs. */
 import * as path from "node:path";
-import { setImmediate } from "node:timers/promises";
 import { loadScenario } from "../../campaign/catalog.ts";
 import { guest, guestClient } from "../../servers/index.ts";
 import { execute } from "../../run/execute.ts";
@@ -8,7 +7,7 @@ import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { repository } from "../docs/pages.ts";
 import { install } from "../guests/install.fixture.ts";
-import { headline, median, row, secondsOf } from "./measure.ts";
+import { headline, keptMb, median, row, secondsOf } from "./measure.ts";
 
 const FOLDER = path.join(repository, "tests/guests");
 const BOOTS = 1_000;
@@ -59,13 +58,6 @@ function measureBoots(server: string, client: string): Promise<void> {
       `${answers} requests answered`,
     );
   });
-}
-
-async function keptMb(): Promise<number> {
-  // Native objects go in one collection, and what they held in the next.
-  for (let i = 0; i < 3; i++) await setImmediate().then(() => globalThis.gc!());
-  const { heapUsed, external } = process.memoryUsage();
-  return (heapUsed + external) / 1e6;
 }
 
 /** From the seed to the verdict, with faults, clients and healing. */

@@ -13,6 +13,7 @@ import { benchEngines } from "./engines.ts";
 import { benchGateway } from "./gateway.ts";
 import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
+import { benchMaelstrom } from "./maelstrom.ts";
 import { headlines, machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
 import { benchDependencies } from "./dependencies.ts";
@@ -49,6 +50,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["crash-states", benchCrashStates],
   ["crash-bugs", benchCrashBugs],
   ["guests", benchGuests],
+  ["maelstrom", benchMaelstrom],
   ["try", benchTry],
   ["mongodb", benchMongodb],
   ["dependencies", benchDependencies],

@@ -1,5 +1,6 @@
 /** Shared by the benchmarks: wall time of one piece of work, the median of several, and how figures are printed. */
 import * as os from "node:os";
+import { setImmediate } from "node:timers/promises";
 
 export function machineName(): string {
   return `${os.cpus()[0]?.model ?? "unknown processor"}, ${os.cpus().length} cores, Node ${process.versions.node}`;
@@ -50,4 +51,11 @@ export const headlines: Headline[] = [];
 export function headline(name: string, value: string, note = ""): void {
   row(name, value, note);
   headlines.push([name, value, note]);
+}
+
+export async function keptMb(): Promise<number> {
+  // Native objects go in one collection, and what they held in the next.
+  for (let i = 0; i < 3; i++) await setImmediate().then(() => globalThis.gc!());
+  const { heapUsed, external } = process.memoryUsage();
+  return (heapUsed + external) / 1e6;
 }

@@ -1,4 +1,5 @@
 /** The checks that only Maelstrom's workloads need. */
+import type { Mismatch } from "../../checkers/differences.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import {
   type Call,
@@ -9,7 +10,7 @@ import {
   textOf,
   type Violation,
 } from "../../checkers/jepsen/support.ts";
-import type { Verdict } from "../../checkers/verdict.ts";
+import { type Verdict, withMismatch } from "../../checkers/verdict.ts";
 import { unknownVerdict, validVerdict, violatedVerdict } from "../../run/checks.ts";
 import type { Check, RunData, RunEnd } from "../../run/scenario.ts";
 import type { Cluster } from "./cluster.ts";
@@ -21,14 +22,18 @@ export const SERVED = "requests-served";
 const REFUSAL = new RegExp(`^error (?:${ERROR.keyDoesNotExist}|${ERROR.preconditionFailed}|${ERROR.txnConflict}) `);
 const VALUES_SHOWN_MAX = 8;
 
-type Finder = (calls: readonly Call[], nodeOf: (call: Call) => string, run: RunData) => readonly Violation[];
+type Finding = Violation & Mismatch;
+type Finder = (calls: readonly Call[], nodeOf: (call: Call) => string, run: RunData) => readonly Finding[];
 
 function checkOf(name: string, needsFinal: boolean, find: Finder): Check {
   const check = (run: RunData): Verdict => {
     const nodeOf = ({ invoke }: Call): string => run.nodes[(invoke.process % run.clients.length) % run.nodes.length]!;
-    return onCalls(name, run.history, (calls) =>
-      conclude({ checker: name, property: name, calls, violations: find(calls, nodeOf, run), details: null }),
-    );
+    return onCalls(name, run.history, (calls) => {
+      const violations = find(calls, nodeOf, run);
+      const verdict = conclude({ checker: name, property: name, calls, violations, details: null });
+      if (verdict.kind !== "invalid") return verdict;
+      return { ...verdict, evidence: withMismatch(verdict.evidence, violations[0]!) };
+    });
   };
   return { name, needsFinal, check };
 }
@@ -47,14 +52,15 @@ export const ECHOED: Check = checkOf("echoed", false, (calls, nodeOf) =>
   withOutcome(calls, "echo", "ok")
     .filter((call) => !same(call.invoke.value, resultOf(call)))
     .map((call) => ({
-      sentence: `${nodeOf(call)} echoed ${textOf(resultOf(call))} in the place of ${textOf(call.invoke.value)}.`,
+      sentence: `${nodeOf(call)} did not echo ${textOf(call.invoke.value)}.`,
+      differences: [{ about: "the echo", actual: resultOf(call), expected: call.invoke.value }],
       calls: [call],
     })),
 );
 
-/** `set-full` is content if the very last read has an element. This asks it of every node. */
+/** `set-full` requires only the very last read to have an element. This requires it of every node. */
 export const SETS_CONVERGE: Check = checkOf("converged", true, (calls, nodeOf, run) => {
-  const adds = withOutcome(calls, "add", "ok");
+  const adds = calls.filter(({ invoke, outcome }) => invoke.f !== "read" && outcome === "ok");
   const reads = new Map(finalReads(calls, run).map((read) => [nodeOf(read), read]));
   return [...reads].flatMap(([node, read]) => {
     const elements = new Set(resultOf(read) as readonly PlainJson[]);
@@ -77,11 +83,12 @@ export const COUNTERS_CONVERGE: Check = checkOf("converged", true, (calls, nodeO
   const range =
     sums.size === 1
       ? ""
-      : ` (those without a result allow some sums from ${Math.min(...sums)} to ${Math.max(...sums)})`;
+      : ` (those with an unknown outcome allow some sums from ${Math.min(...sums)} to ${Math.max(...sums)})`;
   return finalReads(calls, run)
     .filter((read) => !sums.has(Number(resultOf(read))))
     .map((read) => ({
-      sentence: `the final read of ${nodeOf(read)} returned ${resultOf(read)}, but the acknowledged additions sum to ${certain}${range}.`,
+      sentence: `the final read of ${nodeOf(read)} is not the sum of the additions${range}.`,
+      differences: [{ about: `the counter of ${nodeOf(read)}`, actual: resultOf(read), expected: certain }],
       calls: [read],
     }));
 });

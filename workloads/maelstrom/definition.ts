@@ -66,7 +66,7 @@ export type MaelstromDefinition = {
   readonly latencyDist?: "constant" | "uniform" | "exponential";
   /** Default: no faults. */
   readonly nemesis?: readonly FaultKind[];
-  /** The mean length of a partition, and of the time between two. Default: 10 s. */
+  /** The mean length of a fault, and of the time until the next one of its kind. Default: 10 s. */
   readonly nemesisIntervalUs?: number;
   /** The share of operations that must succeed. Default: none. */
   readonly availability?: number | "total";
@@ -95,7 +95,7 @@ export type Test = Required<Omit<MaelstromDefinition, "nodes" | "concurrency" | 
 const KINDS: readonly FaultKind[] = [
   ...(["partition", "loss", "delay", "duplicate", "reorder", "hold", "pause", "kill", "power-loss"] as const),
   ...(["clock-step", "clock-drift", "clock-strobe", "clock-freeze", "clock-backward"] as const),
-  ...(["disk-torn", "disk-stall", "disk-slow"] as const),
+  ...(["disk-stall", "disk-slow"] as const),
 ];
 
 const NODES_MAX = 500;
@@ -161,8 +161,8 @@ export function idleFields(definition: MaelstromDefinition): (readonly [field: s
   return Object.entries(definition).flatMap(([field, value]): [string, string][] => {
     if (value === undefined) return [];
     if (isForeign(field)) return [[field, `the workload ${workload} does not use it.`]];
-    const isIdle = field === "nemesisIntervalUs" && !nemesis.includes("partition");
-    return isIdle ? [[field, "it applies only to partitions."]] : [];
+    const isIdle = field === "nemesisIntervalUs" && nemesis.length === 0;
+    return isIdle ? [[field, "no fault is injected."]] : [];
   });
 }
 

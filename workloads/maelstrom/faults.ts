@@ -1,36 +1,43 @@
-/** The fault plans: partitions come and go as in Maelstrom, and Seedbed's generator draws the other kinds. */
-import { type Fault, generatePlan, type Plan } from "../../nemesis/index.ts";
+/** The fault plans: each kind comes and goes by itself, in the rhythm of Maelstrom's partitions. */
+import type { Fault, Plan } from "../../nemesis/index.ts";
+import type { DrawContext } from "../../nemesis/kinds/record.ts";
+import { drawFault } from "../../nemesis/kinds/registry.ts";
 import { inOrder } from "../../nemesis/order.ts";
 import { chaosEndUs, SETUP_US } from "../../run/resolve.ts";
 import type { ScenarioContext } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
 import type { Test } from "./definition.ts";
 
-const PARTITIONS_MAX = 5_000;
+/** For each kind, so that all of them stay within the limit of a plan. */
+const FAULTS_MAX = 500;
 
-export function planOf({ nemesis, nemesisIntervalUs }: Test, random: Random, context: ScenarioContext): Plan {
-  const { settings, nodes } = context;
-  if (!settings.hasFaults) return { format: 1, faults: [] };
-  const phase = { startUs: SETUP_US, endUs: chaosEndUs(settings) };
-  const kinds = nemesis.filter((kind) => kind !== "partition");
-  // The timeouts of programs are unknown. One of a second makes some faults outlast the usual ones.
-  const options = { ...phase, kinds, nodes, clients: [], groups: [], targets: [], timing: { timeoutsUs: [1_000_000] } };
-  const others = kinds.length === 0 ? [] : generatePlan(random.fork("others"), options).faults;
-  const partitions: Fault[] = [];
-  const gapUs = (): number => random.between(1, 2 * nemesisIntervalUs);
-  // Unlike in Maelstrom, the first one always begins early enough to matter.
-  let atUs = phase.startUs + random.below(Math.min(nemesisIntervalUs, Math.ceil(settings.chaosUs / 2)));
-  while (
-    nemesis.includes("partition") &&
-    nodes.length > 1 &&
-    atUs < phase.endUs &&
-    partitions.length < PARTITIONS_MAX
-  ) {
-    const forUs = Math.min(gapUs(), phase.endUs - atUs);
-    partitions.push({ kind: "partition", ...shapeOf(random, nodes), atUs, forUs });
-    atUs += forUs + gapUs();
+export function planOf(test: Test, random: Random, { settings, nodes }: ScenarioContext): Plan {
+  const context: DrawContext = {
+    ...{ nodes, clients: [], groups: [], targets: [], driftPpmMax: 200 },
+    ...{ startUs: SETUP_US, endUs: chaosEndUs(settings), points: { disk: [], message: [], mark: [], state: [] } },
+  };
+  const kinds = test.nemesis.filter((kind) => settings.hasFaults && (kind !== "partition" || nodes.length > 1));
+  const faults = kinds.flatMap((kind) => {
+    const draws = random.fork(kind);
+    return timesOf(draws, test.nemesisIntervalUs, context).map(
+      (time): Fault =>
+        kind === "partition" ? { kind, ...shapeOf(draws, nodes), ...time } : drawFault(kind, draws, context, time),
+    );
+  });
+  return { format: 1, faults: inOrder(faults) };
+}
+
+/** A test is often a single run. Unlike in Maelstrom, its first fault is therefore neither late nor brief. */
+function timesOf(random: Random, meanUs: number, { startUs, endUs }: DrawContext): { atUs: number; forUs: number }[] {
+  const times: { atUs: number; forUs: number }[] = [];
+  let atUs = startUs + random.below(Math.min(meanUs, Math.ceil((endUs - startUs) / 2)));
+  while (atUs < endUs && times.length < FAULTS_MAX) {
+    const minUs = times.length === 0 ? Math.ceil(meanUs / 2) : 1;
+    const forUs = Math.min(random.between(minUs, 2 * meanUs - minUs), endUs - atUs);
+    times.push({ atUs, forUs });
+    atUs += forUs + random.between(1, 2 * meanUs);
   }
-  return { format: 1, faults: inOrder([...partitions, ...others]) };
+  return times;
 }
 
 /** One node, a third of them, a minority, or overlapping majorities. Clients and services stay reachable. */

@@ -57,7 +57,9 @@ export class NodeProcess {
     if (request === undefined) this.#cluster.started.add(this.#host.name);
     else {
       const message = new Message(SETUP_CLIENT, this.#host.name, { ...request, msg_id: this.#acknowledged + 1 });
-      this.#deadline = this.#host.timers.after(SETUP_US_MAX, () => this.#reportSilence(message));
+      // After a restart, a fault may be what delays the reply.
+      if (this.#host.boot.incarnation === 1)
+        this.#deadline = this.#host.timers.after(SETUP_US_MAX, () => this.#reportSilence(message));
       this.#host.log(`receives ${request["type"]}`);
       this.#deliver(message);
     }

@@ -114,14 +114,16 @@ function only(value: SettingValue, about: string): Setting {
 /** Each client pauses for a random time after each reply, so that all together send at about the given rate. */
 function operationsOf(workload: Workload, rate: number, random: Random, context: ScenarioContext): PlannedOperation[] {
   const { clients, settings } = context;
-  const pauseUsMax = Math.min(Math.ceil((2_000_000 * clients.length) / rate), Number.MAX_SAFE_INTEGER);
+  const gapUsMax = Math.min(Math.ceil((2_000_000 * clients.length) / rate), Number.MAX_SAFE_INTEGER);
+  // The round trip takes the rest of the gap between two operations.
+  const pauseShare = Math.max(0, 1 - (4 * OVERHEAD_US.mean) / gapUsMax);
   const times: { process: number; afterUs: number; atUs: number }[] = [];
   for (const process of rate === 0 ? [] : clients.keys()) {
     // The first pause is shorter, as for a client that was already running.
-    let afterUs = random.below(Math.ceil(Math.min(pauseUsMax / 2, settings.chaosUs)));
-    for (let atUs = afterUs; atUs < settings.chaosUs; atUs += afterUs) {
-      times.push({ process, afterUs, atUs });
-      afterUs = random.between(1, pauseUsMax);
+    let gapUs = random.below(Math.ceil(Math.min(gapUsMax / 2, settings.chaosUs)));
+    for (let atUs = gapUs; atUs < settings.chaosUs; atUs += gapUs) {
+      times.push({ process, afterUs: Math.floor(gapUs * pauseShare), atUs });
+      gapUs = random.between(1, gapUsMax);
     }
   }
   const next = workload.generator(random.fork("operations"));

@@ -1,5 +1,5 @@
 /** The workloads broadcast and g-set: values are added at any node, and must reach all of them. */
-import type { PlainJson } from "../../checkers/history.ts";
+import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { satisfies } from "../../run/checks.ts";
 import type { Check } from "../../run/scenario.ts";
 import { SETS_CONVERGE } from "./checks.ts";
@@ -25,11 +25,6 @@ export function growOnlySet(): Workload {
 }
 
 function setWorkload(names: Names): Workload {
-  const withAdds = ({ check, ...rest }: Check): Check => ({
-    ...rest,
-    check: (run) =>
-      check({ ...run, history: run.history.map((each) => (each.f === "read" ? each : { ...each, f: "add" })) }),
-  });
   return {
     title: "every element reaches all nodes",
     generator: (random) => {
@@ -38,9 +33,15 @@ function setWorkload(names: Names): Workload {
     },
     final: [READ],
     start: (cluster) => clientsOf(cluster, names),
-    // Until the final reads, a value that is missing may only be late.
-    checks: [SETS_CONVERGE, { ...satisfies("set-full"), needsFinal: true }].map(withAdds),
+    checks: [SETS_CONVERGE, setFull()],
   };
+}
+
+/** That checker knows a broadcast as "add". Until the final reads, a value that is missing may only be late. */
+function setFull(): Check {
+  const { name, check } = satisfies("set-full");
+  const renamed = (event: HistoryEvent): HistoryEvent => (event.f === "read" ? event : { ...event, f: "add" });
+  return { name, needsFinal: true, check: (run) => check({ ...run, history: run.history.map(renamed) }) };
 }
 
 function clientsOf(cluster: Cluster, names: Names): Clients {

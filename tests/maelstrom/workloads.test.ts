@@ -1,0 +1,214 @@
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { run } from "../../run/execute.ts";
+import { resolvePlan } from "../../run/resolve.ts";
+import { type MaelstromDefinition, type MaelstromWorkload, maelstrom } from "../../workloads/maelstrom/index.ts";
+
+const STORE = path.join(import.meta.dirname, "store.fixture.mjs");
+const EXAMPLES = path.join(import.meta.dirname, "../../examples/maelstrom");
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-maelstrom-"));
+afterAll(() => fs.rmSync(folder, { recursive: true }));
+
+function runOf(definition: MaelstromDefinition, seed = "1") {
+  return run(maelstrom({ nodes: 1, rate: 40, timeLimitUs: 2_000_000, ...definition }), { seed });
+}
+
+/** The verdict, and the first property that decided it. */
+async function verdictOf(definition: MaelstromDefinition, seed = "1"): Promise<string> {
+  const { verdict, properties } = await runOf(definition, seed);
+  const deciding = properties.find((each) => each.verdict === (verdict === "failed" ? "invalid" : "unknown"));
+  return deciding === undefined ? verdict : `${verdict} ${deciding.name}: ${deciding.reason}`;
+}
+
+let written = 0;
+function write(text: string, extension = ".js"): string {
+  const file = path.join(folder, `node${written++}${extension}`);
+  fs.writeFileSync(file, text);
+  return file;
+}
+
+/** A node that runs `code` for every message but `init`. */
+function nodeWith(code: string): string {
+  return write(`require("readline").createInterface({ input: process.stdin }).on("line", (line) => {
+    const { src, dest, body } = JSON.parse(line);
+    const send = (to, fields) => console.log(JSON.stringify({ src: dest, dest: to, body: fields }));
+    const reply = (fields) => send(src, { type: body.type + "_ok", in_reply_to: body.msg_id, ...fields });
+    if (body.type === "init") return reply();
+    ${code}
+  });`);
+}
+
+test.each<[MaelstromWorkload, string]>([
+  ["echo", 'echoed: n1 did not echo "Hello'],
+  ["unique-ids", "unique-ids: "],
+  ["broadcast", "lacks acknowledged values"],
+  ["g-set", "lacks acknowledged values"],
+  ["g-counter", "is not the sum of the additions"],
+  ["pn-counter", "is not the sum of the additions"],
+  ["kafka", "holds several values"],
+  ["lin-kv", "linearizable: "],
+  ["txn-list-append", "list-append: Ruled out"],
+  ["txn-rw-register", "rw-register: Ruled out"],
+])("%s holds on one node that shares nothing, and fails on two", async (workload, failure) => {
+  const definition = { workload, node: { file: STORE, argv: [workload] }, concurrency: "2n" } as const;
+  expect(await verdictOf(definition)).toBe("held");
+  expect(await verdictOf({ ...definition, nodes: 2 })).toMatch(new RegExp(`^failed .*${failure}`));
+});
+
+test.each([
+  ["lin-kv", "held"],
+  ["seq-kv", "failed linearizable"],
+  ["lww-kv", "failed linearizable"],
+])("a proxy of %s is %s", async (service, verdict) => {
+  const node = { file: STORE, argv: ["lin-kv", service] };
+  expect(await verdictOf({ workload: "lin-kv", node, nodes: 2, rate: 100 })).toContain(verdict);
+});
+
+test("a partition loses the broadcasts that are not repeated", async () => {
+  const file = path.join(EXAMPLES, "broadcast.mjs");
+  const test = { workload: "broadcast", nodes: 3, topology: "line", nemesis: ["partition"] } as const;
+  expect(await verdictOf({ ...test, node: file })).toBe("held");
+  expect(await verdictOf({ ...test, node: { file, argv: ["once"] } })).toContain("failed converged");
+});
+
+test("a counter in seq-kv needs a write before its read, and survives duplicates", async () => {
+  const file = path.join(EXAMPLES, "counter.mjs");
+  const test = { workload: "g-counter", nodes: 5 } as const;
+  expect(await verdictOf({ ...test, node: file, nemesis: ["duplicate"] })).toBe("held");
+  expect(await verdictOf({ ...test, node: { file, argv: ["stale"] } })).toContain("failed converged");
+});
+
+test("the figures follow the topology and the latency", async () => {
+  const node = nodeWith(`
+    globalThis.seen ??= new Set();
+    if (body.type === "topology") globalThis.peers = body.topology[dest];
+    if (body.type === "broadcast" && seen.add(body.message))
+      for (const peer of peers) if (peer !== src) send(peer, { type: "broadcast", message: body.message });
+    if (body.msg_id) reply({ messages: [...seen] });`);
+  const test = { workload: "broadcast", node, nodes: 4, topology: "line", rate: 200, latencyUs: 100_000 } as const;
+  const { counts } = await runOf(test);
+  // Half of the operations are broadcasts, and each crosses three links.
+  expect(counts["serverMessagesPerOperation"]).toBeCloseTo(1.5, 0);
+  expect(counts["allMessagesPerOperation"]! - counts["serverMessagesPerOperation"]!).toBeCloseTo(2, 1);
+  expect(counts["stableLatencyMsMax"]).toBeGreaterThan(250);
+  expect(counts["stableLatencyMsMax"]).toBeLessThan(303);
+});
+
+test("every run has each kind of fault that was asked for", () => {
+  const nemesis = ["partition", "loss", "kill", "clock-step", "disk-stall"] as const;
+  const scenario = maelstrom({ workload: "echo", node: STORE, nemesis });
+  for (let seed = 1; seed <= 20; seed++) {
+    const { faults } = resolvePlan(scenario, { seed: `${seed}` });
+    expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(nemesis));
+  }
+});
+
+test("a node that was killed gets init again", async () => {
+  const node = { file: STORE, argv: ["unique-ids"] };
+  expect(
+    await verdictOf({ workload: "unique-ids", node, nemesis: ["kill"], nemesisIntervalUs: 100_000, concurrency: 20 }),
+  ).toContain("both returned 0");
+});
+
+const ANSWER = `const answer = (line) => {
+  const { src, dest, body } = JSON.parse(line);
+  return JSON.stringify({ src: dest, dest: src, extra: 1, body: { ...body, type: body.type + "_ok", in_reply_to: body.msg_id } });
+};`;
+
+test.each([
+  [
+    ".ts",
+    `process.stdin.on("data", (chunk: Buffer) => { for (const part of [answer(String(chunk)), "\\r\\n\\n"]) process.stdout.write(part); });`,
+  ],
+  [
+    ".mjs",
+    `for await (const line of (await import("node:readline/promises")).createInterface(process.stdin)) console.log(answer(line));`,
+  ],
+  [
+    ".mjs",
+    `for await (const chunk of process.stdin.setEncoding("utf8")) process.stdout.write(Buffer.from(answer(chunk) + "\\n"));`,
+  ],
+  [
+    "",
+    `process.stdin.on("readable", () => { for (let line; (line = process.stdin.read()); ) require("fs").writeSync(1, answer(line) + "\\n"); });`,
+  ],
+])("a %s node can use its streams as in: %s", async (extension, code) => {
+  const node = write(`#!/usr/bin/env node\n${ANSWER}\n${code}`, extension);
+  expect(await verdictOf({ workload: "echo", node })).toBe("held");
+});
+
+test("ids beyond 2^53 stay distinct, also through a service", async () => {
+  const node = nodeWith(`
+    globalThis.asked ??= new Map();
+    const print = (to, fields) => console.log('{"src":"n0","dest":"' + to + '","body":{' + fields + "}}");
+    if (body.type === "generate") {
+      asked.set(body.msg_id, src);
+      print("lin-kv", '"type":"write","key":1,"msg_id":0,"value":' + (2n ** 62n + BigInt(body.msg_id)));
+      send("lin-kv", { type: "read", key: 1, msg_id: body.msg_id });
+    }
+    if (body.type === "read_ok")
+      print(asked.get(body.in_reply_to), '"type":"generate_ok","in_reply_to":' + body.in_reply_to + ',"id":' + /"value":(\\d+)/.exec(line)[1]);`);
+  expect(await verdictOf({ workload: "unique-ids", node })).toBe("held");
+});
+
+test("a node may forward a request unchanged, write to itself, and reply twice", async () => {
+  const node = nodeWith(`
+    if (dest === "n1") return console.log(JSON.stringify({ src, dest: "n0", body }));
+    if (!body.client) return send("n0", { ...body, client: src });
+    for (const _ of [1, 2]) send(body.client, { type: "echo_ok", echo: body.echo, in_reply_to: body.msg_id });`);
+  expect(await verdictOf({ workload: "echo", node, nodes: 2, availability: "total" })).toBe("held");
+});
+
+test.each([
+  ['console.log("Got it")', /^failed protocol: n0 printed a line that is not JSON, at .*\nGot it\n.*stderr/],
+  ['console.log("{}")', /^failed protocol: n0 printed a message without a src, at .*\n\{\}$/],
+  ['send("n7", {})', /^failed protocol: n0 printed a message to an unknown dest.*\n.*"dest":"n7"/],
+  ["reply({ in_reply_to: 99 })", /^failed protocol: n0 printed a reply to a request that its dest never sent.*\n.*:99/],
+  ["reply({ in_reply_to: undefined })", /^failed protocol: n0 printed a reply without in_reply_to/],
+  ['console.error("no handler"); process.exit(3)', /^failed protocol: n0 exited with code 3.*\nstderr: no handler$/],
+  ["body.absent.field", /^failed no-uncaught-error: n0 .*\nTypeError/],
+  ["reply({ ecko: 1 })", /^failed requests-served: no echo succeeded.*\nn0 replied without the field "echo": .*ecko/],
+  ["", /^failed requests-served: no echo succeeded.*\nn0 did not reply within 5000 ms/],
+  ["send(dest, body); send(dest, body)", /^unknown bounded: the nodes sent more than 500 messages .* type is "echo"/],
+])("a node that does %s gets a verdict", async (code, verdict) => {
+  expect(await verdictOf({ workload: "echo", node: nodeWith(code), maxMessages: 500 })).toMatch(verdict);
+});
+
+test("a node that ignores init gets a verdict, however short the test is", async () => {
+  const node = write('process.stdout.write("ready")');
+  expect(await verdictOf({ workload: "echo", node, rate: 0 })).toMatch(
+    /^failed protocol: n0 did not reply to init within 10 s.*\n.*"node_id":"n0".*\nIts output lacks a line break: ready/,
+  );
+});
+
+test("a run that reaches its limit of events is unknown", async () => {
+  const scenario = maelstrom({ workload: "echo", node: nodeWith("setInterval(() => {}, 1)"), nodes: 1 });
+  const { verdict, properties } = await run(scenario, { seed: "1" }, { eventsMax: 500 });
+  expect([verdict, properties[0]!.name]).toEqual(["unknown", "bounded"]);
+});
+
+test("only the definite error codes make an operation fail, and availability counts them", async () => {
+  const node = nodeWith(
+    'reply(body.msg_id > 2 ? { echo: body.echo } : { type: "error", code: [11, 13][body.msg_id - 1] })',
+  );
+  const { operations, properties } = await runOf({ workload: "echo", node, availability: "total" });
+  expect(operations).toMatchObject({ fail: 1, info: 1 });
+  expect(properties.filter(({ verdict }) => verdict !== "valid").map(({ name }) => name)).toEqual(["availability"]);
+});
+
+test.each([
+  [{ node: write("", ".py") }, "in another language"],
+  [{ node: write("#!/usr/bin/env ruby\n", "") }, "a script for /usr/bin/env ruby"],
+  [{ node: write("#!/bin/bash\n", "") }, "a shell script"],
+  [{ node: write("\x7fELF", "") }, "native programs cannot be simulated"],
+  [{ node: "./absent.js" }, "There is no file or folder"],
+  [{ topology: "line" }, "topology: the workload echo does not use it"],
+  [{ timeLimit: 5 }, 'Did you mean "timeLimitUs"?'],
+  [{ nodes: ["c1"] }, '"c1" cannot be the name of a node'],
+  [{ nemesis: ["reset"] }, "nemesis: "],
+  [{ rate: 1e6 }, "at most 200000 operations"],
+])("%j is refused", (fields, message) => {
+  expect(() => maelstrom({ workload: "echo", node: STORE, ...fields } as MaelstromDefinition)).toThrow(message);
+});
