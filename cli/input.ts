@@ -11,11 +11,13 @@ import { PlanError } from "../nemesis/index.ts";
 import { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/phases.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
+import type { Scenario } from "../run/scenario.ts";
 import { SettingError } from "../run/settings.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { MIB } from "../runtime/text-file.ts";
 import { pairs, refuseAimedRun, strategyOf } from "./arguments.ts";
+import type { Inspect } from "./debug/inspect.ts";
 import { interruptible } from "./interruptible.ts";
 import { optimizeLate } from "../runtime/spawn.ts";
 import { runFlags } from "./repeat-run.ts";
@@ -83,11 +85,14 @@ export async function timed(
   input: RunInput,
   options: RunOptions,
   planFile?: string,
+  inspect?: Inspect,
 ): Promise<{ outcome: RunOutcome; wallMs: number }> {
   const startMs = performance.now();
   optimizeLate();
   try {
-    const outcome = await interruptible(() => execute(scenario, input, options));
+    const run = (each: Scenario, more?: RunOptions): Promise<RunOutcome> =>
+      execute(each, input, { ...options, ...more });
+    const outcome = await (inspect?.(scenario, run) ?? interruptible(() => run(scenario)));
     return { outcome, wallMs: millisecondsSince(startMs) };
   } catch (error) {
     if (error instanceof SettingError) throw new UsageError(`--set: ${error.message}`);

@@ -4,6 +4,7 @@ import { printRun, warningsOf } from "./report/run.ts";
 import { isValidated } from "../run/validation.ts";
 import { exitOfVerdict } from "../runtime/errors.ts";
 import { validationMode } from "./arguments.ts";
+import type { Inspect } from "./debug/inspect.ts";
 import { commandFor, type InputArguments, inputOf, oneScenario, timed } from "./input.ts";
 import { makeTerminal } from "./terminal.ts";
 import { demandSimulated } from "../run/real-time.ts";
@@ -13,7 +14,7 @@ export type SeedArguments = InputArguments & {
   readonly validate?: string | false | undefined;
 };
 
-export async function runSeed(args: SeedArguments): Promise<number> {
+export async function runSeed(args: SeedArguments, inspect?: Inspect): Promise<number> {
   const terminal = makeTerminal(args);
   const entry = await oneScenario(args.scenario);
   demandSimulated(entry.scenario, { "Unlike campaign and replay, run": true });
@@ -24,7 +25,7 @@ export async function runSeed(args: SeedArguments): Promise<number> {
     isValidating: isValidated(validationMode(args.validate), entry.scenario, seed, 1),
     mustStrike: args.plan !== undefined,
   };
-  const { outcome, wallMs } = await timed(entry, input, options, args.plan);
+  const { outcome, wallMs } = await timed(entry, input, options, args.plan, inspect);
   const { result } = outcome;
   const warnings = warningsOf(result);
   if (args.plan !== undefined)

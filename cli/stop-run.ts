@@ -1,4 +1,7 @@
 /** `replay --until`: runs up to a virtual time, and prints where each node stands then. */
+import { record } from "../campaign/explain/recording.ts";
+import { learnTiming } from "../run/execute.ts";
+import type { Scenario } from "../run/scenario.ts";
 import { nodeLines, nodeReports } from "./report/node-states.ts";
 import { printTrace } from "./report/run.ts";
 import type { RunOptions } from "../run/phases.ts";
@@ -15,8 +18,8 @@ export async function stopSeed(
   args: SeedArguments & { readonly seed: string; readonly until: string },
 ): Promise<number> {
   const entry = await oneScenario(args.scenario);
-  return printUntil(args, args.until, async (until) => {
-    const { outcome } = await timed(entry, inputOf(args, args.seed), until, args.plan);
+  return printUntil(args, args.until, await learnTiming(entry.scenario), async (scenario, until) => {
+    const { outcome } = await timed({ ...entry, scenario }, inputOf(args, args.seed), until, args.plan);
     return outcome;
   });
 }
@@ -27,16 +30,18 @@ export async function stopSeed(
 export async function printUntil(
   args: PrintFlags,
   until: string,
-  execute: (options: Pick<RunOptions, "untilUs" | "isTracing">) => Promise<RunOutcome>,
+  stopped: Scenario,
+  execute: (scenario: Scenario, options: Pick<RunOptions, "untilUs" | "isTracing">) => Promise<RunOutcome>,
 ): Promise<number> {
   const untilUs = microseconds(until);
-  const outcome = await execute({ untilUs, isTracing: true });
+  const recording = await record((each) => execute(each, { untilUs, isTracing: true }), stopped, new Set());
+  const { outcome } = recording;
   const { virtualUs, verdict, events, scenario, seed } = outcome.result;
   if (virtualUs < untilUs) {
     const why = verdict === "failed" ? ", where it fails" : "";
     throw new UsageError(`--until ${until}: the run ends at ${virtualUs / 1000} ms${why}. Give an earlier time.`);
   }
-  const nodes = nodeReports(outcome);
+  const nodes = nodeReports(recording);
   const terminal = makeTerminal(args);
   if (args.json) {
     terminal.out(`${JSON.stringify({ scenario, seed, timeUs: virtualUs, events, nodes }, null, 2)}\n`);

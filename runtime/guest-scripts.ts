@@ -1,4 +1,4 @@
-/** The scripts that guests run, for code coverage: V8 knows them only by their paths in the guest, and inside a wrapper. */
+/** The scripts that guests run, for code coverage and debuggers: V8 knows them only by their paths in the guest, and inside a wrapper. */
 
 /** The sources that it names are relative to `file`. */
 export type SourceMapText = { readonly text: string; readonly file: string };
@@ -14,10 +14,20 @@ export type GuestScript = {
 };
 
 const scripts = new Map<string, GuestScript>();
+let mapUrlOf: ((script: GuestScript) => string) | null = null;
+
+/** For a debugger: the scripts that are compiled from now on name these source maps. */
+export function linkGuestMaps(urlOf: (script: GuestScript) => string): void {
+  mapUrlOf = urlOf;
+}
+
+export function hasLinkedMaps(): boolean {
+  return mapUrlOf !== null;
+}
 
 /** Returns what the script must name as its `sourceMappingURL`, which only the inspector reads. */
 export function registerGuestScript(script: GuestScript): string {
-  const url = `seedbed-guest:${scripts.size}`;
+  const url = mapUrlOf?.(script) ?? `seedbed-guest:${scripts.size}`;
   scripts.set(url, script);
   return url;
 }

@@ -20,16 +20,17 @@ export class Collector {
       if (params.url !== "" && !params.url.startsWith("node:")) this.#parsed.push(params);
     });
     // Only the debugger knows the text that a loader gave to V8. It stays enabled: disabling it discards the counters.
-    this.#post("Debugger.enable");
-    this.#post("Debugger.setSkipAllPauses", { skip: true });
-    this.#post("Profiler.enable");
-    this.#post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
+    post(this.#session, "Debugger.enable");
+    post(this.#session, "Debugger.setSkipAllPauses", { skip: true });
+    post(this.#session, "Profiler.enable");
+    post(this.#session, "Profiler.startPreciseCoverage", { callCount: true, detailed: true });
   }
 
   /** What was executed since the last call. The selection must be the same in every call. */
   take(selection: Selection): ScriptCounts[] {
     const counts = this.#newScripts(selection);
-    for (const { scriptId, functions } of this.#post<Profiler.TakePreciseCoverageReturnType>(
+    for (const { scriptId, functions } of post<Profiler.TakePreciseCoverageReturnType>(
+      this.#session,
       "Profiler.takePreciseCoverage",
     ).result) {
       const script = this.#scripts.get(scriptId);
@@ -48,7 +49,7 @@ export class Collector {
       if (origin === null) return [];
       const code =
         guest?.code ??
-        this.#post<Debugger.GetScriptSourceReturnType>("Debugger.getScriptSource", {
+        post<Debugger.GetScriptSourceReturnType>(this.#session, "Debugger.getScriptSource", {
           scriptId,
         }).scriptSource;
       const key = createHash("sha256").update(origin.files.join("\0")).update(code).digest("hex");
@@ -56,17 +57,17 @@ export class Collector {
       return [{ key, script: { ...origin, code }, steps: [] }];
     });
   }
+}
 
-  /** A session in the same thread answers before `post` returns. */
-  #post<Result>(method: string, parameters: object = {}): Result {
-    let answer: { error: Error | null; result: unknown } = {
-      error: new Error(`${method} got no answer`),
-      result: null,
-    };
-    this.#session.post(method, parameters, (error, result) => {
-      answer = { error, result };
-    });
-    if (answer.error !== null) throw answer.error;
-    return answer.result as Result;
-  }
+/** A session in the same thread answers before `post` returns. */
+export function post<Result>(session: Session, method: string, parameters: object = {}): Result {
+  let answer: { error: Error | null; result: unknown } = {
+    error: new Error(`${method} got no answer`),
+    result: null,
+  };
+  session.post(method, parameters, (error, result) => {
+    answer = { error, result };
+  });
+  if (answer.error !== null) throw answer.error;
+  return answer.result as Result;
 }

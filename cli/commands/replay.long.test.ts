@@ -208,7 +208,7 @@ test("--until stops at a time and prints what each node observed, logged and has
     await file.append(new Uint8Array(10));
     host.timers.after(500_000, () => {
       host.observe("state", () => ({ host: host.name, role: "leader", term: 3 }));
-      host.observe("state", () => ({ host: host.name, role: "leader", term: 4 }));
+      host.observe("state", () => ({ host: host.name, role: "leader", term: 4, members: { voters: [1, 2] } }));
       host.log("leads", () => ({ term: 4 }));
     });
   }`;
@@ -219,7 +219,7 @@ test("--until stops at a time and prints what each node observed, logged and has
   expect(await lines("600.5")).toEqual([
     expect.stringMatching(/^stopped at 600\.5 ms, after event \d+$/),
     "n1  up, boot 1",
-    "  observed  state at T: role leader, term 4",
+    "  observed  state at T: role leader, term 4, members.voters [1 2]",
     "  logged    T logs: leads (term 4)",
     "  files     /log  10 bytes  0 durable",
     "",

@@ -4,13 +4,15 @@ import { changedPrograms, firstInvalid } from "../../campaign/repro.ts";
 import { divergenceText, printReplay } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
-import { demandRealTime, isRealTime } from "../../run/real-time.ts";
+import { demandRealTime, demandSimulated, isRealTime } from "../../run/real-time.ts";
+import type { RunOptions } from "../../run/phases.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { isValidated } from "../../run/validation.ts";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
 import { unhashed } from "../../runtime/sources.ts";
 import { validationMode } from "../arguments.ts";
+import type { Inspect, InspectFlags } from "../debug/inspect.ts";
 import { isReproFile, millisecondsSince, oneScenario } from "../input.ts";
 import { replayProcesses } from "../replay-processes.ts";
 import { type OpenedRepro, openRepro, recordedOptions } from "../open-repro.ts";
@@ -21,17 +23,19 @@ import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
 import { toolCommand } from "../tool-command.ts";
 
-export type ReplayArguments = Omit<SeedArguments, "scenario"> & {
-  readonly target: string;
-  /** --scenario: where the file of the repro's scenario is now. */
-  readonly scenario?: string | undefined;
-  /** --until: a virtual time in milliseconds. */
-  readonly until?: string | undefined;
-  readonly times?: string | undefined;
-  readonly isolation?: boolean | undefined;
-};
+export type ReplayArguments = Omit<SeedArguments, "scenario"> &
+  InspectFlags & {
+    readonly target: string;
+    /** --scenario: where the file of the repro's scenario is now. */
+    readonly scenario?: string | undefined;
+    /** --until: a virtual time in milliseconds. */
+    readonly until?: string | undefined;
+    readonly times?: string | undefined;
+    readonly isolation?: boolean | undefined;
+  };
 
 export async function replayCommand(args: ReplayArguments): Promise<number> {
+  const inspect = await inspectionOf(args);
   if (!isReproFile(args.target)) {
     if (args.scenario !== undefined)
       throw new UsageError(`--scenario applies only to a repro, and ${args.target} is not a repro.`);
@@ -40,7 +44,7 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
     const { scenario } = await oneScenario(args.target);
     if (needsProcesses(args, scenario)) return replayProcesses(args, scenario, { seed: args.seed });
     return args.until === undefined
-      ? runSeed({ ...args, scenario: args.target })
+      ? runSeed({ ...args, scenario: args.target }, inspect)
       : stopSeed({ ...args, scenario: args.target, seed: args.seed, until: args.until });
   }
   if (args.seed !== undefined || args.set.length > 0 || args.plan !== undefined) {
@@ -63,17 +67,35 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
   try {
     const options = { ...recorded, isTracing: args.verbose, isValidating };
     if (args.until !== undefined)
-      return await printUntil(args, args.until, (until) =>
-        interruptible(() => opened.execute(entry.scenario, repro.input, { ...options, ...until })),
+      return await printUntil(args, args.until, entry.scenario, (scenario, until) =>
+        interruptible(() => opened.execute(scenario, repro.input, { ...options, ...until })),
       );
-    const outcome = await interruptible(() => opened.execute(entry.scenario, repro.input, options));
+    const run = (each: Scenario, more?: RunOptions): Promise<RunOutcome> =>
+      opened.execute(each, repro.input, { ...options, ...more });
+    const outcome = await (inspect?.(entry.scenario, run, opened.runnerEntry) ??
+      interruptible(() => run(entry.scenario)));
     return conclude(args, opened, outcome, millisecondsSince(startMs));
   } catch (error) {
     throw asUsageError(error, reproPlaces(args.target));
   }
 }
 
-function needsProcesses({ times, isolation }: ReplayArguments, scenario: Scenario): boolean {
+function isInspected({ inspect, breakAt, inspectPort }: ReplayArguments): boolean {
+  return inspect === true || (breakAt ?? inspectPort) !== undefined;
+}
+
+async function inspectionOf(args: ReplayArguments): Promise<Inspect | undefined> {
+  if (!isInspected(args)) return undefined;
+  if (args.until !== undefined)
+    throw new UsageError(
+      "--until cannot be combined with a debugger. Give a breakpoint a condition on $seedbed.timeMs.",
+    );
+  return (await import("../debug/inspect.ts")).prepareInspection(args, makeTerminal(args).err);
+}
+
+function needsProcesses(args: ReplayArguments, scenario: Scenario): boolean {
+  const { times, isolation } = args;
+  demandSimulated(scenario, { "A debugger": isInspected(args) });
   demandRealTime(scenario, { isIsolated: isolation });
   if (times !== undefined && !isRealTime(scenario))
     throw new UsageError(`--times applies to real processes. ${scenario.name} is simulated, and replays exactly.`);
@@ -110,6 +132,10 @@ function conclude(
     printReplay(terminal, { outcome, recordedDigest: repro.digest, changed, notices, replay });
   }
   if (isSame || differences.length > 0) return exitOfVerdict(result.verdict);
+  if (isInspected(args)) {
+    terminal.err("The digest differs. An expression that the debugger evaluated may have changed the run.\n");
+    return exitOfVerdict(result.verdict);
+  }
   const unsure = unhashed(repro.sources);
   const tellsEdits = repro.recorded !== undefined;
   terminal.err(`${divergenceText(unsure, tellsEdits)}\n`);

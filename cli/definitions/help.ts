@@ -70,9 +70,10 @@ export const HELP: { readonly [command: string]: Help } = {
     examples: {
       "replay shrunk.json": "repeat a failure that a campaign saved",
       "replay lesson-stale-read --seed 13": "repeat one seed",
+      "replay shrunk.json --break-at violation": "stop at the violation, in Chrome or VS Code",
     },
     page: "start/tutorial.md",
-    groups: { ...ONE_RUN, "Real processes": "times isolation" },
+    groups: { ...ONE_RUN, Debugger: "inspect break-at inspect-port", "Real processes": "times isolation" },
   },
   shrink: { examples: { "shrink repro.json": "write shrunk.json next to it" }, page: "campaigns/shrinking.md" },
   explain: { examples: { "explain shrunk.json": "print the cause" }, page: "campaigns/explaining.md" },

@@ -1,5 +1,6 @@
 /** Where each node of a stopped run stands: what it last observed and logged, and what of its disk is durable. */
-import type { NodeState, RunOutcome } from "../../run/result.ts";
+import type { Recording, Report } from "../../campaign/explain/recording.ts";
+import type { NodeState } from "../../run/result.ts";
 import type { PlainData } from "../../sim/host.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { grouped, table } from "./style.ts";
@@ -19,14 +20,17 @@ type LoggedLine = { readonly timeUs: number; readonly text: string };
 const LINES_LOGGED_MAX = 3;
 const WIDTH_MAX = 80;
 
-/** `outcome`: of a run with its trace that was given a time to stop. */
-export function nodeReports({ trace, nodes = [] }: RunOutcome): readonly NodeReport[] {
+/** Of a run that was given a time to stop. */
+export function nodeReports({ outcome: { trace, nodes = [] }, reports }: Recording): readonly NodeReport[] {
   return nodes.map((node) => {
     const own = trace.filter(({ host }) => host === node.name);
     const logged = own.filter(({ action }) => action === "host.log" || action === "host.print");
     return {
       ...node,
-      observed: observedIn(own),
+      observed: withNested(
+        observedIn(own),
+        reports.filter(({ host }) => host === node.name),
+      ),
       logged: logged
         .slice(-LINES_LOGGED_MAX)
         .map((record) => ({ timeUs: record.timeUs, text: describeRecord(record) })),
@@ -45,6 +49,17 @@ function observedIn(records: readonly TraceRecord[]): NodeReport["observed"] {
     observed[name] = { timeUs, fields: { ...observed[name]?.fields, ...fields } };
   }
   return observed;
+}
+
+/** A trace has only numbers, texts and truth values. Lists and nested objects, such as a configuration, are added as text. */
+function withNested(observed: NodeReport["observed"], reports: readonly Report[]): NodeReport["observed"] {
+  return Object.fromEntries(
+    Object.entries(observed).map(([kind, { timeUs, fields }]) => {
+      const last = reports.findLast((report) => report.kind === kind && report.fields !== null);
+      const nested = Object.entries(last?.fields ?? {}).filter(([name, text]) => !(name in fields) && text !== "null");
+      return [kind, { timeUs, fields: { ...fields, ...Object.fromEntries(nested) } }];
+    }),
+  );
 }
 
 /** At most 80 columns wide, but for the path of a file and for a single value that is longer. */

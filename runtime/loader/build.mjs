@@ -17,6 +17,9 @@ const KEPT_MS = 24 * 3600 * 1000;
 /** The entries of the package's bundle, apart from what it exports. Coverage and mutation need the unbundled files. */
 const SHIPPED = ["cli/start.js", "campaign/runner.js"];
 
+/** A debugger shows the files of the built-in systems, and must be able to skip those of the simulator: no bundle then. */
+const IS_INSPECTED = process.argv.includes("replay") && process.argv.some((word) => /^--(inspect|break-?at)/i.test(word));
+
 /** The source files of this process that others must share, by URL, with the URL of their built form. */
 const built = new Map();
 
@@ -36,7 +39,7 @@ export function builtUrl(source) {
  */
 export async function buildOf(entry) {
   const root = rootOf(entry);
-  if (root === null) return null;
+  if (root === null || IS_INSPECTED) return null;
   const name = path.relative(root, entry);
   const faces = facesOf(root).map((face) => face.replace(/js$/, "ts"));
   const entries = entriesOf([...STARTED, ...faces, name].filter((each) => fs.existsSync(path.join(root, each))));
@@ -53,7 +56,7 @@ export async function buildOf(entry) {
 /** What a process of the package imports to run the compiled file with the URL `entry`. */
 export function shippedOf(entry) {
   const dist = fileURLToPath(new URL("../..", import.meta.url));
-  if (overlayFolder() !== null || !SHIPPED.some((name) => urlOf(dist, name) === entry)) return entry;
+  if (IS_INSPECTED || overlayFolder() !== null || !SHIPPED.some((name) => urlOf(dist, name) === entry)) return entry;
   use(dist, shippedEntries(path.dirname(dist)), path.join(dist, "bundle"));
   return builtUrl(entry);
 }

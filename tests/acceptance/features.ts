@@ -8,6 +8,7 @@ import * as path from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/project.fixture.ts";
 import { ENTRY_POINTS } from "../../runtime/layers.ts";
+import { debug } from "../cli/debugger.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { lastingPort, until } from "../etcd/servers.ts";
 import { canIsolate } from "../live/live.fixture.ts";
@@ -75,6 +76,7 @@ export type FeatureName =
   | "transactions"
   | "crashCheck"
   | "workloads"
+  | "debugger"
   | "maelstrom"
   | "serve"
   | "membershipAndBalancer"
@@ -130,6 +132,17 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const test = "seedbed maelstrom test -w broadcast --bin node_modules/seedbed/examples/maelstrom/broadcast.mjs";
     const flags = "--time-limit 10 --nemesis partition --seed 1 --workers 1";
     expect(await project.expect(`${test} ${flags}`)).toMatch(/held: 1 run.*messages per operation: \d/s);
+  },
+  debugger: async (project) => {
+    const own = project.at("debugged");
+    const page = readPage("docs/campaigns/debugging.md");
+    for (const { info, text } of blocksOf(page)) if (/^[jt]s \S/.test(info)) own.write({ [info.slice(3)]: text });
+    const [campaign, replay] = [...page.matchAll(/^npx seedbed (.*)/gm)].map(([, words]) => words!);
+    await own.expect(`seedbed ${campaign} --workers 1`, 1);
+    const words = [path.join(project.folder, "node_modules/seedbed/dist/cli/main.js"), ...replay!.split(" ")];
+    const { pauses, stdout } = await debug(words, { cwd: own.folder, expression: "Math.sign(next - ticket)" });
+    expect(pauses).toEqual([{ file: "tickets.ts", text: "next = ticket + 1;", value: 1 }]);
+    expect(stdout).toMatch(/^digest \w+ = recorded$/m);
   },
   crashCheck: async (project) => {
     const own = project.at("crashes");

@@ -80,6 +80,7 @@ const LAYOUTS: readonly Layout[] = [
       "crashCheck",
       "workloads",
       "maelstrom",
+      "debugger",
       "supervisor",
       "mysql",
     ],

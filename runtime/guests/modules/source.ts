@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import * as vm from "node:vm";
 import { runAs } from "../../guards.ts";
-import { registerGuestScript, type SourceMapText } from "../../guest-scripts.ts";
+import { hasLinkedMaps, registerGuestScript, type SourceMapText } from "../../guest-scripts.ts";
 import { specifiersOf } from "../../imports-lexer.ts";
 import { overlaidText } from "../../loader/overlay.mjs";
 import { hashOf } from "../project/fingerprint.ts";
@@ -68,6 +68,11 @@ export class Source {
     return this.#map();
   }
 
+  /** The column in the code, for one that V8 reports. */
+  columnAt(line: number, column: number): number {
+    return line === 1 && hasLinkedMaps() ? column - inScope(this.#parameters())[0].length : column;
+  }
+
   /** What it imports or requires by a literal name. */
   specifiers(): readonly string[] {
     const named = specifiersOf(this.#code.replaceAll(IMPORT_NAME, "import"), { mayHaveJsx: false });
@@ -89,11 +94,16 @@ export class Source {
     let code = this.#scripts.get(name);
     if (code === undefined) {
       const [head, tail] = inScope(this.#parameters());
-      const url = registerGuestScript({ file: this.file, code: this.#code, offset: head.length + 1, map: this.#map });
-      const text = `${head}\n${this.#code}\n${tail}\n//# sourceMappingURL=${url}`;
-      code = runAs(null, () =>
-        new vm.Script(text, { filename: name, lineOffset: -1 }).runInThisContext(),
-      ) as ScopedCode;
+      // Debuggers disagree about the positions in a script that has an offset, so there the wrapper shares line 1.
+      // Its `eval` never runs, but makes V8 keep the variables that no function uses, such as `JSON`, for the console.
+      const [before, after, lineOffset] = hasLinkedMaps()
+        ? [head, `;() => eval("");${tail}`, 0]
+        : [`${head}\n`, tail, -1];
+      code = runAs(null, () => {
+        const url = registerGuestScript({ file: this.file, code: this.#code, offset: before.length, map: this.#map });
+        const text = `${before}${this.#code}\n${after}\n//# sourceMappingURL=${url}`;
+        return new vm.Script(text, { filename: name, lineOffset }).runInThisContext();
+      }) as ScopedCode;
       this.#scripts.set(name, code);
     }
     return code;

@@ -66,8 +66,10 @@ function withSourcePlace(stack: string, site: NodeJS.CallSite, boot: Frames | un
   const own = boot?.sources.get(name);
   const [project, source] = own === undefined ? latest.get(name)! : [boot!.project, own];
   const found = mapOf(source);
-  const entry = found?.map.findEntry(line - 1, column - 1);
-  if (entry === undefined || !("originalSource" in entry) || entry.originalSource === undefined) return stack;
+  const inCode = source.columnAt(line, column);
+  const entry = found?.map.findEntry(line - 1, inCode - 1);
+  if (entry === undefined || !("originalSource" in entry) || entry.originalSource === undefined)
+    return inCode === column ? stack : stack.replace(`${name}:1:${column}`, () => `${name}:\u00001:${inCode}`);
   const { originalSource, originalLine, originalColumn } = entry;
   const file = originalSource.startsWith("file:")
     ? fileURLToPath(originalSource)
