@@ -73,6 +73,14 @@ export type PageProperty = {
   readonly name: string;
   readonly verdict: "valid" | "invalid" | "unknown";
   readonly reason: string;
+  /** The fields that the violation compares. `reason` does not repeat them. */
+  readonly differences?: readonly {
+    readonly about: string;
+    readonly field: string;
+    readonly actual: string;
+    readonly expected: string;
+    readonly sides?: readonly [actual: string, expected: string];
+  }[];
   /** Indexes in `operations`: those that prove it. */
   readonly proof: readonly number[];
   /** When it was violated, if the run went on afterwards. */
@@ -84,7 +92,12 @@ export type PageExplanation = {
   /** `step`: where a line of the story is in the trace; null for what is said of the run as a whole. */
   readonly lines: readonly {
     readonly text: string;
-    readonly step: { readonly event: number; readonly timeUs: number; readonly mark: string } | null;
+    readonly step: {
+      readonly event: number;
+      readonly timeUs: number;
+      readonly mark: string;
+      readonly source?: string;
+    } | null;
     readonly isHeading?: boolean;
   }[];
   /** Of the futures that keep everything up to an event, the share that fails. */

@@ -46,8 +46,13 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
     const timeUs = evidence?.kind === "invalid" ? evidence.evidence.timeUs : undefined;
     const when = timeUs === undefined ? {} : { timeUs };
     // A monitor knows no history, and may mean another kind of process.
-    const reason = monitor ? text : withClientNames(text, clients);
-    return { name, verdict, reason, proof: proof.flatMap((each) => placeOf(each, operations)), ...when };
+    const differences = (evidence?.kind === "invalid" ? evidence.evidence.differences : undefined) ?? [];
+    const rest = text
+      .split("\n")
+      .filter((line) => !differences.some((each) => each.text === line))
+      .join("\n");
+    const reason = monitor ? rest : withClientNames(rest, clients);
+    return { name, verdict, reason, differences, proof: proof.flatMap((each) => placeOf(each, operations)), ...when };
   });
   const { actions, columns, window, part, texts } = recordsOf(
     trace,

@@ -8,7 +8,7 @@ import { Histogram } from "../../../../runtime/histogram/histogram.ts";
 import type { PageOperation } from "../page-data.ts";
 import { colorsNow, useDark, useWidth } from "./canvas.ts";
 import { milliseconds, type RunModel, type Span } from "./model.ts";
-import { type Colors, GUTTER, type View } from "./picture.ts";
+import { axisOf, type Colors, GUTTER, type View } from "./picture.ts";
 
 const LATENCY = 66;
 const THROUGHPUT = 34;
@@ -40,8 +40,7 @@ function drawCharts(
   view: View,
   { width, colors }: { readonly width: number; readonly colors: Colors },
 ): void {
-  const scale = (width - GUTTER) / (view.toUs - view.fromUs);
-  const x = (us: number): number => GUTTER + (us - view.fromUs) * scale;
+  const x = axisOf(view, width);
   const [least, most] = [Math.log10(DECADES[0]!), Math.log10(DECADES.at(-1)!)];
   const y = (us: number): number =>
     LATENCY - 4 - ((Math.log10(Math.max(us, DECADES[0]!)) - least) / (most - least)) * (LATENCY - 8);

@@ -7,8 +7,9 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { colorsNow, useDark, useWidth } from "./canvas.ts";
 import { draw } from "./diagram.ts";
 import { nearestRecord } from "./draw-records.ts";
+import { reframed } from "./folds.ts";
 import { milliseconds, type RunModel } from "./model.ts";
-import { AXIS, CURVE, FAULT_ROW, faultsTop, GUTTER, headOf, LANE, timeAt, type View } from "./picture.ts";
+import { AXIS, CURVE, FAULT_ROW, faultsTop, GUTTER, headOf, LANE, shareAt, timeAt, type View } from "./picture.ts";
 import { wordsOf } from "./words.ts";
 
 /** Lanes of about a dozen hosts. */
@@ -66,23 +67,22 @@ export function DiagramView(props: {
     // Without a key the wheel scrolls the page.
     if (!event.ctrlKey && !event.shiftKey) return;
     event.preventDefault();
-    const at = timeAt({ view, width }, event.offsetX);
+    const at = shareAt(width, event.offsetX);
     // With Shift some browsers turn the wheel sideways. A touchpad sends many small steps, a wheel few large ones.
     const turned = event.deltaY === 0 ? event.deltaX : event.deltaY;
     const factor = 2 ** (Math.min(Math.max(turned, -ZOOM_PIXELS), ZOOM_PIXELS) / ZOOM_PIXELS / 2);
-    onView({ fromUs: at - (at - view.fromUs) * factor, toUs: at + (view.toUs - at) * factor });
+    onView(reframed(view, at - at * factor, at + (1 - at) * factor));
   };
   const recordAt = (x: number, y: number): number | null =>
     meantBy(model, { view, width, scrollTop, isShown }, { x, y });
   const onPointerDown = (event: PointerEvent): void => {
     if (event.button !== 0) return;
     const startX = event.offsetX;
-    const perPixel = timeAt({ view, width }, 1) - timeAt({ view, width }, 0);
     let isDrag = false;
     const move = (next: PointerEvent): void => {
       const by = next.offsetX - startX;
       isDrag ||= Math.abs(by) > DRAG_PIXELS;
-      if (isDrag) onView({ fromUs: view.fromUs - by * perPixel, toUs: view.toUs - by * perPixel });
+      if (isDrag) onView(reframed(view, shareAt(width, GUTTER - by), shareAt(width, width - by)));
     };
     const up = (last: PointerEvent): void => {
       const element = canvas.current!;

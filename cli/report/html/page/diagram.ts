@@ -1,5 +1,5 @@
 /** The space-time diagram on a canvas: a lane for each host, time from left to right. Only what is in view is drawn. */
-import { drawHead } from "./draw-head.ts";
+import { drawFolds, drawHead } from "./draw-head.ts";
 import { drawArrows, drawLosses, drawRecords, drawSelection } from "./draw-records.ts";
 import { drawSteps } from "./draw-steps.ts";
 import type { RunModel } from "./model.ts";
@@ -29,6 +29,7 @@ export function draw(context: CanvasRenderingContext2D, model: RunModel, picture
   context.restore();
   drawNames(painter);
   drawHead(painter);
+  drawFolds(painter);
 }
 
 function drawLanes(painter: Painter): void {

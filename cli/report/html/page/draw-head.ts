@@ -1,4 +1,5 @@
 /** Above the lanes: the axis of time, how the failure became certain, and the faults. */
+import { placeOf } from "./folds.ts";
 import { AXIS, band, CURVE, cutTo, FAULT_ROW, faultsTop, GUTTER, type Painter } from "./picture.ts";
 
 export function drawHead(painter: Painter): void {
@@ -90,14 +91,40 @@ function drawCurve({ context, model, picture, x }: Painter): void {
 
 function drawAxis({ context, picture, x }: Painter): void {
   const { view, width, colors } = picture;
-  const step = stepFor((view.toUs - view.fromUs) / Math.max(2, Math.floor((width - GUTTER) / 110)));
-  for (let at = Math.ceil(view.fromUs / step) * step; at <= view.toUs; at += step) {
-    context.fillStyle = colors.line;
-    context.fillRect(x(at), AXIS - 5, 1, 5);
-    context.fillStyle = colors.faint;
-    const label = `${(at / 1000).toFixed(step < 1000 ? 2 : 0)} ms`;
-    if (x(at) + 60 < width) context.fillText(label, x(at) + 4, AXIS / 2);
+  const folded = view.folds?.spans ?? [];
+  const step = stepFor(
+    (placeOf(view, view.toUs) - placeOf(view, view.fromUs)) / Math.max(2, Math.floor((width - GUTTER) / 110)),
+  );
+  // Each part between two folds has its own ticks.
+  for (let i = 0; i <= folded.length; i++) {
+    const fromUs = Math.max(view.fromUs, folded[i - 1]?.toUs ?? view.fromUs);
+    const toUs = Math.min(view.toUs, folded[i]?.fromUs ?? view.toUs);
+    for (let at = Math.ceil(fromUs / step) * step; at <= toUs; at += step) {
+      context.fillStyle = colors.line;
+      context.fillRect(x(at), AXIS - 5, 1, 5);
+      context.fillStyle = colors.faint;
+      const label = `${(at / 1000).toFixed(step < 1000 ? 2 : 0)} ms`;
+      if (x(at) + 56 < x(toUs)) context.fillText(label, x(at) + 4, AXIS / 2);
+    }
   }
+}
+
+/** A veil over each fold, with the time that it holds. */
+export function drawFolds(painter: Painter): void {
+  const { context, picture, x } = painter;
+  context.textAlign = "center";
+  for (const span of picture.view.folds?.spans ?? []) {
+    context.globalAlpha = 0.7;
+    context.fillStyle = picture.colors.line;
+    band(painter, span, 0, picture.height);
+    context.globalAlpha = 1;
+    context.fillStyle = picture.colors.text;
+    const middle = (x(span.fromUs) + x(span.toUs)) / 2;
+    const lengthMs = (span.toUs - span.fromUs) / 1000;
+    const label = lengthMs < 10_000 ? `${Math.round(lengthMs)} ms` : `${Math.round(lengthMs / 1000)} s`;
+    if (middle > GUTTER) context.fillText(`+${label}`, middle, AXIS / 2);
+  }
+  context.textAlign = "start";
 }
 
 /** 1, 2 or 5 times a power of ten, at least `least`. */

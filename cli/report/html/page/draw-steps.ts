@@ -1,5 +1,6 @@
-/** The numbers of a service's steps, where they happened in the diagram. */
+/** The numbers of the explanation's steps, where they happened in the diagram. */
 import type { Painter } from "./picture.ts";
+import { stepsIn } from "./selection.ts";
 
 const RADIUS = 7;
 
@@ -9,14 +10,14 @@ export function drawSteps({ context, model, picture, x, y }: Painter): void {
   const taken = new Map<number, number>();
   const clients = new Set(model.page.operations.map(({ host }) => host));
   context.textAlign = "center";
-  for (const [i, { record, timeUs, mark }] of (model.page.service?.steps ?? []).entries()) {
+  for (const [i, { record, timeUs, mark }] of stepsIn(model).entries()) {
     const host = record === null ? -1 : model.host[record]!;
     if (host < 0 || timeUs < picture.view.fromUs) continue;
     const left = Math.max(x(timeUs), (taken.get(host) ?? Number.NEGATIVE_INFINITY) + 2 * RADIUS + 1);
     // Operations stand above the line of a client.
     const top = y(host) + (clients.has(host) ? 1 : -1) * (RADIUS + 3);
     taken.set(host, left);
-    context.fillStyle = mark === "" ? colors.faint : colors.accent;
+    context.fillStyle = mark === "" ? colors.faint : mark === "fault" ? colors.fault : colors.accent;
     context.beginPath();
     context.arc(left, top, RADIUS, 0, 2 * Math.PI);
     context.fill();

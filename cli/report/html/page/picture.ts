@@ -1,7 +1,8 @@
 /** What the parts of the diagram share: where things stand on the canvas, and in which colours. */
+import { placeOf, timeIn, type View } from "./folds.ts";
 import type { RunModel, Span } from "./model.ts";
 
-export type View = Span;
+export type { View };
 
 export type Picture = {
   readonly view: View;
@@ -63,14 +64,13 @@ export type Painter = {
 
 export function painterOf(context: CanvasRenderingContext2D, model: RunModel, picture: Picture): Painter {
   const { view, width, height, scrollTop } = picture;
-  const scale = (width - GUTTER) / (view.toUs - view.fromUs);
   const head = headOf(model);
   return {
     context,
     model,
     picture,
     head,
-    x: (timeUs) => GUTTER + (timeUs - view.fromUs) * scale,
+    x: axisOf(view, width),
     y: (host) => head + (host + 0.5) * LANE - scrollTop,
     firstHost: Math.max(0, Math.floor(scrollTop / LANE)),
     lastHost: Math.min(model.page.hosts.length, Math.ceil((scrollTop + height - head) / LANE)),
@@ -88,8 +88,19 @@ export function headOf(model: RunModel): number {
 }
 
 export function timeAt(picture: Pick<Picture, "view" | "width">, x: number): number {
-  const { fromUs, toUs } = picture.view;
-  return fromUs + ((x - GUTTER) / (picture.width - GUTTER)) * (toUs - fromUs);
+  return timeIn(picture.view, shareAt(picture.width, x));
+}
+
+/** 0 at the left edge of the lanes, and 1 at their right. */
+export function shareAt(width: number, x: number): number {
+  return (x - GUTTER) / (width - GUTTER);
+}
+
+/** The inverse of `timeAt`. */
+export function axisOf(view: View, width: number): (timeUs: number) => number {
+  const from = placeOf(view, view.fromUs);
+  const scale = (width - GUTTER) / (placeOf(view, view.toUs) - from);
+  return (timeUs) => GUTTER + (placeOf(view, timeUs) - from) * scale;
 }
 
 /** A band over a time, at least a pixel wide. */

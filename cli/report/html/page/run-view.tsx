@@ -143,6 +143,11 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
         />
         {matches !== null && <span role="status">{matches.length} found; n: next</span>}
         <span class="zoom">
+          {model.page.verdict === "failed" && (
+            <button type="button" onClick={() => setView(firstView(model))}>
+              Failure
+            </button>
+          )}
           <button type="button" onClick={showWhole}>
             Whole run
           </button>

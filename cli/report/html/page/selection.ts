@@ -1,7 +1,7 @@
 /** Which record the page begins with, and which part of the run is shown around it. */
 import type { PageActivity } from "../page-data.ts";
+import { foldedView, placeOf, reframed, timeOf, type View } from "./folds.ts";
 import type { RunModel } from "./model.ts";
-import type { View } from "./picture.ts";
 
 /** The record of an operation's answer; of its invocation where none came. */
 export function recordOf(model: RunModel, operation: number): number | null {
@@ -56,32 +56,39 @@ function provingOf({ page }: RunModel): readonly number[] {
   return page.properties.flatMap(({ proof }) => proof);
 }
 
-/** A service's steps up to the cause, or what proves the failure, else what led to it, with a little room; the whole run where neither is known. */
-export function firstView(model: RunModel): View {
-  const { window, operations, explanation } = model.page;
-  const cause = causeOf(model);
-  if (cause !== undefined) {
-    const firstUs = model.page.service!.steps[0]!.timeUs;
-    const room = (cause.timeUs - firstUs) * 0.15 + 2_000;
-    // The responses follow.
-    return within(model, { fromUs: firstUs - room, toUs: cause.timeUs + 3 * room });
-  }
-  const proof = provingOf(model).map((place) => operations[place]!);
-  const story = (explanation?.lines ?? []).flatMap(({ step }) => (step === null ? [] : [step.timeUs]));
-  const times = proof.length > 0 ? proof.flatMap(({ callUs, returnUs }) => [callUs, returnUs ?? callUs]) : story;
-  if (times.length === 0) return window ?? wholeOf(model);
-  const [fromUs, toUs] = [Math.min(...times), Math.max(...times)];
-  const room = (toUs - fromUs) * 0.15 + 5_000;
-  return within(model, { fromUs: fromUs - room, toUs: toUs + room });
+/** The steps of the explanation, each with its first record on a host; null if the page has none. */
+export function stepsIn(model: RunModel): readonly Pick<PageActivity, "record" | "timeUs" | "mark">[] {
+  const { service, explanation } = model.page;
+  if (service !== null && service.steps.length > 0) return service.steps;
+  return (explanation?.lines ?? []).flatMap(({ text, step }) => {
+    if (step === null) return [];
+    const records: number[] = [];
+    for (let i = model.firstOf(step.event) ?? model.count; model.event[i] === step.event; i++)
+      if (model.host[i]! >= 0) records.push(i);
+    return [{ ...step, record: records.find((i) => text.startsWith(model.hostOf(i))) ?? records[0] ?? null }];
+  });
 }
 
+/** The steps from the needed fault to the violation, and the operations that prove it; the whole run if neither is known. */
+export function firstView(model: RunModel): View {
+  const { window, operations } = model.page;
+  const proof = provingOf(model).map((place) => operations[place]!);
+  const steps = stepsIn(model).map(({ timeUs }) => timeUs);
+  // A long proof would crowd out the steps.
+  const calls = steps.length > 0 && proof.length > PROOF_MAX ? [] : proof;
+  const times = [...steps, ...calls.flatMap(({ callUs, returnUs }) => [callUs, returnUs ?? callUs])];
+  return times.length === 0 ? (window ?? wholeOf(model)) : within(model, foldedView(times));
+}
+
+const PROOF_MAX = 4;
 /** What happened last should not stand on the edge. */
 const ROOM_BEHIND = 0.03;
 
-export function within({ endUs }: RunModel, { fromUs, toUs }: View): View {
-  const length = Math.min(Math.max(toUs - fromUs, 50), endUs / (1 - ROOM_BEHIND));
-  const from = Math.min(Math.max(fromUs, 0), endUs - length * (1 - ROOM_BEHIND));
-  return { fromUs: from, toUs: from + length };
+export function within({ endUs }: RunModel, view: View): View {
+  const [from, to, end] = [placeOf(view, view.fromUs), placeOf(view, view.toUs), placeOf(view, endUs)];
+  const length = Math.min(Math.max(to - from, 50), end / (1 - ROOM_BEHIND));
+  const left = Math.min(Math.max(from, 0), end - length * (1 - ROOM_BEHIND));
+  return { ...view, fromUs: timeOf(view, left), toUs: timeOf(view, left + length) };
 }
 
 export function wholeOf(model: RunModel): View {
@@ -89,17 +96,14 @@ export function wholeOf(model: RunModel): View {
 }
 
 export function moved(model: RunModel, view: View, share: number): View {
-  const by = (view.toUs - view.fromUs) * share;
-  return within(model, { fromUs: view.fromUs + by, toUs: view.toUs + by });
+  return within(model, reframed(view, share, 1 + share));
 }
 
 export function zoomed(model: RunModel, view: View, factor: number): View {
-  const middle = (view.fromUs + view.toUs) / 2;
-  const half = ((view.toUs - view.fromUs) / 2) * factor;
-  return within(model, { fromUs: middle - half, toUs: middle + half });
+  return within(model, reframed(view, (1 - factor) / 2, (1 + factor) / 2));
 }
 
-export function around(model: RunModel, { fromUs, toUs }: View, timeUs: number): View {
-  const half = (toUs - fromUs) / 2;
-  return within(model, { fromUs: timeUs - half, toUs: timeUs + half });
+export function around(model: RunModel, view: View, timeUs: number): View {
+  const from = placeOf(view, view.fromUs);
+  return moved(model, view, (placeOf(view, timeUs) - from) / (placeOf(view, view.toUs) - from) - 0.5);
 }

@@ -17,7 +17,15 @@ export function Summary({ model, onSelect, children }: Props & { readonly childr
   const worst = page.verdict === "failed" ? "invalid" : "unknown";
   const broken = page.properties.filter(({ verdict }) => verdict === worst);
   const hasTable = hasSteps(model);
-  const lines = (explanation?.lines ?? []).filter(({ step, isHeading }) => !hasTable || (step === null && !isHeading));
+  const lines = explanation?.lines ?? [];
+  const steps = hasTable ? [] : lines.filter(({ step }) => step !== null);
+  const remarks = lines.filter(({ step, isHeading }, i) => step === null && !(isHeading && lines[i + 1]?.step));
+  const why = explanation !== null && (
+    <section>
+      <h2>Why it fails</h2>
+      {remarks.map(({ text, isHeading }) => (isHeading ? <h3 key={text}>{text}</h3> : <p key={text}>{text}</p>))}
+    </section>
+  );
   const compared = comparison !== null && <Comparison model={model} comparison={comparison} onSelect={onSelect} />;
   return (
     <header>
@@ -29,15 +37,20 @@ export function Summary({ model, onSelect, children }: Props & { readonly childr
           {broken.map((property) => (
             <Property key={property.name} model={model} property={property} onSelect={onSelect} />
           ))}
-          {!hasTable && compared}
+          {!hasTable && why}
+          {steps.length === 0 && !hasTable && compared}
         </div>
-        {explanation !== null && (
-          <section>
-            <h2>Why it fails</h2>
-            {lines.map((line, i) => (
-              <Reason key={`${i} ${line.text}`} model={model} line={line} onSelect={onSelect} />
-            ))}
-          </section>
+        {hasTable && why}
+        {steps.length > 0 && (
+          <div>
+            <section>
+              <h2>Steps that led to it</h2>
+              {steps.map((line, i) => (
+                <Step key={`${i} ${line.text}`} model={model} line={line} number={i + 1} onSelect={onSelect} />
+              ))}
+            </section>
+            {compared}
+          </div>
         )}
       </div>
       {hasTable && children}
@@ -66,6 +79,9 @@ export function Summary({ model, onSelect, children }: Props & { readonly childr
         </summary>
         <p>
           <code>{page.replay}</code>
+          {page.verdict === "failed" &&
+            !page.isLive &&
+            " Add --break-at with an event's number to stop there in a debugger."}
         </p>
         <p class="settings">
           {Object.entries(page.settings).map(([name, value]) => (
@@ -94,6 +110,7 @@ function Property(props: Props & { readonly property: PageProperty }): JSX.Eleme
         .map((line) => (
           <p key={line}>{line}</p>
         ))}
+      <Differences differences={property.differences ?? []} />
       {property.proof.length > 0 && !hasSteps(model) && (
         <ol>
           {property.proof.map((place) => {
@@ -112,6 +129,30 @@ function Property(props: Props & { readonly property: PageProperty }): JSX.Eleme
         </ol>
       )}
     </section>
+  );
+}
+
+function Differences({ differences }: Required<Pick<PageProperty, "differences">>): JSX.Element | null {
+  if (differences.length === 0) return null;
+  return (
+    <table class="differences">
+      {differences.map(({ about, field, actual, expected, sides }, i) => (
+        <tbody key={i}>
+          {(i === 0 || `${sides}` !== `${differences[i - 1]!.sides}`) && (
+            <tr>
+              <td />
+              <th>{sides?.[0] ?? "actual"}</th>
+              <th>{sides?.[1] ?? "expected"}</th>
+            </tr>
+          )}
+          <tr>
+            <td>{field === "" ? about : `${about}: ${field}`}</td>
+            <td class="actual">{actual}</td>
+            <td class="expected">{expected}</td>
+          </tr>
+        </tbody>
+      ))}
+    </table>
   );
 }
 
@@ -164,19 +205,27 @@ function Comparison(props: Props & { readonly comparison: PageComparison }): JSX
   );
 }
 
-/** A line of the explanation; a step leads to its place in the diagram. */
-function Reason({ model, line, onSelect }: Props & { readonly line: PageExplanation["lines"][number] }): JSX.Element {
-  const { text, step } = line;
-  if (step === null) return line.isHeading === true ? <h3>{text}</h3> : <p>{text}</p>;
+/** A step leads to its place in the diagram, where it has the same number. */
+function Step(
+  props: Props & { readonly line: PageExplanation["lines"][number]; readonly number: number },
+): JSX.Element {
+  const { model, line, number, onSelect } = props;
+  const { event, timeUs, mark, source } = line.step!;
   return (
     <p class="step">
-      <small>{milliseconds(step.timeUs)}</small>
-      <span>
-        <button type="button" class="link" onClick={() => onSelect(model.firstOf(step.event))}>
-          {text}
-        </button>{" "}
-        {step.mark !== "" && <em>{step.mark}</em>}
+      <span class="ordinal">
+        <b class={mark === "" ? "" : mark === "fault" ? "fault" : "marked"}>{number}</b>
       </span>
+      <small>{milliseconds(timeUs)}</small>
+      <span>
+        <button type="button" class="link" onClick={() => onSelect(model.firstOf(event))}>
+          {line.text}
+        </button>{" "}
+        {mark !== "" && <em>{mark}</em>}
+      </span>
+      <small title={source}>
+        {source?.split("/").at(-1)} #{event}
+      </small>
     </p>
   );
 }
