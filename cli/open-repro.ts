@@ -15,6 +15,7 @@ import { hashSpecification } from "../run/specification-files.ts";
 import { hasSpecification, SPECIFICATION_PROPERTY } from "../run/validation.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { hashSources } from "../runtime/sources.ts";
+import { GO_PROGRAM } from "../runtime/undecided.ts";
 import { toolVersion } from "../runtime/version.ts";
 
 export type OpenedRepro = {
@@ -134,7 +135,8 @@ function differencesOfMachine(repro: Repro): string[] {
   const now = process.versions.node;
   const major = (version: string): string => version.split(".")[0] ?? "";
   // Guests run on the library of Node itself, which changes with every release.
-  const isOther = repro.programs === undefined ? major(repro.node) !== major(now) : repro.node !== now;
+  const hasGuests = Object.keys(repro.programs ?? {}).some((name) => !name.startsWith(GO_PROGRAM));
+  const isOther = hasGuests ? repro.node !== now : major(repro.node) !== major(now);
   if (isOther) differences.push(`Node is ${now}, it was ${repro.node}`);
   return differences;
 }

@@ -73,6 +73,7 @@ test("the package holds what runs, and no tests or sources", () => {
       "dist/campaign/runner.js",
       "dist/bundle/LICENSES.txt",
       "dist/runtime/loader/self.mjs",
+      "go/go.mod",
       "tla/specs/raft/RaftTrace.tla",
     ]),
   );

@@ -50,6 +50,7 @@ const NO_ASSETS: FilesOfBoot["assets"] = {
   copyParents: () => {},
 };
 
+const PID_MAX = 4_194_303;
 const STATUS_FIELDS = "dev mode nlink uid gid rdev blksize ino size blocks".split(" ");
 const PIPE_STATUS = Float64Array.from({ length: 16 }, (_, i) => (i === 1 ? constants.S_IFIFO | 0o600 : 0));
 
@@ -113,7 +114,8 @@ export function makeFiles(
     cwd = folder;
   };
   const root = (): number => 0;
-  const ids = { pid: 1, ppid: 0, getuid: root, getgid: root, geteuid: root, getegid: root, getgroups: () => [0] };
+  const pid = host.random.between(2, PID_MAX);
+  const ids = { pid, ppid: 1, getuid: root, getgid: root, geteuid: root, getegid: root, getgroups: () => [0] };
   return {
     fs,
     path: { resolve: (path: string) => canonical(path, cwd) },

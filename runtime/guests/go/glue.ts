@@ -4,6 +4,7 @@
  */
 import { compileFunction } from "node:vm";
 import { engine } from "../wasm.ts";
+import { crashError } from "./crash.ts";
 
 export type Glue = (...scope: unknown[]) => void;
 
@@ -47,7 +48,8 @@ const SCOPE = "globalThis fs crypto performance Date console TextDecoder setTime
 /** Go refuses a monotonic clock that reads zero. */
 const UPTIME_NS = 1_000_000_000;
 const WORD = 0x1_0000_0000;
-const ASCII_BYTES_MAX = 32;
+const RECENT_NAMES = 1021;
+const POOL_BYTES = 65_536;
 
 export function compileGlue(source: string): Glue {
   return compileFunction(source, SCOPE, { filename: "wasm_exec.js" }) as Glue;
@@ -55,7 +57,7 @@ export function compileGlue(source: string): Glue {
 
 export function instantiate(glue: Glue, compiled: object, around: Surroundings): GoRuntime {
   const scope: { [name: string]: unknown } = {
-    ...{ Object, Array, Uint8Array, TextEncoder, TextDecoder: NameDecoder, Date: UtcDate },
+    ...{ Object, Array, Uint8Array: pooledArrays(), TextEncoder, TextDecoder: NameDecoder, Date: UtcDate },
     ...around.globals,
     crypto: { getRandomValues: (bytes: Uint8Array) => fill(bytes, around) },
     performance: { now: () => 0 },
@@ -83,6 +85,9 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
   return {
     start,
     reportDeadlock: () => {
+      // Without the package syscall/js, which nearly every other one imports, Go cannot take an event.
+      if (!engine.Module.imports(compiled).some(({ name }) => name.startsWith("syscall/js.")))
+        throw crashError("fatal error: all goroutines are asleep - deadlock!");
       go._pendingEvent = { id: 0 };
       go._resume();
     },
@@ -95,14 +100,15 @@ function clockImports(go: Go, around: Surroundings): Imports {
     go.mem.setUint32(address, value % WORD, true);
     go.mem.setInt32(address + 4, Math.floor(value / WORD), true);
   };
+  const firstReading = around.uint32() % 500;
   let lastUs = 0;
   let readings = 0;
   return {
     "runtime.nanotime1": (stack) => store((stack >>> 0) + 8, UPTIME_NS + around.monotonicUs() * 1000),
     "runtime.walltime": (stack) => {
       const nowUs = around.wallUs();
-      // Two readings differ by a nanosecond, as on a real machine: programs make names from UnixNano.
-      readings = nowUs === lastUs ? Math.min(readings + 1, 999) : 0;
+      // Readings within a microsecond differ, as on real machines: programs make names from UnixNano.
+      readings = nowUs === lastUs ? Math.min(readings + 1, 999) : firstReading;
       lastUs = nowUs;
       const seconds = Math.floor(nowUs / 1_000_000);
       store((stack >>> 0) + 8, seconds);
@@ -127,16 +133,33 @@ class UtcDate {
   }
 }
 
-/** Go passes the name of a property with every access, and TextDecoder is slow for short texts. */
+/** Go passes the name of a property with every access. To decode it, and to look up a new string, costs more than the access. */
 class NameDecoder {
+  /** By the low bits of the address, which is constant for a literal. */
+  readonly #recent: string[] = new Array<string>(RECENT_NAMES).fill("");
+
   decode(view: DataView): string {
-    const length = view.byteLength;
-    let text = "";
-    for (let i = 0; i < length; i++) {
-      const byte = view.getUint8(i);
-      if (byte > 0x7f || length > ASCII_BYTES_MAX) return Buffer.from(view.buffer, view.byteOffset, length).toString();
-      text += String.fromCharCode(byte);
-    }
+    const { byteOffset, byteLength } = view;
+    const known = this.#recent[byteOffset % RECENT_NAMES]!;
+    let same = 0;
+    if (known.length === byteLength) while (same < byteLength && known.charCodeAt(same) === view.getInt8(same)) same++;
+    if (same === byteLength && known.length === byteLength) return known;
+    const text = Buffer.from(view.buffer, byteOffset, byteLength).toString();
+    this.#recent[byteOffset % RECENT_NAMES] = text;
     return text;
   }
+}
+
+/** Go makes a Uint8Array for every read and write. Small ones share a buffer, as Node's own do. */
+function pooledArrays(): object {
+  let [pool, used] = [new ArrayBuffer(0), 0];
+  function Pooled(...args: unknown[]): Uint8Array {
+    const [length] = args;
+    if (typeof length !== "number" || length > POOL_BYTES / 8) return Reflect.construct(Uint8Array, args);
+    if (used + length > pool.byteLength) [pool, used] = [new ArrayBuffer(POOL_BYTES), 0];
+    used += length;
+    return new Uint8Array(pool, used - length, length);
+  }
+  Pooled.prototype = Uint8Array.prototype;
+  return Pooled;
 }

@@ -7,7 +7,6 @@ import { callerIn } from "../../caller.ts";
 import { quoted, UsageError } from "../../errors.ts";
 import { loadGo } from "./module.ts";
 import { startGo } from "./process.ts";
-import { printer } from "./streams.ts";
 import { GO_PAGE } from "./toolchain.ts";
 
 /** Options of `go`. */
@@ -51,21 +50,14 @@ export function go(source: string | URL, options: GoOptions = {}): GoProgram {
   if (mustRun && isScript) throw new UsageError("go(): a program cannot have both mustRun and isScript.");
   const module = loadGo(absolute(source), tags);
   return (host, neighbors) => {
-    const print = printer("stderr");
-    let lastWords: Uint8Array = new Uint8Array();
     let isStarting = true;
     startGo(host, module, {
       argv,
       env: { ...(neighbors && { PEERS: neighbors.peers.join(), SERVERS: neighbors.servers.join() }), ...env },
-      onStderr: (bytes) => {
-        lastWords = bytes;
-        print(bytes);
-      },
-      onExit: (code) => {
+      onExit: (code, lastWords) => {
         const mayEnd = isScript || !(mustRun || (isStarting && host.boot.incarnation === 1));
         const when = isStarting ? "as soon as it had started" : "while it was running";
-        const said = Buffer.from(lastWords).toString().trim().slice(-300);
-        const after = said === "" ? "." : `. Its last output was: ${said}`;
+        const after = lastWords === "" ? "." : `. Its last output was: ${lastWords.slice(-300)}`;
         host.always(mayEnd, "guest-runs", () => `${module.command} exited with status ${code} ${when}${after}`);
       },
     });

@@ -20,7 +20,6 @@ export type GoModule = {
 };
 
 const WASM_MAGIC = "\0asm";
-const ARCHIVE_MAGIC = "!<arch>";
 /** The module that Go's runtime imports from; before Go 1.21 it was "go". */
 const RUNTIME_IMPORTS = ["gojs", "go"];
 /** What precedes the build information that `go version -m` prints. */
@@ -58,10 +57,7 @@ function load(file: string, tags: readonly string[]): GoModule {
 }
 
 function compile(file: string, bytes: Buffer): { readonly bytes: Buffer; readonly compiled: object } {
-  const head = bytes.toString("latin1", 0, 8);
-  if (head.startsWith(ARCHIVE_MAGIC))
-    throw new UsageError(`${file} is not a main package. Give the folder that has \`func main\`, such as ./cmd/NAME.`);
-  if (!head.startsWith(WASM_MAGIC))
+  if (bytes.toString("latin1", 0, WASM_MAGIC.length) !== WASM_MAGIC)
     throw new UsageError(`${file} is not a WebAssembly module, and native programs cannot be simulated. ${REBUILD}`);
   let compiled: object;
   try {

@@ -19,8 +19,8 @@ export type GoProcessOptions = {
   /** They get chunks, not lines, and are never called from inside Go. By default the output goes to the host's prints. */
   readonly onStdout?: Sink;
   readonly onStderr?: Sink;
-  /** Called before the host exits, if `main` has returned or called `os.Exit`. */
-  readonly onExit?: (code: number) => void;
+  /** Called before the host exits, if `main` has returned or called `os.Exit`, with its last write to stderr. */
+  readonly onExit?: (code: number, lastWords: string) => void;
 };
 
 /** Standard input. A call runs Go at once, so it must come from an event of its host. */
@@ -37,7 +37,9 @@ const SPINNING = new Error("The Go program does not wait.");
 
 /** Runs the program until all goroutines wait. A panic, a fatal error or a deadlock is an uncaught error of the host. */
 export function startGo(host: Host, module: GoModule, options: GoProcessOptions = {}): GoProcess {
-  const { onStdout = printer("stdout"), onStderr = printer("stderr") } = options;
+  const [printOut, printError] = [printer("stdout"), printer("stderr")];
+  const { onStdout = printOut, onStderr = printError } = options;
+  let lastWords: Uint8Array = new Uint8Array();
   const { uncaught } = current()!; // a program starts in an event of its host
   collectIfLarge();
   host.identify(module.name, module.hash);
@@ -48,7 +50,9 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   let readings = 0;
 
   const write = (descriptor: number, bytes: Uint8Array): void => {
+    if (bytes.length === 0) return;
     output.push([descriptor === 1 ? onStdout : onStderr, bytes]);
+    if (descriptor !== 1) lastWords = bytes;
   };
   const writeSync = (descriptor: number, view: Uint8Array): void => {
     if (output.length > RUNTIME_WRITES_MAX) return;
@@ -71,8 +75,9 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     output = [];
     for (const [sink, bytes] of written) sink(bytes);
     if (exitCode === null) return true;
+    for (const flush of [printOut, printError]) flush(new Uint8Array());
     if (exitCode === CRASH_CODE && crash !== null) uncaught(crashError(Buffer.from(crash, "latin1").toString()));
-    else options.onExit?.(exitCode);
+    else options.onExit?.(exitCode, Buffer.from(lastWords).toString().trim());
     host.exit(`exit status ${exitCode}`);
     return false;
   };

@@ -57,7 +57,10 @@ export function takeInto(into: Uint8Array, chunks: Uint8Array[]): number {
   return count;
 }
 
-/** Passes whole lines to the prints of the host whose event runs now, up to the limit that guests have. */
+/**
+ * Passes whole lines to the prints of the host whose event runs now, up to the limit that guests have. An empty chunk
+ * passes on an unfinished line.
+ */
 export function printer(stream: "stdout" | "stderr"): Sink {
   const { print } = current()!; // a program starts in an event of its host
   let held: Uint8Array[] = [];
@@ -66,7 +69,7 @@ export function printer(stream: "stdout" | "stderr"): Sink {
     if (printed > PRINTED_MAX) return;
     printed += bytes.length;
     const end = bytes.lastIndexOf(NEWLINE) + 1;
-    if (end > 0) {
+    if (end > 0 || (bytes.length === 0 && held.length > 0)) {
       print(stream, Buffer.concat([...held, bytes.subarray(0, end)]).toString());
       held = [];
     }

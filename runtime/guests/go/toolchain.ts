@@ -33,13 +33,14 @@ const GO: Search = {
 };
 /** It moved in Go 1.24. */
 const GLUE_FILES = ["lib/wasm/wasm_exec.js", "misc/wasm/wasm_exec.js"];
+/** What `go build` writes for a package that is not `main`. */
+const ARCHIVE_MAGIC = "!<arch>";
 const KEPT_MS = 7 * 24 * 3_600_000;
 const LINES_SHOWN_MAX = 20;
 
 /** What to do about a failed build, by Go's output. The first match applies. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/go\.mod file not found|cannot find main module/, "Run `go mod init NAME` and `go mod tidy` in the project."],
-  [/no Go files in/, "Give the folder that has the file with `func main`."],
   [
     /\bseedbed(?:\/simnet\b|@| =>)/,
     "Add Seedbed's package: go mod edit -require seedbed@v0.0.0 -replace seedbed=./node_modules/seedbed/go",
@@ -96,10 +97,18 @@ export function build({ command, version, flags }: Toolchain, source: string, ta
   const options = ["-trimpath", "-buildvcs=false", ...(tags.length === 0 ? [] : [`-tags=${tags.join()}`])];
   // With -mod=mod, Go would update go.mod.
   const env = { GOOS: "js", GOARCH: "wasm", CGO_ENABLED: "0", GOFLAGS: flags.replace("-mod=mod", "-mod=readonly") };
+  const notMain = (): UsageError => {
+    const list = ["list", "-e", "-f", '{{if eq .Name "main"}}{{.Dir}}{{end}}', "./..."];
+    const found = runGo(command, list, folder, env).split("\n").filter(Boolean).slice(0, LINES_SHOWN_MAX);
+    const next = found.length === 0 ? "." : `:\n  ${found.join("\n  ")}`;
+    return new UsageError(`${source} is not a Go main package. Give the folder that has \`func main\`${next}`);
+  };
+  if (target === "." && !fs.readdirSync(folder).some((name) => name.endsWith(".go"))) throw notMain();
   try {
     if (isFile(cached)) fs.copyFileSync(cached, own);
     runGo(command, ["build", ...options, "-o", own, target], folder, env);
     const bytes = fs.readFileSync(own);
+    if (bytes.toString("latin1", 0, ARCHIVE_MAGIC.length) === ARCHIVE_MAGIC) throw notMain();
     fs.renameSync(own, cached);
     return bytes;
   } finally {

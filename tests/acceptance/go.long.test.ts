@@ -1,0 +1,44 @@
+/** Go programs, with the installed package: examples/quorum, and how the command ends on programs that cannot run. */
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { hasGo } from "../../runtime/guests/go/go.fixture.ts";
+import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
+import { Project } from "./project.ts";
+
+const project = Project.create();
+afterAll(() => project.remove(), 120_000);
+
+describe.skipIf(!hasGo)("the installed package", () => {
+  beforeAll(async () => {
+    await project.addSeedbed();
+    project.write(exampleFiles("quorum"));
+  }, 600_000);
+
+  test("finds the missing sync of examples/quorum, replays it, and passes the fix", async () => {
+    const section = readPage("examples/README.md").split("\n## quorum")[1]!;
+    const campaign = blocksOf(section)[0]!.text.replace(/^npx (.*?) +#.*/s, "$1 --workers 1");
+    const output = await project.expect(campaign, 1);
+    expect(output).toMatch(/linearizable.*power-loss/s);
+    const [, seed, digest, replay] = /FAIL .*? seed "(\d+)".*?digest (\w+).*?npx (seedbed replay \S+)/s.exec(output)!;
+    expect(await project.expect(replay!, 1)).toContain(digest);
+
+    const write = "check(json.NewEncoder(s.journal).Encode(entry))";
+    const fix = /`(check\(.*?)`/.exec(section)![1];
+    project.write({ "store.go": project.read("store.go").replace(write, `${write}\n${fix}`) });
+    expect((await project.run(replay!)).output).toMatch(/changed since the failure was recorded.*Go package quorum/);
+    await project.expect(campaign.replace("1..20", `${seed}..${Number(seed) + 1}`));
+  });
+
+  test.each([
+    ["func main() { for {} }", "", 2, /unknown: 1 run of quorum: .*killed: time/],
+    ["func main() { oops }", "", 64, /main\.go:2:15: undefined: oops/],
+    ["func main() {}", "SEEDBED_GO_BIN=none", 64, /needs Go 1\.19 or later/],
+  ])("ends on %j %s with exit code %i", async (main, env, code, message) => {
+    const folder = project.at("faulty");
+    const { "quorum.scenario.mjs": scenario, "client.mjs": client } = exampleFiles("quorum");
+    folder.write({ "s.mjs": scenario!, "client.mjs": client!, "go.mod": "module faulty\n" });
+    folder.write({ "main.go": `package main\n${main}\n` });
+    const output = await folder.expect(`${env} seedbed campaign s.mjs --seeds 1 --workers 1 --run-timeout 2s`, code);
+    expect(output).toMatch(message);
+    expect(output).not.toMatch(/^\s+at /m);
+  });
+});
