@@ -36,6 +36,8 @@ export type FaultStage = {
   onPoint(listener: PointListener): void;
   /** During the point of a message, the connection on which it arrived. */
   connectionAtPoint?(): number | undefined;
+  /** During the point of a message, reads its other name, such as the field `type` of a guest's datagram. */
+  nameAtPoint?(): (() => string | undefined) | null;
   /** Mixes a word into the digest. */
   note(word: number): void;
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
@@ -89,6 +91,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       };
     },
     connectionAtPoint: () => control.network.connectionAtPoint,
+    nameAtPoint: () => control.network.nameAtPoint,
     note: (word) => world.note(word),
     trace: (action, host, data) => world.trace(action, host, data),
   };

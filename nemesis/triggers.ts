@@ -53,6 +53,14 @@ export class Triggers {
     return [...(this.#watched.get(on) ?? [])].flatMap(([name, { isReached }]) => (isReached ? [name] : [])).sort();
   }
 
+  /** Whether a trigger waits for a point of this sort with another name. */
+  awaitsOther(on: string, name: string): boolean {
+    const byName = this.#watched.get(on);
+    if (byName !== undefined)
+      for (const [other, { watchers }] of byName) if (other !== name && watchers.length > 0) return true;
+    return false;
+  }
+
   offer(on: string, name: string, incarnation: Incarnation | null, nowUs: number, sender: string | null = null): void {
     const byName = this.#watched.get(on);
     if (byName === undefined) return;

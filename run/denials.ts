@@ -39,7 +39,7 @@ export function endedByRefusal({ denials, uncaught, violations }: Properties): U
   const [[crash], [violation]] = [uncaught, violations];
   for (const { kind, what, host, eventIndex } of [...denials.values()].toReversed()) {
     const [, subject, advice] = REFUSAL.exec(what) ?? [];
-    if (kind !== "refused" || subject === undefined) continue;
+    if (kind === "unresolved" || subject === undefined) continue;
     const hasCrashed = crash?.host === host && crash.error.includes(what);
     const hasExited =
       violation?.property === "guest-runs" && violation.host === host && violation.eventIndex === eventIndex;

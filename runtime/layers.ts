@@ -81,7 +81,20 @@ export const LAYERS: readonly Layer[] = [
     imports: ["sim", "systems/declarations.ts", "systems/kit/frame.ts", "runtime"],
     ...DRIVER,
   },
-  { name: "servers", path: "servers", imports: ["sim", "checkers", "runtime", "runtime/guests"], ...DRIVER },
+  {
+    name: "servers",
+    path: "servers",
+    imports: [
+      "sim",
+      "checkers",
+      "runtime",
+      "runtime/guests",
+      "systems/etcd/messages.ts",
+      "systems/etcd/wire.ts",
+      "systems/kit/decode-error.ts",
+    ],
+    ...DRIVER,
+  },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
   // A run loads that one file only to write a trace.
   { name: "run", path: "run", imports: [...RUN_IMPORTS, "servers/traffic.ts"], ...DRIVER },

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { binary, long } from "./mongodb/bson.ts";
@@ -136,8 +137,38 @@ test.each(Object.entries(DIALOGUES))(
   },
 );
 
-test("another protocol is left alone", () => {
-  expect(trafficDecoder()("a", CLIENT, bytes("hello, this is something else"))).toBeNull();
+test("of another protocol, lines are shown, and the words in bytes if contents are traced", () => {
+  expect(trafficDecoder()("a", CLIENT, bytes('hello\r\n{"a":1}\n'))).toEqual({ messages: ["hello", '{"a":1}'] });
+  const binary = bytes([0, 1], "items", [3], "e23", [255]);
+  expect(trafficDecoder()("a", CLIENT, binary)).toBeNull();
+  expect(trafficDecoder()("a", CLIENT, binary, true)).toEqual({ messages: ["<12 bytes: items e23>"] });
+});
+
+test("a script is named by its commands, also by its hash on another connection", () => {
+  const decode = trafficDecoder();
+  const code = "if redis.call('get', KEYS[1]) then return redis.call('del', KEYS[1]) end";
+  expect(decode("a", CLIENT, bytes(resp("eval", code, "1", "k")))).toMatchObject({
+    requests: ["EVAL <script: GET DEL> k"],
+    scripts: { "<script: GET DEL>": code },
+  });
+  const call = resp(
+    "evalsha",
+    createHash("sha1").update(code).digest("hex"),
+    "4",
+    "q:a",
+    "q:b",
+    "q:c",
+    "q:d",
+    "\0job7",
+  );
+  expect(decode("b", CLIENT, bytes(call)).requests).toEqual(["EVALSHA <script: GET DEL> q:{a,b,c,d} <5 bytes: job7>"]);
+});
+
+test("the further channels of a subscription are no replies to the next one", () => {
+  const decode = trafficDecoder();
+  decode("a", CLIENT, bytes(resp("subscribe", "x", "y") + resp("subscribe", "z")));
+  const { responses } = decode("a", SERVER, bytes(...["x", "y", "z"].map((name) => resp("subscribe", name, "1"))));
+  expect(responses).toEqual(["[subscribe, x, 1]", "(pushed) [subscribe, y, 1]", "[subscribe, z, 1]"]);
 });
 
 test("Postgres is decoded after a TLS handshake", () => {

@@ -1,17 +1,20 @@
 /** Decodes what programs write to their connections, for the trace. The client's first bytes tell the protocol. */
+import { messageText, plainText } from "../runtime/message-text.ts";
 import type { Address } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import { DECODERS } from "./decoders.ts";
-import { type Protocol, Reader, type Request, type Response } from "./kit/reader.ts";
+import { type Message, oneLine, type Parser, type Protocol, Reader, type Scripts } from "./kit/reader.ts";
 import { isHandshake } from "./kit/tls.ts";
+import { grpc, PREFACE } from "./messages/grpc.ts";
+import { upgradable } from "./messages/websocket.ts";
 
 type Decoding = {
   readonly protocol: string;
   /** Numbers the connections of a run, so that responses can be matched with requests. */
   readonly connection: number;
   readonly client: string;
-  readonly requests: Reader<Request>;
-  readonly responses: Reader<Response>;
+  readonly requests: Reader<Message>;
+  readonly responses: Reader<Message>;
 };
 
 /** The first request may follow a greeting. */
@@ -21,25 +24,50 @@ const WRITES_SNIFFED = 4;
 export function trafficDecoder(): DescribeWrite {
   const decodings = new Map<string, Decoding>();
   const sniffed = new Map<string, number>();
-  return (id, from: Address, bytes) => {
+  const scripts: Scripts = new Map();
+  return (id, from: Address, bytes, hasContents) => {
     if (isHandshake(bytes)) return null;
     const end = `${from.host}:${from.port}`;
     const writes = sniffed.get(id) ?? 0;
     if (!decodings.has(id) && writes < WRITES_SNIFFED) {
       sniffed.set(id, writes + 1);
-      const found = protocolOf(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+      const found = parsersOf(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
       if (found !== null) {
         const readers = { requests: new Reader(found.request), responses: new Reader(found.response) };
         decodings.set(id, { protocol: found.name, connection: decodings.size + 1, client: end, ...readers });
       }
     }
     const decoding = decodings.get(id);
-    if (decoding === undefined) return null;
+    if (decoding === undefined) return linesOf(bytes, hasContents === true);
     const { protocol, connection, client, requests, responses } = decoding;
-    const texts = (client === end ? requests : responses).read(bytes).map(({ text }) => text);
-    if (texts.length === 0) return null;
-    return { protocol, connection, ...(client === end ? { port: from.port, requests: texts } : { responses: texts }) };
+    const all = (client === end ? requests : responses).read(bytes);
+    const known = scripts.size;
+    const texts = all.flatMap(({ text, traced, isMessage }) => (isMessage ? [] : oneLine(traced?.(scripts) ?? text)));
+    const messages = all.filter(({ isMessage }) => isMessage);
+    const codes = [...scripts.values()]
+      .slice(known)
+      .flatMap(({ label, code }) => (code === null ? [] : [[label, code]]));
+    if (all.length === 0) return null;
+    return {
+      ...(texts.length > 0 && { protocol, connection, [client === end ? "requests" : "responses"]: texts }),
+      ...(messages.length > 0 && { messages: messages.map(({ text }) => text) }),
+      ...(codes.length > 0 && { scripts: Object.fromEntries(codes) }),
+      ...(protocol === "grpc" && { streams: messages.map(({ stream = 0 }) => stream) }),
+    };
   };
+}
+
+function parsersOf(bytes: Buffer): { name: string; request: Parser<Message>; response: Parser<Message> } | null {
+  if (bytes.toString("latin1", 0, PREFACE.length) === PREFACE) return { name: "grpc", ...grpc() };
+  const found = protocolOf(bytes);
+  return found?.name === "http" ? { name: "http", ...upgradable(found) } : found;
+}
+
+/** A write of an unknown protocol. Binary ones would be most of a stored trace. */
+function linesOf(bytes: Uint8Array, hasContents: boolean): { readonly messages: readonly string[] } | null {
+  const lines = plainText(bytes)?.split("\n").map(oneLine) ?? (hasContents ? [messageText(bytes)] : []);
+  const messages = lines.filter((line) => line !== "");
+  return messages.length === 0 ? null : { messages };
 }
 
 /** From the first bytes of a client. */

@@ -47,7 +47,7 @@ export type HostGlobals = {
   /** Whether the run has a host of this name. */
   readonly hasHost?: ((name: string) => boolean) | undefined;
   /** Records something that the host's program asked for and did not get. It does not change the run. */
-  readonly deny?: (kind: "refused" | "unresolved", what: string) => void;
+  readonly deny?: (kind: "refused" | "optional" | "unresolved", what: string) => void;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;
 };

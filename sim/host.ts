@@ -132,6 +132,11 @@ export type Address = { readonly host: string; readonly port: number };
 export type Codec<M> = {
   /** The type of a message, for traces and for triggers ("append", "vote"); from a small fixed set. */
   typeOf(message: M): string;
+  /**
+   * For a codec of bytes or text: the message as one line for traces, and a name that replaces its type there.
+   * Triggers match both the name and the type. Neither enters the digest.
+   */
+  describe?(message: M): { readonly text: string; readonly name?: string | undefined };
   /** Returns exactly `encode(message).length`, without encoding. If absent, `encode` is called. */
   sizeOf?(message: M): number;
   encode(message: M): Uint8Array;

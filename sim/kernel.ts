@@ -80,6 +80,7 @@ export type DescribeWrite = (
   id: string,
   from: Address,
   bytes: Uint8Array,
+  hasContents?: boolean,
 ) => { readonly [key: string]: PlainData } | null;
 
 export type Kernel = {

@@ -25,7 +25,8 @@ export type Uncaught = {
 
 /** An add-on or API that Seedbed refused, or a name that did not resolve. */
 export type Denial = {
-  readonly kind: "refused" | "unresolved";
+  /** "optional": a refused add-on that its importer lists among its optional dependencies. */
+  readonly kind: "refused" | "optional" | "unresolved";
   /** The message of the refusal, or the name. */
   readonly what: string;
   readonly host: string;

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { firstBadToken, firstOverlap, type HolderViolation, type Interval, type Tenure } from "../checkers/holders.ts";
 import type { Moment } from "../checkers/monitor.ts";
-import type { Verdict } from "../checkers/verdict.ts";
+import { type Verdict, withMismatch } from "../checkers/verdict.ts";
 import { injectedFaults } from "../nemesis/injected.ts";
 import { familyOf } from "../nemesis/kinds/registry.ts";
 import { unknownVerdict, validVerdict } from "../run/checks.ts";
@@ -37,7 +37,11 @@ const WORDS = {
 };
 
 export const HOLDER_SENTENCES: Sentences = {
-  holder: ({ state, token }: Change) => (token === undefined ? WORDS[state] : `${WORDS[state]}, with token ${token}`),
+  holder: ({ state, token }: Change, host) =>
+    WORDS[state] && {
+      text: token === undefined ? WORDS[state] : `${WORDS[state]}, with token ${token}`,
+      about: [host],
+    },
 };
 
 /** The time for a retransmission, besides a backoff as long as the fault. */
@@ -100,8 +104,9 @@ export function watchHolders(
   return { monitors, targets: { holder: holders }, counts: () => ({ grants: tenures.length }) };
 }
 
-function violated(property: string, operations: number, { sentence, timeUs }: HolderViolation): Verdict {
-  const evidence = { property, sentence, lines: [sentence], proof: [], timeUs };
+function violated(property: string, operations: number, { sentence, timeUs, tenures }: HolderViolation): Verdict {
+  const about = tenures.map(({ holder }) => holder);
+  const evidence = withMismatch({ property, sentence, lines: [sentence], proof: [], timeUs }, { about });
   return { kind: "invalid", checker: property, operations, evidence };
 }
 

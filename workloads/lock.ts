@@ -14,7 +14,7 @@ import {
   watchHolders,
 } from "./holder-watch.ts";
 import type { Participant } from "./participant.ts";
-import { polled } from "./polling.ts";
+import { type Problem, polled } from "./polling.ts";
 
 const ATTEMPTS = 10;
 
@@ -166,10 +166,12 @@ export function election(definition: ElectionDefinition): Scenario {
       optionalMonitors: ["fencing-tokens"],
       watch: (control, context, options) => {
         const watch = watchHolders(control, context, { ...definition, ...options, permits: 1, name: "one-leader" });
-        const problemWith = (answers: ReadonlyMap<string, unknown>): string | null => {
+        const problemWith = (answers: ReadonlyMap<string, unknown>): Problem | null => {
           const leaders = [...answers.keys()].filter((host) => answers.get(host));
           if (leaders.length === 1) return null;
-          return leaders.length === 0 ? "no participant leads." : `${leaders.join(" and ")} lead at the same time.`;
+          const text =
+            leaders.length === 0 ? "no participant leads." : `${leaders.join(" and ")} lead at the same time.`;
+          return { text, about: leaders };
         };
         const poll = { name: "leader-elected", ask: isLeader, problemWith };
         return { ...watch, silently: [polled({ control, context, definition }, poll)] };

@@ -5,7 +5,7 @@ import type { Scenario } from "../run/scenario.ts";
 import { assemble, participantKindsOf, spread } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
 import type { Participant } from "./participant.ts";
-import { polled } from "./polling.ts";
+import { type Problem, polled } from "./polling.ts";
 
 export type MembershipFunctions = {
   /** The host names of the participants that this one considers alive, with or without its own. */
@@ -34,13 +34,22 @@ export function membership(definition: MembershipDefinition): Scenario {
       watch: (control, context) => {
         const stage = { control, context, definition };
         const { clients } = context;
-        const problemWith = (views: ReadonlyMap<string, PlainJson>): string | null => {
+        const problemWith = (views: ReadonlyMap<string, PlainJson>): Problem | null => {
           for (const [host, view] of views as ReadonlyMap<string, readonly string[]>) {
             const stray = view.find((name) => !views.has(name));
             const missing = [...views.keys()].filter((name) => name !== host && !view.includes(name));
-            if (clients.includes(stray!)) return `${host} still sees ${stray}, which is dead.`;
-            if (stray !== undefined) return `${host} sees ${JSON.stringify(stray)}, which is no participant's name.`;
-            if (missing.length > 0) return `${host} does not see the live ${missing.join(", ")}.`;
+            const [actual, expected] = [view, [...views.keys()]].map(
+              (names) => new Set([...names].filter((name) => name !== host)),
+            );
+            const problem = (text: string, other: string): Problem => ({
+              text,
+              about: [host, other],
+              differences: [{ about: `${host}'s view of the others`, actual, expected }],
+            });
+            if (clients.includes(stray!)) return problem(`${host} still sees ${stray}, which is dead.`, stray!);
+            if (stray !== undefined)
+              return problem(`${host} sees ${JSON.stringify(stray)}, which is no participant's name.`, stray);
+            if (missing.length > 0) return problem(`${host} does not see the live ${missing.join(", ")}.`, missing[0]!);
           }
           return null;
         };

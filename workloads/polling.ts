@@ -1,4 +1,5 @@
 /** Conditions on what the participants report after healing. They are asked again and again, up to a deadline. */
+import type { Mismatch } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
 import { simulatedClients } from "../run/client-stage.ts";
 import type { Eventually, ScenarioContext } from "../run/scenario.ts";
@@ -17,12 +18,15 @@ export function register<Functions>(context: ScenarioContext, participant: Parti
 const STABLE_US = 1_000_000;
 const PAUSE_US = { min: 100_000, max: 2_000_000 };
 
+/** What is wrong, in a sentence, and the objects that it is about. */
+export type Problem = Mismatch & { readonly text: string };
+
 export type Poll<Functions> = {
   readonly name: string;
   /** Runs in the participant's process. */
   readonly ask: (participant: Participant<Functions>) => Promise<Answer<PlainJson>>;
   /** Returns what is wrong with the answers of one round, or null. */
-  readonly problemWith: (answers: ReadonlyMap<string, PlainJson>) => string | null;
+  readonly problemWith: (answers: ReadonlyMap<string, PlainJson>) => Problem | null;
   /** Called before the first round. Returns the participants to ask. Default: all. */
   readonly begin?: () => readonly string[];
 };
@@ -38,7 +42,7 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
   const clients = simulatedClients(control);
   let hosts: readonly string[] | null = null;
   let round: Map<string, Answer<PlainJson>> | null = null;
-  let problem: string | null = "no participant has reported yet";
+  let problem: Problem | null = { text: "no participant has reported yet" };
   let [firstUs, dueUs, trueSinceUs, isProven] = [0, 0, 0, false];
 
   const startRound = (asked: readonly string[]): void => {
@@ -50,11 +54,11 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
         if (participant !== undefined) void poll.ask(participant).then((answer) => answers.set(host, answer));
       });
   };
-  const problemIn = (asked: readonly string[], answers: Map<string, Answer<PlainJson>>): string | null => {
+  const problemIn = (asked: readonly string[], answers: Map<string, Answer<PlainJson>>): Problem | null => {
     const values = new Map<string, PlainJson>();
     for (const host of asked) {
       const answer = answers.get(host) ?? { type: "fail", error: "it is not running" };
-      if (answer.type !== "ok") return `${host} cannot be read: ${answer.error}`;
+      if (answer.type !== "ok") return { text: `${host} cannot be read: ${answer.error}`, about: [host] };
       values.set(host, answer.value);
     }
     return poll.problemWith(values);
@@ -73,9 +77,15 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
     isProven ||= problem === null && nowUs - firstUs >= withinUs;
     if (isProven) return null;
     if (round === null && nowUs >= dueUs) startRound(hosts);
-    return problem ?? "the result is being confirmed";
+    return problem?.text ?? "the result is being confirmed";
   };
-  return { name: poll.name, withinUs, measuredUs: withinUs, pending: () => (isProven ? null : pending()) };
+  return {
+    name: poll.name,
+    withinUs,
+    measuredUs: withinUs,
+    pending: () => (isProven ? null : pending()),
+    mismatch: () => problem ?? {},
+  };
 }
 
 /** "a, b, c and 4 more" */

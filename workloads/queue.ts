@@ -1,5 +1,6 @@
 /** `queue`: each participant enqueues jobs, and runs a worker. */
 import { z } from "zod";
+import type { Mismatch } from "../checkers/differences.ts";
 import type { Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Scenario } from "../run/scenario.ts";
@@ -25,6 +26,7 @@ export type QueueDefinition = Definition<QueueFunctions> & {
 };
 
 type Event = { readonly job: string; readonly stage: "offered" | "refused" | "enqueued" | "started" | "finished" };
+type Stages = { [Stage in Event["stage"]]?: Moment };
 
 const WORKERS = { kind: "choice", of: [1, 2, 3], about: "number of participants" } as const;
 
@@ -50,7 +52,12 @@ export function queue(definition: QueueDefinition): Scenario {
       watch: (control, context, options) => {
         const jobs = new Jobs(guarantee);
         const { monitors } = watchMonitors(control, context.clients, options, [jobs]);
-        const allFinish = { name: "jobs-finish", withinUs, pending: () => jobs.unfinished() };
+        const allFinish = {
+          name: "jobs-finish",
+          withinUs,
+          pending: () => jobs.unfinished(),
+          mismatch: () => jobs.stuck(),
+        };
         if (guarantee !== "at-most-once") return { monitors, silently: [allFinish], eventually: [allFinish] };
         return { monitors, eventually: [{ ...allFinish, pending: () => jobs.standstill() }] };
       },
@@ -87,7 +94,7 @@ class Jobs implements Monitor<{ job: Event }> {
   readonly name: string;
   readonly violations: Violation[] = [];
   readonly listens = { job: (event: Event, moment: Moment): void => this.#hear(event, moment) };
-  readonly #jobs: Map<string, { [Stage in Event["stage"]]?: Moment }> = new Map();
+  readonly #jobs: Map<string, Stages> = new Map();
   readonly #once: Event["stage"] | null;
   #started = 0;
 
@@ -105,12 +112,20 @@ class Jobs implements Monitor<{ job: Event }> {
   }
 
   unfinished(): string | null {
-    const [first, ...rest] = [...this.#jobs].filter(([, { enqueued, finished }]) => enqueued && !finished);
+    const [first, ...rest] = this.#open();
     if (first === undefined) return null;
     const [job, { enqueued, started }] = first;
     const fate = started ? `${at(started, "started it")}, and no worker finished it` : "no worker got it";
     const others = rest.length === 0 ? "" : ` Also unfinished: ${some(rest.map(([name]) => `"${name}"`))}.`;
     return `"${job}" is stuck or lost: ${at(enqueued!, "enqueued it")}, but ${fate}.${others}`;
+  }
+
+  stuck(): Mismatch {
+    return {
+      about: this.#open()
+        .slice(0, 1)
+        .map(([job]) => `"${job}"`),
+    };
   }
 
   /** A queue that may lose jobs must still deliver some after healing. */
@@ -119,9 +134,14 @@ class Jobs implements Monitor<{ job: Event }> {
     return isMoving ? null : "no job that was enqueued after healing has been handled.";
   }
 
+  #open(): (readonly [job: string, stages: Stages])[] {
+    return [...this.#jobs].filter(([, { enqueued, finished }]) => enqueued && !finished);
+  }
+
   #hear({ job, stage }: Event, moment: Moment): void {
     const seen = this.#jobs.get(job) ?? {};
-    const violate = (message: string): number => this.violations.push({ message, timeUs: moment.timeUs });
+    const violate = (message: string): number =>
+      this.violations.push({ message, timeUs: moment.timeUs, about: [`"${job}"`] });
     if (stage === "started") this.#started++;
     if (stage === "started" && (!seen.offered || seen.refused))
       violate(`${moment.host} got the job "${job}", which was never enqueued.`);

@@ -1,5 +1,6 @@
 /** `replicas`: copies that accept edits while offline, and must agree later. */
 import { z } from "zod";
+import type { Difference } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
 import { canonicalText } from "../checkers/values.ts";
 import { LATENCIES } from "../run/latencies.ts";
@@ -8,7 +9,7 @@ import type { Client, Scenario } from "../run/scenario.ts";
 import { assemble, spread, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
 import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
-import { type Poll, polled, some } from "./polling.ts";
+import { type Poll, type Problem, polled, some } from "./polling.ts";
 
 export type ReplicaFunctions = {
   /** Adds a new item, such as "e7". It is acknowledged when the function returns. */
@@ -72,6 +73,10 @@ export function replicas(definition: ReplicasDefinition): Scenario {
         return { silently: [polled(stage, poll)], eventually: [polled(stage, poll)] };
       },
       sentences: () => ({
+        "replica.update": ({ key, item }: { key: string; item: string }) => ({
+          text: `sets ${key} to "${item}"`,
+          about: [key, `"${item}"`],
+        }),
         "replica.edit": ({ item, action, stage }: Edit) =>
           stage === "done" ? { text: `${action}s "${item}"`, about: [`"${item}"`] } : null,
       }),
@@ -95,8 +100,11 @@ function invoker(participant: Participant<ReplicaFunctions>): Client["invoke"] {
     const id = Number(item.slice(1));
     const answer = await participant.call(async (functions) => {
       const key = `k${id % KEYS}`;
-      if (functions.update && id % 5 < 2)
-        return (await functions.update(key, item)) === "refused" ? "refused" : `update ${key}`;
+      if (functions.update && id % 5 < 2) {
+        if ((await functions.update(key, item)) === "refused") return "refused";
+        participant.host.observe("replica.update", () => ({ key, item }));
+        return `update ${key}`;
+      }
       const found = functions.remove && id % 5 === 3 ? await functions.read() : [];
       const items = found === "refused" ? [] : participant.listOf("read", found);
       const old = items.at(-1 - (id % Math.min(4, items.length)));
@@ -114,7 +122,7 @@ const ask: Poll<ReplicaFunctions>["ask"] = (participant) =>
     return { items: participant.listOf("read", items), state: toJson(await functions.state?.()) };
   });
 
-function problemWith({ add, remove }: Ledger, answers: ReadonlyMap<string, PlainJson>): string | null {
+function problemWith({ add, remove }: Ledger, answers: ReadonlyMap<string, PlainJson>): Problem | null {
   const reports = [...answers].map(([host, report]) => ({ host, ...(report as Report) }));
   const hostsWith = (item: PlainJson, isWanted: (times: number) => boolean): string =>
     reports
@@ -124,7 +132,8 @@ function problemWith({ add, remove }: Ledger, answers: ReadonlyMap<string, Plain
   const at = ({ host, timeUs }: Entry): string => `${host} acknowledged at ${Math.round(timeUs / 1000)} ms`;
   for (const { host, items } of reports) {
     const stray = items.find((item) => !add.get(item as string)?.length);
-    if (stray !== undefined) return `${host} has ${JSON.stringify(stray)}, which no edit added.`;
+    if (stray !== undefined)
+      return { text: `${host} has ${JSON.stringify(stray)}, which no edit added.`, about: [JSON.stringify(stray)] };
   }
   const problems = [...add].flatMap(([item, [added]]) => {
     const removals = remove.get(item) ?? [];
@@ -139,27 +148,27 @@ function problemWith({ add, remove }: Ledger, answers: ReadonlyMap<string, Plain
     return !having && added?.isCertain && removals.length === 0 ? problem(`is on no replica, but ${at(added)}`) : [];
   });
   const [first, ...rest] = problems;
-  if (first !== undefined)
-    return rest.length === 0 ? first.text : `${first.text} Also wrong: ${some(rest.map(({ item }) => item))}.`;
-  const one = reports[0]!; // there is at least one participant
-  for (const other of reports) {
-    const [path, left, right] = difference(one.state, other.state, "state()") ?? [];
-    if (path !== undefined)
-      return `the replicas differ: ${path} is ${left} on ${one.host}, and ${right} on ${other.host}.`;
+  if (first !== undefined) {
+    const more = rest.length === 0 ? "" : ` Also wrong: ${some(rest.map(({ item }) => item))}.`;
+    return {
+      text: first.text + more,
+      about: [first.item],
+      differences: unequal(reports, "read()", ({ items }) => items.toSorted()),
+    };
   }
-  return null;
+  const differences = unequal(reports, "state()", ({ state }) => state);
+  return differences.length === 0 ? null : { text: "the replicas differ.", differences };
 }
 
-/** The path of the first difference, and the two values there. */
-function difference(left: PlainJson | undefined, right: PlainJson | undefined, path: string): string[] | null {
-  const texts = [left, right].map((value) => (value === undefined ? "missing" : canonicalText(value)));
-  if (texts[0] === texts[1]) return null;
-  const here = [path, ...texts.map((text) => text.slice(0, 80))];
-  if (typeof left !== "object" || typeof right !== "object" || left === null || right === null) return here;
-  for (const key of new Set([...Object.keys(left), ...Object.keys(right)])) {
-    const inner = Array.isArray(left) ? `${path}[${key}]` : `${path}.${key}`;
-    const found = difference(Reflect.get(left, key), Reflect.get(right, key), inner);
-    if (found !== null) return found;
-  }
-  return here;
+/** Between the first replica and the first other one with another value. */
+function unequal(
+  reports: readonly (Report & { readonly host: string })[],
+  about: string,
+  of: (report: Report) => PlainJson,
+): Difference[] {
+  const one = reports[0]!; // there is at least one participant
+  const other = reports.find((each) => canonicalText(of(each)) !== canonicalText(of(one)));
+  return other === undefined
+    ? []
+    : [{ about, actual: of(one), expected: of(other), sides: [`on ${one.host}`, `on ${other.host}`] }];
 }

@@ -1,27 +1,10 @@
 /** The toy that `init --workload` writes holds, and two faulty copies of it fail the right property. */
-import * as fs from "node:fs";
-import * as os from "node:os";
-import * as path from "node:path";
-import { afterAll, expect, test } from "vitest";
-import { loadUserFile } from "../campaign/load-file.ts";
-import { starterOf } from "../cli/starter.ts";
+import { expect, test } from "vitest";
 import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { DefinitionError } from "../runtime/errors.ts";
 import { sweep } from "../tests/sweep.ts";
-
-const root = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-toys-"));
-afterAll(() => fs.rmSync(root, { recursive: true }));
-
-type Edit = readonly [from: string, to: string];
-
-async function toy(workload: string, [from, to]: Edit = ["", ""]): Promise<Scenario> {
-  const folder = fs.mkdtempSync(path.join(root, workload));
-  const { files, scenario } = starterOf(workload);
-  expect(Object.values(files).join()).toContain(from);
-  for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(folder, name), text.replace(from, to));
-  return (await loadUserFile(path.join(folder, scenario)))["toy"] as Scenario;
-}
+import { FAULTY, toy } from "./toys.fixture.ts";
 
 /** The first property that does not hold in these seeds, with its reason. */
 async function firstProblem(scenario: Scenario, seeds: number): Promise<string | null> {
@@ -32,65 +15,6 @@ async function firstProblem(scenario: Scenario, seeds: number): Promise<string |
   }
   return null;
 }
-
-const REPEATS: Edit = ["if (!replies.has(id)) ", ""];
-const FORGETS: Edit = ["// For a server that keeps its data on disk: ", ""];
-
-const FAULTY: readonly (readonly [workload: string, bug: string, Edit, RegExp])[] = [
-  ["key-value", "ignores the condition of cas", ["values.get(key) !== from", "false"], /invalid linearizable/],
-  ["key-value", "loses its memory", FORGETS, /invalid linearizable/],
-  ["set", "acknowledges early", ['=> call("n1", "add"', '=> void call("n1", "add"'], /invalid set-full: stale/],
-  ["set", "loses its memory", FORGETS, /invalid set-full: lost/],
-  ["counter", "repeats requests", REPEATS, /invalid counter-bounds/],
-  ["counter", "loses its memory", FORGETS, /invalid counter-bounds/],
-  ["unique-ids", "uses its own clock", ['call("n1", "next")', "Math.floor(Date.now() / 50)"], /invalid linearizable/],
-  ["unique-ids", "loses its memory", FORGETS, /invalid linearizable/],
-  [
-    "transactions",
-    "is not atomic",
-    [
-      'call("n1", "transact", steps)',
-      'Promise.all(steps.map(async (step) => (await call("n1", "transact", [step]))[0]))',
-    ],
-    /invalid list-append/,
-  ],
-  ["transactions", "repeats requests", REPEATS, /invalid list-append/],
-  [
-    "replicas",
-    "keeps removals to itself",
-    ["[...added], [...removed])", "[...added], [])"],
-    /replicas-converge: .* is still on c\d.*removal/,
-  ],
-  [
-    "replicas",
-    "is not durable",
-    ['"convergent",', '"durable",'],
-    /replicas-converge: .* is on no replica, but c\d acknowledged/,
-  ],
-  ["lock", "reports no loss", ["|| lost()", ""], /invalid one-holder: c\d/],
-  ["lock", "repeats tokens", ["=> grant.token;", "=> grant.token >> 1;"], /invalid fencing-tokens/],
-  [
-    "election",
-    "leads beyond its lease",
-    ["LEASE_MS * 0.9", "LEASE_MS * 3"],
-    /one-leader: n\d and n\d held at the same time/,
-  ],
-  [
-    "election",
-    "never has a majority",
-    ["(peers.length + 1) / 2", "peers.length + 1"],
-    /leader-elected: .*no participant leads/,
-  ],
-  ["queue", "does not deliver again", ["performance.now() + 3000", "Infinity"], /jobs-finish: .* is stuck or lost/],
-  ["queue", "claims exactly once", ['"at-least-once"', '"exactly-once"'], /invalid exactly-once: .* was handled twice/],
-  ["membership", "never drops a member", ["< 2000", "< Infinity"], /dead-members-leave: .*still sees n\d/],
-  [
-    "membership",
-    "gives up on a member",
-    ['await call(peer, "ping");', 'if (!(await Promise.race([call(peer, "ping"), sleep(1000)]))) return;'],
-    /live-members-seen: .*does not see/,
-  ],
-];
 
 test.each([...new Set(FAULTY.map(([workload]) => workload))])("the toy for %s holds", async (workload) => {
   expect(await firstProblem(await toy(workload), sweep(2, 200))).toBeNull();

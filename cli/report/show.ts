@@ -6,6 +6,9 @@ import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isSame } from "./comparison.ts";
 import { wrongRecord } from "./story/leads.ts";
+import { isNamedIn } from "./story/objects.ts";
+import { failedIn } from "./story/story.ts";
+import { focusOf } from "./story/traffic-focus.ts";
 import { counted } from "./style.ts";
 import { causesOf, chainOf } from "./trace/causes.ts";
 import { formatRecord } from "./trace/describe.ts";
@@ -21,6 +24,7 @@ export type ShowFilter = {
 };
 
 const AROUND = 8;
+const ABOUT_MAX = 24;
 
 /** Null: nothing in the run fits. */
 export function showLines(outcome: RunOutcome, filter: ShowFilter): readonly string[] | null {
@@ -50,10 +54,30 @@ export function showLines(outcome: RunOutcome, filter: ShowFilter): readonly str
   }
   const answers = answersOf(outcome);
   const violation = answers.length > 0 || outcome.result.verdict !== "failed" ? null : wrongRecord(outcome, null);
+  if (answers.length === 0 && violation === null && outcome.result.verdict === "failed") return linesAbout(outcome);
   return [...answers, ...(violation === null ? [] : [violation])].flatMap((i) => [
     `causes of #${trace[i]!.event}`,
     ...chainOf(trace, causes, i).map((each) => formatRecord(trace[each]!)),
   ]);
+}
+
+/** For a violation without a record of its own: the last records before it that have its values, or else of its hosts. */
+function linesAbout(outcome: RunOutcome): readonly string[] {
+  const { name, evidence } = failedIn(outcome);
+  const { values, hosts, until } = focusOf(evidence, outcome.trace, null);
+  const isAbout = (record: TraceRecord): boolean =>
+    values.length > 0
+      ? values.some((value) => isNamedIn(formatRecord(record), value))
+      : hosts.size === 0 || hosts.has(record.host!);
+  const records = outcome.trace
+    .slice(0, until)
+    .filter((record) => !/^net\.(segment|data|drain)$/.test(record.action) && isAbout(record));
+  const subject = [...(values.length > 0 ? values : hosts)].join(", ");
+  return [
+    `${name} fails: ${evidence.lines[0]}`,
+    `the last records${subject === "" ? "" : ` about ${subject}`} (\`explain\` selects the steps that led to it)`,
+    ...records.slice(-ABOUT_MAX).map(formatRecord),
+  ];
 }
 
 /** The records of the answers to the operations that prove the failure, in order. */

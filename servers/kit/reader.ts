@@ -1,4 +1,5 @@
 /** The bytes of one direction of a connection, cut into the messages of its protocol. */
+import { plainText } from "../../runtime/message-text.ts";
 import type { Advice } from "./advice.ts";
 import type { Statement } from "./statement.ts";
 
@@ -6,18 +7,31 @@ import type { Statement } from "./statement.ts";
 export type Request = {
   readonly text: string;
   readonly statement: () => Statement;
+  /** A text that says more, for a trace. */
+  readonly traced?: (scripts: Scripts) => string;
   readonly isUnacknowledged?: boolean;
   /** Names its transaction, if that belongs to no connection. */
   readonly session?: string | undefined;
 };
 
+/** The scripts that a run has sent, by their hash. `code` is null for a long one. */
+export type Scripts = Map<string, { readonly label: string; readonly code: string | null }>;
+
 export type Response = {
   readonly text: string;
+  readonly traced?: (scripts: Scripts) => string;
   /** Whether a transaction is open afterwards. Undefined if the server does not say. */
   readonly isInTransaction?: boolean | undefined;
   readonly error?: "conflict" | "duplicate" | "other" | undefined;
   /** It responds to no request. */
   readonly isPushed?: boolean;
+};
+
+/** What a trace shows. With `isMessage`, it is no request or response that is matched by its order. */
+export type Message = Pick<Request, "text" | "traced"> & {
+  readonly isMessage?: boolean;
+  /** Names its call, where calls share a connection. */
+  readonly stream?: number;
 };
 
 /**
@@ -125,6 +139,5 @@ export function oneLine(text: string): string {
 
 /** Text as it is; anything else by its size. */
 export function readable(bytes: Buffer): string {
-  const text = bytes.toString();
-  return /[^\P{Cc}\t\r\n]|\ufffd/u.test(text) ? `<${bytes.length} bytes>` : text;
+  return plainText(bytes) ?? `<${bytes.length} bytes>`;
 }

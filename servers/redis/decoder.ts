@@ -1,12 +1,24 @@
 /** Describes the messages of Redis as "SET lock 1 PX 500" and "OK". */
+import { messageText } from "../../runtime/message-text.ts";
 import type { Advice } from "../kit/advice.ts";
-import { type Decoder, type Parser, type Protocol, type Request, type Response, readable } from "../kit/reader.ts";
+import {
+  type Decoder,
+  type Parser,
+  type Protocol,
+  type Request,
+  type Response,
+  readable,
+  type Scripts,
+} from "../kit/reader.ts";
 import { type RespLeaves, type RespValue, respAt } from "./resp.ts";
+import { withScript } from "./scripts.ts";
 import { redisStatement } from "./statement.ts";
 
 /** Begins a message from the server that answers no command. */
 export const PUSHED = "(pushed)";
 
+/** Awaited for each channel of a subscription after its first. */
+const FURTHER = "(further channel)";
 const DEPTH_MAX = 32;
 const ADVICE: Advice = {
   anomalies: {
@@ -39,7 +51,12 @@ export function redis(): Protocol {
     if (found === undefined) return undefined;
     const words = [found.value].flat().map(textOf);
     awaited.push(String(words[0]).toUpperCase());
-    return { length: found.end, value: { text: commandText(words), statement: () => redisStatement(words) } };
+    if (/^[PS]?SUBSCRIBE$/.test(awaited.at(-1)!)) awaited.push(...words.slice(2).map(() => FURTHER));
+    const traced = (scripts: Scripts): string => {
+      const [name = "", ...args] = withScript([withWords(bytes)].flat().map(textOf), words, scripts);
+      return /^eval/i.test(name) ? [name.toUpperCase(), ...args].join(" ") : commandText([name, ...args]);
+    };
+    return { length: found.end, value: { text: commandText(words), traced, statement: () => redisStatement(words) } };
   };
   const response: Parser<Response> = (bytes) => {
     const found = respAt(bytes, 0, LEAVES, DEPTH_MAX);
@@ -51,12 +68,21 @@ export function redis(): Protocol {
     if (kind.endsWith("SUBSCRIBE")) isSubscribed = !isPush && value?.[2] !== "0";
     // A command for several channels is confirmed once for each.
     const isPushed = /MESSAGE$|SUBSCRIBE$|INVALIDATE/.test(kind) && kind !== awaited[0];
-    if (isPushed) return { length: end, value: { text: `${PUSHED} ${textOf(value)}`, isPushed } };
+    if (awaited[0] === FURTHER && kind.endsWith("SUBSCRIBE")) awaited.shift();
+    const traced = (): string => `${isPushed ? `${PUSHED} ` : ""}${textOf(withWords(bytes))}`;
+    if (isPushed) return { length: end, value: { text: `${PUSHED} ${textOf(value)}`, traced, isPushed } };
     const name = awaited.shift();
+    // One error answers for all channels.
+    while (kind === "" && awaited[0] === FURTHER) awaited.shift();
     const isInTransaction = name === "MULTI" ? true : name === "EXEC" || name === "DISCARD" ? false : undefined;
-    return { length: end, value: { text: textOf(value), isInTransaction } };
+    return { length: end, value: { text: textOf(value), traced, isInTransaction } };
   };
   return { name: "redis", request, response, advice: ADVICE };
+}
+
+/** The complete value at the start of `bytes`, with the words in its binary parts. */
+function withWords(bytes: Buffer): RespValue<string> {
+  return respAt(bytes, 0, { ...LEAVES, bulk: messageText }, DEPTH_MAX)!.value;
 }
 
 function commandText([given = "", ...args]: readonly string[]): string {

@@ -38,6 +38,8 @@ export type Oversized = { readonly host: string; readonly type: string; readonly
 export class Datagrams implements Protocol {
   /** If set, a datagram above DATAGRAM_BYTES_MAX is reported here and not sent. */
   onOversized: ((datagram: Oversized) => void) | null = null;
+  /** The datagram that the triggers are being offered, if its codec describes it. */
+  offered: Packet | null = null;
   readonly #kernel: Kernel;
   readonly #topology: Topology;
   readonly #wire: Wire;
@@ -122,7 +124,8 @@ export class Datagrams implements Protocol {
   }
 
   describe(packet: Packet): { readonly [key: string]: PlainData } {
-    return { type: packet.sender!.codec.typeOf(packet.payload), port: packet.port }; // a datagram has a sender
+    const type = describedName(packet) ?? packet.sender!.codec.typeOf(packet.payload); // a datagram has a sender
+    return { type, port: packet.port };
   }
 
   #send(host: NetHost, port: DatagramPort, to: Address, message: unknown): void {
@@ -147,7 +150,11 @@ export class Datagrams implements Protocol {
     if (kernel.isDeepChecking) packet.encoding = this.#encodeChecked(packet, codec, message);
     if (kernel.isTracing) {
       const { ordinal } = packet;
-      const content = kernel.isTracingContents ? { content: contentText(message), code: kernel.callSite() } : {};
+      const text = codec.describe?.(message).text;
+      const content = {
+        ...(text === undefined ? kernel.isTracingContents && { content: contentText(message) } : { messages: [text] }),
+        ...(kernel.isTracingContents && { code: kernel.callSite() }),
+      };
       kernel.trace("net.send", host.name, { to: to.host, ordinal, sizeBytes, ...this.describe(packet), ...content });
     }
     this.#wire.transmit(packet);
@@ -209,7 +216,9 @@ export class Datagrams implements Protocol {
     if (!packet.isOffered) {
       packet.isOffered = true;
       const { effective } = packet.flow.link;
+      if (port.codec.describe !== undefined && !packet.isDamaged) this.offered = packet;
       this.#kernel.point("message", type, incarnation, packet.flow.link.from.name);
+      this.offered = null;
       if (!this.#isStillOn(packet, host, incarnation, effective)) return;
     }
     return this.#handOver(packet, port, message, type);
@@ -224,7 +233,14 @@ export class Datagrams implements Protocol {
     this.#wire.creditArrival(packet);
     if (kernel.isTracing) {
       const { ordinal, isCopy } = packet;
-      kernel.trace("net.deliver", link.to.name, { from: link.from.name, ordinal, type, isCopy, port: packet.port });
+      const named = (packet.isDamaged ? undefined : describedName(packet)) ?? type;
+      kernel.trace("net.deliver", link.to.name, {
+        from: link.from.name,
+        ordinal,
+        type: named,
+        isCopy,
+        port: packet.port,
+      });
     }
     return port.onMessage(message, packet.sender!.address); // a datagram has a sender
   }
@@ -319,6 +335,10 @@ export class Datagrams implements Protocol {
     host.nextDatagramPort = port + 1;
     return port;
   }
+}
+
+export function describedName({ sender, payload }: Packet): string | undefined {
+  return sender!.codec.describe?.(payload).name; // a datagram has a sender
 }
 
 /** The open socket at the end of a link. */

@@ -8,7 +8,7 @@ import type { Net } from "../host.ts";
 import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import type { BreakOptions } from "./breaks.ts";
 import { keepingContexts } from "./contexts.ts";
-import { Datagrams, type Oversized } from "./datagrams.ts";
+import { describedName, Datagrams, type Oversized } from "./datagrams.ts";
 import { withIsolation } from "./isolation.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
@@ -133,6 +133,12 @@ export class Network {
   get connectionAtPoint(): number | undefined {
     const { offered, breaks } = this.#streams;
     return offered === null ? undefined : breaks.numberOf(offered);
+  }
+
+  /** During the `message` point of a datagram, reads the name that its codec describes it by; null if it has none. */
+  get nameAtPoint(): (() => string | undefined) | null {
+    const { offered } = this.#datagrams;
+    return offered === null ? null : () => describedName(offered);
   }
 
   /** Resets connections or drops their traffic, and returns the function that ends the fault. */

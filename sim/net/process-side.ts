@@ -22,6 +22,9 @@ export type ProcessSide = {
   isCloseTold: boolean;
   /** An event that will tell the next thing is pending. */
   isScheduled: boolean;
+  /** Counted only for a trace, in which they match writes with reads. */
+  writtenBytes: number;
+  readBytes: number;
 };
 
 export function makeProcessSide(
@@ -38,7 +41,7 @@ export function makeProcessSide(
     remote,
     write: (bytes) => {
       if (!kernel.enter(incarnation)) return false;
-      if (kernel.isTracing) traceWrite(kernel, endpoint, bytes);
+      if (kernel.isTracing) traceWrite(kernel, endpoint, side, bytes);
       return endpoint.write(bytes);
     },
     end: () => {
@@ -75,17 +78,35 @@ export function makeProcessSide(
     isEndTold: false,
     isCloseTold: false,
     isScheduled: false,
+    writtenBytes: 0,
+    readBytes: 0,
   };
   return side;
 }
 
-function traceWrite(kernel: Kernel, { start }: Endpoint, bytes: Uint8Array): void {
+function traceWrite(kernel: Kernel, { start }: Endpoint, side: ProcessSide, bytes: Uint8Array): void {
   const { host, peer, localPort, remotePort, connection } = start;
   const ends = [`${host.name}:${localPort}`, `${peer.name}:${remotePort}`].sort((x, y) => (x < y ? -1 : 1));
-  const decoded = kernel.describeWrite?.(`${ends}/${connection}`, { host: host.name, port: localPort }, bytes) ?? null;
+  const from = { host: host.name, port: localPort };
+  const decoded = kernel.describeWrite?.(`${ends}/${connection}`, from, bytes, kernel.isTracingContents) ?? null;
+  side.writtenBytes += bytes.length;
   if (decoded === null && !kernel.isTracingContents) return;
   const code = kernel.isTracingContents ? kernel.callSite() : undefined;
-  kernel.trace("net.write", host.name, { to: peer.name, length: bytes.length, ...decoded, code });
+  const place = { port: localPort, peerPort: remotePort, position: side.writtenBytes };
+  kernel.trace("net.write", host.name, { to: peer.name, length: bytes.length, ...place, ...decoded, code });
+}
+
+/** Call it before the telling is taken. */
+export function traceTelling(kernel: Kernel, endpoint: Endpoint, side: ProcessSide, telling: Telling): void {
+  const { host, peer, localPort, remotePort, state } = endpoint.start;
+  if (telling === "data") side.readBytes += endpoint.receiveSide.readyBytes;
+  const error = telling === "close" || telling === "refused" ? endpoint.closeError?.code : undefined;
+  kernel.trace(`net.${telling}`, host.name, {
+    ...{ port: localPort, peer: peer.name, peerPort: remotePort },
+    ...(telling === "data" && { position: side.readBytes }),
+    ...(telling === "open" && { isAccepted: state === "syn-received" }),
+    ...(error !== undefined && { error }),
+  });
 }
 
 export type Telling = "open" | "refused" | "data" | "end" | "drain" | "close";

@@ -19,7 +19,7 @@ import { Breaks } from "./breaks.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
 import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX } from "./net-host.ts";
-import { makeProcessSide, nextTelling, takeTelling } from "./process-side.ts";
+import { makeProcessSide, nextTelling, takeTelling, traceTelling } from "./process-side.ts";
 import {
   HEADER_BYTES,
   SEGMENT_CODE,
@@ -280,11 +280,8 @@ export class Streams implements Protocol, EndpointContext {
       telling = nextTelling(endpoint, side);
     }
     if (telling === null) return;
+    if (this.kernel.isTracing) traceTelling(this.kernel, endpoint, side, telling);
     const call = takeTelling(endpoint, side, telling);
-    if (this.kernel.isTracing) {
-      const { local, remote } = side.connection;
-      this.kernel.trace(`net.${telling}`, local.host, { port: local.port, peer: remote.host, peerPort: remote.port });
-    }
     this.wake(endpoint);
     return this.#callCorked(endpoint, call);
   }

@@ -1,4 +1,5 @@
 /** Maelstrom's messages: one JSON object on each line, which crosses the simulated network as a datagram. */
+import { describeText } from "../../runtime/message-text.ts";
 import { readOneValue } from "../../checkers/formats/nested-values.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import { MARK } from "../../checkers/marked-values.ts";
@@ -78,6 +79,7 @@ export function shortened(line: string): string {
 
 export const CODEC: Codec<Message> = {
   typeOf: ({ body: { type } }) => (typeof type === "string" ? type : "message"),
+  describe: ({ body }) => describeText(JSON.stringify(body)),
   sizeOf: ({ line }) => Buffer.byteLength(line),
   encode: ({ line }) => Buffer.from(line),
   decode: (bytes) => {

@@ -97,7 +97,7 @@ export function exchangeText({ record, request, response }: Exchange, values: re
   return `${from} to ${to}: ${cutAround(request, 190, values)} -> ${response === null ? "no response" : cutAround(response, 90, values)}`;
 }
 
-function cutAround(text: string, length: number, values: readonly string[]): string {
+export function cutAround(text: string, length: number, values: readonly string[]): string {
   const ends = values.flatMap((value) => (text.includes(value) ? [text.indexOf(value) + value.length] : []));
   const end = Math.min(...ends);
   if (ends.length === 0 || end < length) return cut(text, length);

@@ -60,6 +60,8 @@ export function serviceSteps(failure: ServiceFailure): readonly StoryLine[] | nu
   // An invariant's own query repeats the wrong value, and the violation's line shows it.
   const told = all.filter((each) => !isOfClient(each) || each.protocol === "http");
   // What comes before the first request is setup, which every run has.
+  // Without a program between the clients and their servers, the clients' own traffic is the story.
+  if (told.length === 0) return null;
   const served = told.slice(Math.max(0, told.findIndex(isOfClient)));
   const exchanges = (served.some(isInTime) ? served : told).filter(isInTime);
   const weights = weightsOf(valuesIn(evidence), exchanges);

@@ -3,11 +3,18 @@ import type { Recording } from "../../../campaign/explain/recording.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { counted } from "../../../runtime/numbers.ts";
 import { describeRecord } from "../trace/describe.ts";
+import { type Message, messagesOf, operationsOf } from "../trace/messages.ts";
 import { unsyncedAt } from "../trace/unsynced.ts";
 import { type Fact, FactReader, notice } from "./facts.ts";
 import type { Habit } from "./habits.ts";
 
-export type Sent = { readonly type: string; readonly to: string; readonly content: string };
+/** `text`: what was decoded of it. */
+export type Sent = {
+  readonly type: string;
+  readonly to: string;
+  readonly content: string;
+  readonly text?: string | undefined;
+};
 
 export type Step = {
   readonly event: number;
@@ -16,8 +23,13 @@ export type Step = {
   /** The event that sent what arrived; 0 if nothing did. */
   cause: number;
   /** What arrived: a message's type, or "data" on a connection. Null for a timer, a boot or the disk. */
-  received: { readonly type: string; readonly from: string; readonly isCopy: boolean } | null;
-  /** The `client.invoke` of the operation whose request arrived. */
+  received: {
+    readonly type: string;
+    readonly from: string;
+    readonly isCopy: boolean;
+    readonly text?: string | undefined;
+  } | null;
+  /** The `client.invoke` of the operation that caused what arrived. */
   request: TraceRecord | null;
   /** The record in which a client invokes or completes an operation. */
   operation: TraceRecord | null;
@@ -37,7 +49,16 @@ export function stepsOf(
 ): { readonly steps: readonly Step[]; readonly reader: FactReader } {
   const reader = new FactReader(habits);
   const steps: Step[] = [];
-  const requests = new Map<string, TraceRecord>();
+  const messages = messagesOf(trace);
+  const requests = operationsOf(trace, messages);
+  const textsBy = (places: (message: Message) => readonly number[]): Map<number, string> => {
+    const texts = new Map<number, string>();
+    for (const message of messages.filter(({ text }) => text !== null))
+      for (const at of places(message))
+        texts.set(at, texts.has(at) ? `${texts.get(at)}; ${message.text}` : message.text!);
+    return texts;
+  };
+  const [written, read] = [textsBy(({ at }) => [at]), textsBy(({ arrivals }) => arrivals)];
   const restarted = new Map<string, Set<string>>();
   const stepAt = ({ event, timeUs }: { event: number; timeUs: number }, host: string): Step => {
     for (let i = steps.length - 1; steps[i]?.event === event && steps[i]!.timeUs === timeUs; i--)
@@ -65,15 +86,19 @@ export function stepsOf(
     if (action === "net.deliver" || action === "net.data") {
       const from = String(data["from"] ?? data["peer"]);
       const step = stepAt(record, host);
-      step.received = { type: String(data["type"] ?? "data"), from, isCopy: data["isCopy"] === true };
+      step.received = {
+        type: String(data["type"] ?? "data"),
+        from,
+        isCopy: data["isCopy"] === true,
+        text: read.get(at),
+      };
       step.cause = record.cause;
-      step.request = requests.get(from) ?? null;
+      step.request = requests.get(at) ?? null;
     } else if (action === "net.send" || action === "net.write") {
-      const sent = { type: String(data["type"] ?? "data"), to: String(data["to"]) };
+      const sent = { type: String(data["type"] ?? "data"), to: String(data["to"]), text: written.get(at) };
       stepAt(record, host).sent.push({ ...sent, content: String(data["content"] ?? "") });
     } else if (action.startsWith("client.")) {
       stepAt(record, host).operation = record;
-      if (action === "client.invoke") requests.set(host, record);
     } else {
       const fact = noticeOf(trace, at);
       if (fact !== null) stepAt(record, host).facts.push(fact);
@@ -101,7 +126,9 @@ export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null
   }
   const isFailedDisk = action.startsWith("disk.") && ["EIO", "ENOSPC"].includes(String(data["result"]));
   if (isFailedDisk) return notice(`${action} fails`, describeRecord(record));
-  return action === "net.refused" ? notice(action, `is refused a connection by ${data["peer"]}`) : null;
+  if (!/^net\.(open|end|refused)$/.test(action) && !(action === "net.close" && "error" in data)) return null;
+  // Connections open and end all the time, so only a failure is news.
+  return { ...notice(action, describeRecord(record)), ...(!("error" in data) && { sort: "step", isInput: true }) };
 }
 
 /** Whether the host's state changed or it reported something, as opposed to passing messages and naming steps. */

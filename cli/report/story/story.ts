@@ -26,12 +26,15 @@ import { stallOf, waitingLines } from "./stall.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
 import { SQLITE_STATEMENT, WITHOUT_DISK } from "../../../runtime/undecided.ts";
 import { Terms } from "./terms.ts";
+import { isOfTraffic, trafficSteps } from "./traffic.ts";
 import { Timeline } from "./timeline.ts";
 import { DECISIVE, ms } from "./words.ts";
 
 /** The same run without a fault that the failure may depend on. */
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
 
+const ADVICE_FOR_GUESTS =
+  "The programs report no state. A guest's option `channels` adds what it publishes to these steps.";
 const FAULTS_TOLD_MAX = 3;
 /** No operation and no fault comes earlier. */
 const SETUP_US = 250_000;
@@ -80,6 +83,12 @@ export function storyOf(
   const ofFaults = sentences("fault", rest === null ? told : [...told, rest]);
   if (hasAllSteps) return [...ofFaults, ...allSteps(recording, habits, end)];
   if (ofService !== null) return [...ofFaults, ...ofService];
+  if (isOfTraffic(recording)) {
+    const usual = needed[0]?.recording;
+    const steps = trafficSteps({ recording, habits, evidence, end, suspects, usual });
+    const advice = recording.reports.length === 0 ? [ADVICE_FOR_GUESTS] : [];
+    return [...ofFaults, ...steps, ...sentences("note", [...effortNotes(explanation), ...advice])];
+  }
   const { steps, reader } = stepsOf(recording, habits, end ?? undefined);
   const causal = causalTrace(trace);
   const clients = new Set<string | null>(context.clients);
@@ -205,14 +214,17 @@ function notesOf(
       `Timing decides at ${ms(timeUs)}: ${after.failed} of ${after.of} reruns fail if they keep that step, ${before.failed} if not.`,
     );
   }
-  if (effort?.isCutShort === true) {
-    const what =
-      effort.reruns === 0
-        ? "This run is too long for reruns"
-        : `The reruns were cut short after ${counted(effort.reruns, "run")}`;
-    notes.push(`${what}, to bound the time. A smaller run allows more.`);
-  }
+  notes.push(...effortNotes({ effort }));
   if (reports.length === 0)
     notes.push("The system reports no state, so these steps are its messages. host.observe adds state changes.");
   return notes;
+}
+
+function effortNotes({ effort }: { readonly effort?: Explanation["effort"] | undefined }): readonly string[] {
+  if (effort?.isCutShort !== true) return [];
+  const what =
+    effort.reruns === 0
+      ? "This run is too long for reruns"
+      : `The reruns were cut short after ${counted(effort.reruns, "run")}`;
+  return [`${what}, to bound the time. A smaller run allows more.`];
 }

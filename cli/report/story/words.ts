@@ -52,7 +52,7 @@ export function stepText(step: Step, wording: Wording): string {
   const facts = factTexts(step.facts, { ...wording, lengthMax }).join("; ");
   const hasRoom = facts === "" || cause.length + facts.length + sends.length + 4 <= wording.lengthMax;
   const deeds = [facts, hasRoom ? sends : ""].filter((text) => text !== "").join("; ");
-  const isVerb = facts === "" || step.facts[0]!.label.startsWith("host.");
+  const isVerb = facts === "" || /^(host|net)\./.test(step.facts[0]!.label);
   if (cause === "") return cut(`${isVerb ? "" : ":"} ${deeds}`, wording.lengthMax);
   return cut(` ${cause}${deeds === "" ? "" : `: ${deeds}`}`, wording.lengthMax);
 }
@@ -60,7 +60,9 @@ export function stepText(step: Step, wording: Wording): string {
 function causeText({ received, request, operation, isAfterRestart }: Step): string {
   if (operation !== null) return cut(unquoted(describeRecord(operation)), 2 * REQUEST_MAX);
   if (received === null) return isAfterRestart ? "after its restart" : "";
-  const what = request === null ? received.type : requestText(request);
+  const isWords = received.text !== undefined && !received.text.startsWith("<");
+  const what =
+    request !== null && !isWords ? requestText(request) : cut(received.text ?? received.type, 2 * REQUEST_MAX);
   return `gets ${what}${received.isCopy ? " again" : ""} from ${received.from}`;
 }
 
@@ -70,7 +72,7 @@ function requestText(request: TraceRecord): string {
 
 /** A host that reports nothing is known only by what it sends. */
 function sendText({ sent }: Step, hasContent: boolean): string {
-  const texts = [...groupedBy(sent, ({ type }) => type)].map(([type, all], i) => {
+  const texts = [...groupedBy(sent, ({ type, text }) => cut(text ?? type, 2 * REQUEST_MAX))].map(([type, all], i) => {
     const content = hasContent && i === 0 ? contentText(all[0]!.content, type) : "";
     return `${type}${content} to ${listed(all.map(({ to }) => to))}`;
   });

@@ -9,8 +9,10 @@ type Data = { readonly [key: string]: unknown };
 const DROP_REASONS: { readonly [reason: string]: string } = { choice: "message fault", broken: "broken connection" };
 
 const WORDS: { readonly [action: string]: (data: Data, host: string | null) => string } = {
-  "net.send": ({ type, to, content }) =>
-    `sends ${type} to ${to}${content === undefined ? "" : ` ${shortened(String(content))}`}`,
+  "net.send": ({ type, to, content, messages }) =>
+    messages !== undefined
+      ? `sends ${messages} to ${to}`
+      : `sends ${type} to ${to}${content === undefined ? "" : ` ${shortened(String(content))}`}`,
   "net.deliver": ({ type, from, isCopy }) => `receives ${type} from ${from}${isCopy === true ? " (duplicate)" : ""}`,
   "net.drop": ({ type, to, reason }) =>
     `loses ${message(type)} to ${to}${because(DROP_REASONS[String(reason)] ?? reason)}`,
@@ -19,11 +21,22 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "net.segment": ({ segment, from, length }) =>
     `receives ${segment}${length === 0 ? "" : ` of ${length} bytes`} from ${from}`,
   "net.data": ({ peer }) => `reads data from ${peer}`,
-  "net.write": ({ to, length, requests, responses, code }) => {
+  "net.open": ({ peer, peerPort, isAccepted }) =>
+    isAccepted === true ? `accepts a connection from ${peer}` : `connects to ${peer}:${peerPort}`,
+  "net.refused": ({ peer, peerPort, error }) => `cannot connect to ${peer}:${peerPort}${because(error)}`,
+  "net.end": ({ peer }) => `learns that ${peer} has closed their connection`,
+  "net.close": ({ peer, error }) =>
+    error === undefined
+      ? `has closed its connection with ${peer}`
+      : error === "ECONNABORTED"
+        ? `aborts its connection with ${peer}`
+        : `loses its connection with ${peer} (${error})`,
+  "net.write": ({ to, length, requests, responses, messages, code }) => {
     const texts = (requests ?? responses) as readonly string[] | undefined;
-    if (texts === undefined) return `sends ${length} bytes to ${to}`;
+    const others = (messages as readonly string[] | undefined)?.join("; ");
+    if (texts === undefined) return `sends ${others ?? `${length} bytes`} to ${to}`;
     const from = requests === undefined || code === undefined ? "" : ` (${code})`;
-    return `${requests === undefined ? "answers" : "asks"} ${to}${from}: ${texts.join("; ")}`;
+    return `${requests === undefined ? "answers" : "asks"} ${to}${from}: ${texts.join("; ")}${others === undefined ? "" : `; ${others}`}`;
   },
   "net.late": ({ type, to, afterUs }) => `has ${message(type)} to ${to} delayed for ${Number(afterUs) / 1000} ms`,
   "net.hold": ({ to }) => `has a packet to ${to} queued`,

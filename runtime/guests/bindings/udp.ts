@@ -1,5 +1,6 @@
 /** The handle under dgram.Socket, over the datagrams of the host: they may be lost, doubled and reordered. */
 import type { Codec, DatagramSocket, NetError } from "../../../sim/host.ts";
+import { describeText, messageText, plainText } from "../../message-text.ts";
 import { addressOf, hostAt, isOwnAddress } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
@@ -9,6 +10,7 @@ type Target = { address: string; port: number; family?: string; size?: number };
 
 const BYTES: Codec<Uint8Array> = {
   typeOf: () => "udp",
+  describe: (bytes) => describeText(plainText(bytes) ?? messageText(bytes)),
   sizeOf: (bytes) => bytes.length,
   encode: (bytes) => bytes,
   decode: (bytes) => bytes,

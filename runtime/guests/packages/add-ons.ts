@@ -1,5 +1,6 @@
 /** Native add-ons cannot run in a simulation. A program that needs one learns which package it is, and what to do. */
 import * as path from "node:path";
+import { current } from "../../guards/kit.ts";
 import { GuestError } from "../errors.ts";
 import type { GuestModule } from "../modules/module-class.ts";
 import { packageOf } from "../project/project.ts";
@@ -56,8 +57,22 @@ export class AddOns {
     const cause = this.#refusals.get(module.filename) ?? error;
     const isRefusal = [...this.#refusals.values()].includes(cause as Error);
     const isEntry = module.parent && packageOf(module.parent.filename) !== packageOf(module.filename);
+    if (isRefusal && isEntry && this.#isOptional(module)) current()?.deny?.("optional", (cause as Error).message);
     if (!isRefusal || !isEntry || !this.#isUnguarded(module)) throw cause;
     return throwing(() => Object.assign(addOnError(module.filename), { code: "MODULE_NOT_FOUND" }));
+  }
+
+  /** Whether the package that imports this one declares that it works without it. */
+  #isOptional({ filename, parent }: GuestModule): boolean {
+    const root = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(parent!.filename)?.[0];
+    try {
+      return (
+        root !== undefined &&
+        packageOf(filename)! in JSON.parse(this.#textOf(`${root}/package.json`)).optionalDependencies
+      );
+    } catch {
+      return false;
+    }
   }
 
   /** Whether each package on the way to this module was imported by a statement at the top level of a file. */
