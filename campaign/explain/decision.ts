@@ -30,7 +30,17 @@ const CLEAR = 0.25;
 /** The run is looked at in even steps first: its share may rise more than once. */
 const STEPS = 4;
 /** Beyond the steps. Halving a million events takes 17; the others are for a second rise. */
-const LOOKS_MAX = 24;
+const LOOKS_MAX = 20;
+
+/** A look only has to show which half to search. The result is confirmed with more futures. */
+export const LOOK_FUTURES = 8;
+/** With so few futures, a smaller rise between two looks is mostly chance. */
+const RISE_MIN = 3 / LOOK_FUTURES;
+
+/** How many reruns the looks take if the share rises at one event. */
+export function rerunsToDecide(events: number): number {
+  return LOOK_FUTURES * (STEPS - 1 + Math.ceil(Math.log2(Math.max(1, events / STEPS))));
+}
 
 /** The share when everything before this event is kept; of none when the budget is spent. `round`: each asks other futures. */
 export type FuturesAfter = (atEvent: number, round: number) => Promise<Share>;
@@ -59,7 +69,7 @@ export async function decide(
   }
   for (let looks = 0; looks < LOOKS_MAX; looks++) {
     const [low, high] = steepest(curve);
-    if (high.failed - low.failed < whole.of * CLEAR) break;
+    if (riseOf([low, high]) < RISE_MIN) break;
     if (high.event - low.event === 1) return { curve, decision: await confirm(futuresAfter, low, high) };
     const middle = (low.event + high.event) >> 1;
     if (!add(middle, await futuresAfter(middle + 1, 0))) break;
@@ -78,12 +88,15 @@ async function confirm(futuresAfter: FuturesAfter, low: CurvePoint, high: CurveP
 /** The neighbours between which the share rises most; of equal ones the nearest, so that halving comes to an end. */
 function steepest(curve: readonly CurvePoint[]): readonly [CurvePoint, CurvePoint] {
   const steps = curve.slice(1).map((high, i) => [curve[i]!, high] as const);
-  const rise = ([low, high]: (typeof steps)[0]): number => high.failed - low.failed;
   const width = ([low, high]: (typeof steps)[0]): number => high.event - low.event;
   return steps.reduce((best, next) => {
-    const isSteeper = rise(next) > rise(best) || (rise(next) === rise(best) && width(next) < width(best));
+    const isSteeper = riseOf(next) > riseOf(best) || (riseOf(next) === riseOf(best) && width(next) < width(best));
     return isSteeper ? next : best;
   });
+}
+
+function riseOf([low, high]: readonly [CurvePoint, CurvePoint]): number {
+  return high.failed / high.futures - low.failed / low.futures;
 }
 
 /** An event that left no record has the time of the last one before it. */

@@ -10,7 +10,7 @@ import { isFate } from "../../sim/fates.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import type { Failing } from "../shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../shrink/laboratory.ts";
-import { type CurvePoint, type Decision, decide } from "./decision.ts";
+import { type CurvePoint, type Decision, decide, type FuturesAfter, LOOK_FUTURES, rerunsToDecide } from "./decision.ts";
 import { type FaultAnswers, neededFaults } from "./faults.ts";
 import { type Effort, Futures, Interrupted, type RerunOptions, type Share } from "./futures.ts";
 
@@ -78,11 +78,18 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const whole = await futures.whole();
   const others = choices.filter((choice) => !isFate(choice));
   const hasFaults = plan.faults.length > 0 || others.length < choices.length;
-  const search = (budgetShare: number): ReturnType<typeof decide> =>
-    decide((atEvent, round) => futures.ask({}, () => atEvent, { round, budgetShare }), whole, events, trace);
+  // A search that the budget cannot finish is not begun. `questions`: how many others must still fit.
+  const search = (questions: number): ReturnType<typeof decide> => {
+    const isAffordable = futures.affords(rerunsToDecide(events) + (2 + questions) * whole.of);
+    const after: FuturesAfter = async (atEvent, round) =>
+      isAffordable
+        ? futures.ask({}, () => atEvent, round === 0 ? { countMax: LOOK_FUTURES } : { round })
+        : { failed: 0, of: 0 };
+    return decide(after, whole, events, trace);
+  };
   // A rare failure has to be given what decided it, so that comes first. Without a fault that may come some events
   // later: the futures begin at different ones.
-  const early = hasFaults && whole.failed < whole.of * TELLING ? await search(0.6) : null;
+  const early = hasFaults && whole.failed < whole.of * TELLING ? await search(3) : null;
   const decided = early === null || early.decision === null ? null : early.decision.event + 1;
   const begin = (i: number): number =>
     decided === null ? 1 : decided + Math.floor((i * (events - decided)) / whole.of);
@@ -92,7 +99,7 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
     others.length === choices.length
       ? {}
       : { messages: { with: all, without: await futures.ask({ choices: others }, begin) } };
-  const { curve, decision } = early ?? (await search(1));
+  const { curve, decision } = early ?? (await search(0));
   const wrong = firstWrong(scenario, failing.details);
   return { whole, curve, decision, ...answers, ...messages, wrong, effort: futures.effort };
 }

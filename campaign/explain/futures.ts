@@ -1,8 +1,9 @@
 /**
  * Futures of a failing run: from an event on, all random outcomes are drawn from another seed (`reseeds`). The share of
- * them that breaks the same property says how likely the failure was when that event came.
+ * them that breaks the same property at about the same time says how likely the failure was when that event came.
  */
 import type { RunInput } from "../../run/result.ts";
+import { seeking } from "../shrink/candidates.ts";
 import type { Failing } from "../shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../shrink/laboratory.ts";
 import type { PoolResult } from "../pool.ts";
@@ -30,15 +31,15 @@ const FUTURES = 20;
 const FUTURES_MIN = 5;
 const QUESTIONS_MIN = 5;
 /** A count and not a time, so that the explanation is the same on every machine and with any number of workers. */
-const COST_MAX = 400_000;
+const COST_MAX = 250_000;
 /** To set up and judge a run takes as long as this many events. */
 const COST_OF_RUN = 400;
 /** Guests load their program at every boot, and run each event through Node's own library. */
-const GUEST_FACTOR = 4;
+const GUEST_FACTOR = 10;
 /** By the name of a guest: an application boots several large programs, and Postgres takes over a second to start. */
 const PROGRAM_FACTORS: readonly (readonly [RegExp, number])[] = [
-  [/postgres\/emulator\//, 133],
-  [/redis\/emulator\/|default-client\/http-client\.|sql\/node\/guest\./, 20],
+  [/postgres\/emulator\//, 83],
+  [/redis\/emulator\/|default-client\/http-client\.|sql\/node\/guest\./, 13],
 ];
 
 const UNMEASURED: Share = { failed: 0, of: 0 };
@@ -47,12 +48,13 @@ const UNMEASURED: Share = { failed: 0, of: 0 };
 export class Interrupted extends Error {}
 
 type Changes = Pick<RunInput, "plan" | "choices">;
-type Asking = { readonly round?: number; readonly budgetShare?: number };
+type Asking = { readonly round?: number; readonly countMax?: number };
 
 /** Asks questions of the futures of one run, within a budget. Its methods throw Interrupted. */
 export class Futures {
   readonly #laboratory: Laboratory;
-  readonly #as: RunsAs;
+  readonly #as: ReturnType<typeof seeking>;
+  readonly #property: string;
   readonly #failing: Failing;
   readonly #costMax: number;
   readonly #onRerun: RerunOptions["onRerun"];
@@ -67,7 +69,9 @@ export class Futures {
     this.#costMax = costMax / factorOf(Object.keys(failing.details.result.programs ?? {}));
     // A rerun that never ends must not take the whole budget.
     const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
-    this.#as = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
+    const bounded = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
+    this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!.name; // it failed
+    this.#as = seeking(bounded, this.#property, failing);
     this.#onRerun = onRerun;
   }
 
@@ -87,16 +91,21 @@ export class Futures {
 
   /**
    * How many futures fail with these changes of the input. `begin`: from which event on the outcomes of each are its
-   * own. Each `round` asks other futures. 0 of 0 if it would spend more than `budgetShare` of the budget.
+   * own. Each `round` asks other futures. 0 of 0 if the budget has no room for them.
    */
   async ask(
     changes: Changes,
     begin: (future: number) => number,
-    { round = 0, budgetShare = 1 }: Asking = {},
+    { round = 0, countMax = FUTURES }: Asking = {},
   ): Promise<Share> {
-    const count = this.#count;
-    if (count === 0 || this.#cost * (1 + count / this.#reruns) > this.#costMax * budgetShare) return this.#unmeasured();
+    const count = Math.min(this.#count, countMax);
+    if (!this.affords(count)) return this.#unmeasured();
     return { failed: await this.#failed(changes, begin, 0, count, round), of: count };
+  }
+
+  /** Whether the budget has room for this many more reruns. */
+  affords(reruns: number): boolean {
+    return this.#count > 0 && this.#cost * (1 + reruns / this.#reruns) <= this.#costMax;
   }
 
   get #cost(): number {
@@ -109,8 +118,7 @@ export class Futures {
   }
 
   async #failed(changes: Changes, begin: (i: number) => number, from: number, to: number, round = 0): Promise<number> {
-    const { input, details } = this.#failing;
-    const broken = details.result.properties.find(({ verdict }) => verdict === "invalid")?.name;
+    const { input } = this.#failing;
     const inputs = Array.from({ length: to - from }, (_, i): RunInput => {
       const own = { atEvent: begin(from + i), seed: `future/${round * FUTURES + from + i}` };
       return { ...input, ...changes, reseeds: [...input.reseeds.filter(({ atEvent }) => atEvent < own.atEvent), own] };
@@ -121,7 +129,7 @@ export class Futures {
       this.#reruns++;
       // A run that was killed has taken at least its share.
       this.#events += result.type === "done" ? result.summary.events : Math.ceil(this.#costMax / FUTURES_MIN);
-      if (breaks(result, broken)) failed++;
+      if (breaks(result, this.#property, this.#as.untilUs)) failed++;
     }
     this.#onRerun?.(this.#reruns, Math.min(1, this.#cost / this.#costMax));
     return failed;
@@ -141,7 +149,7 @@ function costOf(runs: number, events: number): number {
  * The property alone counts, not how a checker words it: one stale read is told in another way when a later read sees
  * the new value.
  */
-function breaks(result: PoolResult, property: string | undefined): boolean {
-  if (result.type !== "done") return false;
+function breaks(result: PoolResult, property: string, untilUs: number): boolean {
+  if (result.type !== "done" || result.summary.virtualUs >= untilUs) return false;
   return result.summary.properties.some(({ name, verdict }) => name === property && verdict === "invalid");
 }

@@ -1,6 +1,6 @@
 /**
  * Runs candidates for as little as the answer needs. Most do not fail, so each is first asked for the one failure alone,
- * and only until it should have come; a candidate that fails is then run whole, since it may fail in another way, too.
+ * and only until it should have come; a candidate that is kept is also run whole, since it may fail in another way, too.
  */
 import { SPECIFICATION_PROPERTY } from "../../run/validation.ts";
 import type { PoolResult } from "../pool.ts";
@@ -9,8 +9,22 @@ import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 
-/** A candidate that needs this much more than the recorded run, in events or in virtual time, is refused. */
+/** A candidate that needs this many times the events of the recorded run is refused. */
 const TIMES_MAX = 1.5;
+/** How much later a failure may come, as a share of its time. A monitor stops a run, while a check waits for its end. */
+const LATER = { monitor: 0.25, check: 0.5, usMin: 400_000 };
+
+/** A run in which the sought property failed. `isStopped`: at its time limit, so the verdict may mean nothing. */
+export type Trial = { readonly failing: Failing; readonly isStopped: boolean };
+
+/** How to run a variant of `failing` only to see whether it violates `property` at about the same time. */
+export function seeking(as: RunsAs, property: string, { details }: Failing): RunsAs & { readonly untilUs: number } {
+  const { virtualUs, properties } = details.result;
+  const share = properties.some(({ name, monitor }) => name === property && monitor) ? LATER.monitor : LATER.check;
+  const untilUs = virtualUs + Math.max(LATER.usMin, Math.ceil(virtualUs * share));
+  const isValidating = as.isValidating === true && property === SPECIFICATION_PROPERTY;
+  return { ...as, isValidating, soughtProperty: property, untilUs };
+}
 
 /**
  * The failing run in a result, when it fails with these signatures or some of them, the first one among them, and with
@@ -36,13 +50,13 @@ export class Candidates {
     this.#kept = kept;
   }
 
-  /** Whether each of them may fail as `smallest` does; undefined where the search was ended before. */
-  async mayFail(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (boolean | undefined)[]> {
-    const soughtProperty = this.#kept[0]!.property; // what failed has a signature
-    const isValidating = this.#as.isValidating === true && soughtProperty === SPECIFICATION_PROPERTY;
-    const untilUs = Math.ceil(smallest.details.result.virtualUs * TIMES_MAX);
-    const results = await this.#laboratory.run({ ...this.#as, isValidating, soughtProperty, untilUs }, inputs);
-    return results.map((result) => (result === undefined ? undefined : failingIn(result, this.#kept) !== null));
+  /** Null for one that does not fail as `smallest` does; undefined where the search was ended before. */
+  async trials(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (Trial | null | undefined)[]> {
+    const as = seeking(this.#as, this.#kept[0]!.property, smallest); // what failed has a signature
+    return (await this.#laboratory.run(as, inputs)).map((result) => {
+      const failing = result === undefined ? undefined : failingIn(result, this.#kept);
+      return failing == null ? failing : { failing, isStopped: failing.details.result.virtualUs >= as.untilUs };
+    });
   }
 
   /** The whole run of one that may fail; null when it does not fail in the same way, undefined when the search ended. */

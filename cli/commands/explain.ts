@@ -1,5 +1,6 @@
 /** `seedbed explain`: why a recorded run failed. */
 import { EXIT, exitOfVerdict } from "../../runtime/errors.ts";
+import { optimizeLate } from "../../runtime/spawn.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { workerCount } from "../arguments.ts";
 import { explainRepro } from "../library/explain.ts";
@@ -17,6 +18,7 @@ export type ExplainArguments = {
 };
 
 export async function explainCommand(args: ExplainArguments): Promise<number> {
+  optimizeLate();
   const terminal = makeTerminal(args);
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);

@@ -1,7 +1,7 @@
 /**
  * `npm run bench:shrinking [-- id … --attempts N --workers N]`: shrinks the first failure of each catalogued bug,
  * and prints a row for each. The failures are those that `seedbed bugs run --starts 1` has
- * kept; what is left of each lies next to it.
+ * kept; what is left of each lies next to it. With `--against <checkout>`, it compares two commits instead (shrinking-against.ts).
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -19,14 +19,20 @@ import { shrink } from "../../campaign/shrink/shrink.ts";
 import { describeSignature } from "../../campaign/signature.ts";
 import { writeWhole } from "../../campaign/store.ts";
 import { execute } from "../../run/execute.ts";
+import { compareShrinking } from "./shrinking-against.ts";
 
 /** Beyond its attempts or this time, what is left of a row is marked as cut. */
 const MS_MAX = 59_000;
 
 const { values, positionals: wanted } = parseArgs({
-  options: { attempts: { type: "string", default: "1000" }, workers: { type: "string", default: "1" } },
+  options: {
+    attempts: { type: "string", default: "1000" },
+    workers: { type: "string", default: "1" },
+    against: { type: "string" },
+  },
   allowPositionals: true,
 });
+if (values.against !== undefined) process.exit(compareShrinking(values.against, wanted));
 const [attemptsMax, workers] = [Number(values.attempts), Number(values.workers)];
 
 const sizeText = ({ faults, messages, operations, clients, nodes }: InputSize): string =>

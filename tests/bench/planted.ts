@@ -1,0 +1,61 @@
+/** Bugs outside the catalogue for timing `shrink` and `explain`. Each is one replacement in a source file. */
+export type Planted = {
+  readonly name: string;
+  readonly scenario: string;
+  /** The first seed that fails at df33b6ac. */
+  readonly seed: string;
+  readonly file: string;
+  readonly from: string;
+  readonly to: string;
+};
+
+export const PLANTED: readonly Planted[] = [
+  {
+    name: "early-suspicion",
+    scenario: "membership",
+    seed: "3",
+    file: "systems/membership/detector/swim-core.ts",
+    from: "if (probe.isDirect) this.#askHelpers(watched.peer, probe, nowUs);\n    else {",
+    to: "if (probe.isDirect) this.#askHelpers(watched.peer, probe, nowUs);\n    {",
+  },
+  {
+    name: "kept-configuration",
+    scenario: "kv-membership",
+    seed: "1",
+    file: "systems/raft/configuration-log.ts",
+    from: "this.#known = [{ index, configuration }];\n  }\n}",
+    to: "this.#known = [{ index, configuration: this.#known.length > 1 ? this.current : configuration }];\n  }\n}",
+  },
+  {
+    name: "kept-durable-index",
+    scenario: "kv",
+    seed: "39",
+    file: "systems/raft/core.ts",
+    from: "    this.#durableIndex = Math.min(this.#durableIndex, index - 1);\n",
+    to: "",
+  },
+  {
+    name: "partial-remove",
+    scenario: "crdt-maps",
+    seed: "3",
+    file: "systems/crdt/types/or-map.ts",
+    from: "  nested.reset(entry.value, clock);\n",
+    to: "  if (entry.updates.isEmpty) nested.reset(entry.value, clock);\n",
+  },
+  {
+    name: "endless-probe",
+    scenario: "balancer",
+    seed: "10",
+    file: "systems/balancer/breaker.ts",
+    from: "{ failures: breaker.failures, lastUs: nowUs }",
+    to: "{ failures: breaker.failures, lastUs: nowUs + 3_600_000_000 }",
+  },
+  {
+    name: "stale-routes",
+    scenario: "gateway",
+    seed: "1",
+    file: "systems/gateway/node/cache.ts",
+    from: "    this.#routes = null;\n    this.waiting.wake();",
+    to: "    if (revision < 4) this.#routes = null;\n    this.waiting.wake();",
+  },
+];
