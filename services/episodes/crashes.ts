@@ -195,7 +195,7 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
     );
   else
     context.onNote(
-      `a kill in the middle of ${route} leaves other rows in ${placesOf(mismatch)}, which no request of the flow minds`,
+      `a kill in the middle of ${route} leaves other rows in ${placesOf(mismatch)}, which change no response of the flow`,
     );
 }
 

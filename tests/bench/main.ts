@@ -83,7 +83,7 @@ if (unknown.length > 0) {
       process.exitCode = 64;
     });
     const figures = headlines.splice(0);
-    if (values.write) writeTable(name, figures, COMPARING.includes(name) ? values.against : undefined);
+    if (values.write) writeTable(name, figures);
   }
 }
 
