@@ -34,7 +34,9 @@ export function secretNamesIn(value: unknown): string[] {
 
 /** Throws UsageError that names every missing variable. `user` begins the message, and files are looked for from `folder` upwards. */
 export function loadSecrets(value: unknown, user: string, folder?: string): void {
-  const found = secretNamesIn(value).map((name) => [name, lookUpSecret(name, folder)] as const);
+  const found = secretNamesIn(value).map(
+    (name) => [name, lookUpSecret(name, folder) ?? loadedSecrets.get(name)] as const,
+  );
   const missing = found.flatMap(([name, secret]) => (secret === undefined ? name : []));
   if (missing.length > 0)
     throw new UsageError(
