@@ -210,7 +210,7 @@ export function prepare(
   if (failures.length > 0)
     say([...failingLines(failures), "", ...advice, ...(fix === null || !hasWrites ? [] : [`Perhaps ${fix}.`])]);
   else if (looked.tables.missing.length > 0 && hasPort(looked)) say(advice);
-  if (looked.misdirected?.length || (failures.length > 0 && !hasWrites)) say(choices(looked));
+  if (looked.misdirected?.length || (failures.length + looked.missing.length > 0 && !hasWrites)) say(choices(looked));
   if (failures.length > 0 && !hasWrites) {
     say([...coverage.gaps].map(([route, gap]) => escapeControls(`untested: ${route}: ${gap}`)));
     if (advice.length === 0) say([`next: ${fix ?? "change these settings or fix the service"},`, `  ${then}`]);
