@@ -39,6 +39,7 @@ export async function recordExample(project: Project): Promise<void> {
     /kept 1 flow.*POST \/vouchers.*wrote shop\.flows\.json/s,
   );
   expect(await own.expect("seedbed flows")).toMatch(/ok +1\. .*POST \/vouchers.*-> 201.*vouchers\.txt/s);
-  const output = await own.expect("seedbed try --seeds 1 --base acceptance --workers 1");
+  const output = await own.expect("seedbed try --seeds 1 --base acceptance --workers 1 --accept-gaps budget");
+  expect(own.read("shop.scenario.mjs")).toContain('needsEvidence: true,\n  acceptGaps: ["budget"],');
   expect(output).toMatch(/write routes: 1 of 1 tested/);
 }
