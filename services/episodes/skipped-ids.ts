@@ -1,4 +1,4 @@
-/** A counter in Redis that supplies ids may skip one, as a sequence of SQL does. */
+/** A counter in a key-value store that supplies ids may skip one, as a sequence of SQL does. */
 import { differenceOf } from "../../checkers/states/effect.ts";
 import { comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
