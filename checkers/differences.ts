@@ -39,6 +39,8 @@ type Found = { readonly field: string; readonly actual: string; readonly expecte
 const ABSENT: Tree = { text: "absent" };
 const DIFFERENCES_MAX = 5;
 const VALUE_MAX = 72;
+/** Longer lists are not printed whole. */
+const LIST_MAX = 40;
 const CONTEXT = 24;
 const DEPTH_MAX = 16;
 
@@ -78,10 +80,10 @@ function differing(field: string, actual: Tree, expected: Tree): readonly Found[
         expected.fields!.get(name) ?? ABSENT,
       ),
     );
-  if (Math.max(actual.text.length, expected.text.length) <= VALUE_MAX)
+  const isList = actual.items !== undefined && expected.items !== undefined;
+  if (Math.max(actual.text.length, expected.text.length) <= (isList ? LIST_MAX : VALUE_MAX))
     return [{ field, actual: actual.text, expected: expected.text }];
-  if (actual.items !== undefined && expected.items !== undefined)
-    return differingItems(field, actual.items, expected.items);
+  if (isList) return differingItems(field, actual.items, expected.items);
   let at = 0;
   while (actual.text[at] === expected.text[at]) at++;
   const from = ({ text }: Tree): string => shortened(at > CONTEXT ? `…${text.slice(at - CONTEXT)}` : text, VALUE_MAX);

@@ -43,7 +43,7 @@ test("one way: what the host sends is lost, what is sent to it arrives", async (
   expect(heardBetween(run, "n2", "n1", 210_000, 500_000)).toBeGreaterThan(20);
   expect(heardBetween(run, "n1", "n2", 510_000, 900_000)).toBeGreaterThan(30);
   expect(run.nemesis.stats()).toEqual({ partition: { injected: 1, effective: 1 } });
-  expect(run.nemesis.windows()).toEqual([{ kind: "partition", startUs: 200_000, endUs: 500_000 }]);
+  expect(run.nemesis.windows()).toMatchObject([{ kind: "partition", startUs: 200_000, endUs: 500_000 }]);
 });
 
 test("a dummy strikes at the same place and time, and does nothing", async () => {

@@ -32,7 +32,7 @@ test("damage that a new write repairs passes `eventually` and fails `silently`",
   const result = await run(lagging("silently", Infinity), { seed: "1" });
   expect(result.properties.find(({ name }) => name === "catches-up")).toMatchObject({
     verdict: "invalid",
-    reason: expect.stringContaining("without new operations, the property still does not hold: n2 is behind"),
+    reason: expect.stringContaining("without faults or new operations, the property still does not hold: n2 is behind"),
   });
   expect(result.operations.ok).toBe(13);
 });

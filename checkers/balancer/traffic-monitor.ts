@@ -250,7 +250,14 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       wholeScanMax,
     };
     const fault = poolFault(record, knowledge);
-    if (fault !== null) this.#violate("balancer.choice-pool", record, fault, classDifferences(record, knowledge));
+    if (fault === null) return;
+    const differences = classDifferences(record, knowledge);
+    const breakers = differences.slice(0, 1).map(({ about }) => {
+      const { failures, lastUs } = knownOf(ledger, about);
+      const last = failures === 0 ? "" : `, and its last failure or probe was ${record.atUs - lastUs} us ago`;
+      return `; ${about} has failed ${failures} times in a row${last} (${failuresMax} failures block it for ${backoffUs} us)`;
+    });
+    this.#violate("balancer.choice-pool", record, fault + breakers.join(""), differences);
   }
 
   #checkProbe(ledger: Ledger, record: ChoiceRecord): void {

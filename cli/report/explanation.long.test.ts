@@ -82,7 +82,7 @@ test("a fault that replay calls ineffective is never called needed", async () =>
   const { lines, outcome } = await explained(counterScenario(true), counterInput(idle, KILL));
   expect(warningsOf(outcome.result)).toContain("partition was injected 1 time and had no observable effect");
   expect(lines.filter((line) => line.includes("partition"))).toEqual([
-    "1 other fault (partition) had no observable effect before the failure.",
+    "1 other fault (partition on n2) had no observable effect before the failure.",
   ]);
 });
 
@@ -109,7 +109,7 @@ test("a system that reports nothing is explained by its messages, with the step 
     Needs the partition (halves) on n3 at 1035.254 ms for 5.000 ms, which dropped 1 packet (copy) on
       n1→n3. 12 of 20 reruns with other timing fail with it, 0 without.
     First difference in state, at 1037.570 ms: only without it, n3 gets copy from n1: sends copied to n1
-    1 other fault (partition) had no observable effect before the failure.
+    1 other fault (partition on n2) had no observable effect before the failure.
     Steps that led to it:
        1035.183 ms  #9   n1 gets write v70 from c1: sends copy {value:v70,version:1,id:1} to n2, n3
                            at systems/lessons/stale-read.ts:NN

@@ -109,7 +109,7 @@ function attemptSentence({
     success: `counts a success of ${backend} after ${tookUs} us, for ${what}`,
     failure: `counts a failure of ${backend} after ${tookUs} us, for ${what}`,
     abandoned: `stops waiting for ${backend} after ${tookUs} us, for ${what}`,
-    forget: `drops its link to ${backend}`,
+    forget: `stops tracking a connection to ${backend}`,
   }[kind];
   const breaker = `${isTripped ? "open" : "closed"}, failure count ${failures}`;
   return {

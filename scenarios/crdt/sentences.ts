@@ -46,7 +46,8 @@ export function crdtSentences(): Sentences<CrdtRecords> & Sentences {
         return {
           text: `starts with ${held}, and shows ${value}`,
           about: held === "no updates" ? ["start"] : [],
-          values: { value, updates: held },
+          // Objects by key get their values when they change.
+          ...(stores.get(host)?.keyed === undefined && { values: { value, updates: held } }),
         };
       }
       const context =
@@ -74,7 +75,9 @@ export function crdtSentences(): Sentences<CrdtRecords> & Sentences {
       const of = key === "" ? "" : ` of ${key}`;
       const updates = { [`updates${of}`]: `${describeContents(seen)} (durable: ${describeContents(durable)})` };
       if (cause === "durable")
-        return news.size === 0 ? null : { text: `has synced ${describeContents(news)}`, about: namesOf(news) };
+        return news.size === 0
+          ? null
+          : { text: `has synced ${describeContents(news)}`, about: namesOf(news), values: updates };
       const value = shownBy(host, key);
       const what = news.size === 0 ? "a state without new updates" : describeContents(news);
       const deed =
@@ -98,7 +101,7 @@ export function crdtSentences(): Sentences<CrdtRecords> & Sentences {
 }
 
 function callText({ f, key, value }: StoreCall): string {
-  return `${f}${value === null ? "" : ` ${showCompactly(value)}`}${key === null ? "" : ` at key ${key}`}`;
+  return `${f}${value === null ? "" : ` ${showCompactly(value)}`}${key === null ? "" : `${value === null ? "" : " at key"} ${key}`}`;
 }
 
 function subjectsOf({ key, value }: StoreCall): string[] {

@@ -1,13 +1,23 @@
 /** The observations of the key-value store in explanations, with those of Raft. */
 import type { KvCommandRecord, KvRecords, KvResultRecord } from "../../checkers/kv/record.ts";
-import type { Sentences } from "../../run/sentences.ts";
+import type { RaftRecords } from "../../checkers/raft/record.ts";
+import type { Sentence, Sentences } from "../../run/sentences.ts";
 import { raftSentences } from "../raft/sentences.ts";
 
 export function kvSentences(): Sentences {
-  const own: Sentences<KvRecords> = {
+  const raft = raftSentences();
+  const keys = new Set<string>();
+  const own: Sentences<KvRecords & RaftRecords> = {
+    "raft.turn": (turn, host) => {
+      const sentence = raft["raft.turn"]!(turn, host) as Sentence | null;
+      if (sentence === null || turn.input.kind !== "snapshot-installed") return sentence;
+      const replaced = [...keys].map((key) => [key, `as in snapshot ${turn.after.snapshotIndex}`]);
+      return { ...sentence, values: { ...sentence.values, ...Object.fromEntries(replaced) } };
+    },
     "kv.applied": ({ index, command, result, store }) => {
       const session = `session ${command.kind === "write" ? command.session : index}`;
       const key = command.kind === "write" ? [JSON.stringify(command.write.key)] : [];
+      for (const name of key) keys.add(name);
       const state = store && `${store.keys} keys, ${store.sessions} sessions, log time ${store.logTimeUs} us`;
       return {
         text: `applies entry ${index}, ${commandText(command)}; ${resultText(result)}`,
@@ -25,7 +35,7 @@ export function kvSentences(): Sentences {
     }),
   };
   return {
-    ...raftSentences(),
+    ...raft,
     ...own,
     "kv.session-expired": () => ({ text: "expires idle sessions", about: ["sessions"] }),
     "kv.write-retried": () => "sends its write again",

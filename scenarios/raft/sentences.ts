@@ -105,7 +105,7 @@ function changesOf(before: RaftView, after: RaftView, steps: readonly RaftStep[]
     add(`discards its log, ${span(before.baseIndex + 1, before.lastIndex)}`, "log", `entry ${before.lastIndex}`);
   else if (from <= before.lastIndex)
     add(
-      `truncates ${span(from, before.lastIndex)} (term ${before.lastTerm})`,
+      `truncates ${span(from, before.lastIndex)} (${termOf(from, before)})`,
       "log",
       ...entries(from, before.lastIndex),
     );
@@ -114,7 +114,7 @@ function changesOf(before: RaftView, after: RaftView, steps: readonly RaftStep[]
       log.entries.flatMap((entry, i) => (entry.configuration ? [log.from + i] : [])),
     );
     const note = listed.length === 0 ? "" : `, a configuration at ${listed.join(", ")}`;
-    add(`appends ${span(from, after.lastIndex)} (term ${after.lastTerm}${note})`, ...entries(from, after.lastIndex));
+    add(`appends ${span(from, after.lastIndex)} (${termOf(from, after)}${note})`, ...entries(from, after.lastIndex));
   }
   if (after.snapshotIndex !== before.snapshotIndex)
     add(`now has snapshot ${after.snapshotIndex}`, "snapshot", `snapshot ${after.snapshotIndex}`);
@@ -213,6 +213,11 @@ function voteText(vote: number, nameOf: NameOf): string {
 function configurationText({ voters, outgoing, learners }: RaftConfigurationRecord): string {
   const joint = outgoing.length === 0 ? "" : ` jointly with ${outgoing.join(" ")}`;
   return `voters ${voters.join(" ") || "(none)"}${joint}${learners.length === 0 ? "" : `, learners ${learners.join(" ")}`}`;
+}
+
+/** The term of the log's entries from this index on. */
+function termOf(from: number, { lastIndex, lastTerm }: RaftView): string {
+  return `${from === lastIndex ? "" : "the last of "}term ${lastTerm}`;
 }
 
 function span(from: number, to: number): string {

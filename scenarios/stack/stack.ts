@@ -2,6 +2,7 @@
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { compose } from "../../run/compose/compose.ts";
+import type { Sentences } from "../../run/sentences.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
@@ -28,6 +29,10 @@ const membership: Scenario = {
   settings: { keys, keysDrift, thinkUsMax, clientPace },
   node: (_name, { nodes }) => plainNode(servedOptions(nodes), startBalancer),
   finalOperations: () => [],
+  sentences: async (): Promise<Sentences> => ({
+    ...(await import("../membership/sentences.ts")).membershipSentences(),
+    ...(await import("../balancer/sentences.ts")).balancerSentences(),
+  }),
   watch: (control, context, watchOptions) => {
     const served = servedOptions(context.nodes);
     const options = { ...watchOptions, membership: served, healUs: healUsOf(served) };

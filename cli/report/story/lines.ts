@@ -35,16 +35,28 @@ export function linesOf(
     callUs,
     returnUs: isPending ? callUs : returnUs,
   }));
+  const isOfCall = ({ host, timeUs, sentences }: Report): boolean =>
+    calls.some(
+      ({ client = null, callUs, returnUs }) =>
+        client !== null &&
+        timeUs >= callUs &&
+        timeUs <= returnUs &&
+        (client === host || sentences.some(({ about }) => about.includes(client))),
+    );
+  // What a host did just before it answered, in the same event, is what the answer rests on.
+  const ofCalls = new Set(
+    reports.flatMap((report, i) =>
+      isOfCall(report) ? [report, ...(reports[i - 1]?.event === report.event ? [reports[i - 1]] : [])] : [],
+    ),
+  );
   const sentences = reports.flatMap((report) =>
     report.sentences.map((sentence): Line => {
       const { text, about } = sentence;
       const { at, event, timeUs, host, kind } = report;
       const isOfProof =
-        (report === rejected && report.sentences.length <= BATCH_MAX) ||
-        calls.some(
-          ({ client = null, callUs, returnUs }) =>
-            client !== null && (client === host || about.includes(client)) && timeUs >= callUs && timeUs <= returnUs,
-        );
+        (report === rejected || ofCalls.has(report)) &&
+        (report.sentences.length <= BATCH_MAX ||
+          calls.some(({ client }) => client === host || about.includes(client!)));
       const clauses = text.replace(/".*?"|[^\s;]*\d[^\s;]*/g, "").split(";");
       const label = `${kind} ${clauses.map((clause) =>
         clause

@@ -1,12 +1,13 @@
 /** The steps of a failure in the system's own sentences, and how much of the run they leave out. */
 import type { StoryLine } from "../../../campaign/explain/explain.ts";
 import type { Recording, Report } from "../../../campaign/explain/recording.ts";
-import { type Evidence, sentencesOf } from "../../../checkers/verdict.ts";
+import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { counted, grouped } from "../../../runtime/numbers.ts";
 import { type ChainLine, inWords } from "../trace/chain.ts";
 import { groupedBy } from "./habits.ts";
 import { type Line, linesOf, merged, textOf } from "./lines.ts";
+import { IMPLIED, type Naming, namingOf, OF_ASSERTION } from "./naming.ts";
 import { isNamedIn, MAIN_MAX, ranked, type Weights } from "./objects.ts";
 import { finalLines, type Track, tracksAbout, tracksOf } from "./values.ts";
 import { cut, DECISIVE, listed, unquoted } from "./words.ts";
@@ -25,15 +26,11 @@ export type Failure = {
   readonly isStalled: boolean;
 };
 
-/** How the evidence of a failed `host.always` begins. */
-const OF_ASSERTION = /^.+ at [\d.]+ ms \(event \d+\): /;
 /** After these, a host has only what was on its disk. */
 const LOSS = /^(host\.(boot|wipe)|disk\.(power-loss|harm))$/;
 const STEPS_MAX = 14;
 const TEXT_MAX = 340;
 const LAYERS_MAX = 5;
-/** The weight of an object that the violation's text does not name, but its record or its proof has. */
-const IMPLIED = 0.7;
 /** The weight of the host on which the violation showed, for sentences that are about it. */
 const CULPRIT = 0.45;
 /** The weight of a host that the violation does not name: if it lists its objects, and if not. */
@@ -68,14 +65,8 @@ export function sentenceSteps(
   if (!before.some(isWorded)) return null;
 
   const all = linesOf(trace.slice(0, until), before, evidence, failure.leads, rejected);
-  const text = [
-    ...sentencesOf(evidence).slice(0, evidence.about === undefined ? 2 : 1),
-    ...(evidence.differences ?? []).map((each) => each.text),
-  ]
-    .join(" ")
-    .replace(OF_ASSERTION, "")
-    .replace(/[\d.]+ ms\b/g, "");
-  const isNamed = (name: string): boolean => evidence.about?.includes(name) === true || isNamedIn(text, name);
+  const naming = namingOf(evidence);
+  const isNamed = (name: string): boolean => naming.weightOf(name) > 0;
   const own = all.filter((line) => isOwn(line) && line.report !== null);
   const ofRejected = own.filter(({ report }) => report === rejected);
   // A missed deadline is noticed at any record, which then has nothing to do with it.
@@ -84,10 +75,12 @@ export function sentenceSteps(
       (evidence.about === undefined ? (ofRejected[0] ?? own.at(-1)) : undefined))
     : undefined;
   const culprit = record?.host ?? null;
-  const named = new Map([[culprit ?? "", CULPRIT], ...namedBy(isNamed, evidence, all, wrong)]);
+  const named = new Map([[culprit ?? "", CULPRIT], ...namedBy(naming, evidence, all, wrong)]);
   const hosts = new Set(all.map(({ host }) => host));
   const ofProof = all.filter(({ isOfProof }) => isOfProof).map(({ host }) => host);
-  const involved = new Set([...hosts].filter((host) => host === culprit || isNamed(host) || ofProof.includes(host)));
+  const involved = new Set(
+    [...hosts].filter((host) => host === culprit || naming.hasHost(host) || ofProof.includes(host)),
+  );
   const bystander = evidence.about === undefined ? BYSTANDER.guessed : BYSTANDER.listed;
   const weightOf = (host: string): number => (involved.size === 0 || involved.has(host) ? 1 : bystander);
 
@@ -95,7 +88,7 @@ export function sentenceSteps(
   const tracks = tracksAbout(
     tracksOf(all).filter(({ host }) => failure.isStalled || weightOf(host) === 1),
     names.filter((name) => !hosts.has(name)),
-    evidence.about !== undefined,
+    evidence.about !== undefined && evidence.proof.length === 0,
   );
   const trigger = triggerOf(trace, record, wrong !== undefined || (!isOfMonitor && own.length > 0));
   const required = new Set([
@@ -103,9 +96,12 @@ export function sentenceSteps(
       ? []
       : [...own.slice(0, 1), ...own.filter(({ about }) => about.some((name) => named.has(name))).slice(-OWN_MAX)]),
     ...all.filter(({ host, label }) => involved.has(host) && LOSS.test(label)).slice(-2),
+    ...all.filter((line) => line.isOfProof && line.report !== rejected).slice(-OWN_MAX),
     ...all.filter(({ event }) => event === trace[trigger]?.event).slice(-1),
     ...lastChanges(
-      tracks.filter(({ host }) => weightOf(host) === 1),
+      tracks
+        .filter(({ host }) => weightOf(host) === 1)
+        .toSorted((x, y) => Number(y.host === culprit) - Number(x.host === culprit)),
       all,
     ),
   ]);
@@ -121,7 +117,8 @@ export function sentenceSteps(
     text: cut(text, TEXT_MAX),
     step: { event, timeUs, mark },
   });
-  const isTriggerSilent = trigger >= 0 && !all.some(({ event }) => event === trace[trigger]!.event);
+  const isTriggerSilent =
+    trigger >= 0 && !all.some(({ event, text }) => event === trace[trigger]!.event && /\bsends\b/.test(text));
   const steps = [
     ...candidates
       .filter((line) => chosen.includes(line))
@@ -163,20 +160,16 @@ function lastChanges(tracks: readonly Track<Line>[], all: readonly Line[]): read
   return [...new Set(changes.flatMap((line) => [line, firstOf(line)]))].slice(0, CHANGES_MAX);
 }
 
-function namedBy(
-  isNamed: (name: string) => boolean,
-  { proof }: Evidence,
-  lines: readonly Line[],
-  wrong: Line | undefined,
-): Weights {
+function namedBy({ weightOf }: Naming, { proof }: Evidence, lines: readonly Line[], wrong: Line | undefined): Weights {
   const ofProof = JSON.stringify(proof.map(({ key, input }) => [key, input]));
   const implied = new Set(
     lines.flatMap((line) => (line === wrong || line.isOfProof ? line.about.slice(0, MAIN_MAX) : [])),
   );
   const named = new Map<string, number>();
-  for (const name of new Set(lines.flatMap(({ about }) => about)))
-    if (isNamed(name)) named.set(name, 1);
-    else if (implied.has(name) || isNamedIn(ofProof, name)) named.set(name, IMPLIED);
+  for (const name of new Set(lines.flatMap(({ about }) => about))) {
+    const weight = weightOf(name) || (implied.has(name) || isNamedIn(ofProof, name) ? IMPLIED : 0);
+    if (weight > 0) named.set(name, weight);
+  }
   return named;
 }
 

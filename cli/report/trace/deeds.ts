@@ -35,7 +35,8 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
   ];
   // Why it was lost, or went down, is the fault.
   const { reason: _, ...data } = trace[at]!.data ?? {};
-  return { at, text: inWords({ ...trace[at]!, data }, at === effect ? [] : notes) };
+  const targets = trace[at]!.host === null ? [trace[strike]!.data!["hosts"] ?? []].flat().map(String) : [];
+  return { at, text: inWords({ ...trace[at]!, data }, at === effect ? targets : notes) };
 }
 
 /** What a fault did to a packet or a disk stands behind its effect, what it did to a machine before. */

@@ -156,11 +156,15 @@ class OverlayNode implements Overlay {
   #assertTold(sends: readonly Send[], changes: readonly NeighbourChange[]): void {
     for (const { kind, peer } of changes) {
       const isTold = kind === "up" || sends.some(({ to, message }) => to === peer && message.kind === "disconnect");
-      this.#host.always(isTold, "overlay-tells", () => ({ gone: peer }));
+      this.#host.always(isTold, "overlay-tells", () => `it dropped ${peer} without sending it a disconnect`);
     }
     for (const { to, message } of sends) {
       const isYes = message.kind === "neighbour-accept" || message.kind === "join-success";
-      this.#host.always(!isYes || this.#core.views.has(to), "overlay-tells", () => ({ taken: to }));
+      this.#host.always(
+        !isYes || this.#core.views.has(to),
+        "overlay-tells",
+        () => `it accepts ${to}, but has not added it as a neighbour`,
+      );
     }
   }
 
@@ -173,7 +177,11 @@ class OverlayNode implements Overlay {
     this.#host.always(fault === null, "overlay-views", () => ({ fault, active, passive }));
     const watched = [...this.#detector!.watched()].sort(compare);
     const areSame = watched.length === active.length && active.every((peer, i) => peer === watched[i]);
-    this.#host.always(areSame, "overlay-watches-neighbours", () => ({ active, watched }));
+    this.#host.always(areSame, "overlay-watches-neighbours", () => ({
+      about: "the watched nodes",
+      actual: watched,
+      expected: active,
+    }));
     const { incarnation } = this.#host.boot;
     this.#host.observe("membership.view", (): ViewRecord => ({ host: this.self, incarnation, active, passive }));
   }
