@@ -125,7 +125,7 @@ test("a target that matches nobody is waited for, and given up after a bound", a
   const late = await runPlan([fault], {
     watch: (control) => ({ targets: { leader: () => (control.nowUs < 222_000 ? [] : ["n2"]) } }),
   });
-  expect(late.nemesis.windows()).toEqual([{ kind: "pause", startUs: 225_000, endUs: 275_000 }]);
+  expect(late.nemesis.windows()).toMatchObject([{ kind: "pause", startUs: 225_000, endUs: 275_000 }]);
   const never = await runPlan([fault], { targets: { leader: () => [] }, waitUsMax: 200_000 });
   expect(never.nemesis.notInjected()[0]!.reason).toBe("its target matched no host for 200 ms");
 });

@@ -38,7 +38,9 @@ test("after a long pause, an operation that fails without an error text is tried
 test("limits.finalUsMax is the deadline", async () => {
   const slow = replica(15 * SECOND, { finalOperations: read(0) });
   const { properties } = await run(slow, { seed });
-  expect(properties.find(({ name }) => name === "final-reads")?.reason).toMatch(/^After 10000 ms .*raise limits.finalUsMax/s);
+  expect(properties.find(({ name }) => name === "final-reads")?.reason).toMatch(
+    /^After 10000 ms .*raise limits.finalUsMax/s,
+  );
   expect((await run(scenario({ ...slow, limits: { finalUsMax: 14 * SECOND } }), { seed })).verdict).toBe("held");
 });
 
