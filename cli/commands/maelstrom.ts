@@ -49,8 +49,10 @@ export async function maelstromCommand(args: MaelstromArguments): Promise<number
   const shown =
     lines.find(({ verdict }) => verdict === "failed") ?? lines.find(({ repro }) => repro !== null) ?? lines[0];
   if (shown?.digest) await showLogs(shown, { args, file, nodes, folder: path.join(stored.folder, LOGS_FOLDER) });
-  if (!args.json) for (const line of figuresOf(stored.report.scenarios[0]!, lines.length)) terminal.out(`${line}\n`);
-  if (!args.json && !args.quiet) printNextSteps(terminal, { file, lines });
+  if (args.json) return exitCode;
+  const print = args.reporter?.includes("json") ? terminal.err : terminal.out;
+  for (const line of figuresOf(stored.report.scenarios[0]!, lines.length)) print(`${line}\n`);
+  if (!args.quiet) printNextSteps(terminal, { file, lines });
   return exitCode;
 }
 

@@ -34,11 +34,11 @@ export function kafka(test: Test): Workload {
       };
     },
     final: [{ f: "assign", value: REWIND }, poll],
-    start: () => {
+    start: ({ requestIds }) => {
       const sentKeys = new Set<string>();
       return {
         invoker: (caller, process) => {
-          const share = (): string[] => [...sentKeys].filter((_, i) => i % test.concurrency === process);
+          const share = (): string[] => [...sentKeys].filter((_, i) => i % requestIds.size === process);
           const consumer = new Consumer(caller);
           return ({ f, value }: PlannedOperation) => {
             if (f === "poll") return consumer.poll();

@@ -40,6 +40,7 @@ const LINES_SHOWN_MAX = 20;
 
 /** What to do about a failed build, by Go's output. The first match applies. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/main redeclared/, "This folder holds several programs. Give the .go file of one of them."],
   [/go\.mod file not found|cannot find main module/, "Run `go mod init NAME` and `go mod tidy` in the project."],
   [
     /\bseedbed(?:\/simnet\b|@| =>)/,
