@@ -14,6 +14,8 @@ export function withSources(story: readonly StoryLine[], { sites = [] }: Recordi
     const { text, step } = line;
     // A fault is not the work of the code that happened to run in its event.
     if (step === null || step.mark === "fault") return line;
+    // A decoded message names its sender's line if that is known. Other lines of its event sent other things.
+    if (/^\S+ (?:\(\S+:\d+|to \S+: )/.test(text)) return line;
     const places = siteOf(text, step.mark, byEvent.get(String(step.event)) ?? [])?.callers ?? [];
     const source = places.find(isSpecific) ?? places[0];
     // The steps of a service name their lines themselves.

@@ -24,7 +24,8 @@ const FAULTS_MAX = 5;
 export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: number | null): Focus {
   const { about = [], differences = [], proof, lines, timeUs } = evidence;
   const names = new Set(trace.map(({ host }) => host));
-  const isValue = (word: string): boolean => /\d/.test(word) && !/^[\d.]+$/.test(word) && !names.has(word);
+  const isValue = (word: string): boolean =>
+    (/\d/.test(word) || lines[0]!.includes(`"${word}"`)) && !/^[\d.]+$/.test(word) && !names.has(word);
   const [actual, expected] = [differences.map((each) => each.actual), differences.map((each) => each.expected)].map(
     (texts) => wordsIn(texts.join(" ")),
   );
