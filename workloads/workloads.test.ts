@@ -41,7 +41,7 @@ test("a difference in state is shown by its path", async () => {
     state: () => ({ a: [1, host.name] }),
   });
   expect(await problemsOf(replicas({ participant, withinUs: 3_000_000 }))).toContain(
-    'state().a[1] is "n1" on n1, and "n2" on n2',
+    'state(): a is [1, "n1"] on n1, but [1, "n2"] on n2',
   );
 });
 
