@@ -20,7 +20,7 @@ export type ReplicaStep = {
   readonly trimmed: string;
   /** A digest of the state. */
   readonly state: string;
-  /** The state itself. Called only to show a difference. */
+  /** The state itself, or a string that says why it cannot be shown. Called only to show a difference. */
   readonly inspect?: () => unknown;
 };
 
@@ -43,12 +43,15 @@ export class ReplicaMonitor {
     const twin = this.#states.get(name);
     if (twin === undefined) this.#states.set(name, step);
     else if (twin.state !== step.state) {
-      const about = key === "" ? "state" : `state of ${key}`;
+      const of = key === "" ? "" : ` of ${key}`;
+      const [actual, expected] = [step.inspect?.(), twin.inspect?.()];
+      const flaw = [actual, expected].find((each) => typeof each === "string");
+      const why = flaw === undefined ? "" : `; the state of ${flaw === actual ? replica : twin.replica} is ${flaw}`;
       const sides = [`at ${replica}`, `at ${twin.replica}${twin.replica === replica ? " before" : ""}`] as const;
       this.violations.push({
-        message: `${twin.replica} and ${replica} contain the same updates but have different states: ${describeContents(holds)}`,
-        differences: [{ about, actual: step.inspect?.(), expected: twin.inspect?.(), sides }],
-        about: namesOf(holds),
+        message: `${twin.replica} and ${replica} contain the same updates but have different states: ${describeContents(holds)}${why}`,
+        differences: flaw === undefined ? [{ about: `state${of}`, actual, expected, sides }] : [],
+        about: [`value${of}`, `state${of}`, ...namesOf(holds)],
       });
     }
   }

@@ -84,7 +84,7 @@ export function crdtSentences(): Sentences<CrdtRecords> & Sentences {
         cause === "trim"
           ? `trims its history up to time ${trimmed}`
           : `${cause === "merge" ? "merges" : "applies its own"} ${what}`;
-      const state = { [`state${of}`]: showCompactly(stateIn(record), Infinity).replaceAll('"', "") };
+      const state = { [`state${of}`]: showCompactly(stateIn(record), Infinity).replace(/\\?"/g, "") };
       const values = { [`value${of}`]: value, ...state, ...updates };
       return { text: `${deed}, and shows ${value}`, about: [...aboutAll(namesOf(news)), `state${of}`], values };
     },
