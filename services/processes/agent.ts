@@ -23,6 +23,8 @@ export type Verbs = {
   selfCalls(name: string): number[];
   /** Whether any thread of a program runs, or waits for a processor or the disk. */
   isBusy(): boolean;
+  /** How many of the sandbox's processes wait for a file lock. Zero without isolation. */
+  fileLockWaits(): number;
 };
 
 export type AgentEvent =
@@ -108,6 +110,7 @@ const verbs: Verbs = {
     const [inodes, all] = [socketsOf(name), sockets()];
     return verbs.ports(name).filter((port) => all.some(({ peer, inode }) => peer === port && inodes.has(inode)));
   },
+  fileLockWaits: () => (mode === "isolated" ? fs.readFileSync("/proc/locks", "utf8").split("->").length - 1 : 0),
   isBusy: () =>
     (mode === "isolated" ? pids() : [...owners().keys()]).some((pid) =>
       entriesOf(`/proc/${pid}/task`).some((thread) => /^[RD]$/.test(statusOf(`${pid}/task/${thread}`)[0]!)),

@@ -21,6 +21,7 @@ const BUSY_US_MAX = { statements: 1_000_000, processor: 100_000 };
 const TIMEOUT = { factor: 10, usMin: 1_000_000, idlePolls: 3 };
 const PERIOD_US_MAX = 3_000_000;
 const LOCK_ROUNDS = 3;
+const FILE_LOCK_US = 50_000;
 /** Prisma ends a transaction after 5 s. */
 const OPEN_US_MAX = 6_000_000;
 
@@ -46,6 +47,8 @@ export class RealPace implements Pace {
   #last = { fastestUs: 0, lagUs: 0 };
   /** The silence that the requests since the last quiet period may have. */
   #lagUs = 0;
+  /** The waits for file locks that go on without any request, such as that of a standby worker. */
+  #idleWaits = Number.POSITIVE_INFINITY;
 
   constructor(stack: Stack, tap: RealTap, { recovery = "30s", settle = "1s" }: Pick<Processes, "recovery" | "settle">) {
     this.#stack = stack;
@@ -106,6 +109,7 @@ export class RealPace implements Pace {
       beforeUs = nowUs;
     }
     this.#tap.isIdle = false;
+    this.#idleWaits = await this.#stack.sandbox.ask("fileLockWaits");
   }
 
   async untilPolled(hasSettled: boolean): Promise<void> {
@@ -135,9 +139,9 @@ export class RealPace implements Pace {
       const pending = this.#unanswered().filter(({ who }) => who === "B");
       if (pending.some(({ connection }) => connection === tap.held!.message.connection) || this.#polls(usual))
         return true;
-      if (pending.length > 0 && silenceUs() > askUs) {
+      if (silenceUs() > askUs) {
         askUs *= 2;
-        if (await this.#waitsForA(pending)) return true;
+        if (await (pending.length > 0 ? this.#waitsForA(pending) : this.#waitsForFile())) return true;
       }
       // A program is also idle just after it has sent something, which the next poll shows.
       idle = pending.length === 0 && silenceUs() > limitUs && !(await this.#stack.sandbox.ask("isBusy")) ? idle + 1 : 0;
@@ -181,6 +185,14 @@ export class RealPace implements Pace {
     const countIn = (messages: readonly Message[]): number =>
       messages.filter((each) => each.reply === last.reply && tap.shapeOf(each) === tap.shapeOf(last)).length;
     return countIn(own) >= countIn(usual) + LOCK_ROUNDS;
+  }
+
+  /** PHP locks the file of a session for the whole request. A short wait may be for another holder than A. */
+  async #waitsForFile(): Promise<boolean> {
+    const waits = async (): Promise<boolean> => (await this.#stack.sandbox.ask("fileLockWaits")) > this.#idleWaits;
+    if (!(await waits())) return false;
+    await this.sleep(FILE_LOCK_US);
+    return waits();
   }
 
   async #waitsForA(pending: readonly Message[]): Promise<boolean> {
