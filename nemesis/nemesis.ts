@@ -93,11 +93,7 @@ export class Nemesis {
         this.#triggers.offer("state", BUSIEST, incarnation, stage.nowUs());
       if (!this.#triggers.isFiring) onPoint?.(on, name, incarnation, sender);
       this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
-      // Only triggers see this name, so it changes no drawn plan. Reading it parses the message.
-      const read = on === "message" ? stage.nameAtPoint?.() : null;
-      const other = read && this.#triggers.awaitsOther(on, name) ? read() : undefined;
-      if (other !== undefined && other !== name && incarnation?.isAlive)
-        this.#triggers.offer(on, other, incarnation, stage.nowUs(), sender);
+      if (on === "message") this.#triggers.offerNamed(name, stage.nameAtPoint?.(), incarnation, stage.nowUs(), sender);
     });
   }
 

@@ -53,12 +53,23 @@ export class Triggers {
     return [...(this.#watched.get(on) ?? [])].flatMap(([name, { isReached }]) => (isReached ? [name] : [])).sort();
   }
 
-  /** Whether a trigger waits for a point of this sort with another name. */
-  awaitsOther(on: string, name: string): boolean {
-    const byName = this.#watched.get(on);
-    if (byName !== undefined)
-      for (const [other, { watchers }] of byName) if (other !== name && watchers.length > 0) return true;
-    return false;
+  /**
+   * Offers a message of this `type` again under its other name. Only triggers see that name, so it changes no drawn plan.
+   * `read` parses the message, and is called only if a trigger waits for another name.
+   */
+  offerNamed(
+    type: string,
+    read: (() => string | undefined) | null | undefined,
+    incarnation: Incarnation | null,
+    nowUs: number,
+    sender?: string | null,
+  ): void {
+    if (!read || !incarnation?.isAlive) return;
+    const isAwaited = [...(this.#watched.get("message") ?? [])].some(
+      ([name, { watchers }]) => name !== type && watchers.length > 0,
+    );
+    const name = isAwaited ? (read() ?? type) : type;
+    if (name !== type) this.offer("message", name, incarnation, nowUs, sender);
   }
 
   offer(on: string, name: string, incarnation: Incarnation | null, nowUs: number, sender: string | null = null): void {

@@ -13,6 +13,8 @@ const project = projects();
 const PACKAGE = {
   "node_modules/fast-store/index.js": 'module.exports = require("./store.node");',
   "node_modules/fast-store/store.node": "binary",
+  "node_modules/codec/index.js": 'try { require("fast-store"); } catch {}',
+  "node_modules/codec/package.json": '{ "optionalDependencies": { "fast-store": "1" } }',
 };
 const STAYS = "setInterval(() => {}, 60000);";
 const ADVICE = "this feature of the program off, or use a package in JavaScript or WebAssembly.";
@@ -64,6 +66,12 @@ test("a failure names the refusals and the names that did not resolve, outside o
   expect(failed.text).toContain(ADVICE);
   expect(signaturesOf(failed)).toEqual(signaturesOf(await outcomeOf(STAYS, true)));
   expect((await outcomeOf(code)).result.verdict).toBe("held");
+});
+
+test("a failure does not name an add-on that its importer declares optional", async () => {
+  const { result, text } = await outcomeOf(`require("codec"); ${STAYS}`, true);
+  expect(result.verdict).toBe("failed");
+  expect(text).not.toContain("fast-store");
 });
 
 test("a program that works without the add-on still fails for its own error", async () => {

@@ -21,10 +21,10 @@ export function writeNodeLogs(folder: string, nodes: readonly string[], trace: r
 export function* logLines(trace: readonly TraceRecord[], flags: LogFlags): Generator<string> {
   const contents = new Map<string, unknown>();
   for (const record of trace) {
-    const { action, host, data: { text, to, from, ordinal, content } = {} } = record;
+    const { action, host, data: { text, to, from, ordinal, messages } = {} } = record;
     if (action === "host.print" && flags.logStderr) yield `${timeOf(record)}  ${host} logs ${text}`;
-    if (action === "net.send") contents.set(`${host} ${to} ${ordinal}`, content);
-    if (action === "net.send" && flags.logNetSend) yield `${timeOf(record)}  ${host} sends to ${to}: ${content}`;
+    if (action === "net.send") contents.set(`${host} ${to} ${ordinal}`, messages);
+    if (action === "net.send" && flags.logNetSend) yield `${timeOf(record)}  ${host} sends to ${to}: ${messages}`;
     if (action === "net.deliver" && flags.logNetRecv)
       yield `${timeOf(record)}  ${host} receives from ${from}: ${contents.get(`${from} ${host} ${ordinal}`)}`;
   }
