@@ -27,12 +27,7 @@ export type NemesisOptions = {
   readonly waitUsMax?: number;
 } & Partial<HarmOptions>;
 
-export type FaultWindow = {
-  readonly kind: FaultKind;
-  readonly hosts?: readonly string[];
-  readonly startUs: number;
-  readonly endUs: number;
-};
+export type FaultWindow = Readonly<{ kind: FaultKind; hosts?: readonly string[]; startUs: number; endUs: number }>;
 
 /** A planned fault that was never injected, with its index in the plan and the reason. */
 export type Unstruck = {
