@@ -23,13 +23,13 @@ export function draw(context: CanvasRenderingContext2D, model: RunModel, picture
   drawLosses(painter);
   drawRecords(painter);
   drawMissing(painter);
+  drawFolds(painter, picture.height);
   drawParting(painter);
   drawSelection(painter);
   drawSteps(painter);
   context.restore();
   drawNames(painter);
   drawHead(painter);
-  drawFolds(painter);
 }
 
 function drawLanes(painter: Painter): void {

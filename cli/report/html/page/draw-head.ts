@@ -6,6 +6,7 @@ export function drawHead(painter: Painter): void {
   const { context, model, picture, head } = painter;
   context.fillStyle = picture.colors.background;
   context.fillRect(0, 0, picture.width, head);
+  drawFolds(painter, head);
   drawFaults(painter);
   if ((model.page.explanation?.curve.length ?? 0) > 0) drawCurve(painter);
   drawAxis(painter);
@@ -110,13 +111,13 @@ function drawAxis({ context, picture, x }: Painter): void {
 }
 
 /** A veil over each fold, with the time that it holds. */
-export function drawFolds(painter: Painter): void {
+export function drawFolds(painter: Painter, height: number): void {
   const { context, picture, x } = painter;
   context.textAlign = "center";
   for (const span of picture.view.folds?.spans ?? []) {
     context.globalAlpha = 0.7;
     context.fillStyle = picture.colors.line;
-    band(painter, span, 0, picture.height);
+    band(painter, span, 0, height);
     context.globalAlpha = 1;
     context.fillStyle = picture.colors.text;
     const middle = (x(span.fromUs) + x(span.toUs)) / 2;
