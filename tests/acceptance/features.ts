@@ -140,7 +140,12 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const [campaign, replay] = [...page.matchAll(/^npx seedbed (.*)/gm)].map(([, words]) => words!);
     await own.expect(`seedbed ${campaign} --workers 1`, 1);
     const words = [path.join(project.folder, "node_modules/seedbed/dist/cli/main.js"), ...replay!.split(" ")];
-    const { pauses, stdout } = await debug(words, { cwd: own.folder, expression: "Math.sign(next - ticket)" });
+    const execPath = (await own.expect("node -p process.execPath")).trim();
+    const { pauses, stdout } = await debug(words, {
+      cwd: own.folder,
+      execPath,
+      expression: "Math.sign(next - ticket)",
+    });
     expect(pauses).toEqual([{ file: "tickets.ts", text: "next = ticket + 1;", value: 1 }]);
     expect(stdout).toMatch(/^digest \w+ = recorded$/m);
   },

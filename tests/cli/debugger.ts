@@ -17,6 +17,8 @@ export type Pause = { readonly file: string; readonly text: string; readonly val
 
 export type Debugging = {
   readonly cwd: string;
+  /** Default: the Node that runs the tests. */
+  readonly execPath?: string;
   /** Evaluated in the top frame of each pause. */
   readonly expression: string;
   /** Parameters of `Debugger.setBreakpointByUrl`. */
@@ -28,7 +30,7 @@ export async function debug(
   words: readonly string[],
   options: Debugging,
 ): Promise<ProcessResult & { readonly pauses: readonly Pause[] }> {
-  const child = spawn(process.execPath, [...words, "--inspect-port", "0"], { cwd: options.cwd });
+  const child = spawn(options.execPath ?? process.execPath, [...words, "--inspect-port", "0"], { cwd: options.cwd });
   onTestFinished(() => void child.kill("SIGKILL"));
   const pauses: Pause[] = [];
   let [stdout, stderr] = ["", ""];

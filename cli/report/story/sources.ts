@@ -16,11 +16,13 @@ export function withSources(story: readonly StoryLine[], { sites = [] }: Recordi
     if (step === null || step.mark === "fault") return line;
     // A decoded message names its sender's line if that is known. Other lines of its event sent other things.
     if (/^\S+ (?:\(\S+:\d+|to \S+: )/.test(text)) return line;
-    const places = siteOf(text, step.mark, byEvent.get(String(step.event)) ?? [])?.callers ?? [];
+    const callers = siteOf(text, step.mark, byEvent.get(String(step.event)) ?? [])?.callers ?? [];
+    // In a run too long for contents, a guest's frames come as they are, with those of its packages.
+    const places = callers.filter((place) => !place.includes("node_modules/"));
     const source = places.find(isSpecific) ?? places[0];
     // The steps of a service name their lines themselves.
-    if (source === undefined || places.some((place) => text.includes(place))) return line;
-    return { ...line, step: { ...step, source } };
+    if (source === undefined || /\.[cm]?[jt]sx?:\d/.test(text)) return line;
+    return { ...line, step: { ...step, source: source.replace(/^\/app\//, "") } };
   });
 }
 
