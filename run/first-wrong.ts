@@ -3,7 +3,7 @@ import type { HistoryEvent } from "../checkers/history.ts";
 import type { Evidence, Verdict } from "../checkers/verdict.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { guarded } from "./asked.ts";
-import { contextOf } from "./resolve.ts";
+import { chaosEndUs, contextOf } from "./resolve.ts";
 import type { RunOutcome } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Settings } from "./settings.ts";
@@ -36,13 +36,29 @@ export function firstWrong(
     const context = contextOf(result.input.settings as Settings, scenario);
     const judge = (length: number): Verdict =>
       check.check({ ...context, history: history.slice(0, length), stepsMax: STEPS_MAX });
-    return bisect(history, judge);
+    const found = bisect(history, judge);
+    const isEarly = history.some(
+      ({ index, timeUs }) => index === found?.entry && timeUs <= chaosEndUs(context.settings),
+    );
+    const needsFinal = scenario.checks?.find(({ name }) => name === check.name)?.needsFinal === true;
+    // Such a check takes the last reads of a beginning for the final ones, and may blame a read that was allowed.
+    return needsFinal && isEarly ? endOfProof(history, judge(history.length)) : found;
   } catch (error) {
     if (troubleOf(error) === null) throw error;
     return null;
   } finally {
     removeGuards();
   }
+}
+
+function endOfProof(history: readonly HistoryEvent[], verdict: Verdict): FirstWrong | null {
+  if (verdict.kind !== "invalid") return null;
+  const { evidence } = verdict;
+  const last = history.findLast(
+    ({ type, process, timeUs }) =>
+      type !== "invoke" && evidence.proof.some((each) => each.process === process && each.returnUs === timeUs),
+  );
+  return last === undefined ? null : { entry: last.index, evidence };
 }
 
 function bisect(history: readonly HistoryEvent[], judge: (length: number) => Verdict): FirstWrong | null {
