@@ -47,11 +47,6 @@ export class Message {
   get exactBody(): Body {
     return /\d{16}/.test(this.line) ? ((readOneValue(this.line, "json", 0) as Body)["body"] as Body) : this.body;
   }
-
-  /** What traces show. */
-  toJSON(): Body {
-    return this.body;
-  }
 }
 
 /** The message, or what is wrong with the line. Further fields are allowed. */
