@@ -63,7 +63,13 @@ function rawStack(): string {
 }
 
 function callersIn(error: Error): string | undefined {
-  const callers = framesOf(error).filter(isOfContent).slice(0, CALLERS_SHOWN);
+  const frames = framesOf(error);
+  // Above the simulator are its listeners. For a patched copy of the tool, those of the original would pass for content.
+  const simulator = frames.findIndex(({ file }) => file.startsWith(path.join(TOOL, "sim", path.sep)));
+  const callers = frames
+    .slice(simulator + 1)
+    .filter(isOfContent)
+    .slice(0, CALLERS_SHOWN);
   const shown = (file: string): string =>
     file.startsWith(TOOL + path.sep) ? path.relative(TOOL, file) : shownPath(file);
   return callers.length === 0 ? undefined : callers.map(({ file, line }) => `${shown(file)}:${line}`).join(" < ");

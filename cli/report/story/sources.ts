@@ -28,7 +28,12 @@ export function withSources(story: readonly StoryLine[], { sites = [] }: Recordi
 
 /** Of the sites of a step's event, the one that its text is about. */
 function siteOf(text: string, mark: string, sites: readonly Site[]): Site | undefined {
-  const worded = sites.find(({ report }) => report?.sentences.some((sentence) => text.includes(sentence.text)));
+  const reported = sites.find(({ report }) => report?.sentences.some((sentence) => text.includes(sentence.text)));
+  // A record of a whole turn is made after it. The first named step of its layer is where the work was done.
+  const layer = reported?.report?.kind.split(".")[0];
+  const isStep = ({ report }: Site): boolean =>
+    report?.fields?.["name"] !== undefined && report.kind.split(".")[0] === layer;
+  const worded = reported === undefined || isStep(reported) ? reported : (sites.find(isStep) ?? reported);
   const named = sites.filter(({ report, label }) => report !== null && text.includes(label));
   if (mark.includes("violation"))
     return worded ?? (text.includes("assertion") ? sites.at(-1) : (named.at(-1) ?? sites.at(-1)));

@@ -45,9 +45,13 @@ export function Summary({ model, onSelect, children }: Props & { readonly childr
           <div>
             <section>
               <h2>Steps that led to it</h2>
-              {steps.map((line, i) => (
-                <Step key={`${i} ${line.text}`} model={model} line={line} number={i + 1} onSelect={onSelect} />
-              ))}
+              <div class="scrolled">
+                <div>
+                  {steps.map((line, i) => (
+                    <Step key={`${i} ${line.text}`} model={model} line={line} number={i + 1} onSelect={onSelect} />
+                  ))}
+                </div>
+              </div>
             </section>
             {compared}
           </div>
