@@ -49,7 +49,6 @@ const SCOPE = "globalThis fs crypto performance Date console TextDecoder setTime
 const UPTIME_NS = 1_000_000_000;
 const WORD = 0x1_0000_0000;
 const RECENT_NAMES = 1021;
-const POOL_BYTES = 65_536;
 
 export function compileGlue(source: string): Glue {
   return compileFunction(source, SCOPE, { filename: "wasm_exec.js" }) as Glue;
@@ -57,7 +56,7 @@ export function compileGlue(source: string): Glue {
 
 export function instantiate(glue: Glue, compiled: object, around: Surroundings): GoRuntime {
   const scope: { [name: string]: unknown } = {
-    ...{ Object, Array, Uint8Array: pooledArrays(), TextEncoder, TextDecoder: NameDecoder, Date: UtcDate },
+    ...{ Object, Array, Uint8Array, TextEncoder, TextDecoder: NameDecoder, Date: UtcDate },
     ...around.globals,
     crypto: { getRandomValues: (bytes: Uint8Array) => fill(bytes, around) },
     performance: { now: () => 0 },
@@ -148,18 +147,4 @@ class NameDecoder {
     this.#recent[byteOffset % RECENT_NAMES] = text;
     return text;
   }
-}
-
-/** Go makes a Uint8Array for every read and write. Small ones share a buffer, as Node's own do. */
-function pooledArrays(): object {
-  let [pool, used] = [new ArrayBuffer(0), 0];
-  function Pooled(...args: unknown[]): Uint8Array {
-    const [length] = args;
-    if (typeof length !== "number" || length > POOL_BYTES / 8) return Reflect.construct(Uint8Array, args);
-    if (used + length > pool.byteLength) [pool, used] = [new ArrayBuffer(POOL_BYTES), 0];
-    used += length;
-    return new Uint8Array(pool, used - length, length);
-  }
-  Pooled.prototype = Uint8Array.prototype;
-  return Pooled;
 }
