@@ -83,8 +83,13 @@ function stepCount(tables, failing = 2, files = ["schema.sql", "seed.js"]) {
     stepsDone: Math.min(failing, setup.length),
     trouble: failing < setup.length ? "failed" : null,
   });
-  return migrated(first, { project: found, environment: new Environment(found.root, {}), look, say: () => {} }).setup
-    .length;
+  return migrated(first, {
+    project: found,
+    environment: new Environment(found.root, {}),
+    look,
+    say: () => {},
+    choices: () => [],
+  }).setup.length;
 }
 
 test.each([
