@@ -4,13 +4,14 @@ import { type Application, isServer, isWrite } from "./definition.ts";
 import { isBehind, routeAmong } from "./discovery/routes.ts";
 import { type Flow, isWriteStep, namesOf, type Step } from "./flows/flow.ts";
 import { flowOfRequests } from "./flows/of-application.ts";
-import { routeOfJob } from "./jobs/job-steps.ts";
-import { UNTESTED } from "./gaps.ts";
+import { isJob, routeOfJob } from "./jobs/job-steps.ts";
+import { PORT, UNTESTED } from "./gaps.ts";
 import type { Known } from "./verdict.ts";
 
 /** A pass says nothing about these, and nothing in a run shows whether the application has them. */
 const LIMITS: readonly string[] = [
-  "only the requests that were sent are tested: not a route that middleware hides, or an action that another value of a parameter selects",
+  "code that did not run is not tested, even in a tested route or job: a branch that depends on a parameter, a header, stored data, a counter, the date or a variable",
+  "nor is a GET that writes only sometimes, a route behind a flag or hidden by middleware, a timer that did not fire, or a handler of a signal",
   "only two requests of one flow are raced, and memory is not compared; races through variables that two routes share need --exhaustive",
 ];
 
@@ -43,7 +44,10 @@ export function knownOf(application: Application, flows: readonly Flow[]): Known
     const steps = own.length > 0 ? own : behind;
     return {
       route,
-      isWrite: own.length > 0 ? own.some(({ step }) => isWriteStep(step)) : isWrite(route.split(" ")[0]!),
+      isWrite:
+        own.length > 0
+          ? own.some(({ step }) => isWriteStep(step))
+          : isWrite(route.split(" ")[0]!) && !isJob({ route }) && !route.startsWith(PORT),
       hidesRoutes: own.length === 0 && behind.length > 0,
       inEpisodes: steps.filter(({ step }) => hasEpisodes(step)).map(({ name }) => name),
       gap: steps.length > 0 ? null : (listed[route]?.gap ?? "no flow sends it"),

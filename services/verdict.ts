@@ -1,7 +1,7 @@
 /** Decides from evidence whether the test of an application may pass (docs/services/account.md). */
 import { type Gap, gapRecordsOf, gapText } from "../run/episodes.ts";
 import type { Account, Evidence, KnownRoute, RouteCoverage } from "../run/service.ts";
-import { type AcceptableKind, NEXT_STEPS, UNTESTED } from "./gaps.ts";
+import { type AcceptableKind, NEXT_STEPS, PORT, UNTESTED } from "./gaps.ts";
 import { isJob } from "./jobs/job-steps.ts";
 
 /** What an application is known to have, and what its scenario demands. */
@@ -72,7 +72,8 @@ function rowOf(known: KnownRoute, rules: Known, evidence: Evidence): Row {
   const isOwn = (name: string): boolean => inEpisodes.includes(name);
   const isWrite = known.isWrite || (!isJob(known) && writing.some(isOwn));
   const tested: Row = { known, coverage: { route, isWrite, status: "tested" }, gap: null };
-  const lacking = (reason: string, kind: string = isJob(known) ? "jobs" : isWrite ? "routes" : "reads"): Row => {
+  const usual = isJob(known) ? "jobs" : route.startsWith(PORT) ? "ports" : isWrite ? "routes" : "reads";
+  const lacking = (reason: string, kind: string = usual): Row => {
     const gap = { subject: route, kind, reason };
     return {
       known,

@@ -9,6 +9,7 @@ import { type FailureKind, FailureKinds, isFailureOf, type ShrunkFailure } from 
 import type { PropertyResult } from "../../run/result.ts";
 import { EXIT, worstExit } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
+import { PORT } from "../../services/gaps.ts";
 import { isJob } from "../../services/jobs/job-steps.ts";
 import { accountLines } from "../report/account.ts";
 import { progressReporter, type Reporter, type Terminal } from "../report/reporters.ts";
@@ -101,12 +102,13 @@ async function tryOnce(
   if (failing.length > 0) terminal.out(`failing without any fault, as shown above: ${failing.join(", ")}\n`);
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
   const { routes = [], objections = [] } = stored?.report.scenarios[0]?.account ?? {};
+  const untested = routes.filter((each) => each.status === "untested" && !isJob(each) && !each.route.startsWith(PORT));
   const code = worstExit([exitCode, ofEpisodes, failing.length === 0 ? EXIT.held : EXIT.failed]);
   if (isSilent && code === EXIT.unknown)
     terminal.out(
       "\nnext: no program opened a port. Name the file that listens (try FILE), or set its variables (--env).\n",
     );
-  else if (objections.length > 0 && routes.some((each) => each.status === "untested" && !isJob(each))) {
+  else if (objections.length > 0 && untested.length > 0) {
     const source = record
       ? `record the project's tests (${record})`
       : "put working requests in an .http, HAR or Postman file";

@@ -12,11 +12,11 @@ export function accountLines(account: Account | undefined, shownMax: number = RO
   return [...routes, ...remarkLines(account)].map(escapeControls);
 }
 
-/** The write routes, the read routes, and the scheduled jobs. */
+/** The write routes, the read routes, the jobs, and the ports that no flow reaches. */
 export function sectionsOf(account: Account): { title: string; routes: RouteCoverage[] }[] {
   const kindOf = ({ route, isWrite }: RouteCoverage): string =>
-    route.startsWith("JOB ") ? "jobs" : isWrite ? "write routes" : "read routes";
-  return ["write routes", "read routes", "jobs"].flatMap((kind) => {
+    ({ JOB: "jobs", PORT: "other ports" })[route.split(" ")[0]!] ?? (isWrite ? "write routes" : "read routes");
+  return ["write routes", "read routes", "jobs", "other ports"].flatMap((kind) => {
     const routes = account.routes.filter((each) => kindOf(each) === kind);
     const count = (wanted: string): number => routes.filter(({ status }) => status === wanted).length;
     const others = ["untested", "skipped"].map((status) => (count(status) === 0 ? "" : `, ${count(status)} ${status}`));

@@ -21,7 +21,7 @@ export type Coverage = {
 
 export type Rule = Pick<Application, "needsEvidence" | "acceptGaps">;
 
-type Probed = Pick<Looked, "spoken" | "replayed">;
+type Probed = Pick<Looked, "spoken" | "replayed" | "unreached">;
 
 const RESPONSE_CHARS_MAX = 90;
 /** More are only counted. */
@@ -79,10 +79,8 @@ export function coverageOf(
       const isCrash = (known.status ?? 0) < 400 && crashes.some(({ route }) => route === known.route);
       return [known.route, isCrash ? "it ends the program" : responseOf(known)];
     });
-  const hidden = Object.values(looked.spoken).flatMap((each): [string, string][] =>
-    each.speaks === "http"
-      ? Object.entries(each.gaps)
-      : [["ALL /*", `the messages of a ${each.speaks} port are not known`]],
+  const hidden = Object.values(looked.spoken).flatMap((each) =>
+    each.speaks === "http" ? Object.entries(each.gaps) : [],
   );
   const supplied = looked.replayed.filter(({ isDiscovered }) => !isDiscovered);
   // A step that was meant to work shows a route, and why that is not reached. Only a whole list of routes can refute it.
@@ -116,7 +114,9 @@ export function coverageOf(
       .map((action): [string, string] => [`${route} ${action}`, "its handler has this action, and no flow sends it"]),
   );
   const gaps = new Map(
-    [...refused, ...hidden, ...failed, ...unserved, ...unsent].filter(([route]) => !reached.has(route)),
+    [...refused, ...hidden, ...failed, ...unserved, ...unsent, ...Object.entries(looked.unreached ?? {})].filter(
+      ([route]) => !reached.has(route),
+    ),
   );
   // A route that only a supplied flow lists closes the gap of the handler that hides it. A guess does not.
   const sent = supplied.flatMap(({ flow }) => flow.steps.flatMap(namesOf));

@@ -26,7 +26,7 @@ import { guessAdvice, outsideFilesOf } from "./outside.ts";
 import { writesIn } from "../../services/discovery/unsent.ts";
 import { projectFilesOf, sourcesOf } from "../../services/project/project-files.ts";
 import { programsOf, relative, withDeclaredReplicas } from "../../services/project/programs.ts";
-import { existingFile, projectOf, REAL_PROCESSES } from "../../services/project/project.ts";
+import { existingFile, projectOf, REAL_PROCESSES, unstartedIn } from "../../services/project/project.ts";
 import { scenarioText } from "./scenario-text.ts";
 import { migrated, postgresLines, type Setup } from "../../services/project/setup.ts";
 
@@ -149,6 +149,10 @@ export function prepare(
   const out = args.programs.length === 0 ? "" : `--out ${shellPath(path.relative(".", flowsFile.file))} `;
   const record = tests === null ? null : terminal.command(`record ${out}-- ${tests}`);
   say([...foundLines(looked, coverage), ...flowLines(looked), ...engine]);
+  for (const { script, entry } of unstartedIn(project)) {
+    const file = path.relative(".", entry);
+    say([escapeControls(`limit: the script "${script}" (${file}) is not started, so its races are not tested`)]);
+  }
   const keeper = new SecretKeeper(environment.placeholders, flowsFile.own);
   const hidden = mapTexts(flagged, (value, [name]) => keeper.ofVariable(name!, value));
   // Discovery sends the values of variables, such as an API key.

@@ -38,8 +38,13 @@ const TOKEN_HEADER = /^(?:x-[\w-]*(?:token|key|auth\w*)|(?:auth|access|api)-?(?:
 const QUERY = /\b(?:req|request|ctx)\.query\b|\bQuery\)?\(|searchParams/;
 const NO_TRAITS: Traits = { keeps: null, isIdempotent: false };
 
+/** A port that takes a WebSocket counts as HTTP if it also has a write. Any server may respond to "/". */
 export async function speaksOf(host: Host, to: Address, call: Call, service: Service): Promise<Spoken> {
-  return (await upgrades(host, to)) ? { speaks: "websocket" } : discover(call, service);
+  const isUpgraded = await upgrades(host, to);
+  const spoken = await discover(call, service);
+  const isWrite = ({ method, path, isUndeclared }: Known): boolean =>
+    method !== "GET" && (!isUndeclared || path !== "/");
+  return isUpgraded && !(spoken.speaks === "http" && spoken.requests.some(isWrite)) ? { speaks: "websocket" } : spoken;
 }
 
 export async function discover(

@@ -113,7 +113,7 @@ export class Runner {
       const isKnown = error instanceof StoreError || error instanceof UsageError;
       this.trouble = isKnown ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
       const step = flow?.steps[given.step];
-      if (step !== undefined) this.tally.onUntested(step, "routes", "its episodes did not finish");
+      if (step !== undefined) this.tally.onUntested(step, "unfinished", "its episodes did not finish");
       return { type: "fail", error: this.trouble.split("\n")[0]! };
     }
   }

@@ -12,7 +12,13 @@ export class Census {
   hasGraphql = false;
   /** The introspection of the GraphQL schema that was used last. */
   ownSchema: () => Foreign = () => undefined;
-  readonly #frameworks: readonly Framework[] = [watchExpress(), watchKoa(), watchHono()];
+  /** The routers and HTTP servers that have got a request since a caller last emptied the set. */
+  readonly asked: Set<Foreign> = new Set();
+  /** The HTTP ports that also take upgrades, as to a WebSocket. */
+  readonly upgradingPorts: Set<number> = new Set();
+  readonly #frameworks: readonly Framework[] = [watchExpress, watchKoa, watchHono].map((watch) =>
+    watch((router) => this.asked.add(router)),
+  );
   readonly #fastifyRoutes: DeclaredRoute[] = [];
 
   onModule(file: string, exports: Foreign): void {
@@ -27,6 +33,11 @@ export class Census {
 
   onFastify(message: unknown): void {
     watchFastify(message, (route) => this.#fastifyRoutes.push(route));
+  }
+
+  onRequest({ server, socket }: Foreign): void {
+    this.asked.add(server);
+    if (server.listenerCount("upgrade") > 0) this.upgradingPorts.add(socket.localPort);
   }
 
   /** NestJS registers its controllers with Express or Fastify. */

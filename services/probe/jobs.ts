@@ -2,9 +2,11 @@
 import type { Host } from "../../sim/host.ts";
 import type { Job, ProgramHost } from "../definition.ts";
 import { callerOf, onClient, setupCallOf, textOf } from "../discovery/caller.ts";
+import type { Gaps } from "../discovery/hidden.ts";
 import { roleOf } from "../discovery/order.ts";
 import { type Flow, isMailNeeded, isSetup, isWriteStep, methodOf, routeOfStep } from "../flows/flow.ts";
 import { Session } from "../flows/session.ts";
+import { routeOfJob } from "../jobs/job-steps.ts";
 import { ABSENT } from "../jobs/jobs.ts";
 import type { Looked } from "./looked.ts";
 import type { Probe } from "./probe.ts";
@@ -26,6 +28,23 @@ export function jobsIn({ layout, jobs }: Probe): Job[] {
       isLive() ? { name, ...(firsts.length > 1 && { on: node.group }) } : [],
     ),
   );
+}
+
+/** Runs the pending timeouts that are longer than `waitedMs` and not among `early`. Each one that writes is a gap. */
+export async function delayedWrites(probe: Probe, early: readonly Job[], waitedMs: number): Promise<Gaps> {
+  const { layout, jobs } = probe;
+  const gaps: Gaps = {};
+  jobs.isMuted = () => true;
+  for (const job of jobsIn(probe)) {
+    const node = layout.replicasOf(job.on ?? layout.programs[0]!.group)[0]!.name;
+    const { periodMs = 0 } = jobs.scheduled.get(node)!.get(job.name) ?? {};
+    if (!job.name.startsWith("timeout") || periodMs <= waitedMs) continue;
+    if (early.map(routeOfJob).includes(routeOfJob(job))) continue;
+    const measure = probe.measureWork();
+    await onClient(probe, (host) => jobs.run(host, node, job.name).response);
+    if (measure() >= WRITE) gaps[routeOfJob(job)] = "a request starts it, and it writes later than episodes wait";
+  }
+  return gaps;
 }
 
 /** Null if the application has to be probed again. */
@@ -84,7 +103,7 @@ async function placeOf({ name, on }: Job, flow: Flow, probe: Probe, host: Host):
       if (work >= (best?.work ?? usual) + WRITE) best = { work, after: i + 1, clock };
     }
   }
-  if (!sends) return { gap: "it used no server", isHarmless: true };
+  if (!sends) return { gap: "it used no server in this test", isHarmless: true };
   if (
     best === undefined &&
     usual >= WRITE &&

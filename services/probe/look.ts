@@ -2,7 +2,6 @@
  * Boots an application without faults, and finds out which servers it needs, what it listens on and what it answers.
  * Whenever a program connects to a new address, the application is booted again with what belongs there.
  */
-import * as fs from "node:fs";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
@@ -10,16 +9,15 @@ import { bootGuest } from "../../runtime/guests/realm.ts";
 import { POSTGRES, SQL_ENGINE, type Undecided } from "../../runtime/undecided.ts";
 import type { Program } from "../../sim/host.ts";
 import { fileOf, isServer, type ProgramHost, sqliteHostOf, serverFor } from "../definition.ts";
-import { callerOf, onClient } from "../discovery/caller.ts";
-import { speaksOf } from "../discovery/discover.ts";
-import { Sources } from "../discovery/sources.ts";
+import type { Gaps } from "../discovery/hidden.ts";
 import { excerptOf } from "../first-error.ts";
 import { Findings } from "./findings.ts";
 import type { Looked, LookRequest, Refused, Spoken } from "./looked.ts";
 import { measureRetention } from "./memory.ts";
+import { askPorts } from "./ports.ts";
 import { Probe } from "./probe.ts";
 import { type Booted, replayAll } from "./replays.ts";
-import { jobsIn, placeJobs } from "./jobs.ts";
+import { delayedWrites, jobsIn, placeJobs } from "./jobs.ts";
 import { distinct } from "../discovery/words.ts";
 
 const ROUNDS_MAX = 12;
@@ -34,16 +32,25 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
     const hasSql = (serverFor("sql", findings.hosts()) ?? sqliteHostOf(findings.hosts())) !== undefined;
     const setup = request.setup.filter((step) => hasSql || !fileOf(step).endsWith(".sql"));
     let refusal = null as Undecided | null;
+    const consumers = new Map<string, boolean>();
     const booted: Booted = (task) =>
       withNodeEngine({}, async (engine) => {
         const probe = new Probe(engine, findings.hosts(), setup, findings.unserved);
         await probe.start();
         const isNew = findings.learn(probe);
+        const own = probe.tables.consumers;
+        // Episodes do not repeat what the start delivers.
+        for (const name of own.keys()) own.set(name, false);
         const found = isNew ? null : await task(probe);
+        await probe.runWhile(WORKING_US, () => [...own].some(([name, isFed]) => !isFed && !consumers.get(name)));
+        for (const [name, isFed] of own) if (!consumers.get(name)) consumers.set(name, isFed);
         refusal ??= probe.refusal;
         return refusal !== null || isNew || findings.learn(probe) ? null : found;
       });
-    const looked = await withFlows(await booted((probe) => lookOnce(probe, findings, request)), request, booted);
+    const first = await booted((probe) => lookOnce(probe, findings, request));
+    // The flows may lack a request of discovery.
+    for (const [name, isFed] of consumers) if (isFed) consumers.delete(name);
+    const looked = await withFlows(first, request, booted);
     if (refusal !== null) {
       const { property, cause, remedy } = refusal;
       // Only Postgres has other engines to fall back on.
@@ -54,7 +61,11 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
       throw new UsageError(
         "--setup names an .sql file, but no program connected to Postgres or MySQL, or opened SQLite.",
       );
-    if (looked !== null) return { ...looked, ...findings.settled() };
+    if (looked === null) continue;
+    const unreached = { ...looked.unreached };
+    for (const [name, isFed] of request.flows === undefined ? [] : consumers)
+      if (!isFed) unreached[`JOB consumer of ${name}`] = "it waits for messages, and no flow caused one";
+    return { ...looked, unreached, ...findings.settled() };
   }
   throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);
 }
@@ -76,10 +87,12 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
   const operations = client === null ? null : await operationsOf(probe, client);
   const early = jobsIn(probe);
   const spoken: { [program: string]: Spoken } = {};
+  const unreached: Gaps = {};
   for (const [group, ports] of probe.ports) {
-    const best = client === null && trouble === null ? await askPorts(probe, group, ports, request) : null;
+    const best = client === null && trouble === null ? await askPorts(probe, group, request) : null;
     findings.setPort(group, best?.port ?? Math.min(...ports));
     if (best !== null) spoken[group] = best.spoken;
+    Object.assign(unreached, best?.gaps);
   }
   await probe.runWhile(WORKING_US, () => trouble === null);
   const timeoutsMs = findings.timeoutsOf(probe);
@@ -111,47 +124,9 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
       PRINTED_MAX,
     ),
     operations,
+    // Last, since it runs timers early.
+    unreached: { ...unreached, ...(request.flows && (await delayedWrites(probe, early, WORKING_US / 1000))) },
   };
-}
-
-/** The port that a client is most likely meant for. */
-async function askPorts(
-  probe: Probe,
-  group: string,
-  ports: ReadonlySet<number>,
-  request: LookRequest,
-): Promise<{ readonly port: number; readonly spoken: Spoken } | null> {
-  const found: { port: number; spoken: Spoken }[] = [];
-  for (const port of [...ports].sort((x, y) => x - y)) {
-    const spoken = await ask(probe, group, port, request);
-    if (spoken?.speaks === "http") return { port, spoken };
-    if (spoken !== null) found.push({ port, spoken });
-  }
-  return found.find(({ spoken }) => spoken.speaks === "websocket") ?? found[0] ?? null;
-}
-
-async function ask(probe: Probe, group: string, port: number, request: LookRequest): Promise<Spoken | null> {
-  const { layout } = probe;
-  const { name: host, definition } = layout.replicasOf(group)[0]!;
-  const { entry, root, env = {} } = definition as ProgramHost;
-  const { files, project } = programOf(entry, root);
-  const census = probe.censuses.get(host)!; // the program has listened
-  const own = new Set([...files, ...census.ownFiles.flatMap((file) => project.realPath(file) ?? [])]);
-  const sources = [...own].filter((file) => !/node_modules|\.json$/.test(file) && fs.existsSync(file));
-  const scripts = request.setup.map(fileOf).filter((file) => !file.includes("node_modules"));
-  const texts = [...new Set([...sources, ...scripts, ...(request.seeds ?? [])])].map((file) =>
-    fs.readFileSync(file, "utf8"),
-  );
-  const service = {
-    sources: new Sources(texts.slice(0, sources.length), texts.slice(sources.length), env),
-    declared: census.routes(),
-    hasGraphql: census.hasGraphql,
-    ownSchema: () => census.ownSchema(),
-    documents: request.documents ?? [],
-  };
-  return onClient(probe, (client) =>
-    speaksOf(client, { host, port }, callerOf(probe, client, { host, port }), service),
-  );
 }
 
 /** Other methods have the right to keep something. */

@@ -130,6 +130,8 @@ export type Looked = {
   /** The flows of the request, in order, and then the discovered ones. Empty if no program speaks HTTP. */
   readonly replayed: readonly Replayed[];
   readonly jobs?: Application["jobs"];
+  /** The ports, routes, consumers and timers that no flow reaches, by their names in the account, each with the reason. */
+  readonly unreached?: { readonly [name: string]: string };
   readonly missing: readonly Missing[];
   /** The programs' own HTTP ports to which they have connected without sending HTTP. */
   readonly misdirected?: readonly string[];

@@ -91,7 +91,8 @@ export class Probe {
     this.control.world.onObservation(FASTIFY_CHANNEL, (host, _incarnation, message) =>
       this.censuses.get(host)?.onFastify(message),
     );
-    this.control.world.onObservation(REQUEST_CHANNEL, (_host, _incarnation, message) => {
+    this.control.world.onObservation(REQUEST_CHANNEL, (host, _incarnation, message) => {
+      this.censuses.get(host)?.onRequest(message);
       const [{ request }, names] = [message as { readonly request: { headers: object } }, this.headersRead];
       const get = (all: object, name: string | symbol): unknown => names!.push(String(name)) && Reflect.get(all, name);
       if (names !== undefined) request.headers = new Proxy(request.headers, { get });

@@ -2,6 +2,8 @@
 import type { Executed } from "../../runtime/guests/sqlite/databases.ts";
 import type { Net } from "../../sim/host.ts";
 import { trafficDecoder } from "../../servers/traffic.ts";
+import { PUSHED } from "../../servers/redis/decoder.ts";
+import { Consumers } from "./consumers.ts";
 import type { Tables } from "./looked.ts";
 import { shownOf } from "../../servers/decoders.ts";
 
@@ -16,6 +18,7 @@ export const WRITE = 10;
 
 export class TableCensus {
   readonly extensions: Set<string> = new Set();
+  readonly consumers: Consumers = new Consumers();
   /** Since a caller last emptied the list. */
   exchanges: { readonly protocol: string; readonly request: string; readonly reply: string }[] = [];
   readonly #created: Set<string> = new Set();
@@ -65,7 +68,10 @@ export class TableCensus {
       const onWrite = (bytes: Uint8Array): void => {
         // The decoder of MySQL needs every request to read its response.
         const { protocol, requests = [] } = decode("", { host: "", port: 0 }, bytes) ?? {};
-        for (const request of requests as string[]) waiting.push({ protocol: String(protocol), request });
+        for (const request of requests as string[]) {
+          waiting.push({ protocol: String(protocol), request });
+          this.consumers.onRequest(protocol, request);
+        }
         isSql ||= protocol === "postgres" || protocol === "mysql";
         if (!isSql) return;
         const text = Buffer.from(bytes).toString();
@@ -73,8 +79,10 @@ export class TableCensus {
         addNames(this.extensions, text, EXTENSION);
       };
       const onRead = (bytes: Uint8Array): void => {
+        if (isSql) this.consumers.onPostgresData(bytes);
         for (const text of (decode("", to, bytes)?.["responses"] ?? []) as readonly string[]) {
-          const sent = waiting.shift();
+          const sent = text.startsWith(PUSHED) ? undefined : waiting.shift();
+          this.consumers.onReply(sent, text);
           if (sent !== undefined && this.exchanges.length < EXCHANGES_MAX)
             this.exchanges.push({ ...sent, reply: text });
           addNames(this.#missed, text, ABSENCE);

@@ -7,6 +7,7 @@ import { replay } from "../discovery/replay.ts";
 import { Sources } from "../discovery/sources.ts";
 import { NUMBER } from "../episodes/profile.ts";
 import { type Flow, pathOf, type Step } from "../flows/flow.ts";
+import { PORT } from "../gaps.ts";
 import type { Looked, Replayed } from "../probe/looked.ts";
 import { variableLines } from "./advice.ts";
 import { loadSecrets } from "../secret-variables.ts";
@@ -23,7 +24,7 @@ export type ProbeRequest = Pick<Service, "documents"> & {
   readonly onProgress: (text: string) => void;
 };
 
-export type Probed = Pick<Looked, "spoken" | "replayed"> &
+export type Probed = Pick<Looked, "spoken" | "replayed" | "unreached"> &
   Pick<Launch, "servers" | "port"> & {
     /** The routes in OpenAPI documents. */
     readonly documented: readonly string[];
@@ -45,6 +46,7 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
   const used = new Set<string>();
   const found = {
     spoken: {},
+    unreached: {} as { [name: string]: string },
     replayed: [] as Replayed[],
     documented: [] as string[],
     output: [] as string[],
@@ -60,6 +62,13 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
       await Promise.race([task((step) => callerOf(deployment, step)), deployment.stack.failed]);
       for (const kind of deployment.stack.proxy.used) used.add(kind);
       const [{ stack }, name] = [deployment, deployment.programs[0]!];
+      for (const program of deployment.processes.all.filter((each, i) => i === 0 || !each.servesHttp)) {
+        // A runtime may connect its own processes through ports.
+        const reached = [port, ...(await stack.sandbox.ask("selfCalls", program.name))];
+        for (const other of await stack.sandbox.ask("ports", program.name))
+          if (!reached.includes(other))
+            found.unreached[PORT + other] = "requests go only to the first command's HTTP port";
+      }
       found.output = [...stack.sandbox.lastOutputOf(name, "The application"), ...variableLines(stack, name)];
     } finally {
       await deployment.stack.close();

@@ -67,7 +67,7 @@ export class Rig {
       if (!(error instanceof TimeLimitError)) throw error;
       this.#runner.trouble = error.message;
       for (const step of operations.flatMap((each) => (outcomes.has(each) ? [] : (this.#stepOf(each) ?? []))))
-        this.#runner.tally.onUntested(step, "routes", "its episodes did not finish");
+        this.#runner.tally.onUntested(step, "unfinished", "its episodes did not finish");
     });
     return outcomeOf(this.#subject.definition, input.seed, this.#runner, outcomes);
   }

@@ -22,7 +22,8 @@ import { requireInstalled } from "./private-server.ts";
 import { planOf, Rig, type Subject } from "./rig.ts";
 import type { Prepared } from "./stack.ts";
 
-const LIMIT = "a route that is in no flow and no OpenAPI document may be unknown, and scheduled jobs are not raced";
+const LIMIT =
+  "a route that is in no flow and no OpenAPI document may be unknown, and scheduled jobs are not raced; WebSockets and consumers that get no message are not noticed";
 const HERE = fileURLToPath(import.meta.url);
 
 /**

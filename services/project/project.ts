@@ -20,10 +20,13 @@ export type Project = {
   readonly stem: string;
 };
 
+type Scripted = Launch & { readonly script: string };
+
 const SOURCE = /\.[cm]?[jt]sx?$/;
 const USUAL = ["server", "index", "main", "app"].flatMap((name) => [name, `src/${name}`]);
 const START_SCRIPTS = ["start", "dev", "start:dev", "start:prod", "serve"];
 const WORKER_SCRIPT = /^(?:start:)?(?:worker|consumer|relay)s?\b/;
+const TOOL_SCRIPT = /build|lint|format|migrat|seed|setup|install|prepare|generate|^db\b/;
 const LISTENS = /\.listen\(|\bserve\(/;
 
 /** With no `files`, takes them from the package.json of `folder`. Throws UsageError. */
@@ -75,16 +78,30 @@ export function projectOf(files: readonly string[], folder: string): Project {
 }
 
 /** The files that a script runs, other than for tests or documents, and whose own code opens a port. */
-export function listenersIn(folder: string): (Launch & { readonly script: string })[] {
-  const scripts = [...scriptsOf(folder).keys()].filter((name) => !/test|e2e|mock|bench|docs|example|demo/.test(name));
-  const all = scripts.flatMap((script) => {
+export function listenersIn(folder: string): Scripted[] {
+  return scriptedIn(folder).filter(({ entry }) => opensPort(entry));
+}
+
+/** The project's own programs that a script runs and `try` does not, other than its tools. */
+export function unstartedIn({ root, launches }: Project): Scripted[] {
+  return scriptedIn(root).filter(
+    ({ entry, script }) =>
+      !TOOL_SCRIPT.test(script) && !entry.includes("node_modules") && launches.every((each) => each.entry !== entry),
+  );
+}
+
+function scriptedIn(folder: string): Scripted[] {
+  const readable = <T>(read: () => T[]): T[] => {
     try {
-      return servicesOf(folder, script).flatMap((launch) => (opensPort(launch.entry) ? { ...launch, script } : []));
+      return read();
     } catch (error) {
       if (error instanceof UsageError) return []; // an unrelated script need not be readable
       throw error;
     }
-  });
+  };
+  const all = readable(() => [...scriptsOf(folder).keys()])
+    .filter((name) => !/test|e2e|mock|bench|docs|example|demo/.test(name))
+    .flatMap((script) => readable(() => servicesOf(folder, script)).map((launch) => ({ ...launch, script })));
   return all.filter(({ entry }, i) => all.findIndex((other) => other.entry === entry) === i);
 }
 

@@ -51,3 +51,13 @@ test.each(["express", "express4"])(
     expect(spoken.api.requests.map(({ route }) => route)).toContain("PATCH /any");
   },
 );
+
+test("the ports, consumers and delayed writes that no flow reaches are gaps", async () => {
+  const programs = { api: { entry: fileURLToPath(new URL("./programs/routes/unreached.cjs", import.meta.url)) } };
+  const { spoken, unreached } = await look({ programs, setup: [], client: null, engine: "seedbed", flows: [] });
+  expect(spoken.api.requests).toMatchObject([{ route: "POST /hits", status: 200 }]);
+  expect(Object.keys(unreached)).toEqual([
+    ...["PORT 9100", "PORT 2000", "PORT 3000 WebSocket", "POST /credits"],
+    ...[expect.stringMatching(/^JOB timeout /), "JOB consumer of payments"],
+  ]);
+});

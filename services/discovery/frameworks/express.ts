@@ -8,7 +8,7 @@ const METHODS_MAX = 10;
 /** A function with this many parameters handles errors. */
 const ERROR_PARAMETERS = 4;
 
-export function watchExpress(): Framework {
+export function watchExpress(onRequest: (router: Foreign) => void): Framework {
   const routers = new Set<Foreign>();
   const mounts: Mount[] = [];
   const handlers: Mount[] = [];
@@ -37,7 +37,13 @@ export function watchExpress(): Framework {
     const traits = { method: "ALL", handlers: [child], isMounted: true, takesNext: takesNext(child, 3) && !dispatches };
     return prefixesOf(parent, [])
       .flatMap((prefix) => paths.map((path) => prefix + path.replace(/\/$/, "")))
-      .flatMap((path) => (isStatic && path !== "" ? [] : [{ ...traits, path: `${path}/*` }]));
+      .flatMap((path) => (isStatic && path !== "" ? [] : [{ ...traits, path: `${path}/*`, routers: above(parent) }]));
+  };
+  const above = (router: Foreign): Foreign[] => {
+    const all = new Set([router]);
+    for (const each of all)
+      for (const { parent, child } of mounts) if (routerOf(child) === each) all.add(routerOf(parent));
+    return [...all];
   };
   const prefixesOf = (router: Foreign, below: readonly Foreign[]): string[] => {
     const own = mounts.filter(({ child }) => routerOf(child) === router);
@@ -57,10 +63,13 @@ export function watchExpress(): Framework {
       const prototype = express.Router?.route === undefined ? express.Router?.prototype : express.Router;
       afterCall(prototype, "route", (router) => routers.add(router));
       afterCall(prototype, "use", onRouterUse);
+      afterCall(prototype, "handle", onRequest);
       afterCall(express.application, "use", onUse);
     },
     routes: () => [
-      ...[...routers].flatMap((router) => prefixesOf(router, []).flatMap((each) => routesOf(router, each))),
+      ...[...routers].flatMap((router) =>
+        prefixesOf(router, []).flatMap((each) => routesOf(router, each, above(router))),
+      ),
       ...handlers.flatMap(mounted),
     ],
   };
@@ -77,7 +86,7 @@ function routerOf(mounted: Foreign): Foreign {
   return "lazyrouter" in mounted ? mounted._router : mounted.router;
 }
 
-function routesOf(router: Foreign, prefix: string): DeclaredRoute[] {
+function routesOf(router: Foreign, prefix: string, routers: readonly Foreign[]): DeclaredRoute[] {
   return (router.stack as Foreign[]).flatMap(({ route }) => {
     if (route === undefined) return [];
     const methods = Object.keys(route.methods);
@@ -86,6 +95,7 @@ function routesOf(router: Foreign, prefix: string): DeclaredRoute[] {
       pathsIn(route.path).map((path) => ({
         method: method.replace("_", "").toUpperCase(),
         path: path === "/" && prefix !== "" ? prefix : prefix + path,
+        routers,
         takesNext: takesNext(steps.at(-1)?.handle, 3),
         handlers: steps
           .filter((step) => method === "_all" || (step.method ?? method) === method)

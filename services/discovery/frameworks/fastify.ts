@@ -11,6 +11,6 @@ export function watchFastify({ fastify }: Foreign, onRoute: (route: DeclaredRout
   fastify.addHook("onRoute", ({ method, url, handler, schema }: Foreign) => {
     const methods = [method].flat();
     for (const each of methods.length > METHODS_MAX ? ["ALL"] : methods)
-      onRoute({ method: each, path: url, handlers: [handler], schema: schema?.body });
+      onRoute({ method: each, path: url, handlers: [handler], schema: schema?.body, routers: [fastify.server] });
   });
 }

@@ -17,9 +17,11 @@ export type DeclaredRoute = {
   readonly takesNext?: boolean;
   /** The JSON schema of its body. */
   readonly schema?: Foreign;
+  /** Its router, and those that contain that. A port that leads to one of them serves the route. */
+  readonly routers?: readonly Foreign[];
 };
 
-/** One for each boot. */
+/** One for each boot. Its maker takes `onRequest`, which is called when a router gets a request. */
 export type Framework = {
   /** Called for each module, before the application can use it. */
   readonly onModule: (file: string, exports: Foreign) => void;

@@ -3,24 +3,29 @@ import { afterCall, type DeclaredRoute, type Foreign, type Framework, takesNext 
 
 const MODULE = /\/node_modules\/hono\/dist\/(?:cjs\/)?(?:(hono-base)|router\/[\w-]+\/router)\.js$/;
 
-export function watchHono(): Framework {
-  const added: (DeclaredRoute & { readonly router: Foreign })[] = [];
+export function watchHono(onRequest: (router: Foreign) => void): Framework {
+  const added: DeclaredRoute[] = [];
   const nested = new Set<Foreign>();
+  const seen = new Set<Foreign>();
   const onAdd = (router: Foreign, [method, path, data]: Foreign[]): void => {
     const handler = data?.[0];
     // Middleware is a route for all methods that also takes `next`.
     const isMounted = method === "ALL" && takesNext(handler, 2);
-    if (typeof handler === "function")
-      added.push({ router, method, path, handlers: [handler], isMounted, takesNext: takesNext(handler, 2) });
+    // At its first request, a router passes its routes on to an inner one.
+    if (typeof handler !== "function" || seen.has(data)) return;
+    seen.add(data);
+    added.push({ routers: [router], method, path, handlers: [handler], isMounted, takesNext: takesNext(handler, 2) });
   };
   return {
     onModule: (file, exports) => {
       const [found, base] = MODULE.exec(file) ?? [];
       if (found === undefined) return;
       for (const type of Object.values<Foreign>(exports))
-        if (base === undefined) afterCall(type?.prototype, "add", onAdd);
-        else afterCall(type?.prototype, "route", (_app, [, child]) => nested.add(child?.router));
+        if (base === undefined) {
+          afterCall(type?.prototype, "add", onAdd);
+          afterCall(type?.prototype, "match", onRequest);
+        } else afterCall(type?.prototype, "route", (_app, [, child]) => nested.add(child?.router));
     },
-    routes: () => added.filter(({ router }) => !nested.has(router)),
+    routes: () => added.filter(({ routers }) => !nested.has(routers![0])),
   };
 }

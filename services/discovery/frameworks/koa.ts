@@ -4,7 +4,7 @@ import { afterCall, type Foreign, type Framework, pathsIn, takesNext } from "./f
 /** `router.all` registers every method of HTTP by itself. */
 const METHODS_MAX = 10;
 
-export function watchKoa(): Framework {
+export function watchKoa(onRequest: (router: Foreign) => void): Framework {
   const routers = new Set<Foreign>();
   const nested = new Set<Foreign>();
   return {
@@ -12,6 +12,7 @@ export function watchKoa(): Framework {
       if (!/\/node_modules\/(?:@koa\/router|koa-router)\/(?:lib\/router|dist\/index)\.m?js$/.test(file)) return;
       const { prototype } = exports.default ?? exports;
       afterCall(prototype, "register", (router) => routers.add(router));
+      afterCall(prototype, "match", onRequest);
       afterCall(prototype, "use", (router, args) => {
         routers.add(router);
         for (const middleware of args) nested.add(middleware?.router);
@@ -19,10 +20,16 @@ export function watchKoa(): Framework {
     },
     routes: () =>
       [...routers]
-        .flatMap((router) => (nested.has(router) ? [] : (router.stack as Foreign[])))
-        .flatMap(({ methods, path, stack: handlers }) =>
+        .flatMap((router) => (nested.has(router) ? [] : (router.stack as Foreign[]).map((layer) => [layer, [router]])))
+        .flatMap(([{ methods, path, stack: handlers }, routers]) =>
           (methods.length > METHODS_MAX ? ["ALL"] : (methods as string[])).flatMap((method) =>
-            pathsIn(path).map((each) => ({ method, path: each, handlers, takesNext: takesNext(handlers.at(-1), 2) })),
+            pathsIn(path).map((each) => ({
+              method,
+              path: each,
+              handlers,
+              routers,
+              takesNext: takesNext(handlers.at(-1), 2),
+            })),
           ),
         ),
   };
