@@ -4,6 +4,7 @@
  * One schedule proves little: a fault that is taken away also moves what happens later. So each question is asked of
  * several futures (futures.ts).
  */
+import type { Plan } from "../../nemesis/index.ts";
 import { type FirstWrong, firstWrong } from "../../run/first-wrong.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { isFate } from "../../sim/fates.ts";
@@ -94,7 +95,10 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const begin = (i: number): number =>
     decided === null ? 1 : decided + Math.floor((i * (events - decided)) / whole.of);
   const all = decided === null ? whole : await futures.ask({}, begin);
-  const answers = await neededFaults(plan, all, (changed) => futures.ask({ plan: changed }, begin));
+  // A dummy tells a fault's effect from the events that its removal moves. Futures that keep no event need none.
+  const ask = async (changed: Plan, hasDummy = false): Promise<Share> =>
+    hasDummy && decided === null ? { failed: 0, of: 0 } : futures.ask({ plan: changed }, begin);
+  const answers = await neededFaults(plan, all, ask);
   const messages =
     others.length === choices.length
       ? {}

@@ -13,7 +13,7 @@ export type FaultPart = {
   readonly with: Share;
   /** The share without this fault, or without its group if several were removed together. */
   readonly without: Share;
-  /** The share with a harmless fault in its place; null if removing it changed nothing. */
+  /** The share with a harmless fault in its place; null if removing it changed nothing, 0 of 0 if it was not asked. */
   readonly withDummy: Share | null;
   /** Clearly fewer schedules fail without it, and also with the harmless replacement. */
   readonly isNeeded: boolean;
@@ -35,7 +35,7 @@ export type FaultAnswers = {
 };
 
 /** How many futures fail under this plan. */
-type Ask = (plan: Plan) => Promise<Share>;
+type Ask = (plan: Plan, hasDummy?: boolean) => Promise<Share>;
 
 /** `all`: the share with every fault. */
 export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<FaultAnswers> {
@@ -60,7 +60,7 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
     if (group.length === 1) {
       const [index] = group;
       const dummies = plan.faults.map((fault, i) => (i === index ? { ...fault, isDummy: true } : fault));
-      parts.push(part(index!, share, await ask({ ...plan, faults: dummies })));
+      parts.push(part(index!, share, await ask({ ...plan, faults: dummies }, true)));
       return true;
     }
     const middle = group.length >> 1;

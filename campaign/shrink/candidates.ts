@@ -9,19 +9,15 @@ import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 
-/** A candidate that needs this many times the events of the recorded run is refused. */
+/** A candidate that needs this much more than the recorded run, in events or in virtual time, is refused. */
 const TIMES_MAX = 1.5;
-/** How much later a failure may come, as a share of its time. A monitor stops a run, while a check waits for its end. */
-const LATER = { monitor: 0.25, check: 0.5, usMin: 400_000 };
 
 /** A run in which the sought property failed. `isStopped`: at its time limit, so the verdict may mean nothing. */
 export type Trial = { readonly failing: Failing; readonly isStopped: boolean };
 
 /** How to run a variant of `failing` only to see whether it violates `property` at about the same time. */
 export function seeking(as: RunsAs, property: string, { details }: Failing): RunsAs & { readonly untilUs: number } {
-  const { virtualUs, properties } = details.result;
-  const share = properties.some(({ name, monitor }) => name === property && monitor) ? LATER.monitor : LATER.check;
-  const untilUs = virtualUs + Math.max(LATER.usMin, Math.ceil(virtualUs * share));
+  const untilUs = Math.ceil(details.result.virtualUs * TIMES_MAX);
   const isValidating = as.isValidating === true && property === SPECIFICATION_PROPERTY;
   return { ...as, isValidating, soughtProperty: property, untilUs };
 }

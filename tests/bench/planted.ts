@@ -2,7 +2,7 @@
 export type Planted = {
   readonly name: string;
   readonly scenario: string;
-  /** The first seed that fails at df33b6ac. */
+  /** A seed that fails in version 0.2.0. */
   readonly seed: string;
   readonly file: string;
   readonly from: string;
@@ -57,5 +57,46 @@ export const PLANTED: readonly Planted[] = [
     file: "systems/gateway/node/cache.ts",
     from: "    this.#routes = null;\n    this.waiting.wake();",
     to: "    if (revision < 4) this.#routes = null;\n    this.waiting.wake();",
+  },
+  // These were not known when the shrinker and the reruns were tuned.
+  {
+    name: "merged-snapshot",
+    scenario: "kv",
+    seed: "3",
+    file: "systems/kv/store.ts",
+    from: "    this.#values.clear();\n    const count",
+    to: "    const count",
+  },
+  {
+    name: "unsaved-vote",
+    scenario: "kv",
+    seed: "6",
+    file: "systems/raft/core.ts",
+    from: "      if (this.#vote !== message.from) this.#outbox.changed();\n",
+    to: "",
+  },
+  {
+    name: "wide-delta",
+    scenario: "crdt-sets",
+    seed: "1",
+    file: "systems/crdt/replication/delta-log.ts",
+    from: "const from = progress.sent + 1;",
+    to: "const from = progress.acked + 1;",
+  },
+  {
+    name: "moving-deadline",
+    scenario: "membership",
+    seed: "1",
+    file: "systems/membership/detector/ping-core.ts",
+    from: "      watched.sinceUs = nowUs;\n",
+    to: "      watched.sinceUs = nowUs;\n    }\n    {\n",
+  },
+  {
+    name: "failed-poll",
+    scenario: "balancer",
+    seed: "1",
+    file: "systems/balancer/publisher.ts",
+    from: 'poll-failed");\n      return false;',
+    to: 'poll-failed");\n      wanted = [];',
   },
 ];
