@@ -34,6 +34,7 @@ export type TracedAs = {
   /** Runs this instead of the scenario, which must behave as it does. */
   readonly through?: (scenario: Scenario) => Scenario;
   readonly isValidating?: boolean;
+  readonly eventsMax?: number;
 };
 
 /**

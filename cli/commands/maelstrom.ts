@@ -26,6 +26,7 @@ export type MaelstromArguments = TestFlags &
   };
 
 const FOLDER = path.join(".seedbed", "maelstrom");
+const LOGGED_EVENTS_MAX = 5_000;
 
 export async function maelstromCommand(args: MaelstromArguments): Promise<number> {
   const terminal = makeTerminal(args);
@@ -51,7 +52,8 @@ export async function maelstromCommand(args: MaelstromArguments): Promise<number
   if (shown?.digest) await showLogs(shown, { args, file, nodes, folder: path.join(stored.folder, LOGS_FOLDER) });
   if (args.json) return exitCode;
   const print = args.reporter?.includes("json") ? terminal.err : terminal.out;
-  for (const line of figuresOf(stored.report.scenarios[0]!, lines.length)) print(`${line}\n`);
+  const ended = lines.filter(({ counts }) => "allMessagesPerOperation" in counts);
+  for (const line of figuresOf(stored.report.scenarios[0]!, ended.length)) print(`${line}\n`);
   if (!args.quiet) printNextSteps(terminal, { file, lines });
   return exitCode;
 }
@@ -89,17 +91,26 @@ type LogRequest = {
   readonly folder: string;
 };
 
-/** A run that did not hold has its trace. Any other is executed again, if a flag asks for its logs. */
-async function showLogs({ repro, seed }: RunLine, { args, file, nodes, folder }: LogRequest): Promise<void> {
+/** A failure has its trace. An unknown run may have been costly, so only its start is repeated, unless a flag asks for all. */
+async function showLogs(line: RunLine, { args, file, nodes, folder }: LogRequest): Promise<void> {
+  const { repro, seed, verdict, events } = line;
   const terminal = makeTerminal(args);
   const failure = repro === null ? null : new StoredFailure(path.dirname(repro));
   const isAsked = args.logStderr || args.logNetSend || args.logNetRecv;
-  if (!isAsked && failure?.has("trace") !== true) return;
-  const run = repro === null ? { target: file, seed, plan: args.plan } : { target: repro };
-  const trace = isAsked ? (await tracedRun("maelstrom test", { ...run, set: [] })).outcome.trace : failure!.trace();
-  for (const line of isAsked ? logLines(trace, args) : []) terminal.err(`${line}\n`);
+  if (!isAsked && verdict === "held") return;
+  const isStored = !isAsked && failure?.has("trace") === true;
+  const isCut = !isAsked && !isStored && events > LOGGED_EVENTS_MAX;
+  // A part of a repro would be reported as differing from it.
+  const run = repro === null || isCut ? { target: file, seed, plan: args.plan } : { target: repro };
+  const limit = isCut ? { eventsMax: LOGGED_EVENTS_MAX } : {};
+  const trace = isStored
+    ? failure.trace()
+    : (await tracedRun("maelstrom test", { ...run, set: [] }, limit)).outcome.trace;
+  for (const text of isAsked ? logLines(trace, args) : []) terminal.err(`${text}\n`);
   writeNodeLogs(folder, nodes, trace);
-  if (!args.json) terminal.err(`node logs of seed ${JSON.stringify(seed)}: ${path.relative(process.cwd(), folder)}\n`);
+  const part = isCut ? ` (its first ${LOGGED_EVENTS_MAX} events; --log-stderr gives all)` : "";
+  if (!args.json)
+    terminal.err(`node logs of seed ${JSON.stringify(seed)}${part}: ${path.relative(process.cwd(), folder)}\n`);
 }
 
 function figuresOf({ floors: { counts } }: ScenarioReport, runs: number): string[] {
@@ -122,10 +133,6 @@ function printNextSteps(
   { err, command }: Terminal,
   { file, lines }: { file: string; lines: readonly RunLine[] },
 ): void {
-  if (lines.some(({ reason }) => reason === "killed: time"))
-    err(
-      "A node did not return to its event loop. Look for an endless loop; in Go, also for one that waits without blocking.\n",
-    );
   if (lines.length === 1 && lines[0]!.verdict === "held")
     err(`One seed is one test. For more, add --test-count 100, or run\n  ${command(`campaign ${shellPath(file)}`)}\n`);
 }

@@ -36,9 +36,17 @@ test("the log flags print a run that held", async () => {
 
 test("an endless loop is unknown", async () => {
   fs.writeFileSync(path.join(cwd, "loop.js"), "for (;;);");
-  const { code, stderr } = await maelstrom("-w echo --bin loop.js --run-timeout 500ms");
+  const { code, stdout } = await maelstrom("-w echo --bin loop.js --run-timeout 500ms");
   expect(code).toBe(2);
-  expect(stderr).toContain("Look for an endless loop");
+  expect(stdout).toMatch(/killed: time.*\n {2}Look for an endless loop/);
+});
+
+test("a run with too many messages has advice and the nodes' logs, and no figures", async () => {
+  const { code, stdout } = await maelstrom(`${BROADCAST} --bin broadcast.mjs --max-messages 10 --out storm`);
+  expect(code).toBe(2);
+  expect(stdout).toMatch(/more than 10 messages.*\n.*--max-messages.*\n.*--latency/);
+  expect(stdout).not.toMatch(/per operation|stable latency/);
+  expect(fs.readFileSync(path.join(cwd, "storm/node-logs/n1.log"), "utf8")).toContain("neighbours: n0,n2");
 });
 
 test.each([

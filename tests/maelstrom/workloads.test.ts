@@ -176,6 +176,20 @@ test.each([
   expect(await verdictOf({ workload: "echo", node: nodeWith(code), maxMessages: 500 })).toMatch(verdict);
 });
 
+test("a storm ends long before the limit of messages, unless it pauses or that limit is given", async () => {
+  // 24,000 messages, which go to a client because that is cheapest.
+  const nodeOf = (pauseMs: number): string =>
+    nodeWith(`reply({ echo: body.echo });
+      for (let i = 0; i < 24 && body.msg_id === 1; i++)
+        setTimeout(() => { for (let j = 0; j < 1000; j++) send(src, {}); }, i * ${pauseMs});`);
+  const test = { workload: "echo", node: nodeOf(10), rate: 2, timeLimitUs: 4_000_000 } as const;
+  const { properties, counts } = await runOf(test);
+  expect(properties[0]!.reason).toMatch(/^the nodes sent more than 20080 messages in 2\d\d ms/);
+  expect(counts).not.toHaveProperty("allMessagesPerOperation");
+  expect(await verdictOf({ ...test, maxMessages: 204_000 })).toBe("held");
+  expect((await runOf({ ...test, node: nodeOf(20) })).counts["allMessagesPerOperation"]).toBeGreaterThan(1_000);
+});
+
 test("a node that ignores init gets a verdict, however short the test is", async () => {
   const node = write('process.stdout.write("ready")');
   expect(await verdictOf({ workload: "echo", node, rate: 0 })).toMatch(

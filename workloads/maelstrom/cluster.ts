@@ -19,6 +19,11 @@ export const SETUP_CLIENT = "c0";
 /** What pipes and processes add to each message. Without it, no two operations would overlap at a latency of 0. */
 export const OVERHEAD_US = { min: 100, mean: 400, max: 700 } as const;
 const PROGRESS_MESSAGES = 256;
+/** The rate of messages is measured in slots of this length. */
+const SLOT_US = 10_000;
+
+/** A virtual time, and the number of messages before it. */
+type Mark = { readonly atUs: number; readonly count: number };
 
 export class Cluster {
   readonly test: Test;
@@ -40,6 +45,9 @@ export class Cluster {
   readonly #servers: Set<string> = new Set();
   readonly #types: Map<unknown, number> = new Map();
   #admitted = 0;
+  #slot: Mark = { atUs: 0, count: 0 };
+  /** Since then, every slot has had more than its share of `maxMessages`. */
+  #surge: Mark = this.#slot;
   #violation: Verdict | null = null;
 
   constructor(test: Test, control: Control, { settings, clients }: ScenarioContext, options: WatchOptions) {
@@ -67,13 +75,17 @@ export class Cluster {
 
   /** Counts a message that a node sends. Returns false if it is one too many, which ends the run. */
   admit(host: Host, { dest, body }: Message): boolean {
-    const { sent } = this;
+    const { sent, test } = this;
+    this.#advanceSlot(sent.servers + sent.clients);
     if (this.requestIds.has(dest)) sent.clients++;
     else sent.servers += SERVICE_NAMES.includes(dest) ? 2 : 1;
     const count = (this.#types.get(body["type"]) ?? 0) + 1;
     if (typeof body["type"] === "string") this.#types.set(body["type"], count);
-    if (sent.servers + sent.clients > this.test.maxMessages) {
-      host.observe(UNDECIDED, () => this.#storm(host.name));
+    const total = sent.servers + sent.clients;
+    const isSurge = total <= test.maxMessages && total - this.#surge.count > test.surgeMax;
+    if (isSurge || total > test.maxMessages) {
+      const [limit, sinceUs] = isSurge ? [test.surgeMax, this.#surge.atUs] : [test.maxMessages, 0];
+      host.observe(UNDECIDED, () => this.#storm(host.name, limit, sinceUs));
       return false;
     }
     if (++this.#admitted % PROGRESS_MESSAGES === 0) noteProgress();
@@ -81,12 +93,24 @@ export class Cluster {
     return true;
   }
 
-  #storm(node: string): Undecided {
+  #advanceSlot(count: number): void {
+    const atUs = this.nowUs - (this.nowUs % SLOT_US);
+    if (atUs === this.#slot.atUs) return;
+    const share = (this.test.maxMessages * SLOT_US) / this.test.timeLimitUs;
+    const wasQuiet = atUs > this.#slot.atUs + SLOT_US || count - this.#slot.count <= share;
+    this.#slot = { atUs, count };
+    if (wasQuiet) this.#surge = this.#slot;
+  }
+
+  #storm(node: string, limit: number, sinceUs: number): Undecided {
     const [type] = [...this.#types].reduce((most, each) => (each[1] > most[1] ? each : most), ["", 0]);
     return {
       property: "bounded",
-      cause: `the nodes sent more than ${this.test.maxMessages} messages in ${Math.ceil(this.nowUs / 1000)} ms; ${node} sent the last, and the most frequent type is ${JSON.stringify(type)}`,
-      remedy: "Look for messages that are forwarded or retried without end, or raise --max-messages (maxMessages).",
+      cause: `the nodes sent more than ${limit} messages in ${Math.ceil((this.nowUs - sinceUs) / 1000)} ms; ${node} sent the last, and the most frequent type is ${JSON.stringify(type)}`,
+      remedy: [
+        "Look for messages that are forwarded or retried without end, or raise --max-messages.",
+        "An exchange without pauses runs far faster here than over real pipes: --latency 10 slows it down.",
+      ].join("\n"),
     };
   }
 

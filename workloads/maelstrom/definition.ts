@@ -80,7 +80,7 @@ export type MaelstromDefinition = {
   readonly maxTxnLength?: number;
   /** Default: 16. */
   readonly maxWritesPerKey?: number;
-  /** A run whose nodes send more is unknown. Default: 200,000, and 500 more for each operation. */
+  /** A run whose nodes send more is unknown. Default: 200,000, and 500 more for each operation; a storm ends sooner. */
   readonly maxMessages?: number;
 };
 
@@ -89,6 +89,8 @@ export type Test = Required<Omit<MaelstromDefinition, "nodes" | "concurrency" | 
   readonly nodes: readonly string[];
   readonly concurrency: number;
   readonly availability: number | null;
+  /** The most messages in a row at a rate that would exceed `maxMessages` within the time limit. */
+  readonly surgeMax: number;
 };
 
 /** The kinds that can affect a node which has only its messages, its clock and its disk. */
@@ -205,6 +207,8 @@ export function testOf(definition: MaelstromDefinition, complain: Complain = com
     maxTxnLength: definition.maxTxnLength ?? 4,
     maxWritesPerKey: definition.maxWritesPerKey ?? 16,
     maxMessages: definition.maxMessages ?? 200_000 + 500 * operations,
+    // Enough for all nodes to repeat every value at once when a partition heals.
+    surgeMax: definition.maxMessages ?? 20_000 + 10 * operations * nodes.length,
   };
 }
 

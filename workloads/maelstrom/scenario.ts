@@ -94,7 +94,7 @@ export function maelstrom(definition: MaelstromDefinition): Scenario {
       const cluster = new Cluster(test, control, context, options);
       const run = { cluster, clients: workload.start(cluster), invoked: 0 };
       runs.set(context, run);
-      return watchOf(run);
+      return watchOf(run, context.settings.chaosUs + (final.length > 0 ? FINAL_PAUSE_US : 0));
     },
     checks: [...workload.checks, ...(test.availability === null ? [] : [satisfies("availability", available)])],
     limits: {
@@ -131,7 +131,8 @@ function operationsOf(workload: Workload, rate: number, random: Random, context:
   return times.map(({ process, afterUs }) => ({ process, afterUs, ...next(process) }));
 }
 
-function watchOf(run: Run): Watch {
+/** A run that stops before `endUs` has no figures. */
+function watchOf(run: Run, endUs: number): Watch {
   const { cluster, clients } = run;
   const { nodes } = cluster.test;
   const perOperation = (count: number): number => Math.round((100 * count) / Math.max(1, run.invoked)) / 100;
@@ -149,10 +150,12 @@ function watchOf(run: Run): Watch {
       },
     ],
     counts: () => ({
-      serverMessagesPerOperation: perOperation(cluster.sent.servers),
-      allMessagesPerOperation: perOperation(cluster.sent.servers + cluster.sent.clients),
       malformedReplies: cluster.malformed.size,
-      ...clients.counts?.(),
+      ...(cluster.nowUs >= endUs && {
+        serverMessagesPerOperation: perOperation(cluster.sent.servers),
+        allMessagesPerOperation: perOperation(cluster.sent.servers + cluster.sent.clients),
+        ...clients.counts?.(),
+      }),
     }),
   };
 }

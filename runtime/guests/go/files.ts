@@ -58,6 +58,7 @@ export function makeFiles(
   host: Host,
   scheduler: Scheduler,
   streams: StandardStreams,
+  onMissing: (path: string) => void,
 ): { readonly fs: object; readonly path: object; readonly process: object } {
   const calls = systemCallsOf(host.disk);
   let cwd = "/app";
@@ -95,7 +96,9 @@ export function makeFiles(
         (value) => complete(() => callback(null, value instanceof Float64Array ? statusOf(value) : value)),
         (error: unknown) => {
           if (!(error instanceof DiskError)) throw error;
-          complete(() => callback({ code: error instanceof LinuxError ? error.linuxCode : error.code }));
+          const code = error instanceof LinuxError ? error.linuxCode : error.code;
+          if (code === "ENOENT" && paths > 0) onMissing(args[0] as string);
+          complete(() => callback({ code }));
         },
       ),
     );

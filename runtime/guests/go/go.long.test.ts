@@ -41,7 +41,8 @@ function play(programs: Program[], seed = "go", script: Script = (control) => co
     await script(control);
     const { prints, properties, digest } = control.world;
     const errors = [...properties.uncaught.map(({ error }) => error), ...properties.violations.map((v) => v.details)];
-    return { lines: prints.map(({ text }) => text), errors, undecided, digest: digest.hex() };
+    const notes = [...properties.denials.values()].map(({ what }) => what);
+    return { lines: prints.map(({ text }) => text), errors, notes, undecided, digest: digest.hex() };
   });
 }
 
@@ -118,7 +119,12 @@ describe.skipIf(!hasGo)("a Go program", () => {
     ["listen", /deadlock! No host can reach net\.Listen: use simnet\.Listen\./],
     ["exit", /^probe exited with status 2 as soon as it had started\. Its last output was: .* panic: only a word$/],
   ])("fails at its %s, with the cause", async (name, error) => {
-    expect((await play([probe(name, {})])).errors).toEqual([expect.stringMatching(error)]);
+    expect(await play([probe(name, {})])).toMatchObject({ errors: [expect.stringMatching(error)], notes: [] });
+  });
+
+  test("that crashes on a missing path is told that the disk starts empty", async () => {
+    const { notes } = await play([probe("absent")]);
+    expect(notes).toEqual([expect.stringMatching(/^\/var\/absent\/x\.log was not found\. .* starts empty/)]);
   });
 
   test("fails at a deadlock even if it imports nothing", async () => {

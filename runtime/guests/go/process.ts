@@ -33,6 +33,7 @@ const READINGS_MAX = 2_000_000;
 /** For what the runtime prints in one slice, such as the stacks of thousands of goroutines. */
 const RUNTIME_WRITES_MAX = 50_000;
 const CRASH_CODE = 2;
+const EMPTY_DISK = "The disk is simulated and starts empty: create folders with os.MkdirAll, and embed files.";
 const SPINNING = new Error("The Go program does not wait.");
 
 /** Runs the program until all goroutines wait. A panic, a fatal error or a deadlock is an uncaught error of the host. */
@@ -40,10 +41,11 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   const [printOut, printError] = [printer("stdout"), printer("stderr")];
   const { onStdout = printOut, onStderr = printError } = options;
   let lastWords: Uint8Array = new Uint8Array();
-  const { uncaught } = current()!; // a program starts in an event of its host
+  const { uncaught, deny } = current()!; // a program starts in an event of its host
   collectIfLarge();
   host.identify(module.name, module.hash);
   let exitCode: number | null = null;
+  let missing: { readonly path: string; readonly atUs: number } | null = null;
   // These three belong to the present slice.
   let output: (readonly [Sink, Uint8Array])[] = [];
   let crash: string | null = null;
@@ -76,6 +78,9 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     for (const [sink, bytes] of written) sink(bytes);
     if (exitCode === null) return true;
     for (const flush of [printOut, printError]) flush(new Uint8Array());
+    // After a restart, a missing file may be the bug itself.
+    if (exitCode !== 0 && host.boot.incarnation === 1 && missing?.atUs === host.clock.monotonicUs())
+      deny?.("refused", `${missing.path} was not found. ${EMPTY_DISK}`);
     if (exitCode === CRASH_CODE && crash !== null) uncaught(crashError(Buffer.from(crash, "latin1").toString()));
     else options.onExit?.(exitCode, Buffer.from(lastWords).toString().trim());
     host.exit(`exit status ${exitCode}`);
@@ -84,10 +89,13 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
 
   const scheduler: Scheduler = new Scheduler(host, { slice, onStuck: () => scheduler.post(runtime.reportDeadlock) });
   const stdin = new Stdin(scheduler, options.isStdinOpen === true);
+  const files = makeFiles(host, scheduler, { stdin, write, writeSync }, (path) => {
+    missing = { path, atUs: host.clock.monotonicUs() };
+  });
   const runtime = instantiate(module.glue, module.compiled, {
     argv: [module.command, ...(options.argv ?? [])],
     env: { HOSTNAME: host.name, HOME: "/root", ...options.env },
-    globals: { ...makeFiles(host, scheduler, { stdin, write, writeSync }), seedbed: makeSockets(host, scheduler) },
+    globals: { ...files, seedbed: makeSockets(host, scheduler) },
     monotonicUs: () => {
       if (++readings > READINGS_MAX) throw SPINNING;
       return host.clock.monotonicUs();
