@@ -31,6 +31,8 @@ export function placeOf(error: Error): string | null {
 const CALLERS_SHOWN = 3;
 /** Below the code of a guest lie its packages and the library of Node. */
 const FRAMES_MAX = 50;
+/** The tool's files that drive or watch a built-in system. */
+const TEST_CODE = /^(scenarios\/|checkers\/|systems\/.*\/observation\.[jt]s$)/;
 
 /**
  * A function that says which code under test called the simulator: "transport.ts:40 < node.ts:212", the innermost first.
@@ -68,7 +70,7 @@ function callersIn(error: Error): string | undefined {
   const simulator = frames.findIndex(({ file }) => file.startsWith(path.join(TOOL, "sim", path.sep)));
   const callers = frames
     .slice(simulator + 1)
-    .filter(isOfContent)
+    .filter((frame) => isOfContent(frame) && !TEST_CODE.test(nameOf(frame)))
     .slice(0, CALLERS_SHOWN);
   const shown = (file: string): string =>
     file.startsWith(TOOL + path.sep) ? path.relative(TOOL, file) : shownPath(file);
@@ -90,9 +92,13 @@ function isOfUser({ file }: Frame): boolean {
 }
 
 /** A scenario, system or checker that comes with the tool. */
-function isOfContent({ file }: Frame): boolean {
-  const name = path.relative(TOOL, file).split(path.sep).join("/");
+function isOfContent(frame: Frame): boolean {
+  const name = nameOf(frame);
   return layerOf(name)?.carries !== true && !name.startsWith("node_modules/");
+}
+
+function nameOf({ file }: Frame): string {
+  return path.relative(TOOL, file).split(path.sep).join("/");
 }
 
 function framesOf(error: Error): Frame[] {

@@ -424,10 +424,15 @@ export class World implements Kernel {
   /** Keeps what a program printed, line by line. */
   print(host: string | null, stream: "stdout" | "stderr", text: string): void {
     this.onPrint?.(stream, text);
-    const lines = text.endsWith("\n") ? text.slice(0, -1) : text;
-    for (const line of lines.split("\n")) {
+    const isEnded = text.endsWith("\n");
+    const lines = (isEnded ? text.slice(0, -1) : text).split("\n");
+    for (const [i, line] of lines.entries()) {
       if (this.prints.length < PRINTS_MAX) this.prints.push({ timeUs: this.nowUs, host, stream, text: line });
-      this.trace("host.print", host, { stream, text: line });
+      this.trace("host.print", host, {
+        stream,
+        text: line,
+        ...(!isEnded && i === lines.length - 1 && { isPartial: true }),
+      });
     }
   }
 

@@ -30,7 +30,7 @@ export type Site = {
   readonly report: Report | null;
   /** The name of the observation or mark, the type of the message, or else the record's action. */
   readonly label: string;
-  /** As "file:line", the innermost first. */
+  /** As "file:line", the innermost first. Empty for a report that the code under test did not make. */
   readonly callers: readonly string[];
 };
 
@@ -98,8 +98,10 @@ function listen(
 /** Returns the function that notes the site of a report. */
 function followSites({ world }: Control, from: number, sites: Site[]): (report: Report) => void {
   const add = (report: Report | null, label: string, known?: unknown): void => {
-    const code = world.eventCount < from ? undefined : (known ?? world.callSite());
-    if (typeof code === "string") sites.push({ event: world.eventCount, report, label, callers: code.split(" < ") });
+    if (world.eventCount < from) return;
+    const code = known ?? world.callSite();
+    const callers = typeof code === "string" ? code.split(" < ") : [];
+    if (callers.length > 0 || report !== null) sites.push({ event: world.eventCount, report, label, callers });
   };
   const trace = world.trace.bind(world);
   world.trace = (action, host, data) => {

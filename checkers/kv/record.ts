@@ -37,12 +37,11 @@ export type KvAppliedRecord = {
   readonly index: number;
   readonly command: KvCommandRecord;
   readonly result: KvResultRecord;
-  /** The store after the entry. `value` is that of the command's key. */
+  /** The store after the entry. `values` copies the live map: call it at once. */
   readonly store?: {
-    readonly keys: number;
+    readonly values: () => ReadonlyMap<string, string>;
     readonly sessions: number;
     readonly logTimeUs: number;
-    readonly value: string | null;
   };
 };
 

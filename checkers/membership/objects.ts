@@ -21,9 +21,17 @@ const SUBJECTS: { readonly [property: string]: Subjects } = {
 
 const NONE: Subjects = [[]];
 
-/** "swim n2" stands for the messages of that layer to and from n2. */
-export function objectsOf(property: string, peers: readonly string[]): string[] {
+/** The probes between two nodes, in either direction. */
+export function probesOf(one: string, other: string): string {
+  return `probes between ${[one, other].sort().join(" and ")}`;
+}
+
+/** "swim n2" stands for the messages of that layer to and from n2. `host`: the node that broke a local rule. */
+export function objectsOf(property: string, peers: readonly string[], host?: string): string[] {
   const [layers, ...state] = SUBJECTS[property] ?? NONE;
+  // What other nodes hear from a peer says nothing about this node's probes.
+  if (host !== undefined && peers.length > 0 && layers.includes("ping"))
+    return [...peers.flatMap((peer) => [probesOf(host, peer), `status of ${peer}`]), ...state];
   const ofPeer = (peer: string): string[] => [
     ...layers.map((layer) => `${layer} ${peer}`),
     ...(layers.includes("swim") ? [`status of ${peer}`] : []),

@@ -609,7 +609,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     if (old === undefined) {
       this.#applied.set(applied, { hash: appliedHash, host });
     } else if (old.hash !== appliedHash) {
-      const message = `${host} and ${old.host} applied different entries, or got different results, up to index ${applied}.`;
+      // Entries that differ are reported when they are appended or committed.
+      const message = this.violations.every(({ evidence }) => "otherHost" in evidence && "applied" in evidence)
+        ? `${host} and ${old.host} committed the same entries up to index ${applied}, but applying them gave different results.`
+        : `${host} and ${old.host} applied different entries, or got different results, up to index ${applied}.`;
       const evidence = { applied, otherHost: old.host };
       this.#violate("raft.state-machine-safety", record, message, evidence);
     }

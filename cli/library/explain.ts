@@ -8,6 +8,7 @@ import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { explainRun, failingIn } from "../explain-run.ts";
 import { recordedOptions } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
+import { failedIn } from "../report/story/story.ts";
 import { toolCommand } from "../tool-command.ts";
 import { demandOptions, demandPath, openReproFile, REPRO_OPTIONS, type ReproOptions, workersOf } from "./options.ts";
 
@@ -69,7 +70,7 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
   };
   const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress, hasAllSteps });
   if (explanation === null) throw signal.reason;
-  const lines = [...explanationLines(explanation, outcome), debugLine(explanation, replay)];
+  const lines = [...explanationLines(explanation, outcome), debugLine(explanation, replay, failedIn(outcome).evidence)];
   return { kind: "explained", explanation, lines };
 }
 

@@ -14,6 +14,7 @@ import { explanationPart } from "./html/explanation-data.ts";
 import { runPage } from "./html/run-data.ts";
 import { warningsOf } from "./run.ts";
 import { counterScenario, judgedLate } from "./story/counter.fixture.ts";
+import { noticeOf } from "./story/steps.ts";
 
 type Explained = { outcome: RunOutcome; explanation: Explanation; lines: readonly string[]; progress: string[] };
 
@@ -75,6 +76,9 @@ test("a stall: the last change of state, what is repeated from then on, and wher
     explanation.story!.map(({ text }) => text),
   );
   expect(page.decisiveEvent).toBeNull();
+  expect(debugLine(explanation, "replay")).toBe("Debug: replay --inspect");
+  const evidence = { property: "p", lines: ["n2 fell behind at 451 ms"], proof: [] };
+  expect(debugLine(explanation, "replay", evidence)).toBe("Debug: replay --break-at 14");
 });
 
 test("a fault that replay calls ineffective is never called needed", async () => {
@@ -128,6 +132,15 @@ test("a system that reports nothing is explained by its messages, with the step 
   expect(fs.readFileSync(file!, "utf8").split("\n")[Number(line) - 1]).toContain('type: "value"');
   expect(debugLine(explanation, "replay r.json")).toBe("Debug: replay r.json --break-at violation");
   expect(explanationPart(explanation).decisiveEvent).toBe(explanation.decision!.event);
+});
+
+test("the writes of one event are joined into lines", async () => {
+  const node = async () => {
+    for (const text of ["goroutine ", "1", "\n", "\n", "exit\n"]) process.stderr.write(text);
+  };
+  const { trace } = await execute({ ...counterScenario(true), node: () => node }, counterInput(), { isTracing: true });
+  const said = trace.flatMap(({ host }, at) => (host === "n1" ? (noticeOf(trace, at)?.head ?? []) : []));
+  expect(said).toEqual(["prints: goroutine 1", "prints: exit"]);
 });
 
 test("no line is wider than 100 columns, whatever is in the run", async () => {

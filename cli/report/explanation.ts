@@ -40,9 +40,14 @@ export function explanationLines({ wrong, story = [] }: Explanation, outcome: Ru
 }
 
 /** The last line of an explanation. `replay`: the command that runs the failure again. */
-export function debugLine({ story = [] }: Explanation, replay: string): string {
+export function debugLine({ story = [] }: Explanation, replay: string, evidence?: Evidence): string {
   const steps = story.flatMap(({ step }) => step ?? []);
-  const last = steps.findLast(({ source }) => source !== undefined) ?? steps.at(-1);
+  // Without a violating step, one at a moment that the violation names, which may be rounded to milliseconds.
+  const named = [...(evidence?.lines[0] ?? "").matchAll(/\bat ([\d.]+) ms/g)].map(([, at]) => Number(at) * 1000);
+  const own = steps.filter(({ mark }) => mark !== "fault");
+  const last =
+    own.findLast(({ timeUs }) => timeUs === evidence?.timeUs) ??
+    own.findLast(({ timeUs }) => named.some((us) => Math.abs(us - timeUs) <= 500));
   const event = steps.some(({ mark }) => mark.includes("violation")) ? "violation" : last?.event;
   return `Debug: ${replay} ${event === undefined ? "--inspect" : `--break-at ${event}`}`;
 }

@@ -1,4 +1,5 @@
 /** The observations of the key-value store in explanations, with those of Raft. */
+import { compare } from "../../checkers/differences.ts";
 import type { KvCommandRecord, KvRecords, KvResultRecord } from "../../checkers/kv/record.ts";
 import type { RaftRecords } from "../../checkers/raft/record.ts";
 import type { Sentence, Sentences } from "../../run/sentences.ts";
@@ -7,6 +8,8 @@ import { raftSentences } from "../raft/sentences.ts";
 export function kvSentences(): Sentences {
   const raft = raftSentences();
   const keys = new Set<string>();
+  /** By index: the first host that applied the entry, and its state afterwards. */
+  const firsts = new Map<number, { readonly host: string; readonly state: Record<string, unknown> }>();
   const own: Sentences<KvRecords & RaftRecords> = {
     "raft.turn": (turn, host) => {
       const sentence = raft["raft.turn"]!(turn, host) as Sentence | null;
@@ -14,18 +17,26 @@ export function kvSentences(): Sentences {
       const replaced = [...keys].map((key) => [key, `as in snapshot ${turn.after.snapshotIndex}`]);
       return { ...sentence, values: { ...sentence.values, ...Object.fromEntries(replaced) } };
     },
-    "kv.applied": ({ index, command, result, store }) => {
+    "kv.applied": ({ index, command, result, store }, host) => {
       const session = `session ${command.kind === "write" ? command.session : index}`;
       const key = command.kind === "write" ? [JSON.stringify(command.write.key)] : [];
       for (const name of key) keys.add(name);
-      const state = store && `${store.keys} keys, ${store.sessions} sessions, log time ${store.logTimeUs} us`;
+      const values = [...(store?.values() ?? [])].map(([name, value]) => [JSON.stringify(name), value]);
+      const rest = { result: resultText(result), sessions: store?.sessions, "log time": store?.logTimeUs };
+      const state = { ...Object.fromEntries(values), ...rest };
+      const first = firsts.get(index) ?? firsts.set(index, { host, state }).get(index)!;
+      const sides = ["here", `at ${first.host}`] as const;
+      const { differences } = compare({
+        differences: Object.keys({ ...state, ...first.state })
+          .filter((name) => state[name] !== first.state[name])
+          .map((about) => ({ about, actual: state[about] ?? null, expected: first.state[about] ?? null, sides })),
+      });
+      const clauses = [commandText(command), resultText(result), ...differences.map(({ text }) => `now ${text}`)];
+      const shown = [...differences.map(({ about }) => about).filter((name) => keys.has(name)), ...key];
       return {
-        text: `applies entry ${index}, ${commandText(command)}; ${resultText(result)}`,
-        about: [...key, session, `entry ${index}`],
-        values: {
-          ...(state && { [`store after entry ${index}`]: state }),
-          ...(store && key[0] && { [key[0]]: JSON.stringify(store.value) }),
-        },
+        text: `applies entry ${index}, ${clauses.join("; ")}`,
+        about: [...shown, session, `entry ${index}`],
+        values: Object.fromEntries(shown.map((name) => [name, JSON.stringify(state[name] ?? null)])),
       };
     },
     "kv.read": ({ key, value, client }) => ({

@@ -1,6 +1,7 @@
 /** The observations of membership in explanations. */
 import { showCompactly } from "../../checkers/differences.ts";
-import type { BoundaryRecord, Datagram, Layer, News } from "../../checkers/membership/protocol/boundary.ts";
+import { probesOf } from "../../checkers/membership/objects.ts";
+import type { BoundaryRecord, Datagram, Layer, News, Wires } from "../../checkers/membership/protocol/boundary.ts";
 import type { ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
 import { idOf, without } from "../../checkers/membership/protocol/values.ts";
 import type { DetectorRecord, KvClock, ViewRecord } from "../../checkers/membership/record.ts";
@@ -22,8 +23,21 @@ const LOSSES = { ping: "it did not answer a ping", disconnect: "it disconnected"
 
 export function membershipSentences(): Sentences<ProtocolRecords> & Sentences {
   const views = new Map<string, ViewRecord>();
+  /** By host and peer: the first ping since the last accepted answer. */
+  const unanswered = new Map<string, number>();
   return {
-    "membership.boundary": boundarySentence,
+    "membership.boundary": (record, host) => {
+      const sentence = boundarySentence(record);
+      const { name, data } = record.event;
+      if (sentence === null || (name !== "sent" && name !== "received")) return sentence;
+      if (data.layer !== "ping" && data.layer !== "swim") return sentence;
+      const { kind, sequence } = data.message as Wires["ping" | "swim"];
+      const [probes, key] = [probesOf(host, data.peer), `${host} ${data.peer}`];
+      const isFirst = name === "sent" && kind === "ping" && !unanswered.has(key);
+      if (isFirst) unanswered.set(key, sequence);
+      const values = isFirst ? { [probes]: `no answer accepted after its ping ${sequence}` } : {};
+      return { ...sentence, about: [probes, ...sentence.about], values };
+    },
     "membership.view": (view, host) => {
       const last = views.get(host);
       const before = last?.incarnation === view.incarnation ? last : { active: [], passive: [] };
@@ -51,7 +65,17 @@ export function membershipSentences(): Sentences<ProtocolRecords> & Sentences {
     "membership.recommended": (peer) => ({ text: `picks the unreachable ${peer} to contact`, about: [peer] }),
     "membership.incarnation-refused": (number) => `cannot store its incarnation ${number}`,
     "membership.down": ({ peer, reason }) => ({ text: `gives up ${peer}: ${LOSSES[reason]}`, about: [peer, "swim"] }),
-    "membership.detector": detectorSentence,
+    "membership.detector": (record, host) => {
+      if (record.kind !== "answered") return detectorSentence(record);
+      const { peer, sequence } = record;
+      const probes = probesOf(host, peer);
+      unanswered.delete(`${host} ${peer}`);
+      return {
+        text: `accepts an answer of ${peer} to probe ${sequence}`,
+        about: [probes, `ping ${peer}`, `swim ${peer}`],
+        values: { [probes]: `ping ${sequence} was answered` },
+      };
+    },
     "membership.record": ({ about: node, epoch, clock, activeView }, host) => {
       const version = `epoch ${epoch}, clock ${clock}`;
       const value = activeView === undefined ? `trimmed at ${version}` : `${version}, neighbours ${list(activeView)}`;
@@ -93,13 +117,8 @@ export function reachSentence({ reachable }: { readonly reachable: readonly stri
   return { text: `now reaches ${nodes}`, about: ["reachable nodes"], values: { "reachable nodes": nodes } };
 }
 
-function detectorSentence(record: DetectorRecord): Sentence {
+function detectorSentence(record: Exclude<DetectorRecord, { kind: "answered" }>): Sentence {
   const { peer } = record;
-  if (record.kind === "answered")
-    return {
-      text: `accepts an answer of ${peer} to probe ${record.sequence}`,
-      about: [`ping ${peer}`, `swim ${peer}`],
-    };
   const status = `${record.kind === "own" ? "alive" : record.condition} in incarnation ${record.version}`;
   const verb = { own: "announces", heard: "accepts the news", concluded: "concludes" }[record.kind];
   return {

@@ -48,7 +48,10 @@ export function raftSentences(): Sentences<Records> & Sentences {
         const text = inputText(message, nameOf);
         receivers.set(text, [...(receivers.get(text) ?? []), nameOf(message.to)]);
       }
-      const sends = [...receivers].map(([text, to]) => `sends ${text} to ${to.join(", ")}`);
+      const sends = [...receivers].map(([text, to]) => {
+        const distinct = [...new Set(to)];
+        return `sends ${text} to ${distinct.join(", ")}${distinct.length < to.length ? ` (${to.length} messages)` : ""}`;
+      });
       const text = inputText(input, nameOf);
       const clauses = [
         "from" in input ? `gets ${text} from ${nameOf(input.from)}` : text,

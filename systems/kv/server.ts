@@ -109,7 +109,7 @@ class KvServer {
             index: entry.index,
             command,
             result,
-            store: this.store.summary(command),
+            store: this.store.summary(),
           }),
         );
         this.#onApplied(entry, result, command);

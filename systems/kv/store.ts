@@ -39,10 +39,9 @@ export class KvStore implements StateMachine {
   }
 
   /** For observations. */
-  summary(command: Command): NonNullable<KvAppliedRecord["store"]> {
+  summary(): NonNullable<KvAppliedRecord["store"]> {
     const { size: sessions, logTimeUs } = this.#sessions;
-    const value = command.kind === "write" ? this.get(command.write.key) : null;
-    return { keys: this.#values.size, sessions, logTimeUs, value };
+    return { values: () => new Map(this.#values), sessions, logTimeUs };
   }
 
   apply(entry: Entry): number {

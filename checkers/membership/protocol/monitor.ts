@@ -142,7 +142,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
       const peers = [...message.split(/[^\w-]+/), node.step?.peer ?? host].filter(
         (name) => name !== host && this.#hosts.has(name),
       );
-      const about = objectsOf(property, peers);
+      const about = objectsOf(property, peers, host);
       this.violations.push({ property, host, timeUs: this.#timeUs, message, about, differences });
     });
     node.agenda.isCalm = this.#isCalm;

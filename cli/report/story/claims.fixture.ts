@@ -55,6 +55,12 @@ export function claimsOf(story: readonly StoryLine[], { outcome: { trace }, repo
       ["cannot connect", "net.refused"],
     ] as const)
       if (text.startsWith(`${host} ${words}`)) claim("machine", has(action));
+    const [, sentIn] = /^\w+ receives the message of #(\d+)/.exec(text) ?? [];
+    if (sentIn !== undefined)
+      claim(
+        "delivery",
+        trace.some((each) => isSend(each) && each.event === Number(sentIn) && arrivalsOf(own, each).length > 0),
+      );
     const [, what, from] = /^\w+ gets (.*?)(?: again)? from (\w+)(?::| \(|$)/.exec(text) ?? [];
     if (what !== undefined) {
       const receipt = own.find(
@@ -93,6 +99,16 @@ export function claimsOf(story: readonly StoryLine[], { outcome: { trace }, repo
         "reply",
         trace.some(
           (each) => isSend(each) && each.event > step.event && each.data!["to"] === host && says([each], reply),
+        ),
+      );
+    for (const [, ofReply, at] of text.matchAll(/\((the reply is )?sent at ([\d.]+) ms/g))
+      claim(
+        "sending",
+        trace.some(
+          (each) =>
+            isSend(each) &&
+            each.timeUs === usOf(at!) &&
+            (ofReply === undefined ? sends.includes(each) : each.data!["to"] === host && says([each], reply ?? "")),
         ),
       );
     for (const [, to, at] of (receivers ?? text.replace(/:.*?(?= \((?:never|arrives)|$)/, "")).matchAll(

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { selectScenarios } from "../../../campaign/catalog.ts";
 import { explain } from "../../../campaign/explain/explain.ts";
-import { kindsIn, record } from "../../../campaign/explain/recording.ts";
+import { kindsIn, type Recording, record } from "../../../campaign/explain/recording.ts";
 import { inputWithout, suspectsOf } from "../../../campaign/explain/without.ts";
 import { localLaboratory } from "../../../campaign/shrink/local-laboratory.fixture.ts";
 import { satisfies } from "../../../run/checks.ts";
@@ -16,6 +16,7 @@ import { failingIn } from "../../explain-run.ts";
 import { showLines } from "../show.ts";
 import { claimsOf } from "./claims.fixture.ts";
 import { storyOf } from "./story.ts";
+import { trafficLines } from "./traffic-lines.ts";
 
 const one = { kind: "choice", of: [1], about: "one" } as const;
 const talks = scenario({
@@ -103,6 +104,21 @@ test("frames and datagrams are shown as they were sent, and not as the latest op
   const lie = all.find(({ text }) => text.includes("gets {"))!;
   expect(claimsOf([{ ...lie, text: "n1 gets add second from c1" }], recording).at(-1)).toMatchObject({ isTrue: false });
   expect(await sortsOfClaims(talks)).toContain("delivery");
+});
+
+test("the time of a late reply is not given as that of its request", () => {
+  const write = (event: number, host: string, to: string, texts: object) => {
+    const data = { to, port: 1, peerPort: 1, position: 1, ...texts };
+    return { event, timeUs: event * 200_000, host, action: "net.write", data, cause: 0 };
+  };
+  const trace = [write(1, "c1", "db", { requests: ["BLPOP q"] }), write(2, "db", "c1", { responses: ["job"] })];
+  const read = { ...trace[0], host: "db", action: "net.data", data: { peer: "c1", port: 1, peerPort: 1, position: 1 } };
+  const recording = { outcome: { trace: trace.toSpliced(1, 0, read as never) }, reports: [] } as unknown as Recording;
+  const { text, event, timeUs } = trafficLines(recording, new Map(), [])[0]!;
+  const isTrue = (said: string) =>
+    claimsOf([{ part: "step", text: said, step: { event, timeUs, mark: "" } }], recording).every((each) => each.isTrue);
+  expect(text).toBe("c1 to db: BLPOP q -> job (the reply is sent at 400.000 ms)");
+  expect([text, text.replace("the reply is ", "")].map(isTrue)).toEqual([true, false]);
 });
 
 test("a trigger matches a datagram by its field type, and by udp", async () => {

@@ -16,6 +16,7 @@ import { listed, ms } from "./words.ts";
 /** A trace has this many effects of a fault at most. */
 const EFFECTS_TRACED_MAX = 1_000;
 const MESSAGE_FAULTS_MAX = 3;
+const RARE = 0.25;
 
 export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TraceRecord[] {
   if (suspect === "messages") return trace.filter(isMessageFault);
@@ -70,7 +71,8 @@ export function otherFaultsSentence(
     if (told.length > 0) return null;
     if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
       return `Needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
-    const reruns = whole.of === 0 ? "" : ` ${rerunsText(whole)} fail.`;
+    const rarely = whole.failed < whole.of * RARE ? " The failure is rare:" : "";
+    const reruns = whole.of === 0 ? "" : `${rarely} ${rerunsText(whole)} fail.`;
     const kept = outcome.trace.filter(({ action, data }) => action === "host.kill" && data!["reason"] === KEPT_DOWN);
     if (kept.length === 0 || kept[0]!.timeUs > (violationUs(outcome) ?? Infinity))
       return `Fails without any injected fault.${reruns}`;

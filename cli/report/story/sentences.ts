@@ -127,10 +127,12 @@ export function sentenceSteps(
     ...(isTriggerSilent ? [{ at: trigger, step: stepAt(trace[trigger]!, inWords(trace[trigger]!), "") }] : []),
   ].sort((x, y) => x.at - y.at);
   const details = isAssertion && evidence.lines.length > 1 ? `: ${evidence.lines[1]}` : "";
+  const wordsOf = (each: TraceRecord): string =>
+    isOfMonitor && typeof each.data!["details"] === "string"
+      ? `${each.host} violates ${each.data!["property"]}: ${each.data!["details"]}`
+      : unquoted(inWords(each)) + details;
   const violation =
-    record === undefined
-      ? []
-      : [stepAt(record, wrong === undefined ? unquoted(inWords(record)) + details : textOf(wrong), "violation")];
+    record === undefined ? [] : [stepAt(record, wrong === undefined ? wordsOf(record) : textOf(wrong), "violation")];
   const shown = new Set([...chosen, wrong].map((line) => line?.report));
   const note = leftOut(
     before.filter((report) => !shown.has(report)),

@@ -12,8 +12,8 @@ export function withSources(story: readonly StoryLine[], { sites = [] }: Recordi
   const isSpecific = (place: string): boolean => labels.get(place)!.size === 1;
   return story.map((line) => {
     const { text, step } = line;
-    // A fault is not the work of the code that happened to run in its event.
-    if (step === null || step.mark === "fault") return line;
+    // A fault or a missed deadline is not the work of the code that happened to run in its event.
+    if (step === null || step.mark === "fault" || /^\S+ violates \S+: /.test(text)) return line;
     // A decoded message names its sender's line if that is known. Other lines of its event sent other things.
     if (/^\S+ (?:\(\S+:\d+|to \S+: )/.test(text)) return line;
     const callers = siteOf(text, step.mark, byEvent.get(String(step.event)) ?? [])?.callers ?? [];
@@ -29,6 +29,7 @@ export function withSources(story: readonly StoryLine[], { sites = [] }: Recordi
 /** Of the sites of a step's event, the one that its text is about. */
 function siteOf(text: string, mark: string, sites: readonly Site[]): Site | undefined {
   const reported = sites.find(({ report }) => report?.sentences.some((sentence) => text.includes(sentence.text)));
+  if (reported?.callers.length === 0) return reported;
   // A record of a whole turn is made after it. The first named step of its layer is where the work was done.
   const layer = reported?.report?.kind.split(".")[0];
   const isStep = ({ report }: Site): boolean =>

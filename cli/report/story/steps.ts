@@ -115,8 +115,11 @@ export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null
   if (OF_MACHINE.test(action) || (action === "host.boot" && data["incarnation"] !== 1))
     return notice(action, describeRecord(record).replace(" (fault)", ""));
   if (action === "host.log" || action === "host.print") {
-    const text = String(data["message"] ?? data["text"]);
-    return notice(`says ${text.replace(/\d+/g, "").slice(0, 30)}`, describeRecord(record));
+    if (isContinued(record, trace[at + 1])) return null;
+    let text = String(data["message"] ?? data["text"]);
+    for (let i = at - 1; isContinued(trace[i], trace[i + 1]); i--) text = trace[i]!.data!["text"] + text;
+    const whole = action === "host.print" ? { ...record, data: { text } } : record;
+    return text === "" ? null : notice(`says ${text.replace(/\d+/g, "").slice(0, 30)}`, describeRecord(whole));
   }
   if (action === "disk.power-loss") {
     const isHarmful = Object.entries(data).some(([name, count]) => name !== "sectorsKept" && Number(count) > 0);
@@ -129,6 +132,12 @@ export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null
   if (!/^net\.(open|end|refused)$/.test(action) && !(action === "net.close" && "error" in data)) return null;
   // Connections open and end all the time, so only a failure is news.
   return { ...notice(action, describeRecord(record)), ...(!("error" in data) && { sort: "step", isInput: true }) };
+}
+
+/** Whether two writes of one event belong to one line. */
+function isContinued(write: TraceRecord | undefined, next: TraceRecord | undefined): boolean {
+  if (write?.data?.["isPartial"] !== true || next?.action !== "host.print") return false;
+  return write.event === next.event && write.host === next.host && write.data["stream"] === next.data!["stream"];
 }
 
 /** Whether the host's state changed or it reported something, as opposed to passing messages and naming steps. */

@@ -20,6 +20,7 @@ import { deedsOf, hasEffect, neededSentence, otherFaultsSentence, strikesOf } fr
 import { habitsOf } from "./habits.ts";
 import { callsOf, leadsTo, wrongRecord } from "./leads.ts";
 import { lostUpdateSteps } from "./lost-update.ts";
+import { isNamedIn } from "./objects.ts";
 import { sentenceSteps } from "./sentences.ts";
 import { serviceSteps } from "./service.ts";
 import { stallOf, waitingLines } from "./stall.ts";
@@ -103,7 +104,9 @@ export function storyOf(
       : null;
   const leads = leadsTo(causal, end, evidence.proof, callsOf(outcome, workloadEndUs, stall !== null));
   const act = stepAt(leads.act);
-  const near = { before: end ?? trace.length, host: act?.host ?? null, events: new Set(leads.events.keys()) };
+  const peers = context.nodes.filter((name) => name !== act?.host && isNamedIn(evidence.lines[0]!, name));
+  const host = act?.host ?? null;
+  const near = { before: end ?? trace.length, host, peers, events: new Set(leads.events.keys()) };
   const deeds = suspects.flatMap((suspect) => deedsOf(trace, suspect, near));
   const decisive = decisiveIn(steps, explanation);
   const worded = sentenceSteps(recording, {
@@ -133,7 +136,7 @@ export function storyOf(
   const strikes = needed.map(({ suspect }) => strikesOf(suspect, trace));
   const ranking = new Ranking(steps, {
     terms,
-    culprit: act?.host ?? null,
+    culprit: host,
     struck: new Set(strikes.flat().flatMap(({ data }) => [data!["hosts"], data!["to"]].flat().map(String))),
     clients,
     leads: leads.events,
@@ -202,11 +205,8 @@ function decisiveIn(steps: readonly Step[], { decision }: Explanation): Step | u
   );
 }
 
-function notesOf(
-  { decision, effort }: Explanation,
-  decisive: Step | undefined,
-  { reports }: Recording,
-): readonly string[] {
+function notesOf(explanation: Explanation, decisive: Step | undefined, { reports }: Recording): readonly string[] {
+  const { decision } = explanation;
   const notes: string[] = [];
   if (decision !== null && decisive !== undefined) {
     const { before, after, timeUs } = decision;
@@ -214,14 +214,16 @@ function notesOf(
       `Timing decides at ${ms(timeUs)}: ${after.failed} of ${after.of} reruns fail if they keep that step, ${before.failed} if not.`,
     );
   }
-  notes.push(...effortNotes({ effort }));
+  notes.push(...effortNotes(explanation));
   if (reports.length === 0)
     notes.push("The system reports no state, so these steps are its messages. host.observe adds state changes.");
   return notes;
 }
 
-function effortNotes({ effort }: { readonly effort?: Explanation["effort"] | undefined }): readonly string[] {
-  if (effort?.isCutShort !== true) return [];
+/** Only if a question got no reruns. The answer to any other says how many it had. */
+function effortNotes({ effort, whole, faults, messages }: Explanation): readonly string[] {
+  const shares = [whole, ...[...faults, ...(messages === undefined ? [] : [messages])].map(({ without }) => without)];
+  if (effort?.isCutShort !== true || shares.every(({ of }) => of > 0)) return [];
   const what =
     effort.reruns === 0
       ? "This run is too long for reruns"

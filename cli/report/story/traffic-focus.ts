@@ -2,15 +2,18 @@
 import type { Suspect } from "../../../campaign/explain/without.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { inWords } from "../trace/chain.ts";
+import { type ChainLine, inWords } from "../trace/chain.ts";
 import { wordsIn } from "./carriers.ts";
 import { strikesOf } from "./faults.ts";
+import type { Line } from "./traffic-lines.ts";
 import { listed, ms } from "./words.ts";
 
 export type Focus = {
   /** Ids and values that messages may carry. */
   readonly values: readonly string[];
   readonly hosts: ReadonlySet<string>;
+  /** Two values differ only in the order of their parts. */
+  readonly isOfOrder: boolean;
   /** The indexes of the records of the operations that prove it. */
   readonly proof: readonly number[];
   /** Records from this index on came after the violation. */
@@ -20,6 +23,7 @@ export type Focus = {
 const VALUES_MAX = 6;
 const OPERATIONS_MAX = 3;
 const FAULTS_MAX = 5;
+const RECEIPTS_MAX = 8;
 
 export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: number | null): Focus {
   const { about = [], differences = [], proof, lines, timeUs } = evidence;
@@ -29,6 +33,7 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
   const [actual, expected] = [differences.map((each) => each.actual), differences.map((each) => each.expected)].map(
     (texts) => wordsIn(texts.join(" ")),
   );
+  const partsOf = (text: string): string => text.split(/\W+/).sort().join();
   const inProof = proof.map(({ input, output }) => JSON.stringify([input, output])).join(" ");
   // From the most exact source that has any.
   const sources = [
@@ -61,9 +66,28 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
   return {
     values: values.slice(0, VALUES_MAX),
     hosts: new Set(named.filter((word) => names.has(word))),
+    isOfOrder: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)),
     proof: ofProof,
     until: end ?? (after < 0 ? trace.length : after),
   };
+}
+
+/** Where the violation's hosts received the messages of these lines. */
+export function receiptsOf(
+  lines: readonly Line[],
+  trace: readonly TraceRecord[],
+  { hosts, until }: Focus,
+): readonly ChainLine[] {
+  return trace
+    .slice(0, until)
+    .flatMap(({ action, event, host }, at) =>
+      /^net\.(deliver|data)$/.test(action) && hosts.has(host!)
+        ? lines
+            .filter((line) => line.request?.events.includes(event) && line.hosts.indexOf(host!) > 0)
+            .map((line) => ({ at, text: `${host} receives the message of #${line.event} from ${line.hosts[0]}` }))
+        : [],
+    )
+    .slice(0, RECEIPTS_MAX);
 }
 
 /** `places`: the indexes of the records with which a fault begins and ends. */

@@ -115,7 +115,12 @@ function isConnectionNews({ action, data = {} }: TraceRecord): boolean {
 
 /** A request shares its line with its reply, and a message with its copies for other hosts. */
 function messageLines(trace: readonly TraceRecord[], values: readonly string[]): Line[] {
-  const all = messagesOf(trace).filter(({ text }) => text !== null);
+  const all = messagesOf(trace).flatMap((message) => {
+    // A `Host` program's datagram is an object, of which a long run has only the type.
+    const { content, type } = trace[message.at]!.data!;
+    const text = message.text ?? content ?? type;
+    return typeof text === "string" ? { ...message, text } : [];
+  });
   const tookUs = ({ at, arrivals }: Message): number => trace[arrivals[0] ?? at]!.timeUs - trace[at]!.timeUs;
   const usualUs = new Map(
     [...groupedBy(all, ({ from, to }) => `${from} ${to}`)].map(([link, own]) => [link, medianOf(own.map(tookUs))]),
@@ -145,7 +150,7 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
     const replied =
       reply === null
         ? `${fates === "" ? " -> no reply" : ""}`
-        : ` -> ${brief(answer!, REPLY_MAX, values)}${waitedUs > LATE_US ? ` (sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateOf(reply).replace("(", "(the reply ")}`;
+        : ` -> ${brief(answer!, REPLY_MAX, values)}${waitedUs > LATE_US ? ` (the reply is sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateOf(reply).replace("(", "(the reply ")}`;
     const words = isRequest
       ? `${sender} to ${receivers}: ${said}${fateOf(group[0]!)}${replied}`
       : `${sender} sends ${said} to ${receivers}${group.length > 1 ? "" : fates}`;
@@ -153,7 +158,9 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
     const arrivals = [...group, reply].flatMap((each) => each?.arrivals ?? []);
     // Scripts and commands report success and failure as 1 and 0.
     const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
-    const shape = `${shapeOf(text!)}${outcome} ${shapeOf(fates)}`;
+    // Of bytes that are sent as a list of numbers, only the size tells an empty message from a full one.
+    const sizes = text!.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
+    const shape = `${shapeOf(text!)}${sizes}${outcome} ${shapeOf(fates)}`;
     const isTrouble = fates !== "" || (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text!));
     return {
       at,

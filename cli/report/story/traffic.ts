@@ -12,7 +12,7 @@ import type { TraceRecord } from "../../../sim/trace.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { wordsIn } from "./carriers.ts";
 import { groupedBy, type Habit } from "./habits.ts";
-import { focusOf, type Focus, faultLinesOf } from "./traffic-focus.ts";
+import { focusOf, type Focus, faultLinesOf, receiptsOf } from "./traffic-focus.ts";
 import { type Line, medianOf, trafficLines } from "./traffic-lines.ts";
 import { cut, ms } from "./words.ts";
 
@@ -33,6 +33,7 @@ type Series = Line & { readonly repeats: Line[]; readonly carries: boolean };
 
 /** A system with more kinds of records is better explained by those. */
 const KINDS_MAX = 3;
+const OF_WORKLOAD = /^(job|holder|replica\.(edit|update))$/;
 const STEPS_MAX = 26;
 const SENTENCES_MAX = 8;
 const END_LINES_MAX = 6;
@@ -50,6 +51,8 @@ const ID_SERIES_MAX = 12;
 
 export function isOfTraffic({ outcome, reports }: Recording): boolean {
   const kinds = new Set(reports.flatMap(({ kind, fields }) => (fields === null ? [] : kind)));
+  // A workload observes what its participants achieve, and only their messages show how.
+  if (kinds.size > 0 && [...kinds].every((kind) => OF_WORKLOAD.test(kind))) return true;
   return (
     kinds.size <= KINDS_MAX &&
     outcome.trace.some(({ data }) => (data?.["messages"] ?? data?.["requests"]) !== undefined)
@@ -76,16 +79,22 @@ export function trafficSteps(failure: TrafficFailure): readonly StoryLine[] {
     at,
     line: { part: "step", text, step: { event, timeUs, mark } } satisfies StoryLine,
   });
+  const shown = [...kept, ...chosen];
+  const single = shown.filter(({ repeats }) => repeats.length === 0);
   const steps = [
-    ...[...kept, ...chosen].map((each) => step(each.at, each, textOf(each))),
+    // A workload reports a call when it returns, which is after the messages that it sent in that event.
+    ...shown.map((each) => step(each.sort === "sentence" ? -1 : each.at, each, textOf(each))),
+    ...(focus.isOfOrder ? receiptsOf(single, trace, focus) : []).map(({ at, text }) => step(at, trace[at]!, text)),
     ...faults.map(({ places: [at], text }) => step(at!, trace[at!]!, text, "fault")),
-  ].sort((x, y) => x.line.step.timeUs - y.line.step.timeUs || x.at - y.at);
+  ].sort((x, y) => x.line.step.timeUs - y.line.step.timeUs || x.line.step.event - y.line.step.event || x.at - y.at);
   if (last !== undefined) steps.push(step(end!, last, cut(`${last.host} ${describeRecord(last)}`, 200), "violation"));
-  const left = lines.length - [...kept, ...chosen].reduce((sum, { repeats }) => sum + 1 + repeats.length, 0);
+  const left = lines.length - shown.reduce((sum, { repeats }) => sum + 1 + repeats.length, 0);
   const note = `Left out: ${counted(left, "other step")}. \`explain --all\` lists them.`;
   return [
     ...steps.map(({ line }) => line),
-    ...(focus.until < trace.length ? [] : endLines(series, focus, trace.at(-1)!.timeUs, faults.at(-1)?.places[0])),
+    ...(focus.until < trace.length
+      ? []
+      : endLines(series, shown, focus, trace.at(-1)!.timeUs, faults.at(-1)?.places[0])),
     ...scriptNotes(trace, steps.map(({ line }) => line.text).join()),
     ...(left === 0 ? [] : [{ part: "note", text: note, step: null } as const]),
   ];
@@ -106,7 +115,7 @@ function scriptNotes(trace: readonly TraceRecord[], steps: string): StoryLine[] 
     .map(([label, code]) => ({ part: "note", text: `${label} is: ${code}`, step: null }));
 }
 
-/** The operations of the proof, and the latest sentences about the violation's values, or else of its hosts. */
+/** The operations of the proof, and the latest sentences about the violation's values with their messages, or else of its hosts. */
 function pinnedIn(lines: readonly Line[], { values, hosts, proof }: Focus): readonly Line[] {
   const operations = lines.filter(({ sort, at }) => sort === "operation" && proof.includes(at));
   const sentences = lines.filter(({ sort }) => sort === "sentence");
@@ -114,7 +123,9 @@ function pinnedIn(lines: readonly Line[], { values, hosts, proof }: Focus): read
   const ofHosts = [...groupedBy(sentences, (line) => line.hosts[0]!)].flatMap(([host, own]) =>
     values.length === 0 && (hosts.size === 0 || hosts.has(host)) ? own.slice(-2) : [],
   );
-  return [...operations, ...[...about, ...ofHosts].slice(-SENTENCES_MAX)];
+  const latest = [...about, ...ofHosts].slice(-SENTENCES_MAX);
+  const sentWith = ({ event }: Line) => lines.find((line) => line.sort === "message" && line.event === event) ?? [];
+  return [...operations, ...latest, ...latest.filter((line) => about.includes(line)).flatMap(sentWith)];
 }
 
 function carries({ whole }: Line, values: readonly string[]): boolean {
@@ -239,7 +250,13 @@ function shareLeft(line: Line, shown: Line): number {
 }
 
 /** In a run that waits in vain: what each host goes on sending, and what it has not sent since the fault at `faultAt`. */
-function endLines(series: readonly Series[], { hosts }: Focus, endUs: number, faultAt = 0): StoryLine[] {
+function endLines(
+  series: readonly Series[],
+  shown: readonly Series[],
+  { hosts }: Focus,
+  endUs: number,
+  faultAt = 0,
+): StoryLine[] {
   const lastOf = (each: Series): Line => each.repeats.at(-1) ?? each;
   const byHost = groupedBy(
     series.filter(({ sort }) => sort === "message"),
@@ -253,7 +270,7 @@ function endLines(series: readonly Series[], { hosts }: Focus, endUs: number, fa
       const isGoing = (each: Series): boolean =>
         each.repeats.length > 1 && endUs - lastOf(each).timeUs < (lastOf(each).timeUs - each.timeUs) / 2;
       const going = own
-        .filter(isGoing)
+        .filter((each) => isGoing(each) && !(shown.includes(each) && lastOf(each).text === each.text))
         .slice(-2)
         .map((each) => `${lastOf(each).text} (${each.repeats.length + 1} like it since ${ms(each.timeUs)})`);
       const later = new Set(own.flatMap((each) => (lastOf(each).at > faultAt ? each.request!.shape : [])));
@@ -263,7 +280,7 @@ function endLines(series: readonly Series[], { hosts }: Focus, endUs: number, fa
       const silentUs = Math.max(...own.map((each) => lastOf(each).timeUs));
       return [
         ...going,
-        ...(going.length === 0 && silentUs < endUs / 2 ? [`${host} sends no new message after ${ms(silentUs)}`] : []),
+        ...(!own.some(isGoing) && silentUs < endUs / 2 ? [`${host} sends no new message after ${ms(silentUs)}`] : []),
         ...(ceased.length === 0 ? [] : [`${host} sent these before the fault, and never after: ${heads(ceased)}`]),
       ];
     });

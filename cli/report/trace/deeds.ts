@@ -8,24 +8,31 @@ export type Near = {
   readonly before: number;
   /** Who was wrong; null when no host can be named. */
   readonly host: string | null;
+  /** The other hosts that the violation names. */
+  readonly peers?: readonly string[];
   /** Events that led to it. */
   readonly events: ReadonlySet<number>;
 };
 
 /**
- * The record that shows the fault at work on what led to the failure, else on the host that was wrong, else the last one
- * before it failed; the strike when the fault showed in nothing.
+ * The record that shows the fault at work on what led to the failure, else between the hosts of the violation, else on
+ * the host that was wrong, else the last one before it failed; the strike when the fault showed in nothing.
  */
 export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near): ChainLine | null {
   const isOf = ({ action, data }: TraceRecord, name: string): boolean => action === name && data!["fault"] === fault;
   const strike = trace.findIndex((record) => isOf(record, "nemesis.strike"));
   if (strike < 0) return null;
   const effects = trace.flatMap((record, i) => (i < near.before && isOf(record, "nemesis.effect") ? [i] : []));
-  const touches = (i: number): boolean => {
+  const touches = (i: number, name: string | null): boolean => {
     const { host, data } = trace[shownAt(trace, i)]!;
-    return near.host !== null && (host === near.host || data?.["to"] === near.host);
+    return name !== null && (host === name || data?.["to"] === name);
   };
-  const effect = effects.find((i) => near.events.has(trace[i]!.event)) ?? effects.findLast(touches) ?? effects.at(-1);
+  const ofHost = effects.filter((i) => touches(i, near.host));
+  const effect =
+    effects.find((i) => near.events.has(trace[i]!.event)) ??
+    ofHost.find((i) => near.peers?.some((peer) => touches(i, peer))) ??
+    ofHost.at(-1) ??
+    effects.at(-1);
   if (effect === undefined) return { at: strike, text: inWords(trace[strike]!) };
   const at = shownAt(trace, effect);
   const kind = String(trace[effect]!.data!["kind"]);
