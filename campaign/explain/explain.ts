@@ -59,6 +59,9 @@ export type Subject = {
 /** When a smaller share fails from the start, one more or less is chance, and says nothing about a fault. */
 const TELLING = 0.4;
 
+/** The search for the deciding event takes the most reruns, and often finds none. */
+const SEARCH_SHARE = 0.4;
+
 /** Null when the laboratory was stopped before the end. */
 export async function explain(
   laboratory: Laboratory,
@@ -79,9 +82,9 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const whole = await futures.whole();
   const others = choices.filter((choice) => !isFate(choice));
   const hasFaults = plan.faults.length > 0 || others.length < choices.length;
-  // A search that the budget cannot finish is not begun. `questions`: how many others must still fit.
-  const search = (questions: number): ReturnType<typeof decide> => {
-    const isAffordable = futures.affords(rerunsToDecide(events) + (2 + questions) * whole.of);
+  // A search that its part of the budget cannot finish is not begun.
+  const search = (): ReturnType<typeof decide> => {
+    const isAffordable = futures.affords(rerunsToDecide(events) + 2 * whole.of, SEARCH_SHARE);
     const after: FuturesAfter = async (atEvent, round) =>
       isAffordable
         ? futures.ask({}, () => atEvent, round === 0 ? { countMax: LOOK_FUTURES } : { round })
@@ -90,7 +93,7 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   };
   // A rare failure has to be given what decided it, so that comes first. Without a fault that may come some events
   // later: the futures begin at different ones.
-  const early = hasFaults && whole.failed < whole.of * TELLING ? await search(3) : null;
+  const early = hasFaults && whole.failed < whole.of * TELLING ? await search() : null;
   const decided = early === null || early.decision === null ? null : early.decision.event + 1;
   const begin = (i: number): number =>
     decided === null ? 1 : decided + Math.floor((i * (events - decided)) / whole.of);
@@ -103,7 +106,7 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
     others.length === choices.length
       ? {}
       : { messages: { with: all, without: await futures.ask({ choices: others }, begin) } };
-  const { curve, decision } = early ?? (await search(0));
+  const { curve, decision } = early ?? (await search());
   const wrong = firstWrong(scenario, failing.details);
   return { whole, curve, decision, ...answers, ...messages, wrong, effort: futures.effort };
 }

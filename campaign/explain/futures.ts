@@ -32,6 +32,8 @@ const FUTURES_MIN = 5;
 const QUESTIONS_MIN = 5;
 /** A count and not a time, so that the explanation is the same on every machine and with any number of workers. */
 const COST_MAX = 250_000;
+/** For each question about a failure that all of the first futures have. Few of them show a difference. */
+const CERTAIN_COST_MAX = 12_000;
 /** To set up and judge a run takes as long as this many events. */
 const COST_OF_RUN = 400;
 /** Guests load their program at every boot, and run each event through Node's own library. */
@@ -83,9 +85,10 @@ export class Futures {
   async whole(): Promise<Share> {
     if (costOf(1, this.#failing.details.result.events) * FUTURES_MIN * 2 > this.#costMax) return this.#unmeasured();
     const first = await this.#failed({}, () => 1, 0, FUTURES_MIN);
-    const affordable = Math.floor(this.#costMax / QUESTIONS_MIN / (this.#cost / this.#reruns));
-    this.#count = Math.max(FUTURES_MIN, Math.min(FUTURES, affordable));
-    this.#isCutShort = this.#count < FUTURES;
+    const affordable = Math.floor(this.#costMax / QUESTIONS_MIN / this.#costOfOne);
+    const wanted = first < FUTURES_MIN ? FUTURES : Math.min(FUTURES, Math.floor(CERTAIN_COST_MAX / this.#costOfOne));
+    this.#count = Math.max(FUTURES_MIN, Math.min(wanted, affordable));
+    this.#isCutShort = this.#count < wanted;
     return { failed: first + (await this.#failed({}, () => 1, FUTURES_MIN, this.#count)), of: this.#count };
   }
 
@@ -103,9 +106,13 @@ export class Futures {
     return { failed: await this.#failed(changes, begin, 0, count, round), of: count };
   }
 
-  /** Whether the budget has room for this many more reruns. */
-  affords(reruns: number): boolean {
-    return this.#count > 0 && this.#cost * (1 + reruns / this.#reruns) <= this.#costMax;
+  /** Whether this share of the budget has room for so many more reruns. */
+  affords(reruns: number, share = 1): boolean {
+    return this.#count > 0 && this.#cost + reruns * this.#costOfOne <= this.#costMax * share;
+  }
+
+  get #costOfOne(): number {
+    return this.#cost / this.#reruns;
   }
 
   get #cost(): number {
