@@ -42,6 +42,7 @@ export async function prepareInspection(flags: InspectFlags, print: (text: strin
     throw new UsageError(`--inspect-port: expected a port, or 0 for any free one, found ${quoted(inspectPort)}.`);
   // Node or an editor may have opened it already, on any address.
   inspector.close();
+  await demandFree(Number(inspectPort));
   linkGuestMaps(inlineMapOf);
   await prepareForUserFiles();
   await registerHooks(new URL("../../runtime/loader/contents.mjs", import.meta.url));
@@ -51,6 +52,7 @@ export async function prepareInspection(flags: InspectFlags, print: (text: strin
       const scenario = await learnTiming(given);
       const stop = await findStop(probe, { scenario, run, root: fileURLToPath(new URL("..", runnerEntry)) }, breakAt);
       probe.close();
+      // Again, since finding the stop takes seconds.
       await demandFree(Number(inspectPort));
       if (stop !== null) print(`${stopText(stop)}\n`);
       print("Waiting for a debugger: open chrome://inspect in Chrome, or attach VS Code.\n");
