@@ -55,7 +55,7 @@ export function requireOptions(options: GuestOptions): void {
     throw new UsageError(`TZ=${env["TZ"]} would have no effect: all hosts use UTC. Remove it from env.`);
 }
 
-function requireKnown(given: object, known: readonly string[], owner: string): void {
+export function requireKnown(given: object, known: readonly string[], owner: string): void {
   const unknown = Object.keys(given).find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new UsageError(`${owner} has no option ${quoted(unknown)} (options are ${known.join(", ")}).`);

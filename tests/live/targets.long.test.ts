@@ -65,7 +65,7 @@ describe.runIf(canIsolate()).concurrent("built-in targets", { timeout: TIMEOUT_M
         { ...LONG_ISOLATION, hosts: ["n1"] },
       ]);
       context.expect(unmet, output).toEqual(["linearizable"]);
-      context.expect(output).toMatch(/get\(/);
+      context.expect(output).toMatch(/ get k\d -> /);
     },
   );
 

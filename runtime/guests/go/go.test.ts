@@ -38,9 +38,9 @@ test("a path that does not exist is reported from the calling file", () => {
 });
 
 test.each([
-  [{ args: [] }, /options: Unrecognized key: "args"/],
-  [{ env: { PORT: 80 } }, /options\.env\.PORT: .*expected string/],
-  [{ tags: ["a b"] }, /options\.tags\.0/],
+  [{ args: [] }, /go\(\) has no option "args"/],
+  [{ env: { PORT: 80 } }, /options\.env must be an object of strings/],
+  [{ tags: ["a b"] }, /options\.tags must be a list of build tags/],
   [{ mustRun: true, isScript: true }, /both mustRun and isScript/],
 ])("the options %j are refused", (options, message) => {
   expect(() => go(folder, options as never)).toThrow(message);

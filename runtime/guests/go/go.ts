@@ -1,13 +1,12 @@
 /** Go programs as programs of simulated hosts (docs/simulation/go.md). */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
-import { z } from "zod";
 import type { Host } from "../../../sim/host.ts";
 import { callerIn } from "../../caller.ts";
 import { quoted, UsageError } from "../../errors.ts";
+import { requireKnown } from "../options.ts";
 import { loadGo } from "./module.ts";
 import { startGo } from "./process.ts";
-import { GO_PAGE } from "./toolchain.ts";
 
 /** Options of `go`. */
 export type GoOptions = {
@@ -29,13 +28,18 @@ export type GoProgram = (
   neighbors?: { readonly peers: readonly string[]; readonly servers: readonly string[] },
 ) => void;
 
-const OPTIONS = z.strictObject({
-  argv: z.array(z.string()).optional(),
-  env: z.record(z.string(), z.string()).optional(),
-  tags: z.array(z.string().regex(/^[\w.]+$/)).optional(),
-  mustRun: z.boolean().optional(),
-  isScript: z.boolean().optional(),
-});
+const areTexts = (list: unknown, pattern = /(?:)/): boolean =>
+  Array.isArray(list) && list.every((each) => typeof each === "string" && pattern.test(each));
+const FLAG = ["true or false", (value: unknown) => typeof value === "boolean"] as const;
+
+/** What each must be. Not a zod schema, so that `seedbed/guests` does not load that package. */
+const OPTIONS: { readonly [Name in keyof GoOptions]-?: readonly [string, (value: unknown) => boolean] } = {
+  argv: ["a list of strings", areTexts],
+  env: ["an object of strings", (env) => Object(env) === env && !Array.isArray(env) && areTexts(Object.values(env!))],
+  tags: ["a list of build tags", (tags) => areTexts(tags, /^[\w.]+$/)],
+  mustRun: FLAG,
+  isScript: FLAG,
+};
 
 /**
  * Returns a program that runs a Go main package on a simulated host. `source` is its folder, a single .go file, or a
@@ -43,9 +47,12 @@ const OPTIONS = z.strictObject({
  * installed toolchain, and throws UsageError if that fails.
  */
 export function go(source: string | URL, options: GoOptions = {}): GoProgram {
-  const [issue] = OPTIONS.safeParse(options).error?.issues ?? [];
-  if (issue !== undefined)
-    throw new UsageError(`go(): ${["options", ...issue.path].join(".")}: ${issue.message}. ${GO_PAGE} lists them.`);
+  requireKnown(options, Object.keys(OPTIONS), "go()");
+  for (const [name, value] of Object.entries(options)) {
+    const [expected, isValid] = OPTIONS[name as keyof GoOptions];
+    if (value !== undefined && !isValid(value))
+      throw new UsageError(`go(): options.${name} must be ${expected}, found ${quoted(value)}.`);
+  }
   const { argv = [], env = {}, tags = [], mustRun = false, isScript = false } = options;
   if (mustRun && isScript) throw new UsageError("go(): a program cannot have both mustRun and isScript.");
   const module = loadGo(absolute(source), tags);
