@@ -31,8 +31,8 @@ export function placeOf(error: Error): string | null {
 const CALLERS_SHOWN = 3;
 /** Below the code of a guest lie its packages and the library of Node. */
 const FRAMES_MAX = 50;
-/** The tool's files that drive or watch a built-in system. */
-const TEST_CODE = /^(scenarios\/|checkers\/|systems\/.*\/observation\.[jt]s$)/;
+/** The tool's files that only watch a built-in system. */
+const WATCHER = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
 
 /**
  * A function that says which code under test called the simulator: "transport.ts:40 < node.ts:212", the innermost first.
@@ -68,10 +68,10 @@ function callersIn(error: Error): string | undefined {
   const frames = framesOf(error);
   // Above the simulator are its listeners. For a patched copy of the tool, those of the original would pass for content.
   const simulator = frames.findIndex(({ file }) => file.startsWith(path.join(TOOL, "sim", path.sep)));
-  const callers = frames
-    .slice(simulator + 1)
-    .filter((frame) => isOfContent(frame) && !TEST_CODE.test(nameOf(frame)))
-    .slice(0, CALLERS_SHOWN);
+  const acting = frames.slice(simulator + 1).filter((frame) => isOfContent(frame) && !WATCHER.test(nameOf(frame)));
+  // A built-in scenario is named only where it acts by itself, as an operator does.
+  const ofSystem = acting.filter((frame) => !nameOf(frame).startsWith("scenarios/"));
+  const callers = (ofSystem.length > 0 ? ofSystem : acting).slice(0, CALLERS_SHOWN);
   const shown = (file: string): string =>
     file.startsWith(TOOL + path.sep) ? path.relative(TOOL, file) : shownPath(file);
   return callers.length === 0 ? undefined : callers.map(({ file, line }) => `${shown(file)}:${line}`).join(" < ");

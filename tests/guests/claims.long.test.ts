@@ -30,5 +30,7 @@ test.each([
 
 test("a lost extension of a deadline, which the waits of the confirmation hide, leaves its route untested", async () => {
   const { untested } = await episodesOf("extend", {});
-  expect(untested).toEqual([{ route: "POST /extend", reason: expect.stringContaining("depends on the clock") }]);
+  expect(untested).toEqual([
+    { route: "POST /extend", kind: "suspensions", reason: expect.stringContaining("depends on the clock") },
+  ]);
 });
