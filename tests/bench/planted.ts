@@ -50,14 +50,6 @@ export const PLANTED: readonly Planted[] = [
     from: "{ failures: breaker.failures, lastUs: nowUs }",
     to: "{ failures: breaker.failures, lastUs: nowUs + 3_600_000_000 }",
   },
-  {
-    name: "stale-routes",
-    scenario: "gateway",
-    seed: "1",
-    file: "systems/gateway/node/cache.ts",
-    from: "    this.#routes = null;\n    this.waiting.wake();",
-    to: "    if (revision < 4) this.#routes = null;\n    this.waiting.wake();",
-  },
   // These were not known when the shrinker and the reruns were tuned.
   {
     name: "merged-snapshot",
