@@ -1,6 +1,6 @@
 /**
  * Runs candidates for as little as the answer needs. Most do not fail, so each is first asked for the one failure alone,
- * and only until it should have come; a candidate that is kept is also run whole, since it may fail in another way, too.
+ * and only until it should have come; a candidate that fails is then run whole, since it may fail in another way, too.
  */
 import { SPECIFICATION_PROPERTY } from "../../run/validation.ts";
 import type { PoolResult } from "../pool.ts";
@@ -11,9 +11,6 @@ import type { WholeInput } from "../../run/resolve.ts";
 
 /** A candidate that needs this much more than the recorded run, in events or in virtual time, is refused. */
 const TIMES_MAX = 1.5;
-
-/** A run in which the sought property failed. `isStopped`: at its time limit, so the verdict may mean nothing. */
-export type Trial = { readonly failing: Failing; readonly isStopped: boolean };
 
 /** How to run a variant of `failing` only to see whether it violates `property` at about the same time. */
 export function seeking(as: RunsAs, property: string, { details }: Failing): RunsAs & { readonly untilUs: number } {
@@ -46,13 +43,11 @@ export class Candidates {
     this.#kept = kept;
   }
 
-  /** Null for one that does not fail as `smallest` does; undefined where the search was ended before. */
-  async trials(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (Trial | null | undefined)[]> {
+  /** Whether each of them may fail as `smallest` does; undefined where the search was ended before. */
+  async mayFail(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (boolean | undefined)[]> {
     const as = seeking(this.#as, this.#kept[0]!.property, smallest); // what failed has a signature
-    return (await this.#laboratory.run(as, inputs)).map((result) => {
-      const failing = result === undefined ? undefined : failingIn(result, this.#kept);
-      return failing == null ? failing : { failing, isStopped: failing.details.result.virtualUs >= as.untilUs };
-    });
+    const results = await this.#laboratory.run(as, inputs);
+    return results.map((result) => (result === undefined ? undefined : failingIn(result, this.#kept) !== null));
   }
 
   /** The whole run of one that may fail; null when it does not fail in the same way, undefined when the search ended. */

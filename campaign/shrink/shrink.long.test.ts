@@ -98,12 +98,7 @@ test("any number of workers makes the same attempts; a limit or an interruption 
   const cut = await shrunkOf(pair, SEED, { interruptedAfter: 20 });
   const { attempts } = cut.record;
   expect(attempts).toBeGreaterThan(5);
-  // An interruption keeps the last run that was confirmed, at most twelve attempts earlier.
-  const earlier = [];
-  for (let attemptsMax = Math.max(1, attempts - 12); attemptsMax <= attempts; attemptsMax++)
-    earlier.push((await shrunkOf(pair, SEED, { attemptsMax })).smallest.input);
-  expect(earlier).toContainEqual(cut.smallest.input);
-  expect(cut.record.after.faults).toBeLessThan(cut.record.before.faults);
+  expect(cut).toEqual(await shrunkOf(pair, SEED, { attemptsMax: attempts }));
 });
 
 test("operations that stay are called when they were before others were taken away", async () => {

@@ -25,13 +25,7 @@ export type ShrinkProgress = { readonly attempts: number; readonly size: InputSi
 
 export type Shrunk = { readonly smallest: Failing; readonly record: ShrinkRecord };
 
-/** The smallest run is confirmed at least this often, so an interruption loses no more attempts. */
-const UNCONFIRMED_MAX = 12;
-
-/**
- * Makes `failing` smaller as long as it fails with the signatures `kept`. Most smaller runs are soon replaced by the
- * next, so only the latest is confirmed. If it is rejected, the search goes back, and from there confirms every one.
- */
+/** Makes `failing` smaller as long as it fails with the signatures `kept`. */
 export async function shrink(
   laboratory: Laboratory,
   as: RunsAs,
@@ -42,48 +36,26 @@ export async function shrink(
   const refused = new Set<string>();
   const candidates = new Candidates(laboratory, as, failing, kept);
   const tried: Record<string, { attempts: number; smaller: number }> = {};
-  let [smallest, confirmed] = [failing, failing];
-  /** The first success since `confirmed`, and its number. */
-  let unconfirmed: { readonly attempt: Attempt; readonly number: number } | null = null;
-  let isCareful = false;
+  let smallest = failing;
   let attempts = 0;
-  let slowestMs = 0;
   const conclude = (isComplete: boolean): Shrunk => {
-    const [before, after] = [sizeOf(failing.input), sizeOf(confirmed.input)];
-    return { smallest: confirmed, record: { signatures: kept, attempts, isComplete, before, after, tried } };
+    const [before, after] = [sizeOf(failing.input), sizeOf(smallest.input)];
+    return { smallest, record: { signatures: kept, attempts, isComplete, before, after, tried } };
   };
-  const isOver = (): boolean => attempts >= attemptsMax || performance.now() >= untilMs;
-  const isLate = (): boolean => performance.now() + 3 * slowestMs >= untilMs;
   let next = skipped(
     pass(failing, () => null),
     refused,
   );
-  for (;;) {
-    const dueAt = Math.min(attemptsMax, (unconfirmed?.number ?? Number.POSITIVE_INFINITY) + UNCONFIRMED_MAX);
-    if (unconfirmed !== null && (next === null || attempts >= dueAt || isLate())) {
-      const whole = await candidates.confirm(smallest.input);
-      if (whole === undefined) return conclude(false);
-      if (whole === null) [next, isCareful] = [unconfirmed.attempt, true];
-      smallest = confirmed = whole ?? confirmed;
-      unconfirmed = null;
-      continue;
-    }
-    if (next === null || isOver()) return conclude(next === null);
+  while (next !== null && attempts < attemptsMax && performance.now() < untilMs) {
     onProgress?.({ attempts, size: sizeOf(smallest.input) });
-    const ahead = lookAhead(next, Math.min(laboratory.workers, dueAt - attempts), refused);
-    const startMs = performance.now();
-    const trials = await candidates.trials(
+    const ahead = lookAhead(next, Math.min(laboratory.workers, attemptsMax - attempts), refused);
+    const mayFail = await candidates.mayFail(
       ahead.map(({ input }) => input),
       smallest,
     );
-    slowestMs = Math.max(slowestMs, performance.now() - startMs);
     for (const [i, attempt] of ahead.entries()) {
-      const trial = trials[i];
-      const isConfirming: boolean = trial != null && (isCareful || trial.isStopped);
-      const found: Failing | null | undefined = isConfirming
-        ? await candidates.confirm(attempt.input)
-        : (trial?.failing ?? null);
-      if (trial === undefined || found === undefined) return conclude(false);
+      const found = mayFail[i] === true ? await candidates.confirm(attempt.input) : null;
+      if (mayFail[i] === undefined || found === undefined) return conclude(false);
       attempts++;
       const count = (tried[attempt.part] ??= { attempts: 0, smaller: 0 });
       count.attempts++;
@@ -91,13 +63,12 @@ export async function shrink(
       else if (attempt.isDetour !== true) {
         count.smaller++;
         smallest = found;
-        if (isConfirming) [confirmed, unconfirmed] = [found, null];
-        else unconfirmed ??= { attempt, number: attempts };
       }
       next = skipped(attempt.next(found), refused);
       if (found !== null) break;
     }
   }
+  return conclude(next === null);
 }
 
 /** The attempts that follow if each of them fails. */

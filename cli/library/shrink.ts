@@ -75,7 +75,6 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
   const file = options.out ?? new StoredFailure(path.dirname(target)).path("shrunk");
   // Checked now, because the search may take minutes.
   writing(file, () => demandWritable(file));
-  const untilMs = performance.now() + (timeLimitMs ?? Number.POSITIVE_INFINITY);
   const signals = [options.signal, timeLimitMs === undefined ? undefined : AbortSignal.timeout(timeLimitMs)];
   const signal = AbortSignal.any(signals.filter((each) => each !== undefined));
   const laboratory = new RunnerLaboratory({ workers: workersOf(options), signal }, opened.runnerEntry);
@@ -84,7 +83,7 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
     if (found.kind !== "failing")
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
-    const limits = { attemptsMax, untilMs, pass: everyPass(entry.scenario), onProgress };
+    const limits = { attemptsMax, pass: everyPass(entry.scenario), onProgress };
     const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);
     const repro = { ...makeRepro(entry.ref, smallest.details.result, new Provenance(), recorded.bug), shrunk: record };
     writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));

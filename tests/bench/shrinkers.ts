@@ -84,8 +84,8 @@ async function byFastCheck({ laboratory, bug, failing, signatures }: Subject): P
     attempts++;
     const [faultsLeft, operationsLeft] = next.value.value;
     const input = { ...failing.input, plan: { ...plan, faults: faultsLeft }, workload: operationsLeft };
-    const [trial] = await candidates.trials([input], smallest);
-    const found = trial?.failing !== undefined ? await candidates.confirm(input) : null;
+    const [mayFail] = await candidates.mayFail([input], smallest);
+    const found = mayFail === true ? await candidates.confirm(input) : null;
     if (found === null || found === undefined) continue;
     smallest = found;
     ahead = parts.shrink(next.value.value, next.value.context);
