@@ -50,7 +50,7 @@ export const PLANTED: readonly Planted[] = [
     from: "{ failures: breaker.failures, lastUs: nowUs }",
     to: "{ failures: breaker.failures, lastUs: nowUs + 3_600_000_000 }",
   },
-  // These were not known when the shrinker and the reruns were tuned.
+  // docs/reference/benchmarks.md has the times of these five.
   {
     name: "merged-snapshot",
     scenario: "kv",
