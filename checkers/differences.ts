@@ -1,4 +1,5 @@
 /** How a violation names its objects, and shows where their values differ from the expected ones. */
+import { compareText } from "./values.ts";
 
 /** The actual and the expected value of one object. Both may be nested, with arrays, sets, maps and bytes. */
 export type Difference = {
@@ -131,19 +132,15 @@ function treeOf(value: unknown, path: readonly unknown[] = []): Tree {
     return { text: `0x${Array.from(value as Uint8Array, (byte) => byte.toString(16).padStart(2, "0")).join("")}` };
   if (Array.isArray(value) || type === "Set") {
     const items = Array.from(value as Iterable<unknown>, inner);
-    if (type === "Set") items.sort((x, y) => x.text.length - y.text.length || byText(x.text, y.text));
+    if (type === "Set") items.sort((x, y) => x.text.length - y.text.length || compareText(x.text, y.text));
     return { text: `[${items.map(({ text }) => text).join(", ")}]`, items };
   }
   const entries = type === "Map" ? [...(value as Map<unknown, unknown>)] : Object.entries(value);
   const nameOf = (key: unknown): string =>
     typeof key === "string" && /^[\w#/:@.-]+$/.test(key) ? key : inner(key).text;
   const fields = new Map(entries.flatMap(([key, each]) => (each === undefined ? [] : [[nameOf(key), inner(each)]])));
-  const parts = [...fields].sort(([x], [y]) => byText(x, y)).map(([name, { text }]) => `${name}: ${text}`);
+  const parts = [...fields].sort(([x], [y]) => compareText(x, y)).map(([name, { text }]) => `${name}: ${text}`);
   return { text: `{${parts.join(", ")}}`, fields };
-}
-
-function byText(x: string, y: string): number {
-  return Number(x > y) - Number(x < y);
 }
 
 function shortened(text: string, length: number): string {

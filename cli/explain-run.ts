@@ -31,7 +31,7 @@ export type AskOptions = {
   readonly hasAllSteps?: boolean | undefined;
 };
 
-/** Message contents make a run several times slower, so longer runs are told without them, and have source lines only for their end. */
+/** Message contents make a run several times slower, so longer runs are explained without them, and have source lines only for their end. */
 const CONTENTS_EVENTS_MAX = 20_000;
 const CONTRASTS_MAX = 6;
 /** No further run without a fault begins once they have had this many events. */

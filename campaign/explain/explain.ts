@@ -13,7 +13,7 @@ import type { Failing } from "../shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../shrink/laboratory.ts";
 import { type CurvePoint, type Decision, decide, type FuturesAfter, LOOK_FUTURES, rerunsToDecide } from "./decision.ts";
 import { type FaultAnswers, neededFaults } from "./faults.ts";
-import { type Effort, Futures, Interrupted, type RerunOptions, type Share } from "./futures.ts";
+import { type Effort, Futures, Interrupted, type RerunOptions, type Share, UNMEASURED } from "./futures.ts";
 
 /** Why a run failed, measured by running it under other schedules (docs/campaigns/explaining.md). */
 export type Explanation = FaultAnswers & {
@@ -86,9 +86,7 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const search = (): ReturnType<typeof decide> => {
     const isAffordable = futures.affords(rerunsToDecide(events) + 2 * whole.of, SEARCH_SHARE);
     const after: FuturesAfter = async (atEvent, round) =>
-      isAffordable
-        ? futures.ask({}, () => atEvent, round === 0 ? { countMax: LOOK_FUTURES } : { round })
-        : { failed: 0, of: 0 };
+      isAffordable ? futures.ask({}, () => atEvent, round === 0 ? { countMax: LOOK_FUTURES } : { round }) : UNMEASURED;
     return decide(after, whole, events, trace);
   };
   // A rare failure has to be given what decided it, so that comes first. Without a fault that may come some events
@@ -98,9 +96,9 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const begin = (i: number): number =>
     decided === null ? 1 : decided + Math.floor((i * (events - decided)) / whole.of);
   const all = decided === null ? whole : await futures.ask({}, begin);
-  // A dummy tells a fault's effect from the events that its removal moves. Futures that keep no event need none.
+  // A dummy separates a fault's effect from the shift that its removal causes. A fully reseeded rerun needs none.
   const ask = async (changed: Plan, hasDummy = false): Promise<Share> =>
-    hasDummy && decided === null ? { failed: 0, of: 0 } : futures.ask({ plan: changed }, begin);
+    hasDummy && decided === null ? UNMEASURED : futures.ask({ plan: changed }, begin);
   const answers = await neededFaults(plan, all, ask);
   const messages =
     others.length === choices.length

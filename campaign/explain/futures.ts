@@ -44,7 +44,7 @@ const PROGRAM_FACTORS: readonly (readonly [RegExp, number])[] = [
   [/redis\/emulator\/|default-client\/http-client\.|sql\/node\/guest\./, 13],
 ];
 
-const UNMEASURED: Share = { failed: 0, of: 0 };
+export const UNMEASURED: Share = { failed: 0, of: 0 };
 
 /** The laboratory was stopped. */
 export class Interrupted extends Error {}
@@ -94,7 +94,7 @@ export class Futures {
 
   /**
    * How many futures fail with these changes of the input. `begin`: from which event on the outcomes of each are its
-   * own. Each `round` asks other futures. 0 of 0 if the budget has no room for them.
+   * own. Each `round` asks other futures. 0 of 0 if they would exceed the budget.
    */
   async ask(
     changes: Changes,
@@ -106,7 +106,7 @@ export class Futures {
     return { failed: await this.#failed(changes, begin, 0, count, round), of: count };
   }
 
-  /** Whether this share of the budget has room for so many more reruns. */
+  /** Whether this many more reruns fit in this share of the budget. */
   affords(reruns: number, share = 1): boolean {
     return this.#count > 0 && this.#cost + reruns * this.#costOfOne <= this.#costMax * share;
   }

@@ -35,7 +35,7 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
   );
   const partsOf = (text: string): string => text.split(/\W+/).sort().join();
   const inProof = proof.map(({ input, output }) => JSON.stringify([input, output])).join(" ");
-  // From the most exact source that has any.
+  // The values come from the first of these sources that has one, so the most exact is first.
   const sources = [
     wordsIn(about.join(" ")),
     [...actual!, ...expected!].filter((word) => actual!.has(word) !== expected!.has(word)),

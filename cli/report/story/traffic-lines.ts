@@ -158,7 +158,7 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
     const arrivals = [...group, reply].flatMap((each) => each?.arrivals ?? []);
     // Scripts and commands report success and failure as 1 and 0.
     const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
-    // Of bytes that are sent as a list of numbers, only the size tells an empty message from a full one.
+    // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
     const sizes = text!.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
     const shape = `${shapeOf(text!)}${sizes}${outcome} ${shapeOf(fates)}`;
     const isTrouble = fates !== "" || (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text!));
