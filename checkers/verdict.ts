@@ -37,6 +37,11 @@ export type Evidence = {
   readonly lines: readonly string[];
   /** The line from which a check's signature derives instead, so that the first of `lines` can be more specific. */
   readonly signatureLine?: string;
+  /**
+   * Each distinct anomaly, in a few fixed words without hosts, values, times or counts. Campaigns group failures by
+   * them. Without it, the signature is the only kind.
+   */
+  readonly kinds?: readonly string[];
   /** For a monitor: the message of its first violation, without the time or other prefix that `lines` adds. */
   readonly sentence?: string;
   /** The operations that prove it, in order of invocation. */
