@@ -16,6 +16,8 @@ export type Mismatch = {
   /** Objects besides those of `differences`. An explanation shows the last changes of each. */
   readonly about?: readonly string[];
   readonly differences?: readonly Difference[];
+  /** The anomalies, each in a few fixed words without hosts, values, times or counts. Campaigns group by them. */
+  readonly kinds?: readonly string[];
 };
 
 /** One field that differs. Long values are reduced to the part that differs. */
@@ -31,7 +33,10 @@ export type FieldDifference = {
 };
 
 /** A mismatch as plain data, which later changes of its values do not affect. */
-export type Comparison = { readonly about: readonly string[]; readonly differences: readonly FieldDifference[] };
+export type Comparison = Pick<Mismatch, "kinds"> & {
+  readonly about: readonly string[];
+  readonly differences: readonly FieldDifference[];
+};
 
 /** A value as a tree. Sets are sorted, and so are the names in `text`, so equal values have equal texts. */
 type Tree = { readonly text: string; readonly items?: readonly Tree[]; readonly fields?: ReadonlyMap<string, Tree> };
@@ -45,7 +50,7 @@ const LIST_MAX = 40;
 const CONTEXT = 24;
 const DEPTH_MAX = 16;
 
-export function compare({ about = [], differences = [] }: Mismatch): Comparison {
+export function compare({ about = [], differences = [], kinds = [] }: Mismatch): Comparison {
   const fields = differences.flatMap(({ about: object, actual, expected, sides }) =>
     differing("", treeOf(actual), treeOf(expected)).map((found) => {
       const name = found.field === "" ? object : `${object}: ${found.field}`;
@@ -63,6 +68,7 @@ export function compare({ about = [], differences = [] }: Mismatch): Comparison 
     differences: shown.map((each) =>
       each === shown.at(-1) && more > 0 ? { ...each, text: `${each.text} (and ${more} more differences)` } : each,
     ),
+    ...(kinds.length > 0 && { kinds: [...new Set(kinds)] }),
   };
 }
 

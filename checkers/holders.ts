@@ -19,7 +19,13 @@ export type HolderRules = {
   readonly blindTimesOf: (holder: string) => readonly Interval[];
 };
 
-export type HolderViolation = { readonly sentence: string; readonly timeUs: number; readonly tenures: Tenure[] };
+export type HolderViolation = {
+  readonly sentence: string;
+  readonly timeUs: number;
+  readonly tenures: Tenure[];
+  /** The kinds of this violation and of all later ones. */
+  readonly kinds: readonly string[];
+};
 
 const ms = (us: number): string => `${Math.round(us / 100) / 10} ms`;
 
@@ -30,6 +36,7 @@ export function firstOverlap(tenures: readonly Tenure[], rules: HolderRules): Ho
     .filter(({ startUs, endUs }) => endUs - startUs > rules.overlapUs)
     .sort((x, y) => x.startUs - y.startUs);
   const allowed = `The tolerated overlap is ${ms(rules.overlapUs)}.`;
+  const found: HolderViolation[] = [];
   let open: typeof aware = [];
   for (const part of aware) {
     const timeUs = part.startUs + rules.overlapUs;
@@ -39,32 +46,41 @@ export function firstOverlap(tenures: readonly Tenure[], rules: HolderRules): Ho
     const names = open.map(({ tenure }) => tenure.holder).sort();
     const forUs = Math.min(...open.map(({ endUs }) => endUs)) - part.startUs;
     const sentence = `${names.join(" and ")} held at the same time, for ${ms(forUs)} from ${ms(part.startUs)}. ${allowed}`;
-    return { sentence, timeUs, tenures: open.map(({ tenure }) => tenure) };
+    found.push({ sentence, timeUs, tenures: open.map(({ tenure }) => tenure), kinds: ["too many holders at once"] });
   }
-  if (rules.permits > 1) return null;
+  if (rules.permits > 1) return firstOf(found);
+  const overlapping = new Set(found.flatMap((each) => each.tenures));
   for (const { tenure, startUs, endUs } of aware) {
+    if (overlapping.has(tenure)) continue;
     const next = tenures.find((other) => other.holder !== tenure.holder && isAfter(other, tenure));
     if (next === undefined) continue;
     const fromUs = Math.max(startUs, next.startUs);
     if (endUs - fromUs <= rules.overlapUs) continue;
     const sentence = `${tenure.holder} was not notified that it had lost the lock: ${next.holder} acquired it at ${ms(next.startUs)}, and ${tenure.holder} still held at ${ms(endUs)}. ${allowed}`;
-    return { sentence, timeUs: fromUs + rules.overlapUs, tenures: [tenure, next] };
+    const kinds = ["a replaced holder was not notified"];
+    found.push({ sentence, timeUs: fromUs + rules.overlapUs, tenures: [tenure, next], kinds });
   }
-  return null;
+  return firstOf(found);
 }
 
 /** Two holders never have the same fencing token, and a grant that is certainly later has a higher one. */
 export function firstBadToken(tenures: readonly Tenure[]): HolderViolation | null {
   const fenced = tenures.filter(({ token }) => token !== undefined);
+  const found: HolderViolation[] = [];
   for (const [i, later] of fenced.entries()) {
     const isBroken = (each: Tenure): boolean =>
       each.token === later.token ? each.holder !== later.holder : isAfter(later, each) && later.token! < each.token!;
     const earlier = fenced.slice(0, i).findLast(isBroken);
     if (earlier === undefined) continue;
     const sentence = `${later.holder} got the fencing token ${later.token} at ${ms(later.startUs)}, after ${earlier.holder} had got ${earlier.token} at ${ms(earlier.startUs)}.`;
-    return { sentence, timeUs: later.startUs, tenures: [earlier, later] };
+    const kinds = [earlier.token === later.token ? "two holders got the same token" : "a later token is lower"];
+    found.push({ sentence, timeUs: later.startUs, tenures: [earlier, later], kinds });
   }
-  return null;
+  return firstOf(found);
+}
+
+function firstOf(found: readonly HolderViolation[]): HolderViolation | null {
+  return found[0] === undefined ? null : { ...found[0], kinds: [...new Set(found.flatMap(({ kinds }) => kinds))] };
 }
 
 /** Only a request that follows the other's grant is certainly granted later. */

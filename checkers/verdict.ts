@@ -75,12 +75,13 @@ export type Progress = {
   readonly widest: number;
 };
 
-/** Adds the objects and differences of a violation to its evidence. */
+/** Adds the objects, differences and kinds of a violation to its evidence. */
 export function withMismatch(evidence: Evidence, mismatch: Mismatch): Evidence {
   return withComparison(evidence, compare(mismatch));
 }
 
-export function withComparison(evidence: Evidence, { about, differences }: Comparison): Evidence {
+export function withComparison(given: Evidence, { about, differences, kinds }: Comparison): Evidence {
+  const evidence = kinds === undefined ? given : { ...given, kinds };
   if (about.length === 0) return evidence;
   const [first = evidence.property, ...rest] = evidence.lines;
   return { ...evidence, lines: [first, ...differences.map(({ text }) => text), ...rest], about, differences };

@@ -163,9 +163,10 @@ export function requirePending(value: unknown, part: string): string | null {
 }
 
 export function requireMismatch(value: unknown, part: string): Mismatch {
-  const { about = [], differences = [] } = requireObject(value, part, "an object, { about, differences }");
-  for (const [i, name] of requireList(about, `${part}.about`, "a list of strings").entries())
-    requireText(name, `${part}.about[${i}]`);
+  const { about = [], differences = [], kinds = [] } = requireObject(value, part, "an object, { about, differences }");
+  for (const [field, names] of Object.entries({ about, kinds }))
+    for (const [i, name] of requireList(names, `${part}.${field}`, "a list of strings").entries())
+      requireText(name, `${part}.${field}[${i}]`);
   for (const [i, each] of requireList(differences, `${part}.differences`, "a list of differences").entries()) {
     const at = `${part}.differences[${i}]`;
     requireText(requireObject(each, at, "a difference, { about, actual, expected }")["about"], `${at}.about`);
@@ -195,6 +196,7 @@ export function requireVerdict(value: unknown, part: string): Verdict {
 function requireEvidence(value: unknown, part: string): void {
   const found = requireObject(value, part, "evidence, { property, lines, proof }");
   requireText(found["property"], `${part}.property`);
+  requireMismatch({ kinds: found["kinds"] }, part);
   requireList(found["lines"], `${part}.lines`, "a list of strings").forEach((line, i) => {
     if (typeof line !== "string") complain(`${part}.lines[${i}]`, "a string", line);
   });

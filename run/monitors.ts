@@ -149,13 +149,14 @@ function verdictOf(
   const { name, violations } = monitor;
   const judged = monitor.judged?.() ?? heard;
   const [first] = violations;
+  const kinds = [...new Set(violations.flatMap((each) => each.kinds ?? []))];
   if (first !== undefined)
     return violatedVerdict(
       first.property ?? name,
       judged,
       first.message,
       violations.slice(0, SHOWN_MAX).flatMap(linesOf),
-      comparisons.get(first) ?? compare(first),
+      { ...(comparisons.get(first) ?? compare(first)), ...(first.kinds?.length && { kinds }) },
     );
   const idle = monitor.idle?.() ?? null;
   return idle === null ? validVerdict(name, judged) : unknownVerdict(name, judged, idle);

@@ -104,9 +104,13 @@ export function watchHolders(
   return { monitors, targets: { holder: holders }, counts: () => ({ grants: tenures.length }) };
 }
 
-function violated(property: string, operations: number, { sentence, timeUs, tenures }: HolderViolation): Verdict {
+function violated(
+  property: string,
+  operations: number,
+  { sentence, timeUs, tenures, kinds }: HolderViolation,
+): Verdict {
   const about = tenures.map(({ holder }) => holder);
-  const evidence = withMismatch({ property, sentence, lines: [sentence], proof: [], timeUs }, { about });
+  const evidence = withMismatch({ property, sentence, lines: [sentence], proof: [], timeUs }, { about, kinds });
   return { kind: "invalid", checker: property, operations, evidence };
 }
 

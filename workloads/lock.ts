@@ -171,7 +171,7 @@ export function election(definition: ElectionDefinition): Scenario {
           if (leaders.length === 1) return null;
           const text =
             leaders.length === 0 ? "no participant leads." : `${leaders.join(" and ")} lead at the same time.`;
-          return { text, about: leaders };
+          return { text, about: leaders, kinds: [leaders.length === 0 ? "no leader" : "several leaders"] };
         };
         const poll = { name: "leader-elected", ask: isLeader, problemWith };
         return { ...watch, silently: [polled({ control, context, definition }, poll)] };

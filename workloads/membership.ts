@@ -35,23 +35,10 @@ export function membership(definition: MembershipDefinition): Scenario {
         const stage = { control, context, definition };
         const { clients } = context;
         const problemWith = (views: ReadonlyMap<string, PlainJson>): Problem | null => {
-          for (const [host, view] of views as ReadonlyMap<string, readonly string[]>) {
-            const stray = view.find((name) => !views.has(name));
-            const missing = [...views.keys()].filter((name) => name !== host && !view.includes(name));
-            const [actual, expected] = [view, [...views.keys()]].map(
-              (names) => new Set([...names].filter((name) => name !== host)),
-            );
-            const problem = (text: string, other: string): Problem => ({
-              text,
-              about: [host, other],
-              differences: [{ about: `${host}'s view of the others`, actual, expected }],
-            });
-            if (clients.includes(stray!)) return problem(`${host} still sees ${stray}, which is dead.`, stray!);
-            if (stray !== undefined)
-              return problem(`${host} sees ${JSON.stringify(stray)}, which is no participant's name.`, stray);
-            if (missing.length > 0) return problem(`${host} does not see the live ${missing.join(", ")}.`, missing[0]!);
-          }
-          return null;
+          const problems = [...views].flatMap(([host, view]) =>
+            problemsOf(host, view as string[], [...views.keys()], clients),
+          );
+          return problems[0] === undefined ? null : { ...problems[0], kinds: problems.flatMap(({ kinds }) => kinds) };
         };
         const silently = [polled(stage, { name: "live-members-seen", ask, problemWith })];
         const mortals = clients.filter((host) => !isSpared(definition.faults?.spared, "kill", host));
@@ -66,4 +53,28 @@ export function membership(definition: MembershipDefinition): Scenario {
       },
     },
   });
+}
+
+function problemsOf(host: string, view: readonly string[], live: readonly string[], all: readonly string[]): Problem[] {
+  const [actual, expected] = [view, live].map((names) => new Set(names.filter((name) => name !== host)));
+  const problem = (text: string, other: string, kind: string): Problem => ({
+    text,
+    about: [host, other],
+    differences: [{ about: `${host}'s view of the others`, actual, expected }],
+    kinds: [kind],
+  });
+  const strays = view
+    .filter((name) => !live.includes(name))
+    .map((name) =>
+      all.includes(name)
+        ? problem(`${host} still sees ${name}, which is dead.`, name, "a view has a dead member")
+        : problem(
+            `${host} sees ${JSON.stringify(name)}, which is no participant's name.`,
+            name,
+            "a view has an unknown name",
+          ),
+    );
+  const missing = live.filter((name) => name !== host && !view.includes(name));
+  const text = `${host} does not see the live ${missing.join(", ")}.`;
+  return missing[0] === undefined ? strays : [...strays, problem(text, missing[0], "a view lacks a live member")];
 }

@@ -18,8 +18,10 @@ export function register<Functions>(context: ScenarioContext, participant: Parti
 const STABLE_US = 1_000_000;
 const PAUSE_US = { min: 100_000, max: 2_000_000 };
 
-/** What is wrong, in a sentence, and the objects that it is about. */
-export type Problem = Mismatch & { readonly text: string };
+const UNREADABLE = "a participant cannot be read";
+
+/** What is wrong, in a sentence, and the objects that it is about. Users store `kinds`, so keep their words. */
+export type Problem = Mismatch & { readonly text: string; readonly kinds: readonly string[] };
 
 export type Poll<Functions> = {
   readonly name: string;
@@ -42,7 +44,7 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
   const clients = simulatedClients(control);
   let hosts: readonly string[] | null = null;
   let round: Map<string, Answer<PlainJson>> | null = null;
-  let problem: Problem | null = { text: "no participant has reported yet" };
+  let problem: Problem | null = { text: "no participant has reported yet", kinds: [UNREADABLE] };
   let [firstUs, dueUs, trueSinceUs, isProven] = [0, 0, 0, false];
 
   const startRound = (asked: readonly string[]): void => {
@@ -58,7 +60,8 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
     const values = new Map<string, PlainJson>();
     for (const host of asked) {
       const answer = answers.get(host) ?? { type: "fail", error: "it is not running" };
-      if (answer.type !== "ok") return { text: `${host} cannot be read: ${answer.error}`, about: [host] };
+      if (answer.type !== "ok")
+        return { text: `${host} cannot be read: ${answer.error}`, about: [host], kinds: [UNREADABLE] };
       values.set(host, answer.value);
     }
     return poll.problemWith(values);

@@ -59,7 +59,8 @@ export function queue(definition: QueueDefinition): Scenario {
           mismatch: () => jobs.stuck(),
         };
         if (guarantee !== "at-most-once") return { monitors, silently: [allFinish], eventually: [allFinish] };
-        return { monitors, eventually: [{ ...allFinish, pending: () => jobs.standstill() }] };
+        const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
+        return { monitors, eventually: [{ ...allFinish, pending: () => jobs.standstill(), mismatch }] };
       },
       sentences: () => ({
         job: ({ job, stage }: Event) => WORDS[stage] && { text: `${WORDS[stage]} "${job}"`, about: [`"${job}"`] },
@@ -121,10 +122,10 @@ class Jobs implements Monitor<{ job: Event }> {
   }
 
   stuck(): Mismatch {
+    const open = this.#open();
     return {
-      about: this.#open()
-        .slice(0, 1)
-        .map(([job]) => `"${job}"`),
+      about: open.slice(0, 1).map(([job]) => `"${job}"`),
+      kinds: open.map(([, { started }]) => `a job was ${started ? "started and never finished" : "never delivered"}`),
     };
   }
 
@@ -140,13 +141,16 @@ class Jobs implements Monitor<{ job: Event }> {
 
   #hear({ job, stage }: Event, moment: Moment): void {
     const seen = this.#jobs.get(job) ?? {};
-    const violate = (message: string): number =>
-      this.violations.push({ message, timeUs: moment.timeUs, about: [`"${job}"`] });
+    const violate = (message: string, kind: string): number =>
+      this.violations.push({ message, timeUs: moment.timeUs, about: [`"${job}"`], kinds: [kind] });
     if (stage === "started") this.#started++;
     if (stage === "started" && (!seen.offered || seen.refused))
-      violate(`${moment.host} got the job "${job}", which was never enqueued.`);
+      violate(`${moment.host} got the job "${job}", which was never enqueued.`, "a job was never enqueued");
     if (stage === this.#once && seen[stage])
-      violate(`"${job}" was handled twice: ${at(seen[stage], `${stage} it`)}, and ${at(moment, "did so again")}.`);
+      violate(
+        `"${job}" was handled twice: ${at(seen[stage], `${stage} it`)}, and ${at(moment, "did so again")}.`,
+        "a job was handled twice",
+      );
     this.#jobs.set(job, { ...seen, [stage]: moment });
   }
 }

@@ -35,6 +35,7 @@ type Ledger = { readonly add: Map<string, Entry[]>; readonly remove: Map<string,
 type Report = { readonly items: readonly PlainJson[]; readonly state: PlainJson };
 
 const KEYS = 3;
+const STRAY = "an item was never added";
 
 /** After healing, all replicas must agree without a further edit, and have each acknowledged edit once. */
 export function replicas(definition: ReplicasDefinition): Scenario {
@@ -124,40 +125,47 @@ const ask: Poll<ReplicaFunctions>["ask"] = (participant) =>
 
 function problemWith({ add, remove }: Ledger, answers: ReadonlyMap<string, PlainJson>): Problem | null {
   const reports = [...answers].map(([host, report]) => ({ host, ...(report as Report) }));
-  const hostsWith = (item: PlainJson, isWanted: (times: number) => boolean): string =>
-    reports
-      .filter(({ items }) => isWanted(items.filter((each) => each === item).length))
-      .map(({ host }) => host)
-      .join(", ");
+  const hostsWith = (item: PlainJson, isWanted: (times: number) => boolean): string[] =>
+    reports.filter(({ items }) => isWanted(items.filter((each) => each === item).length)).map(({ host }) => host);
   const at = ({ host, timeUs }: Entry): string => `${host} acknowledged at ${Math.round(timeUs / 1000)} ms`;
-  for (const { host, items } of reports) {
-    const stray = items.find((item) => !add.get(item as string)?.length);
-    if (stray !== undefined)
-      return { text: `${host} has ${JSON.stringify(stray)}, which no edit added.`, about: [JSON.stringify(stray)] };
-  }
   const problems = [...add].flatMap(([item, [added]]) => {
     const removals = remove.get(item) ?? [];
     const removed = removals.find(({ isCertain }) => isCertain);
-    const [having, lacking, doubling] = [(n: number) => n > 0, (n: number) => n === 0, (n: number) => n > 1].map(
-      (isWanted) => hostsWith(item, isWanted),
-    );
-    const problem = (text: string) => ({ item: `"${item}"`, text: `"${item}" ${text}.` });
-    if (doubling) return problem(`appears more than once on ${doubling}`);
-    if (having && removed) return problem(`is still on ${having}, after a removal that ${at(removed)}`);
-    if (having && lacking) return problem(`is on ${having}, and is missing on ${lacking}`);
-    return !having && added?.isCertain && removals.length === 0 ? problem(`is on no replica, but ${at(added)}`) : [];
+    const [holders, others] = [hostsWith(item, (n) => n > 0), hostsWith(item, (n) => n === 0)];
+    const [having, lacking, doubling] = [holders, others, hostsWith(item, (n) => n > 1)].map((all) => all.join(", "));
+    const problem = (text: string, kind: string) => ({ item: `"${item}"`, text: `"${item}" ${text}.`, kind });
+    const reach = removals.length > 0 ? reachOf("a removal", removals, others) : reachOf("an item", [added], holders);
+    if (doubling) return problem(`appears more than once on ${doubling}`, "an item appears more than once");
+    if (having && removed) return problem(`is still on ${having}, after a removal that ${at(removed)}`, reach);
+    if (having && lacking) return problem(`is on ${having}, and is missing on ${lacking}`, reach);
+    const isLost = !having && added?.isCertain && removals.length === 0;
+    return isLost ? problem(`is on no replica, but ${at(added)}`, reach) : [];
   });
+  const kinds = problems.map(({ kind }) => kind);
+  for (const { host, items } of reports) {
+    const stray = JSON.stringify(items.find((item) => !add.get(item as string)?.length));
+    if (stray !== undefined)
+      return { text: `${host} has ${stray}, which no edit added.`, about: [stray], kinds: [STRAY, ...kinds] };
+  }
   const [first, ...rest] = problems;
   if (first !== undefined) {
     const more = rest.length === 0 ? "" : ` Also wrong: ${some(rest.map(({ item }) => item))}.`;
     return {
       text: first.text + more,
       about: [first.item],
+      kinds,
       differences: unequal(reports, "read()", ({ items }) => items.toSorted()),
     };
   }
   const differences = unequal(reports, "state()", ({ state }) => state);
-  return differences.length === 0 ? null : { text: "the replicas differ.", differences };
+  return differences.length === 0 ? null : { text: "the replicas differ.", differences, kinds: ["the states differ"] };
+}
+
+/** How far an edit has travelled, which tells a loss on its way from the author from one on its way to the others. */
+function reachOf(edit: string, authors: readonly (Entry | undefined)[], reached: readonly string[]): string {
+  if (reached.length === 0) return `${edit} is on no replica`;
+  const isOwn = reached.every((host) => authors.some((author) => author?.host === host));
+  return isOwn ? `${edit} is only on its author` : `${edit} reached another replica, but is missing on some`;
 }
 
 /** Between the first replica and the first other one with another value. */

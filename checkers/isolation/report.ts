@@ -23,7 +23,7 @@ export function toVerdict(checker: string, analysis: Analysis, words: CycleWords
   const property = `${types.slice(0, 4).join(", ")}${types.length > 4 ? ", ..." : ""}`;
   const lines = tell(analysis, types, words);
   const proof = proofRows(analysis, types).map((row) => operationOf(analysis.records, row));
-  return { kind: "invalid", checker, operations, evidence: { property, lines, proof, details } };
+  return { kind: "invalid", checker, operations, evidence: { property, lines, kinds: types, proof, details } };
 }
 
 const REASONS: Readonly<Record<string, string>> = {

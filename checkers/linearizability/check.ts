@@ -66,7 +66,7 @@ function inPlainWords<S>(evidence: Evidence, operations: readonly Operation[], m
     signatureLine: evidence.lines[0] ?? "",
     proof: proof.sort((left, right) => left.call - right.call),
   };
-  return withMismatch(plain, { about, differences });
+  return withMismatch(plain, { about, differences, kinds: [anomaly.name] });
 }
 
 /** The verdict of a special algorithm; undefined when it is unsuited. Throws when its order is not a linearization. */
