@@ -45,7 +45,7 @@ function checkBounds(calls: readonly Call[], init: number): Verdict {
         const value = numberIn(call, valueOfCall(call));
         if (value >= low && value <= high) continue;
         const sentence = `${nameCall(call)} returned ${value}, but the completed and attempted adds allow only ${low} to ${high}.`;
-        violations.push({ sentence, calls: [call] });
+        violations.push({ kind: value < low ? "a read is too low" : "a read is too high", sentence, calls: [call] });
       }
     } else if (call.invoke.f === "add" || call.invoke.f === "inc") {
       const delta = numberIn(call, call.invoke.value);

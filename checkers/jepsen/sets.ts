@@ -38,11 +38,15 @@ function checkFinalSet(calls: readonly Call[]): Verdict {
     if (call.completion!.index > last.invoke.index || seen.has(textOf(call.invoke.value))) continue;
     lost.push(call.invoke.value);
     const sentence = `${textOf(call.invoke.value)} was added and acknowledged at entry ${call.completion!.index}, and is lost.`;
-    violations.push({ sentence, calls: [call, last] });
+    violations.push({ kind: "lost element", sentence, calls: [call, last] });
   }
   const unexpected = listRead(last).filter((element) => !attempted.has(textOf(element)));
   for (const element of unexpected) {
-    violations.push({ sentence: `${textOf(element)} was read, though no operation added it.`, calls: [last] });
+    violations.push({
+      kind: "an element was never added",
+      sentence: `${textOf(element)} was read, though no operation added it.`,
+      calls: [last],
+    });
   }
   const known = new Set(acknowledged.map((call) => textOf(call.invoke.value)));
   const recovered = [...attempted].filter((element) => seen.has(element) && !known.has(element)).length;
@@ -103,14 +107,14 @@ function checkSetFull(calls: readonly Call[], isLinearizable: boolean): Verdict 
     if (isLost(element)) {
       lost.push(element.value);
       const sentence = `lost element: ${describeMiss(element, element.lastAbsent!)}, and neither did any later read.`;
-      violations.push({ sentence, calls: [element.add, element.lastAbsent!] });
+      violations.push({ kind: "lost element", sentence, calls: [element.add, element.lastAbsent!] });
     } else if (element.lastPresent !== undefined) {
       stable += 1;
       if (element.staleRead === undefined) continue;
       stale.push(element.value);
       if (!isLinearizable) continue;
       const sentence = `stale read: ${describeMiss(element, element.staleRead)}.`;
-      violations.push({ sentence, calls: [element.add, element.staleRead] });
+      violations.push({ kind: "stale read", sentence, calls: [element.add, element.staleRead] });
     }
   }
   const neverRead = elements.size - stable - lost.length;
@@ -138,13 +142,18 @@ function noteKnown(elements: ReadonlyMap<string, Element>, read: Call, violation
     if (element === undefined || element.add.invoke.index > read.completion!.index) {
       if (!elements.has(text)) continue; // never tried: elements of another key, or set up before the history
       violations.push({
+        kind: "an element was read before it was added",
         sentence: `${text} was returned by ${nameCall(read)} before any add of it was invoked.`,
         calls: [read],
       });
       continue;
     }
     if (seen.has(text)) {
-      violations.push({ sentence: `${text} was in ${nameCall(read)} more than once.`, calls: [read] });
+      violations.push({
+        kind: "an element appears more than once",
+        sentence: `${text} was in ${nameCall(read)} more than once.`,
+        calls: [read],
+      });
     }
     seen.add(text);
     if (element.known === undefined || read.completion!.index < knownAt(element)) element.known = read;

@@ -95,6 +95,8 @@ export function operationOfCall(call: Call): Operation {
 
 export type Violation = {
   readonly sentence: string;
+  /** The anomaly in a few fixed words, by which campaigns group failures. Users store it, so keep the words. */
+  readonly kind?: string;
   /** Calls that prove it. */
   readonly calls: readonly Call[];
 };
@@ -123,7 +125,9 @@ export function conclude({ checker, property, calls, violations, unknown, detail
     const lines = violations.slice(0, shown).map((violation) => violation.sentence);
     if (violations.length > shown) lines.push(`... and ${violations.length - shown} more.`);
     const inOrder = [...proof.values()].sort((left, right) => left.id - right.id);
-    return { kind: "invalid", checker, operations, evidence: { property, lines, proof: inOrder, details } };
+    const kinds = [...new Set(violations.flatMap(({ kind }) => kind ?? []))];
+    const named = violations.every(({ kind }) => kind !== undefined) && { kinds };
+    return { kind: "invalid", checker, operations, evidence: { property, lines, ...named, proof: inOrder, details } };
   }
   if (unknown !== undefined) return unknownOf(checker, operations, unknown);
   return { kind: "valid", checker, operations, details };
