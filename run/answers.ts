@@ -28,7 +28,7 @@ export function requireFunction(value: unknown, part: string, expected: string):
   if (typeof value !== "function") complain(part, expected, value);
 }
 
-const OPERATION_FIELDS = ["process", "afterUs", "f", "key", "value"];
+const OPERATION_FIELDS = ["process", "afterUs", "f", "key", "value", "isShared"];
 
 /** The workload, liveness or final operations for this many processes; values are copied. */
 export function requireOperations(value: unknown, part: string, processes: number): readonly PlannedOperation[] {
@@ -54,7 +54,10 @@ function requireOperation(value: unknown, part: string, processes: number): Plan
   const afterUs = requireInteger(found["afterUs"], `${part}.afterUs`, 0, AFTER_US_MAX);
   const f = requireText(found["f"], `${part}.f`);
   const copy = requireJson(found["value"], `${part}.value`);
-  return key === undefined ? { process, afterUs, f, value: copy } : { process, afterUs, f, key, value: copy };
+  const { isShared = false } = found;
+  if (typeof isShared !== "boolean") complain(`${part}.isShared`, "true or false", isShared);
+  const own = key === undefined ? { process, afterUs, f, value: copy } : { process, afterUs, f, key, value: copy };
+  return isShared ? { ...own, isShared } : own;
 }
 
 export function requireClient(value: unknown, part: string): Client {

@@ -37,6 +37,11 @@ export type PlannedOperation = {
   readonly key?: string;
   /** The argument; null if there is none. */
   readonly value: PlainJson;
+  /**
+   * Shared operations form one schedule for all clients. Each goes to the first idle client from `process` on, and its
+   * `afterUs` counts from the invocation of the shared operation before it. Default: false.
+   */
+  readonly isShared?: boolean;
 };
 
 /**

@@ -49,6 +49,8 @@ export function pausesUsOf(operations: readonly PlannedOperation[]): number {
  */
 export const REFUSED = "refused by the participant";
 
+const isIdle = (slot: Slot): boolean => slot.outstanding === null && slot.next >= slot.queue.length;
+
 const RETRY_PAUSE_US = 20_000;
 /** Different errors that are kept. */
 const THROWN_MAX = 20;
@@ -62,6 +64,12 @@ export class Workload {
   #deadlineUs: number | undefined;
   /** The functions and keys of the operations that had to succeed and did, since the last assignment. */
   readonly #succeeded: Set<string> = new Set();
+  /** The shared operations that no process has taken, the next one last. */
+  #shared: PlannedOperation[] = [];
+  /** The process that has taken a shared operation, until it invokes that. */
+  #taker: Slot | null = null;
+  /** When the pause of the next shared operation began. */
+  #sharedUs = 0;
   /** Called when a process has nothing left to do. */
   onIdle: (() => void) | null = null;
 
@@ -91,6 +99,7 @@ export class Workload {
       slot.process += this.#slots.length;
     }
     this.#scheduleNext(slot);
+    this.#offerShared();
   }
 
   /** Gives each process its next operations. */
@@ -98,25 +107,42 @@ export class Workload {
     this.#deadlineUs = options.deadlineUs;
     this.#succeeded.clear();
     const queues: PlannedOperation[][] = this.#slots.map(() => []);
-    for (const operation of operations) queues[operation.process % this.#slots.length]!.push(operation);
+    for (const each of operations) if (!each.isShared) queues[each.process % this.#slots.length]!.push(each);
+    this.#shared = operations.filter(({ isShared }) => isShared).reverse();
+    this.#taker = null;
+    this.#sharedUs = this.#stage.nowUs();
     this.#slots.forEach((slot, i) => {
-      const wasIdle = slot.outstanding === null && slot.next >= slot.queue.length;
+      const wasIdle = isIdle(slot);
       slot.queue = queues[i]!;
       slot.next = 0;
       slot.mustSucceed = options.mustSucceed;
       if (wasIdle) this.#scheduleNext(slot);
     });
+    this.#offerShared();
+  }
+
+  #offerShared(): void {
+    const operation = this.#shared.at(-1);
+    if (operation === undefined || this.#taker !== null) return;
+    const slots = this.#slots;
+    const slot = slots.find((each) => each.place >= operation.process && isIdle(each)) ?? slots.find(isIdle);
+    if (slot === undefined) return;
+    this.#shared.pop();
+    this.#taker = slot;
+    slot.queue = [{ ...operation, afterUs: Math.max(0, this.#sharedUs + operation.afterUs - this.#stage.nowUs()) }];
+    slot.next = 0;
+    this.#scheduleNext(slot);
   }
 
   /** True when no process has an operation outstanding or waiting. */
   get isIdle(): boolean {
-    return this.#slots.every((slot) => slot.outstanding === null && slot.next >= slot.queue.length);
+    return this.#shared.length === 0 && this.#slots.every(isIdle);
   }
 
   /** Who waits for what, for a run that is stuck. */
   waiting(): string[] {
     return this.#slots
-      .filter((slot) => slot.outstanding !== null || slot.next < slot.queue.length)
+      .filter((slot) => !isIdle(slot))
       .map((slot) => {
         const operation = slot.outstanding ?? slot.queue[slot.next]!;
         const what = `${operation.f}${operation.key === undefined ? "" : ` ${operation.key}`}`;
@@ -152,6 +178,11 @@ export class Workload {
     slot.outstanding = operation;
     slot.invokedUs = this.#stage.nowUs();
     this.#record(slot, operation, "invoke", operation.value);
+    if (slot === this.#taker) {
+      this.#taker = null;
+      this.#sharedUs = slot.invokedUs;
+      this.#offerShared();
+    }
     const lost = (error: unknown): Outcome => {
       this.#noteThrown(error);
       return { type: "info", error: error instanceof Error ? error.name : String(error) };
@@ -208,6 +239,7 @@ export class Workload {
       slot.mustSucceed && slot.queue[slot.next - 1] === operation && !this.#isDone(slot, operation, outcome.type);
     if (isAgain) slot.next--;
     this.#scheduleNext(slot, isAgain);
+    this.#offerShared();
   }
 
   #isDone({ lastError }: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
