@@ -22,6 +22,7 @@ const planned = z.strictObject({
   f: z.string(),
   key: z.string().optional(),
   value: json,
+  isShared: z.boolean().optional(),
 });
 
 const count = z.int().nonnegative();

@@ -43,7 +43,9 @@ export function calledIn({ input, details }: Failing): readonly CalledOperation[
   const clients = Number(settings["clients"]);
   const endUs = chaosEndUs(settings);
   const queues: PlannedOperation[][] = Array.from({ length: clients }, () => []);
-  for (const planned of workload) queues[planned.process % clients]!.push(planned);
+  const shared: PlannedOperation[] = [];
+  for (const { isShared, ...planned } of workload)
+    (isShared ? shared : queues[planned.process % clients]!).push(planned);
   const latest: (CalledOperation | undefined)[] = [];
   const called: CalledOperation[] = [];
   for (const { type, process, timeUs } of details.history) {
@@ -53,11 +55,12 @@ export function calledIn({ input, details }: Failing): readonly CalledOperation[
       if (before !== undefined) before.freeUs = timeUs;
       continue;
     }
-    const planned = timeUs > endUs ? undefined : queues[client]!.shift();
+    const planned = timeUs > endUs ? undefined : (queues[client]!.shift() ?? shared.shift());
     if (planned === undefined) continue;
     // Its client host crashed while the one before was outstanding: no answer was written down.
     if (before?.freeUs === Number.POSITIVE_INFINITY) before.freeUs = timeUs - planned.afterUs;
-    const now = { planned, calledUs: timeUs, freeUs: Number.POSITIVE_INFINITY };
+    // A shared operation stays with the client that took it.
+    const now = { planned: { ...planned, process: client }, calledUs: timeUs, freeUs: Number.POSITIVE_INFINITY };
     latest[client] = now;
     called.push(now);
   }
