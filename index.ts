@@ -6,7 +6,7 @@ import type { ReportOptions, ReportResult } from "./cli/library/report.ts";
 import type { ShrinkOptions, ShrinkResult } from "./cli/library/shrink.ts";
 
 export type { CampaignTotals, FailureReport, ScenarioReport, SpecificationReport } from "./campaign/aggregate.ts";
-export { runCampaign } from "./campaign/campaign.ts";
+export { runCampaign } from "./campaign/run-campaign.ts";
 export type { CampaignEvent, CampaignOptions } from "./campaign/campaign-options.ts";
 export type { CampaignReport } from "./campaign/campaign-report.ts";
 export type { PlannedRun } from "./campaign/run-plan.ts";

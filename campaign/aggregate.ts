@@ -4,6 +4,7 @@ import type { FaultCounts } from "../run/result.ts";
 import { type AimedReport, PairCoverage } from "./search/aimed.ts";
 import type { Account } from "../run/service.ts";
 import { episodesOf, type EpisodesReport } from "./episodes.ts";
+import { type FailureKindReport, FailureKinds, isKindOf, isKnown } from "./kinds.ts";
 import { Novelty, type NoveltyReport, perRun } from "./novelty.ts";
 import { Reachability } from "./reachability.ts";
 import type { RunLine } from "./run-line.ts";
@@ -16,8 +17,9 @@ import { Untested, type UntestedReport } from "./untested.ts";
 export type FailureReport = {
   readonly seed: string;
   readonly property: string;
-  /** The kind of the failure (docs/campaigns/shrinking.md); absent where no evidence was kept. */
+  /** How its first property failed, and all its kinds (docs/campaigns/ci.md); absent where no evidence was kept. */
   readonly signature?: string;
+  readonly kinds?: readonly string[];
   /** A description of the failure, at most 2,000 characters. */
   readonly reason: string;
   readonly digest: string | null;
@@ -48,7 +50,9 @@ export type ScenarioReport = {
   readonly runs: number;
   readonly corpusRuns: number;
   readonly held: number;
+  /** Without the runs whose failures are all known; `known` counts those, and is absent if there are none. */
   readonly failed: number;
+  readonly known?: number;
   readonly unknown: number;
   /** The total time of its runs. */
   readonly wallMs: number;
@@ -134,6 +138,7 @@ type Sum = {
   corpusRuns: number;
   held: number;
   failed: number;
+  known: number;
   unknown: number;
   events: number;
   virtualUs: number;
@@ -175,6 +180,8 @@ const MEASURED = new Set(["completed", "invoked", "invokedInFaultWindow", "hotte
 
 export class Aggregate {
   readonly #sums: Map<string, Sum> = new Map();
+  readonly kinds: FailureKinds = new FailureKinds();
+  readonly corpusLines: RunLine[] = [];
   readonly reachability: Reachability = new Reachability();
   readonly determinism: { checked: number; differed: number } = { checked: 0, differed: 0 };
 
@@ -187,7 +194,9 @@ export class Aggregate {
     this.#sums.set(line.scenario, sum);
     if (line.isCorpus) sum.corpusRuns++;
     else sum.lines++;
-    sum[line.verdict]++;
+    sum[isKnown(line) ? "known" : line.verdict]++;
+    this.kinds.add(line);
+    if (line.isCorpus) this.corpusLines.push(line);
     sum.events += line.events;
     sum.virtualUs += line.virtualUs;
     for (const type of ["ok", "fail", "info"] as const) sum.operations[type] += line.operations[type];
@@ -212,7 +221,7 @@ export class Aggregate {
     sum.never.add(line);
     sum.repeatedError.add(line);
     if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
-    if (line.verdict !== "held") addFailure(sum, line);
+    if (line.verdict !== "held" && !isKnown(line)) addFailure(sum, line);
   }
 
   /** A run with the `scenario-error` that most runs of the scenario have had; null if there is none. */
@@ -240,6 +249,7 @@ export class Aggregate {
       corpusRuns: sum.corpusRuns,
       held: sum.held,
       failed: sum.failed,
+      ...(sum.known === 0 ? {} : { known: sum.known }),
       unknown: sum.unknown,
       wallMs: Math.round(sum.wallMsSum),
       notRun: notRun.get(name) ?? 0,
@@ -261,6 +271,16 @@ export class Aggregate {
       ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
       ...(sum.specification === null ? {} : { specification: specificationOf(sum.specification) }),
     }));
+  }
+
+  failureKinds(): FailureKindReport[] {
+    return this.kinds.list().map(({ kind, first, runs, corpusRuns, known }) => {
+      const { scenario, seed, repro, properties } = first;
+      const found = properties.find(({ name, verdict }) => verdict === "invalid" && isKindOf(kind, name));
+      const { property, reason } = failureOf(found === undefined ? first : { ...first, properties: [found] });
+      const counts = { count: runs, corpusCount: corpusRuns, share: runs / this.done(scenario) };
+      return { scenario, kind, property, ...counts, seed, reason, repro, ...(known === undefined ? {} : { known }) };
+    });
   }
 
   /** How many new things the next run is expected to show, over all scenarios in turn. */
@@ -347,6 +367,7 @@ function failureOf(line: RunLine): FailureReport {
     seed: line.seed,
     property,
     ...(line.signature === undefined ? {} : { signature: line.signature }),
+    ...(line.kinds === undefined ? {} : { kinds: line.kinds }),
     reason: reason.length > REASON_MAX ? `${reason.slice(0, REASON_MAX - 1)}…` : reason,
     digest: line.digest,
     wallMs: line.wallMs,
@@ -379,6 +400,7 @@ function emptySum(): Sum {
     corpusRuns: 0,
     held: 0,
     failed: 0,
+    known: 0,
     unknown: 0,
     events: 0,
     virtualUs: 0,

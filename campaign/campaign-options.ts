@@ -1,6 +1,8 @@
 /** What a campaign is given, and what it tells while it runs. */
 import type { ValidationMode } from "../run/validation.ts";
+import type { LeftOut } from "./campaign-report.ts";
 import type { Cataloged } from "./catalog.ts";
+import type { Measurement } from "./coverage/measurement.ts";
 import type { Elsewhere } from "./crew.ts";
 import type { EpisodesReport } from "./episodes.ts";
 import type { FailureDetails } from "./protocol.ts";
@@ -12,7 +14,7 @@ import type { Store } from "./store.ts";
 export type CampaignOptions = {
   /** The scenarios that the runs belong to, from `selectScenarios`. */
   readonly scenarios: readonly Cataloged[];
-  /** A list of runs, or a plan that generates them on demand. */
+  /** A list of runs, or a plan that generates them on demand. A list gains the known failures of corpus/. */
   readonly runs: readonly PlannedRun[] | RunPlan;
   /** The results of an interrupted campaign. Their runs are not repeated. */
   readonly finished?: Iterable<RunLine>;
@@ -32,7 +34,9 @@ export type CampaignOptions = {
   readonly residentMbMax?: number;
   /** Start no run after this time. */
   readonly timeLimitMs?: number;
-  /** Start no run after this many failures. */
+  /** How many runs may search near each entry of the corpus that does not fail as recorded. */
+  readonly corpusRunsMax?: number;
+  /** Start no run after this many failures. Known failures do not count. */
   readonly failuresMax?: number;
   /** If given, only runs that violate this property count towards `failuresMax`, and shrinking prefers them. */
   readonly failuresOf?: string;
@@ -62,12 +66,24 @@ export type CampaignOptions = {
   readonly signal?: AbortSignal;
 };
 
+/** What a campaign needs besides. */
+export type ConductedOptions = CampaignOptions & {
+  /** The entries of the corpus. Known ones run even if the plan does not have them. */
+  readonly corpus: readonly PlannedRun[];
+  readonly leftOut?: LeftOut | undefined;
+  /** The part of the time limit that is left for shrinking, once a run has failed. */
+  readonly reserveMs?: number;
+  /** Gets the code coverage of each run's first execution, not of traces and determinism checks. */
+  readonly measurement?: Measurement | undefined;
+};
+
 /** The options that determine how the runs are executed and when the campaign stops. */
 export type RunningOptions = Pick<
   CampaignOptions,
   | "workers"
   | "timeLimitMs"
   | "runMsMax"
+  | "corpusRunsMax"
   | "failuresMax"
   | "failuresOf"
   | "earlierEpisodes"

@@ -2,13 +2,17 @@
 import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
+import type { BaselineReport } from "./baseline.ts";
+import { type CorpusReport, corpusReport } from "./corpus-report.ts";
 import type { CodeCoverage } from "./coverage/summary.ts";
 import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
+import { type FailureKindReport, isKnown } from "./kinds.ts";
 import type { Unreached } from "./reachability.ts";
 import { idleMonitors } from "./never.ts";
 import { mostlyUntested } from "./untested.ts";
 import type { RunPlan } from "./run-plan.ts";
+import type { FaultFreeFailure } from "./without-faults.ts";
 
 /** The result of a campaign, as stored in report.json. */
 export type CampaignReport = {
@@ -33,6 +37,18 @@ export type CampaignReport = {
   /** Why some planned runs were not executed; absent if all were. */
   readonly stopped?: StopReason;
   readonly interrupted?: true;
+  /** The failures by scenario and kind, known ones included. Absent in reports of earlier releases. */
+  readonly failureKinds?: readonly FailureKindReport[];
+  /** The scenarios with a run that fails although no fault is injected; absent if none was found. */
+  readonly faultFreeFailures?: readonly FaultFreeFailure[];
+  /** Absent in reports of earlier releases. */
+  readonly corpus?: CorpusReport;
+  /** The scenarios whose aimed runs a range of seeds left out; absent if there are none. */
+  readonly aimedSkipped?: readonly string[];
+  /** The default number of seeds, if it ended the campaign before its time limit. */
+  readonly endedByDefaultSeeds?: number;
+  /** With --baseline. */
+  readonly baseline?: BaselineReport;
   readonly scenarios: readonly ScenarioReport[];
   readonly totals: CampaignTotals;
   readonly residentMbPeak: number;
@@ -46,6 +62,17 @@ export type CampaignReport = {
  */
 export type StopReason = "time" | "failures" | "novelty" | "interrupted" | "shards";
 
+/** What a choice of runs leaves out that the user may have expected. */
+export type LeftOut = {
+  readonly corpus?: CorpusReport["skipped"];
+  readonly aimed?: readonly string[];
+  /** The number of seeds, if it is the default. */
+  readonly defaultSeeds?: number | undefined;
+};
+
+/** Runs with a known failure may be the majority if at least this many others held. */
+const HELD_MIN = 100;
+
 export type Conclusion = {
   readonly base: string | null;
   readonly seedsText: string;
@@ -56,6 +83,8 @@ export type Conclusion = {
   readonly isEndless?: boolean | undefined;
   readonly isPlanGiven?: boolean | undefined;
   readonly earlierEpisodes?: EpisodesReport | undefined;
+  readonly leftOut?: LeftOut | undefined;
+  readonly timeLimitMs?: number | undefined;
   readonly plan: RunPlan;
   readonly aggregate: Aggregate;
   readonly stopReason: StopReason | null;
@@ -80,11 +109,15 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const unreached = aggregate.reachability.missed();
   const isInterrupted = stopReason === "interrupted";
   const idle = conclusion.isPlanGiven === true ? scenarios.flatMap(idlePlan) : [];
-  const leftOut =
+  const objections =
     totals.failed > 0 || isInterrupted
       ? []
       : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...(each.account?.objections ?? [])]);
-  const vacuous = [...idle, ...scenarios.flatMap(mostlyUntested), ...scenarios.flatMap(idleMonitors), ...leftOut];
+  const thin = [mostlyUntested, idleMonitors].flatMap((reasonsOf) => scenarios.flatMap(reasonsOf));
+  const vacuous = [...idle, ...thin, ...scenarios.flatMap((each) => mostlyKnown(each, aggregate)), ...objections];
+  const { corpus: skipped, aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
+  const corpus = corpusReport(aggregate.corpusLines, skipped);
+  const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
   const isUnsound = determinism.differed > 0 || conclusion.hasBug;
   const isUnknown =
     isUnsound || totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
@@ -104,6 +137,10 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
     ...(vacuous.length === 0 ? {} : { vacuous }),
     ...((missing > 0 || isEndless) && stopReason !== null ? { stopped: stopReason } : {}),
     ...(isInterrupted ? { interrupted: true as const } : {}),
+    failureKinds: aggregate.failureKinds(),
+    corpus,
+    ...(aimed.length === 0 ? {} : { aimedSkipped: aimed }),
+    ...(isEarly ? { endedByDefaultSeeds: defaultSeeds } : {}),
     scenarios,
     totals,
     residentMbPeak: Math.round(conclusion.residentBytesPeak / 1048576),
@@ -111,10 +148,22 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const codes: number[] = [exitOfVerdict(verdict)];
   if (isInterrupted) codes.push(EXIT.interrupted);
   if (conclusion.hasBug) codes.push(EXIT.internal);
+  if (corpus.refused.length > 0) codes.push(EXIT.usage);
   if (determinism.differed > 0) codes.push(EXIT.nondeterminism);
   if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
     codes.push(EXIT.nothingMatched);
   return { report, exitCode: worstExit(codes) };
+}
+
+/** A known failure ends its run or hides what else is wrong in it, so only the other runs are evidence. */
+function mostlyKnown({ name, runs, known = 0, held, failed }: ScenarioReport, { corpusLines }: Aggregate): string[] {
+  const entries = corpusLines.filter(({ scenario }) => scenario === name);
+  const knownRuns = known - entries.filter(isKnown).length;
+  const heldRuns = held - entries.filter(({ verdict }) => verdict === "held").length;
+  if (failed > 0 || knownRuns <= heldRuns || heldRuns >= HELD_MIN) return [];
+  return [
+    `${knownRuns} of ${runs} runs of ${name} ended in a known failure, and ${heldRuns} held. A pass needs at least as many runs that hold, or ${HELD_MIN} of them: run more seeds, or fix the failure`,
+  ];
 }
 
 /** What never happened is advice to the author of a scenario, and a user cannot follow it for a built-in one. */

@@ -1,46 +1,38 @@
 /**
  * A campaign: many runs on many processes, written down as they come.
  *
- * Order: corpus, directed plans, then the seeds of all scenarios, interleaved (search/schedule.ts). Results depend
+ * Order: corpus (corpus-search.ts), directed plans, then the seeds of all scenarios, interleaved (search/schedule.ts). Results depend
  * neither on the order nor on the number of workers. A run that held leaves only a line and its part of the sums.
  */
 import { isSampled } from "../run/execute.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
 import { type CampaignReport, conclude, type StopReason } from "./campaign-report.ts";
-import type { CampaignOptions } from "./campaign-options.ts";
+import type { ConductedOptions } from "./campaign-options.ts";
 import { isLongLived } from "../runtime/spawn.ts";
-import type { Measurement } from "./coverage/measurement.ts";
+import { NEIGHBOURS_DEFAULT } from "./corpus-neighbours.ts";
+import { ENTRY_PROPERTY } from "./corpus-report.ts";
+import { CorpusSearch, isSearchable } from "./corpus-search.ts";
 import { Crew, type Task } from "./crew.ts";
 import { IndexSet } from "./index-set.ts";
 import { campaignJobOf } from "./job.ts";
+import { type FailureKind, isKnown } from "./kinds.ts";
 import { ESTIMATE_RUNS_MIN } from "./novelty.ts";
 import type { KillReason, PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
+import { Repeats } from "./repeats.ts";
 import { Records } from "./records.ts";
 import { type RunLine, shownRun } from "./run-line.ts";
-import { listedRuns, nameOf, type RunPlan } from "./run-plan.ts";
+import { listedRuns, nameOf, type PlannedRun, type RunPlan } from "./run-plan.ts";
 import { scenarioPlace } from "./scenario-place.ts";
-import { Traces } from "./traces.ts";
-import { inOrderOfVerification, type Repeated, TRACES_AGREE, verify } from "./verify.ts";
+import { TimeLimit } from "./time-limit.ts";
 
-/** So many runs wait for a second chance, or to be executed again, before that is done in the midst of a campaign. */
+/** So many runs wait for a second chance before that is done in the midst of a campaign. */
 const SECOND_CHANCES_MAX = 1_000;
-const REPEATED_MAX = 10_000;
-
-/**
- * Executes the runs in worker processes. Resolves to the report and to the exit code that the command would have. The
- * caller closes the store.
- */
-export async function runCampaign(options: CampaignOptions): Promise<{ report: CampaignReport; exitCode: number }> {
-  return new Campaign(options).run();
-}
-
-/** `measurement` gets the code coverage of each run's first execution, not of traces and determinism checks. */
-type Options = CampaignOptions & { readonly measurement?: Measurement | undefined };
+const DEADLY = "together with its worker, repeatedly, even when run alone";
 
 export class Campaign {
-  readonly #options: Options;
+  readonly #options: ConductedOptions;
   readonly #plan: RunPlan;
   readonly #aggregate: Aggregate;
   readonly #records: Records;
@@ -50,8 +42,9 @@ export class Campaign {
   #next = 0;
   #nextId = 0;
   #secondChances: (Task & { readonly reason: KillReason })[] = [];
-  #toRepeat: Repeated[] = [];
-  readonly #traces: Traces = new Traces();
+  readonly #repeats: Repeats;
+  #search!: CorpusSearch;
+  #timeLimit!: TimeLimit;
   #stopReason: StopReason | null = null;
   /** An error that is neither the system's nor the scenario's. */
   #hasBug = false;
@@ -60,19 +53,17 @@ export class Campaign {
   #nextLook: number;
   #failed = 0;
 
-  constructor(options: Options) {
+  constructor(options: ConductedOptions) {
     const { runs, scenarios, failuresMax, timeLimitMs, runMsMax, residentMbMax, execPath } = options;
     this.#options = options;
     this.#plan = "corpusLength" in runs ? runs : listedRuns(runs);
     this.#nextLook = this.#plan.corpusLength + ESTIMATE_RUNS_MIN * scenarios.length;
     this.#aggregate = new Aggregate(scenarios.map(({ scenario }) => scenario.name));
-    this.#records = new Records(
-      options.store,
-      scenarios.map(({ ref }) => ref.file),
-      options.bug,
-    );
+    const files = scenarios.map(({ ref }) => ref.file);
+    this.#records = new Records(options.store, files, options.bug);
     const mayStop = [failuresMax, timeLimitMs, options.newPerRunMin].some((limit) => limit !== undefined);
     this.#crew = new Crew({ mayStop, runMsMax, residentMbMax, execPath });
+    this.#repeats = new Repeats(options, this.#crew, this.#aggregate.determinism);
   }
 
   async run(): Promise<{ report: CampaignReport; exitCode: number }> {
@@ -81,15 +72,18 @@ export class Campaign {
     const stop = (): void => this.#stop("interrupted");
     signal?.addEventListener("abort", stop);
     if (signal?.aborted === true) stop();
-    const timer = timeLimitMs === undefined ? null : setTimeout(() => this.#stop("time"), timeLimitMs);
+    const cutSearch = (): unknown => this.#search && this.#crew.withdraw(this.#search.cut());
+    this.#timeLimit = new TimeLimit(timeLimitMs, cutSearch, () => this.#stop("time"));
     try {
       await this.#takeFinished();
-      while (this.#stopReason === null && this.#next < this.#plan.length) await this.#someRuns();
+      this.#search = this.#corpusSearch();
+      if (this.#stopReason === null) await this.#someRuns(this.#search.rounds());
+      while (this.#stopReason === null && this.#next < this.#plan.length) await this.#someRuns([]);
       await this.#secondChance();
-      await this.#crew.run(1, this.#traces.tasks, (task, result) => this.#onTrace(task, result));
-      await this.#repeat();
+      await this.#repeats.writeTraces(this.#records);
+      await this.#repeats.verify();
     } finally {
-      if (timer !== null) clearTimeout(timer);
+      this.#timeLimit.close();
       signal?.removeEventListener("abort", stop);
     }
     return conclude({
@@ -97,9 +91,33 @@ export class Campaign {
       plan: this.#plan,
       aggregate: this.#aggregate,
       stopReason: this.#stopReason,
-      hasBug: this.#hasBug,
+      hasBug: this.#hasBug || this.#repeats.hasBug,
       wallMs: performance.now() - startMs,
       residentBytesPeak: this.#crew.residentBytesPeak,
+    });
+  }
+
+  /** The kinds of failure that are worth shrinking. */
+  openKinds(): readonly FailureKind[] {
+    return this.#aggregate.kinds.open();
+  }
+
+  /** Takes the entries of the corpus out of the plan's order, and records those that cannot run. */
+  #corpusSearch(): CorpusSearch {
+    const { corpus, corpusRunsMax = NEIGHBOURS_DEFAULT, workers } = this.#options;
+    const entries = corpus.filter(isSearchable).flatMap((run) => {
+      const place = this.#plan.indexOf(nameOf(run));
+      const index = place >= 0 && this.#finished.add(place) ? place : -1;
+      if (run.refusal === undefined) return { index, run };
+      if (index >= 0) this.#refuse(this.#task(index, run), run.refusal);
+      return [];
+    });
+    return new CorpusSearch(entries, {
+      neighboursMax: corpusRunsMax,
+      workers,
+      taskOf: (index, run) => this.#task(index, run),
+      onEntry: (task, result) => this.#take(task, result),
+      stopReason: () => this.#stopReason,
     });
   }
 
@@ -109,41 +127,39 @@ export class Campaign {
       const index = this.#plan.indexOf(line);
       if (index < 0 || !this.#finished.add(index))
         throw new UsageError(`${shownRun(line)}: ${index < 0 ? "not a run of this campaign" : "a second result"}.`);
-      const isWanted = line.verdict === "failed" && this.#traces.wants(index, line);
+      const isWanted = line.verdict === "failed" && this.#repeats.traces.wants(index, line);
       const input = isWanted ? this.#records.inputWithoutTrace(line) : null;
-      if (input !== null) this.#traces.add(this.#task(index), input, line.digest);
+      if (input !== null) this.#repeats.traces.add(this.#task(index), input, line.digest);
       this.#count(index, line);
-      if (this.#toRepeat.length >= REPEATED_MAX) await this.#repeat();
+      if (this.#repeats.isFull) await this.#repeats.verify();
     }
     this.#stopAtFailures();
   }
 
   /** All that are left, or as many as can be looked after at once. */
-  async #someRuns(): Promise<void> {
+  async #someRuns(first: Iterable<Iterable<Task>>): Promise<void> {
     const { elsewhere, workers, scenarios, timeLimitMs, measurement } = this.#options;
     const load = { runs: this.#plan.size - this.#done, scenarios: scenarios.length, runners: workers, timeLimitMs };
     const take = (task: Task, result: PoolResult): void => {
-      // The machine may have been busy, or a neighbour greedy: such a run gets a second chance, alone.
-      if (result.type === "killed") this.#secondChances.push({ ...task, reason: result.reason });
-      else this.#onResult(task, result);
+      if (!this.#search.take(task, result)) this.#take(task, result);
     };
     if (elsewhere === undefined)
-      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement }, this.#rounds(), take);
+      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement }, this.#rounds(first), take);
     else
-      for (const tasks of this.#rounds())
+      for (const tasks of this.#rounds(first))
         await elsewhere.run(tasks, {
           onResult: take,
-          onDeadly: (task) =>
-            this.#recordKilled(task, "killed: crash", "together with its worker, repeatedly, even when run alone"),
-          onDiverged: (task, difference) => this.#diverged(task, difference),
+          onDeadly: (task) => this.#search.release(task) && this.#recordKilled(task, "killed: crash", DEADLY),
+          onDiverged: (task, difference) => this.#repeats.diverged(task, difference),
         });
     if (this.#next >= this.#plan.length) return;
     await this.#secondChance();
-    await this.#repeat();
+    await this.#repeats.verify();
   }
 
   /** A plan that no result guides is one round. */
-  *#rounds(): Generator<Iterable<Task>> {
+  *#rounds(first: Iterable<Iterable<Task>>): Generator<Iterable<Task>> {
+    yield* first;
     const advance = (): void => this.#plan.schedule?.advance(this.#options.timeLimitMs !== undefined);
     for (advance(); this.#stopReason === null && this.#mayHandOut; advance()) yield this.#tasks();
   }
@@ -152,7 +168,7 @@ export class Campaign {
     return (
       this.#next < ((this.#plan.rounds ?? this.#plan.schedule)?.end() ?? this.#plan.length) &&
       this.#secondChances.length < SECOND_CHANCES_MAX &&
-      this.#toRepeat.length < REPEATED_MAX
+      !this.#repeats.isFull
     );
   }
 
@@ -178,8 +194,7 @@ export class Campaign {
     return this.#options.failuresOf === undefined ? this.#aggregate.repeatedError(name) : null;
   }
 
-  #task(index: number): Task {
-    const run = this.#plan.at(index);
+  #task(index: number, run: PlannedRun = this.#plan.at(index)): Task {
     return { index, run, job: { id: this.#nextId++, ...campaignJobOf(run, this.#options, this.#plan) } };
   }
 
@@ -192,30 +207,42 @@ export class Campaign {
     } else this.#crew.dropWaiting();
   }
 
-  #onResult(task: Task, result: Exclude<PoolResult, { type: "killed" }>): void {
-    if (result.type !== "done") this.#onError(task, result);
+  /** The machine may have been busy, so a run that was killed gets a second chance, alone. */
+  #take(task: Task, result: PoolResult): void {
+    if (result.type === "killed") this.#secondChances.push({ ...task, reason: result.reason });
+    else if (result.type === "error") this.#onError(task, result);
     else this.#record(task, this.#records.lineOf(task, result), result.details, result.summary.properties);
+  }
+
+  #refuse(task: Task, reason: string): void {
+    this.#record(task, this.#records.lineWithout(task, { name: ENTRY_PROPERTY, reason }), null);
   }
 
   /** Wrong input ends the campaign, as every run has it; a bug of ours is told, and the other runs go on. */
   #onError(task: Task, result: Extract<PoolResult, { type: "error" }>): void {
-    if (["UsageError", "SettingError", "PlanError"].includes(result.name)) throw new UsageError(result.message);
+    if (["UsageError", "SettingError", "PlanError"].includes(result.name)) {
+      if (task.run.kept === undefined) throw new UsageError(result.message);
+      this.#refuse(task, result.message);
+      return;
+    }
     this.#hasBug = true;
     const where = `${task.job.scenario.name}, seed ${nameOf(task.run).seed}`;
     const reason = `a bug in Seedbed: ${where}: ${result.message}\n${result.stack}`;
     this.#record(task, this.#records.lineWithout(task, { name: "internal-error", reason }), null);
   }
 
-  #record(task: Task, line: RunLine, details: FailureDetails | null, properties = line.properties): void {
-    this.#records.write(task, line, details);
+  #record(task: Task, given: RunLine, details: FailureDetails | null, properties = given.properties): void {
+    const marked = { ...given, ...this.#search?.known(task.run, given.kinds) };
+    const line = this.#records.write(task, marked, details, this.#aggregate.kinds.wants(marked));
     this.#count(task.index, line);
     const total = this.#options.isEndless === true ? Number.POSITIVE_INFINITY : this.#plan.size;
     this.#options.onEvent?.({ type: "run", line, done: this.#done, total, properties });
-    if (line.verdict !== "failed") return;
+    if (line.verdict !== "failed" || isKnown(line)) return;
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);
       this.#options.onEvent?.({ type: "failure", line, details, ...(place === null ? {} : { place }) });
-      if (this.#traces.wants(task.index, line)) this.#traces.add(task, details.result.input, line.digest);
+      if (this.#repeats.traces.wants(task.index, line))
+        this.#repeats.traces.add(task, details.result.input, line.digest);
     }
     if (this.#repeatedError(task.job.scenario) !== null) this.#crew.withdraw((each) => this.#leavesOut(each));
     this.#stopAtFailures();
@@ -231,11 +258,15 @@ export class Campaign {
     this.#done++;
     const { failuresOf } = this.#options;
     const violates = line.properties.some(({ name, verdict }) => name === failuresOf && verdict === "invalid");
-    if (line.verdict === "failed" && (failuresOf === undefined || violates)) this.#failed++;
+    const hasFailed = line.verdict === "failed" && !isKnown(line);
+    if (hasFailed && (failuresOf === undefined || violates)) this.#failed++;
+    if (hasFailed) this.#timeLimit.reserve(this.#options.reserveMs ?? 0);
     this.#aggregate.add(line);
     this.#lookForNew();
     const isWanted = this.#options.isVerifyingAll === true || isSampled(line.scenario, line.seed);
-    if (isWanted && line.digest !== null) this.#toRepeat.push({ ...this.#task(index), digest: line.digest });
+    // The plan has only the recorded run of an entry.
+    if (isWanted && line.digest !== null && line.entry?.shows === undefined)
+      this.#repeats.add({ ...this.#task(index), digest: line.digest });
     // Last: the plan may go on to its next round, and forget this run.
     (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
   }
@@ -257,44 +288,12 @@ export class Campaign {
       this.#recordKilled(task, task.reason, "with no time to try again");
     await this.#crew.runRounds({ workers: 1, measurement: this.#options.measurement }, [tasks], (task, result) => {
       if (result.type === "killed") this.#recordKilled(task, result.reason, "twice, the second time alone");
-      else this.#onResult(task, result);
+      else this.#take(task, result);
     });
   }
 
   #recordKilled(task: Task, reason: KillReason, how: string): void {
     const line = this.#records.lineWithout(task, { name: "bounded", reason: `${reason}, ${how}` });
     this.#record(task, { ...line, reason }, null);
-  }
-
-  #onTrace(task: Repeated, result: PoolResult): void {
-    if (result.type !== "done" || result.details === null) return;
-    this.#records.writeTrace(task, result.details);
-    if (result.summary.digest !== task.digest) this.#diverged(task, null);
-  }
-
-  /** Executes what was chosen for it once more. */
-  async #repeat(): Promise<void> {
-    const tasks = inOrderOfVerification(this.#toRepeat);
-    this.#toRepeat = [];
-    await verify(tasks, {
-      crew: this.#crew,
-      workers: this.#options.workers,
-      onChecked: () => this.#aggregate.determinism.checked++,
-      onError: () => {
-        this.#hasBug = true;
-      },
-      onSharedState: (message) => this.#options.onEvent?.({ type: "notice", message }),
-      onDiverged: (task, difference) => this.#diverged(task, difference),
-    });
-  }
-
-  #diverged({ job, run }: Task, difference: string | null): void {
-    this.#aggregate.determinism.differed++;
-    this.#options.onEvent?.({
-      type: "divergence",
-      scenario: job.scenario.name,
-      seed: nameOf(run).seed,
-      difference: difference ?? TRACES_AGREE,
-    });
   }
 }

@@ -1,7 +1,4 @@
-/**
- * Which runs a campaign has: of scenarios, seeds, settings, plans and kinds of faults that were asked for, or those
- * that failed last.
- */
+/** Which runs a campaign has: of the scenarios, seeds, settings, plans and kinds of faults that were asked for. */
 import { randomBytes } from "node:crypto";
 import type { FaultKind, Strategy } from "../nemesis/index.ts";
 import { demandInput } from "../run/demand-input.ts";
@@ -12,28 +9,19 @@ import { ScenarioError } from "../run/scenario-error.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { type Cataloged, requirePackagesOf, selectScenarios } from "./catalog.ts";
-import { corpusRuns } from "./corpus.ts";
+import type { LeftOut } from "./campaign-report.ts";
+import { corpusRuns, knownRuns } from "./corpus.ts";
 import { type EpisodeChoice, episodeRuns } from "./episodes.ts";
 import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
-import { compareFlags, lastFailed } from "./last-failed.ts";
 import { directedRuns, narrowToKinds } from "./planned.ts";
 import { realTimeChoice } from "./real-time.ts";
-import { readRepro } from "./repro.ts";
-import { type RunLine, shownRun } from "./run-line.ts";
-import {
-  listedRuns,
-  listedSeeds,
-  numberedSeeds,
-  type PlannedRun,
-  planRuns,
-  type RunPlan,
-  type SeedList,
-} from "./run-plan.ts";
+import { listedSeeds, numberedSeeds, type PlannedRun, planRuns, type RunPlan, type SeedList } from "./run-plan.ts";
 import type { GuidedSelection } from "./search/guided-plan.ts";
+import { isAimable } from "./search/aimed.ts";
 import { scheduleRuns } from "./search/schedule.ts";
-import { type GuidedStrategy, isAimedRun, isGuided, isGuidedRun, type SearchStrategy } from "./search/strategy.ts";
+import { type GuidedStrategy, isGuided, type SearchStrategy } from "./search/strategy.ts";
 import type { Shard } from "./shard.ts";
-import { type CampaignConfig, StoredCampaign, type StoredFlags } from "./stored-campaign.ts";
+import type { StoredFlags } from "./stored-campaign.ts";
 
 /** For each scenario that is named. */
 const SEEDS_DEFAULT = 60;
@@ -42,6 +30,8 @@ const SEEDS_DEFAULT = 60;
  * half a minute on two cores.
  */
 const RUNS_DEFAULT = 320;
+/** For the same reason, such a campaign hardly searches near the entries of the corpus. */
+const CORPUS_RUNS_SHARED = 1;
 
 export type Seeds =
   /** Exactly these. */
@@ -84,8 +74,13 @@ export type ChosenRuns = {
   /** The seeds as the summary names them. */
   readonly text: string;
   readonly isExact: boolean;
-  /** There are as many seeds as --until needs. */
+  /** There are as many seeds as --until or the time limit needs. */
   readonly isEndless?: boolean;
+  /** The entries of the corpus among the runs, also those of other shards. */
+  readonly corpus: readonly PlannedRun[];
+  /** The default budget of the search near each of them, if it is not the usual one. */
+  readonly corpusRunsMax?: number;
+  readonly leftOut?: LeftOut;
 };
 
 type Notice = (message: string) => void;
@@ -111,10 +106,9 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
         demand(entry, input(entry, seed), plan.file);
       for (const warning of planWarnings(entry.scenario, plan, choice.settings)) notice(warning);
     }
-  const first: PlannedRun[] = [];
-  const hasSettings = Object.keys(choice.settings).length > 0;
-  if (seeds.kind === "counted" && plan === undefined && !hasSettings && kinds === null && choice.isSeedsOnly !== true) {
-    first.push(...corpusRuns(selected, { notice }));
+  const { corpus, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
+  const first = [...corpus];
+  if (isWhole) {
     first.push(...episodeRuns(selected, choice.episodes, choice.isExhaustive));
     // What a newcomer sees first: each kind of fault at work, one by one.
     if (isDefault) first.push(...directedRuns(selected, usedBase ?? ""));
@@ -135,7 +129,32 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   const text =
     choice.episodes === "only" ? "of episodes" : (seeds.text ?? String((seeds as { readonly count: number }).count));
   const isEndless = seeds.kind === "counted" && seeds.isEndless === true;
-  return { selected, runs, base: usedBase, text, isEndless, isExact: seeds.kind === "exact" };
+  const isRange = seeds.kind === "exact" && seeds.seeds.isConsecutive;
+  const aimed = selected.filter(({ scenario }) => isRange && mayAim && isAimable(scenario));
+  const defaultSeeds = choice.seeds === null && choice.episodes !== "only" ? count : undefined;
+  return {
+    ...{ selected, runs, base: usedBase, text, isEndless, isExact: seeds.kind === "exact", corpus },
+    ...(isDefault ? { corpusRunsMax: CORPUS_RUNS_SHARED } : {}),
+    leftOut: { ...leftOut, aimed: aimed.map(({ ref }) => ref.name), defaultSeeds },
+  };
+}
+
+/** Flags that fix the seeds or the input of the runs leave out the corpus, except for its known failures. */
+function corpusOf(
+  { seeds, plan, settings, kinds, isSeedsOnly }: RunChoice & { readonly seeds: Seeds },
+  selected: readonly Cataloged[],
+  notice: Notice,
+): { readonly corpus: readonly PlannedRun[]; readonly leftOut: LeftOut; readonly isWhole: boolean } {
+  if (isSeedsOnly === true) return { corpus: [], leftOut: {}, isWhole: false };
+  const by = [
+    seeds.kind === "exact" && (seeds.seeds.isConsecutive ? `--seeds ${seeds.text}` : "--seed"),
+    plan !== undefined && "--plan",
+    Object.keys(settings).length > 0 && "--set",
+    kinds !== null && "--nemesis",
+  ].find((flag) => flag !== false);
+  if (by === undefined) return { corpus: corpusRuns(selected, notice), leftOut: {}, isWhole: true };
+  const { runs, skipped } = knownRuns(selected);
+  return { corpus: runs, leftOut: skipped === 0 ? {} : { corpus: { entries: skipped, by } }, isWhole: false };
 }
 
 async function guidedRuns(
@@ -164,7 +183,7 @@ function sharedCount(scenarioCount: number): number {
   return Math.min(SEEDS_DEFAULT, Math.ceil(RUNS_DEFAULT / scenarioCount));
 }
 
-async function select({
+export async function select({
   scenarios,
   isAll,
   grep,
@@ -174,14 +193,14 @@ async function select({
   return selected;
 }
 
-async function withTiming(entries: readonly Cataloged[]): Promise<Cataloged[]> {
+export async function withTiming(entries: readonly Cataloged[]): Promise<Cataloged[]> {
   const learned: Cataloged[] = [];
   for (const { ref, scenario } of entries) learned.push({ ref, scenario: await learnTiming(scenario) });
   return learned;
 }
 
 /** The input of a run, by scenario and seed, as this choice wants it. */
-function inputOf({
+export function inputOf({
   settings,
   plan,
   kinds,
@@ -199,7 +218,7 @@ function inputOf({
 }
 
 /** Errors of plan and settings come to light before any process is started. */
-function demand(entry: Cataloged, input: RunInput, planFile: string | undefined): void {
+export function demand(entry: Cataloged, input: RunInput, planFile: string | undefined): void {
   demandInput(entry.scenario, input, { settings: "--set", plan: planFile ?? "plan.json" });
 }
 
@@ -213,7 +232,7 @@ function drawnPlan(entry: Cataloged, open: RunInput): { readonly plan?: unknown 
   }
 }
 
-function narrowed(
+export function narrowed(
   entries: readonly Cataloged[],
   kinds: readonly string[] | null,
   notice: Notice,
@@ -222,68 +241,4 @@ function narrowed(
   const found = narrowToKinds(entries, kinds);
   for (const message of found.notices) notice(message);
   return found.entries;
-}
-
-/** What failed in the last campaign, of the scenarios of this choice or, without any, of the scenarios of that one. */
-export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promise<ChosenRuns> {
-  const { campaign, failed, folder } = lastFailed(notice);
-  const isOwn = choice.scenarios.length > 0;
-  const all = await (isOwn ? select(choice) : selectOfLast(folder, campaign, choice));
-  const selected = narrowed(choice.kinds === null ? all : await withTiming(all), choice.kinds, notice);
-  compareFlags(choice, campaign, failed, notice);
-  const input = inputOf(choice);
-  const special = listedRuns([...directedRuns(selected, campaign.base ?? ""), ...corpusRuns(selected)]);
-  const again = new Set(failed.map((line) => special.indexOf(line)));
-  const runs = [...special].filter((_run, index) => again.has(index));
-  for (const line of failed) {
-    const entry = selected.find(({ scenario }) => scenario.name === line.scenario);
-    if (entry === undefined || special.indexOf(line) >= 0 || line.isCorpus) continue;
-    if ((isGuidedRun(line.seed) || isAimedRun(line.seed)) && line.repro !== null) {
-      runs.push({ entry, name: line.seed, input: readRepro(line.repro).input, isCorpus: false });
-      continue;
-    }
-    const wanted = input(entry, line.seed);
-    demand(entry, wanted, choice.plan?.file);
-    runs.push({ entry, input: wanted, isCorpus: false });
-  }
-  const plan = listedRuns(runs);
-  noticeLeftOut(failed, plan, isOwn || choice.grep !== undefined ? selected : null, notice);
-  const used = selected.filter(({ scenario }) => plan.counts.has(scenario.name));
-  const { scenarios, all: wasAll } = campaign.flags;
-  const inherited = isOwn ? {} : { inherited: { scenarios, all: choice.isAll || wasAll } };
-  return { selected: used, runs: plan, base: null, text: "that failed last", isExact: true, ...inherited };
-}
-
-/** Throws UsageError that names campaign.json: what the last campaign was asked for is gone, or the file was edited. */
-async function selectOfLast(folder: string, { flags }: CampaignConfig, choice: RunChoice): Promise<Cataloged[]> {
-  const before = flags["scenarios"];
-  const grep = choice.grep ?? (flags["grep"] as string | undefined);
-  try {
-    return await select({
-      scenarios: Array.isArray(before) ? before.map(String) : [],
-      isAll: choice.isAll || flags["all"] === true,
-      ...(grep === undefined ? {} : { grep }),
-    });
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    throw new UsageError(
-      `${new StoredCampaign(folder).path("config")}: flags: ${error.message} Name the scenarios together with --last-failed.`,
-    );
-  }
-}
-
-/** Failures that are not run again; `chosen` are the scenarios that this call names, when it names any. */
-function noticeLeftOut(
-  failed: readonly RunLine[],
-  again: RunPlan,
-  chosen: readonly Cataloged[] | null,
-  notice: Notice,
-): void {
-  for (const line of failed) {
-    if (again.indexOf(line) >= 0) continue;
-    const isKnown = chosen?.some(({ scenario }) => scenario.name === line.scenario) ?? true;
-    if (!isKnown) continue;
-    const why = line.isCorpus ? "it is no longer in the corpus" : "its scenario is not among those of this campaign";
-    notice(`--last-failed: ${shownRun(line)}, is skipped: ${why}.`);
-  }
 }

@@ -11,27 +11,25 @@ import { Campaign } from "./campaign.ts";
 import type { CampaignEvent, RunningOptions } from "./campaign-options.ts";
 import { type CampaignReport, conclude } from "./campaign-report.ts";
 import type { Cataloged, ScenarioRef } from "./catalog.ts";
-import { type ChosenRuns, chooseLastFailed, chooseRuns, type RunChoice } from "./choose.ts";
+import { type ChosenRuns, chooseRuns, type RunChoice } from "./choose.ts";
+import { chooseLastFailed } from "./choose-failed.ts";
 import { Measurement } from "./coverage/measurement.ts";
 import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
 import { validationNotices } from "./job.ts";
+import type { FailureKind } from "./kinds.ts";
 import type { Elsewhere } from "./crew.ts";
 import { realTimeCrewOf } from "./real-time.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./resume.ts";
 import type { RunLine } from "./run-line.ts";
 import { withSpareRunner } from "./runner-process.ts";
-import {
-  FailureKinds,
-  type FailureLimits,
-  isFailureOf,
-  type ShrunkFailure,
-  shrinkFailures,
-} from "./shrink/failures.ts";
+import { type FailureLimits, isFailureOf, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
 import { campaignIn, linkLatest, outputFolder, Store } from "./store.ts";
 import { COVERAGE_FOLDER } from "./store-files.ts";
 import { type ReportFiles, storeReport } from "./store-report.ts";
 import type { StoredFlags } from "./stored-campaign.ts";
+import { shrinkMs, shrinkReserveMs } from "./time-limit.ts";
+import { FaultFreeCheck } from "./without-faults.ts";
 
 export type CampaignRequest = {
   readonly choice: RunChoice;
@@ -52,6 +50,8 @@ export type CampaignRequest = {
   /** Absent: failures are not shrunk. */
   readonly shrinking?: ShrinkBudget | undefined;
   readonly reportFiles?: ReportFiles;
+  /** Adds to the report before it is stored. */
+  readonly completeReport?: (report: CampaignReport) => CampaignReport;
   /** Stops the runs and the shrinking. The report is still written. */
   readonly signal?: AbortSignal;
   readonly onNotice: (message: string) => void;
@@ -157,14 +157,20 @@ async function runAndShrink(
   const { running, signal, onStep } = request;
   const { folder } = store;
   await onStep?.({ type: "started", folder, base: crew ? null : chosen.base });
-  const endMs = performance.now() + (running.timeLimitMs ?? Number.POSITIVE_INFINITY);
-  const failures = new FailureKinds();
+  const startMs = performance.now();
+  // The repro of real processes has only the failing episodes already.
+  const shrinkBudgetMs = crew ? 0 : (request.shrinking?.budgetMs ?? 0);
+  const faultFree = new FaultFreeCheck(chosen.selected, (event) => request.onEvent?.(event), signal);
   let needsLink = request.out === undefined && request.resume === undefined;
-  const ended = await new Campaign({
+  const campaign = new Campaign({
+    ...(chosen.corpusRunsMax === undefined ? {} : { corpusRunsMax: chosen.corpusRunsMax }),
     ...running,
+    reserveMs: shrinkReserveMs(running.timeLimitMs, shrinkBudgetMs),
+    corpus: chosen.corpus,
+    leftOut: chosen.leftOut,
     scenarios: chosen.selected,
     runs: chosen.runs,
-    finished: failures.adding(lines),
+    finished: lines,
     base: chosen.base,
     seedsText: chosen.text,
     isPlanGiven: request.choice.plan !== undefined,
@@ -181,34 +187,35 @@ async function runAndShrink(
         if (needsLink && !linkLatest(folder))
           request.onNotice(`${path.join(path.dirname(folder), "latest")} cannot be updated.`);
         needsLink = false;
-        failures.add(event.line);
       }
-      request.onEvent?.(event);
+      faultFree.onEvent(event);
     },
-  }).run();
+  });
+  const ended = await campaign.run().finally(() => faultFree.settled());
   for (const notice of validationNotices({ ...running, scenarios: chosen.selected }, ended.report))
     request.onNotice(notice);
   await coordinator?.close();
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
-  const report = codeCoverage ? { ...ended.report, codeCoverage } : ended.report;
+  const found = faultFree.found.length === 0 ? {} : { faultFreeFailures: faultFree.found };
+  const whole = { ...ended.report, ...found, ...(codeCoverage && { codeCoverage }) };
+  const report = request.completeReport?.(whole) ?? whole;
   const exitCode = codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode;
   storeReport(store, report, request.reportFiles);
   await onStep?.({ type: "reported", folder, report });
-  // The repro of real processes has only the failing episodes already.
-  const shrunk = crew ? [] : await shrinkAfterwards(request, failures, chosen.selected, endMs - performance.now());
+  const budgetMs = shrinkMs(running.timeLimitMs, shrinkBudgetMs, performance.now() - startMs);
+  const shrunk = await shrinkAfterwards(request, campaign.openKinds(), chosen.selected, budgetMs);
   return { exitCode, shrunk, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
 }
 
-/** Shrinks the first failure of each kind, within what is left of the campaign's time limit. */
+/** Shrinks the example of each kind. */
 async function shrinkAfterwards(
   { shrinking, running, signal, onStep, onShrinking, onShrinkRun, onShrunk, onNotice }: CampaignRequest,
-  failures: FailureKinds,
+  failures: readonly FailureKind[],
   scenarios: readonly Cataloged[],
-  leftMs: number,
+  budgetMs: number,
 ): Promise<readonly ShrunkFailure[]> {
-  const wanted = failures.list().filter((kind) => isFailureOf(kind, running.failuresOf));
-  const kinds = wanted.length > 0 ? wanted.slice(0, 1) : failures.list();
-  const budgetMs = Math.floor(Math.min(shrinking?.budgetMs ?? 0, leftMs));
+  const wanted = failures.filter((kind) => isFailureOf(kind, running.failuresOf));
+  const kinds = wanted.length > 0 ? wanted.slice(0, 1) : failures;
   if (kinds.length === 0 || budgetMs <= 0 || signal?.aborted === true) return [];
   await onStep?.({ type: "shrinking", kinds: kinds.length });
   const shrunk: ShrunkFailure[] = [];

@@ -1,75 +1,97 @@
-/** corpus/: repros of seeds that once failed, one a line for each scenario. They run first, forever. */
-import * as fs from "node:fs";
+/** The runs that corpus/ adds to a campaign: failures that were fixed, and known ones (docs/campaigns/ci.md). */
 import * as path from "node:path";
 import { nearest } from "../nemesis/suggest.ts";
-import type { PlannedRun } from "./run-plan.ts";
+import { demandInput, reproPlaces } from "../run/demand-input.ts";
+import { demandSpecification } from "../run/specification-files.ts";
+import { quoted, UsageError } from "../runtime/errors.ts";
 import { LISTED } from "../scenarios/index.ts";
 import type { Cataloged } from "./catalog.ts";
-import { demandInput, reproPlaces } from "../run/demand-input.ts";
-import { readTextFile } from "./document.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
-import { extensionOf } from "../runtime/text-file.ts";
-import { hashJson, soleOf, parseRepro, type Repro } from "./repro.ts";
-import type { RunInput } from "../run/result.ts";
+import {
+  CORPUS_FOLDER,
+  type CorpusEntry,
+  corpusFileAmong,
+  corpusFileOf,
+  corpusFolder,
+  entriesIn,
+  isBlank,
+  linesIn,
+} from "./corpus-file.ts";
+import { type Repro, soleOf } from "./repro.ts";
+import type { PlannedRun } from "./run-plan.ts";
 
-export type CorpusOptions = {
-  /** Default: corpus/ of the working folder. */
-  readonly folder?: string;
-  /** Hears of what is left out, a sentence each. */
-  readonly notice?: (message: string) => void;
-};
+type Notice = (message: string) => void;
 
-/** The corpus for these scenarios. Throws UsageError for a line that is not a repro, or is one of another scenario. */
-export function corpusRuns(selected: readonly Cataloged[], options: CorpusOptions = {}): PlannedRun[] {
-  const { folder = path.join(process.cwd(), "corpus"), notice = () => {} } = options;
-  const files = filesIn(folder);
-  noticeStrangers(files, folder, selected, notice);
+/**
+ * One run for each entry. `notice` hears of what is left out. Throws UsageError for a line that is not a repro, or is
+ * one of another scenario.
+ */
+export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () => {}): PlannedRun[] {
+  const files = corpusFolder();
+  noticeStrangers(files, selected, notice);
   return selected.flatMap((entry) => {
-    const file = corpusFileAmong(files, entry.scenario.name);
-    return file === undefined ? [] : runsOf(entry, path.join(folder, file), notice);
+    if (corpusFileAmong(files, entry.scenario.name) === undefined) return [];
+    const file = corpusFileOf(entry.scenario.name, files);
+    const entries = entriesIn(file);
+    if (entries.length === 0) notice(`${file} contains no repro.`);
+    return runsOf(entry, entries, notice);
   });
 }
 
-/** The name of the scenario's corpus in a folder: the existing file, or else the name for a new one. */
-export function corpusFileIn(folder: string, scenario: string): string {
-  return corpusFileAmong(filesIn(folder), scenario) ?? corpusName(scenario);
+/**
+ * For a campaign that skips the corpus: the known entries, which run all the same because they excuse failures only
+ * while they reproduce, and the number of the others. Those are not parsed, which would slow every start.
+ */
+export function knownRuns(selected: readonly Cataloged[]): { readonly runs: PlannedRun[]; readonly skipped: number } {
+  const files = corpusFolder();
+  let count = 0;
+  const runs = selected.flatMap((entry) => {
+    const file = corpusFileOf(entry.scenario.name, files);
+    const lines = linesIn(file);
+    count += lines.filter((line) => !isBlank(line)).length;
+    const marked = entriesIn(
+      file,
+      lines.map((line) => (line.includes('"known"') ? line : "")),
+    );
+    return runsOf(
+      entry,
+      marked.filter(({ repro }) => repro.kept?.known !== undefined),
+      () => {},
+    );
+  });
+  return { runs, skipped: count - runs.length };
 }
 
-/** The extension may be in any letter case; of several such files the one in lower case counts. */
-function corpusFileAmong(files: readonly string[], scenario: string): string | undefined {
-  if (files.includes(corpusName(scenario))) return corpusName(scenario);
-  return files.find((file) => path.parse(file).name === scenario && extensionOf(file) === ".jsonl");
-}
-
-function runsOf(entry: Cataloged, file: string, notice: (message: string) => void): PlannedRun[] {
-  const shown = path.relative(process.cwd(), file);
-  const text = readTextFile(shown);
-  demandOneALine(text, shown);
-  const runs: PlannedRun[] = [];
+function runsOf(entry: Cataloged, entries: readonly CorpusEntry[], notice: Notice): PlannedRun[] {
   const lines = new Map<string, number>();
-  text.split("\n").forEach((line, i) => {
-    if (line.replace(/^\uFEFF/, "").trim() === "") return;
-    const where = `${shown}: line ${i + 1}`;
-    const repro = parseRepro(line, where);
+  return entries.flatMap(({ repro, corpusId, line, where }) => {
     demandNoBug(repro, where);
     if (repro.scenario !== entry.scenario.name) {
       throw new UsageError(
-        `${where}: this is a repro of ${quoted(repro.scenario)}, and the file belongs to ${quoted(entry.scenario.name)}. Move it to ${corpusName(repro.scenario)}.`,
+        `${where}: this is a repro of ${quoted(repro.scenario)}, and the file belongs to ${quoted(entry.scenario.name)}. Move it to ${repro.scenario}.jsonl.`,
       );
     }
-    const input = repro.input as RunInput;
-    const corpusId = hashJson(input);
     const before = lines.get(corpusId);
     if (before !== undefined) {
       notice(`${where} is the same repro as line ${before}; it runs once.`);
-      return;
+      return [];
     }
-    demandInput(entry.scenario, input, reproPlaces(where));
-    lines.set(corpusId, i + 1);
-    runs.push({ entry, input, isCorpus: true, corpusId, ...soleOf(repro) });
+    lines.set(corpusId, line);
+    const run = { entry, input: repro.input, isCorpus: true, corpusId, kept: repro, ...soleOf(repro) };
+    return { ...run, ...refusalOf(entry, repro, where) };
   });
-  if (lines.size === 0) notice(`${shown} contains no repro.`);
-  return runs;
+}
+
+function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<PlannedRun, "refusal"> {
+  // A broken specification is not the entry's fault.
+  demandSpecification(scenario);
+  try {
+    demandInput(scenario, input, reproPlaces(where));
+    if (kept?.other !== undefined) demandInput(scenario, kept.other, reproPlaces(`${where}: kept.other`));
+    return {};
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return { refusal: error.message };
+  }
 }
 
 /** A line of a corpus must hold on the present sources: one that needs a bug built in would hold and show nothing. */
@@ -80,35 +102,8 @@ export function demandNoBug({ bug }: Pick<Repro, "bug">, where: string): void {
     );
 }
 
-function corpusName(scenario: string): string {
-  return `${scenario}.jsonl`;
-}
-
-/** What `cp repro.json corpus/x.jsonl` gives: one document over many lines. */
-function demandOneALine(text: string, shown: string): void {
-  if (!/^\{[^\S\n]*\n/.test(text.trimStart())) return;
-  throw new UsageError(
-    `${shown}: this is one repro over many lines; a corpus has one repro a line. Put it there with: keep REPRO.json`,
-  );
-}
-
-function filesIn(folder: string): string[] {
-  try {
-    return fs.readdirSync(folder).sort();
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === "ENOENT") return [];
-    throw new UsageError(`${path.relative(process.cwd(), folder)} cannot be read (${code}).`);
-  }
-}
-
 /** A file that is meant for a scenario of this campaign and never read is a regression test that tests nothing. */
-function noticeStrangers(
-  files: readonly string[],
-  folder: string,
-  selected: readonly Cataloged[],
-  notice: (message: string) => void,
-): void {
+function noticeStrangers(files: readonly string[], selected: readonly Cataloged[], notice: Notice): void {
   const names = selected.map(({ scenario }) => scenario.name);
   const known = new Set<string>([...names, ...LISTED.map(({ name }) => name)]);
   for (const file of files) {
@@ -118,8 +113,9 @@ function noticeStrangers(
     if (known.has(match[1]!) && file === corpusFileAmong(files, match[1]!)) continue;
     const meant = known.has(name) ? name : meantBy(name, selected);
     if (meant === null) continue;
-    const shown = path.join(path.relative(process.cwd(), folder), file);
-    notice(`${shown} is not read: the corpus of ${meant} is ${corpusName(meant)}, one repro a line.`);
+    notice(
+      `${path.join(CORPUS_FOLDER, file)} is not read: the corpus of ${meant} is ${meant}.jsonl, one repro a line.`,
+    );
   }
 }
 

@@ -12,6 +12,7 @@ export const FORMAT_VERSIONS = {
   results: 1,
   report: 1,
   repro: 1,
+  kept: 1,
   verdict: 1,
   trace: 1,
   mutation: 1,

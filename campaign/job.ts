@@ -12,7 +12,8 @@ export function jobOf(run: PlannedRun, options: RunningOptions, isGuided: boolea
   const { hasMonitors = true, validation = "sampled", newPerRunMin } = options;
   const { scenario, ref } = run.entry;
   // A run from the corpus has failed before, so it gets every check.
-  const isWanted = run.isCorpus && validation === "sampled" && hasSpecification(scenario);
+  const isKept = run.isNeighbour === true ? run.kept?.isValidated === true : run.isCorpus;
+  const isWanted = isKept && validation === "sampled" && hasSpecification(scenario);
   return {
     scenario: ref,
     input: run.input,

@@ -1,5 +1,6 @@
 /** Reads the failures of the latest campaign, for --last-failed. */
 import { quoted, UsageError } from "../runtime/errors.ts";
+import { isKnown } from "./kinds.ts";
 import { type RunLine, readLines } from "./run-line.ts";
 import { isAimedRun, isGuidedRun } from "./search/strategy.ts";
 import { latestFolder } from "./store.ts";
@@ -19,7 +20,7 @@ export function lastFailed(notice: (message: string) => void): {
   const { lines } = readLines(
     results,
     () => notice(`${results}: the last line is torn: whether its run failed is not known.`),
-    ({ verdict }) => verdict === "failed",
+    (line) => line.verdict === "failed" && !isKnown(line),
   );
   return { folder, campaign, failed: lines };
 }

@@ -138,6 +138,7 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     seedsText: whole.text,
     isExact: whole.isExact,
     isEndless: whole.isEndless,
+    leftOut: whole.leftOut,
     plan: whole.runs,
     workers: ends.reduce((sum, { workers }) => sum + workers, 0),
     // Side by side they take as long as the longest.

@@ -4,16 +4,19 @@ import type { Task } from "./crew.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
-import { makeRepro, Provenance, type Repro } from "./repro.ts";
+import { isKnown } from "./kinds.ts";
+import { failureRepro, Provenance, type Repro } from "./repro.ts";
 import type { RunLine } from "./run-line.ts";
 import type { RunName } from "./run-name.ts";
 import { nameOf, type PlannedRun } from "./run-plan.ts";
-import { describeSignature, signaturesOf } from "./signature.ts";
+import { describeKinds, describeSignature, signaturesOf } from "./signature.ts";
 import type { Store } from "./store.ts";
 import { FAILURE_FILES } from "./store-files.ts";
 import { StoredFailure } from "./stored-failure.ts";
 
 const DETAILS_MAX = 200;
+/** For a check whose every failure is a kind of its own. */
+const EXAMPLES_MAX = 2_000;
 
 export class Records {
   readonly #store: Store | null;
@@ -28,9 +31,8 @@ export class Records {
     for (const file of files) this.#provenance.sources(file);
   }
 
-  /** The line of a run that came to its end. */
+  /** The line of a run that came to its end. `write` adds its repro. */
   lineOf({ run }: Task, { summary, wallMs, details }: Extract<PoolResult, { type: "done" }>): RunLine {
-    const isKept = summary.verdict !== "held" && this.#hasRoomFor(run);
     return {
       scenario: summary.scenario,
       seed: nameOf(run).seed,
@@ -58,7 +60,7 @@ export class Records {
       ...(summary.specification === undefined ? {} : { specification: summary.specification }),
       ...(summary.programs === undefined ? {} : { node: process.versions.node }),
       ...corpusOf(run),
-      repro: isKept ? (this.#failureOf(nameOf(run))?.path("repro") ?? null) : null,
+      repro: null,
       ...signatureOf(details),
     };
   }
@@ -84,13 +86,21 @@ export class Records {
     };
   }
 
-  /** Beyond the first 200 runs that did not hold there is a line only. */
-  write({ run, job }: Task, line: RunLine, details: FailureDetails | null): void {
-    if (line.verdict !== "held" && details !== null && this.#hasRoomFor(run)) {
+  /**
+   * Returns the line as it was stored. Known failures, and those beyond the first 200, have only a line, unless the run
+   * is the example of a kind: a frequent failure must not cost a rare one its repro.
+   */
+  write({ run, job }: Task, given: RunLine, details: FailureDetails | null, isExample: boolean): RunLine {
+    // A guided or aimed run cannot be made again from its name.
+    const hasRoom = this.#detailsWritten < DETAILS_MAX || run.name !== undefined;
+    const isKept = isExample ? this.#detailsWritten < EXAMPLES_MAX || hasRoom : hasRoom && !isKnown(given);
+    let line = given;
+    if (given.verdict !== "held" && details !== null && isKept) {
+      line = { ...given, repro: this.#failureOf(nameOf(run))?.path("repro") ?? null };
       this.#detailsWritten++;
       const { result, verdicts, faultWindows, history } = details;
       const verdict = { format: FORMAT_VERSIONS.verdict, properties: result.properties, verdicts, faultWindows };
-      const repro = makeRepro(job.scenario, result, this.#provenance, this.#bug);
+      const repro = failureRepro(job.scenario, details, this.#provenance, this.#bug);
       this.#store?.writeFailure(nameOf(run), {
         [FAILURE_FILES.repro]: `${JSON.stringify(repro, null, 1)}\n`,
         [FAILURE_FILES.history]: history.map((event) => `${JSON.stringify(event)}\n`).join(""),
@@ -98,6 +108,7 @@ export class Records {
       });
     }
     this.#store?.append(line);
+    return line;
   }
 
   writeTrace({ run }: Task, { trace }: FailureDetails): void {
@@ -114,23 +125,18 @@ export class Records {
     return failure?.has("repro") === true && !failure.has("trace") ? failure.repro().input : null;
   }
 
-  /** A guided or aimed run cannot be made again from its name: its repro is always kept. */
-  #hasRoomFor(run: PlannedRun): boolean {
-    return this.#detailsWritten < DETAILS_MAX || run.name !== undefined;
-  }
-
   #failureOf(run: RunName): StoredFailure | null {
     return this.#store === null ? null : new StoredFailure(this.#store.failureFolder(run));
   }
 }
 
-function corpusOf({ isCorpus, corpusId }: PlannedRun): Pick<RunLine, "isCorpus" | "corpusId"> {
-  return { isCorpus, ...(corpusId === undefined ? {} : { corpusId }) };
+function corpusOf({ isCorpus, corpusId, entryResult }: PlannedRun): Pick<RunLine, "isCorpus" | "corpusId" | "entry"> {
+  return { isCorpus, ...(corpusId === undefined ? {} : { corpusId }), ...(entryResult && { entry: entryResult }) };
 }
 
-function signatureOf(details: FailureDetails | null): Pick<RunLine, "signature"> {
+function signatureOf(details: FailureDetails | null): Pick<RunLine, "signature" | "kinds"> {
   const [first] = details === null ? [] : signaturesOf(details);
-  return first === undefined ? {} : { signature: describeSignature(first) };
+  return first === undefined ? {} : { signature: describeSignature(first), kinds: describeKinds(details!) };
 }
 
 function countsBy(words: readonly string[]): { readonly [word: string]: number } {

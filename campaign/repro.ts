@@ -1,7 +1,6 @@
 /** A repro: everything that is needed to run a failure again, and to say what differs when it does not come back. */
 import { createHash } from "node:crypto";
 import * as path from "node:path";
-import { z } from "zod";
 import type { ScenarioRef } from "./catalog.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { REVISION } from "../runtime/undecided.ts";
@@ -9,79 +8,10 @@ import { readTextFile } from "./document.ts";
 import { demandDocument, parseJson } from "../runtime/json-document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "./formats.ts";
 import type { PublicRunResult, RunResult, RunVerdict } from "../run/result.ts";
-import type { Signature } from "./signature.ts";
+import { reproSchema } from "./repro-schema.ts";
+import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
 import { type Commit, gitCommit, hashSources, hashUserFile, portable, type Sources } from "../runtime/sources.ts";
 import { toolVersion } from "../runtime/version.ts";
-
-const verdict = z.enum(["held", "failed", "unknown"]);
-const json = z.json();
-
-const planned = z.strictObject({
-  process: z.int().nonnegative(),
-  afterUs: z.int().nonnegative(),
-  f: z.string(),
-  key: z.string().optional(),
-  value: json,
-  isShared: z.boolean().optional(),
-});
-
-const count = z.int().nonnegative();
-const size = z.strictObject({
-  faults: count,
-  messages: count.optional(),
-  operations: count,
-  clients: count,
-  nodes: count,
-  chaosUs: count,
-});
-
-const reproSchema = z.strictObject({
-  format: z.literal(1),
-  tool: z.string(),
-  commit: z.strictObject({ id: z.string(), isDirty: z.boolean() }).nullable(),
-  sources: z.record(z.string(), z.string()),
-  node: z.string(),
-  scenario: z.string(),
-  /**
-   * The file of a user that exports the scenario, relative to the working folder of the campaign; null for one that
-   * comes with the tool.
-   */
-  file: z.string().nullable(),
-  input: z.strictObject({
-    seed: z.string().min(1),
-    settings: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])),
-    // Absent where the scenario's own function for it failed: then it is drawn again.
-    plan: json.optional(),
-    workload: z.array(planned).optional(),
-    choices: z.array(z.strictObject({ at: z.string(), bits: z.int().min(0).max(0xffffffff) })),
-    reseeds: z.array(z.strictObject({ atEvent: z.int().nonnegative(), seed: z.string().min(1) })),
-  }),
-  digest: z.string().nullable(),
-  verdict,
-  /** The property that failed first. */
-  property: z.string().nullable(),
-  /** The run was validated against its specification, which ends it at the first mismatch. */
-  isValidated: z.boolean().optional(),
-  /** A hash of the project's own specification that it was validated against. */
-  specificationHash: z.string().optional(),
-  /** A SHA-256 for each part of what was recorded: tells an edit by hand from a run that is not deterministic. */
-  recorded: z.record(z.string(), z.string()).optional(),
-  /** Guests that ran, with the hash of the files of each. */
-  programs: z.record(z.string(), z.string()).optional(),
-  /** How a shrunk repro came to be (docs/campaigns/shrinking.md). */
-  shrunk: z
-    .strictObject({
-      signatures: z.array(z.strictObject({ property: z.string(), anomaly: z.string() })).min(1),
-      attempts: z.int().nonnegative(),
-      isComplete: z.boolean(),
-      before: size,
-      after: size,
-      tried: z.record(z.string(), z.strictObject({ attempts: z.int(), smaller: z.int() })),
-    })
-    .optional(),
-  /** For a mutant of the museum. */
-  bug: z.strictObject({ id: z.string(), patch: z.string() }).optional(),
-});
 
 /**
  * The complete input of a recorded run, with its result and the hashes of the code that ran (docs/reference/store.md).
@@ -98,12 +28,24 @@ export type Repro = {
   readonly digest: string | null;
   readonly verdict: RunVerdict;
   readonly property: string | null;
+  /** The kinds of its failure; absent in repros of earlier releases, and in those of `makeRepro`. */
+  readonly kinds?: readonly string[];
   readonly isValidated?: boolean;
   readonly specificationHash?: string;
   readonly recorded?: { readonly [part: string]: string };
   readonly programs?: { readonly [name: string]: string };
   readonly shrunk?: ShrinkRecord;
   readonly bug?: { readonly id: string; readonly patch: string };
+  readonly kept?: Kept;
+};
+
+/** What only an entry of the corpus has. */
+export type Kept = {
+  readonly format: 1;
+  /** The reason given to `keep --known`. */
+  readonly known?: string;
+  /** The input of the shrunk run of this failure, or of the full one if the repro is the shrunk one. */
+  readonly other?: RunResult["input"];
 };
 
 /** The size of a run's input. */
@@ -180,6 +122,17 @@ export function makeRepro(
   return { ...repro, recorded: hashParts(repro) };
 }
 
+/** The repro of a run with its evidence, which also has the kinds of its failure. */
+export function failureRepro(
+  ref: ScenarioRef,
+  run: JudgedRun & { readonly result: RunResult },
+  from: Provenance,
+  bug?: Repro["bug"],
+): Repro {
+  const kinds = describeKinds(run);
+  return { ...makeRepro(ref, run.result, from, bug), ...(kinds.length === 0 ? {} : { kinds }) };
+}
+
 /** The parts that decide what a replay must come to, each by its own hash. */
 function hashParts({ scenario, input, digest }: Repro): { readonly [part: string]: string } {
   const parts = Object.entries({ scenario, digest, ...input });
@@ -252,6 +205,7 @@ export function readRepro(file: string): Repro {
 export function parseRepro(text: string, where: string): Repro {
   const value = parseJson(text, where);
   demandVersion("repro", value, where);
+  demandVersion("kept", (value as Partial<Repro> | null)?.kept, `${where}: kept`);
   demandDocument(reproSchema, value, where, "Expected a repro of format 1 (docs/reference/store.md).");
   demandOnce((value as Repro).input.choices, where);
   return value as Repro;

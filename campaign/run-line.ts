@@ -57,11 +57,29 @@ export type RunLine = {
   /** Identifies the repro in the corpus, because two repros may have the same seed. */
   readonly corpusId?: string;
   readonly repro: string | null;
-  /** How a failed run failed. Runs with the same signature count as one kind of failure. */
+  /** How the first property of a failed run failed. */
   readonly signature?: string;
+  /** The kinds of its failure. */
+  readonly kinds?: readonly string[];
+  /** The reason for each of its kinds that is known. If all are, the run does not fail its campaign. */
+  readonly known?: { readonly [kind: string]: string };
+  /** For an entry of the corpus: what the search near it did. */
+  readonly entry?: EntryResult;
   readonly reason?: string;
   /** For programs that append their own lines. Campaigns count repeated runs in their report instead. */
   readonly determinism?: "same" | "differed";
+};
+
+export type EntryResult = {
+  /** How many neighbours ran, and how many runs other than the first had no verdict. */
+  readonly nearRuns: number;
+  readonly unknownRuns?: number;
+  /** Which run the line describes, if not the repro's own: the other recorded run, or a neighbour. */
+  readonly shows?: "other" | "neighbour";
+  /** The time limit ended the search. */
+  readonly isCut?: true;
+  /** For a known failure: "gone" if the whole search did not reproduce it. */
+  readonly known?: "open" | "gone";
 };
 
 const count = z.number().nonnegative();
@@ -121,6 +139,9 @@ const lineSchema = z.looseObject({
   corpusId: z.string().optional(),
   repro: z.string().nullable(),
   signature: z.string().optional(),
+  kinds: z.array(z.string()).optional(),
+  known: z.record(z.string(), z.string()).optional(),
+  entry: z.looseObject({ nearRuns: count, unknownRuns: count.optional() }).optional(),
   reason: z.string().optional(),
 });
 

@@ -5,7 +5,8 @@
  */
 import type { RunInput } from "../run/result.ts";
 import type { Cataloged } from "./catalog.ts";
-import { type RunLine, runKey } from "./run-line.ts";
+import type { Repro } from "./repro.ts";
+import { type EntryResult, type RunLine, runKey } from "./run-line.ts";
 import type { RunName } from "./run-name.ts";
 import { isInShard, type Shard } from "./shard.ts";
 
@@ -19,6 +20,14 @@ export type PlannedRun = {
   readonly corpusId?: string;
   /** For a shrunk repro: the only property that is checked. */
   readonly soleProperty?: string;
+  /** The entry of the corpus that it runs. */
+  readonly kept?: Repro;
+  /** Why the scenario cannot run that entry. */
+  readonly refusal?: string;
+  /** The run is one near the entry, and not a recorded one. */
+  readonly isNeighbour?: true;
+  /** What the search near the entry did, once it has ended. */
+  readonly entryResult?: EntryResult;
 };
 
 export type RunPlan = Iterable<PlannedRun> & {

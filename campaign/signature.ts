@@ -1,6 +1,6 @@
 /**
- * The signature of a failure: which property failed, and in which way. Two failures with one signature are taken for
- * one.
+ * The signature of a failure: which property failed, and in which way. It is the failure's kind unless the evidence
+ * names kinds of its own.
  *
  * It has no names of hosts, no keys, values, times or counts, so that it stays what it is when a run is made smaller. A
  * claim of the system is an invariant, and its name says all; a monitor has the name of its rule, or else what its
@@ -37,6 +37,24 @@ export function signaturesOf({ result, verdicts, history }: JudgedRun): readonly
     const anomaly = found.kind === "invalid" ? anomalyOf(found.evidence, judged, keys) : "";
     return [{ property: judged.name, anomaly }];
   });
+}
+
+/**
+ * The kinds of a failure: one for each anomaly that the evidence names, and the signature where it names none. Campaigns
+ * group and excuse failures by kind, and the shrinker keeps it.
+ */
+export function kindsOf(run: JudgedRun): readonly Signature[] {
+  return signaturesOf(run).flatMap((signature) => {
+    const { verdict } = run.verdicts.find(
+      ({ name, verdict }) => name === signature.property && verdict.kind === "invalid",
+    )!;
+    const { kinds = [] } = verdict.kind === "invalid" ? verdict.evidence : {};
+    return kinds.length === 0 ? signature : kinds.map((anomaly) => ({ property: signature.property, anomaly }));
+  });
+}
+
+export function describeKinds(run: JudgedRun): string[] {
+  return [...new Set(kindsOf(run).map(describeSignature))];
 }
 
 export function isSameSignature(left: Signature, right: Signature): boolean {

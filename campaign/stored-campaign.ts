@@ -42,10 +42,14 @@ export type StoredFlags = {
 export type StoredReport = Pick<
   CampaignReport,
   "verdict" | "base" | "workers" | "determinism" | "sometimesMissed" | "stopped" | "vacuous" | "residentMbPeak"
-> & {
-  readonly scenarios: readonly StoredScenario[];
-  readonly totals: Omit<CampaignReport["totals"], "notRun">;
-};
+> &
+  Pick<
+    CampaignReport,
+    "failureKinds" | "faultFreeFailures" | "corpus" | "aimedSkipped" | "endedByDefaultSeeds" | "baseline"
+  > & {
+    readonly scenarios: readonly StoredScenario[];
+    readonly totals: Omit<CampaignReport["totals"], "notRun">;
+  };
 
 export type StoredScenario = Omit<ScenarioReport, "wallMs" | "notRun" | "plans" | "unknownRuns" | "novelty">;
 

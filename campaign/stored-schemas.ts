@@ -88,9 +88,14 @@ const scenario = z.looseObject({
       objections: texts.optional(),
     })
     .optional(),
-  failures: z.array(z.looseObject({ ...run, reason: z.string().optional(), signature: z.string().optional() })),
+  failures: z.array(
+    z.looseObject({ ...run, reason: z.string().optional(), signature: z.string().optional(), kinds: texts.optional() }),
+  ),
   unknowns: z.array(z.looseObject({ ...run, reason: z.string(), runs: count })).optional(),
 });
+
+const kind = { scenario: z.string(), kind: z.string(), count };
+const entries = z.array(z.looseObject({ scenario: z.string(), id: z.string() }));
 
 export const reportSchema: z.ZodType = z.looseObject({
   tool: z.literal("seedbed"),
@@ -101,6 +106,29 @@ export const reportSchema: z.ZodType = z.looseObject({
   vacuous: texts.optional(),
   sometimesMissed: z.array(z.string()),
   stopped: z.enum(["time", "failures", "novelty", "interrupted", "shards"]).optional(),
+  failureKinds: z
+    .array(
+      z.looseObject({
+        ...run,
+        ...kind,
+        reason: z.string(),
+        corpusCount: count,
+        share: count,
+        known: z.string().optional(),
+      }),
+    )
+    .optional(),
+  faultFreeFailures: z.array(z.looseObject({ scenario: z.string(), seed: z.string(), kinds: texts })).optional(),
+  corpus: z.looseObject({ entries: count, failed: entries, gone: entries, refused: entries }).optional(),
+  aimedSkipped: texts.optional(),
+  baseline: z
+    .looseObject({
+      folder: z.string(),
+      otherFlags: texts,
+      absentKinds: z.array(z.looseObject(kind)),
+      lostMarks: z.array(z.looseObject({ scenario: z.string(), mark: z.string(), count })),
+    })
+    .optional(),
   scenarios: z.array(scenario),
   totals: z.looseObject({ runs: count, wallMs: count, eventsPerSecond: count }),
   residentMbPeak: count,

@@ -94,6 +94,7 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
     return { kind: "exact", seeds: listedSeeds([...new Set(single)]), text: single.join(",") };
   }
   if (range === undefined) return { kind: "counted", count: countDefault };
+  if (range === UNLIMITED) return endlessSeeds(range);
   if (/^\d+$/.test(range)) {
     if (Number(range) > SEED_MAX) throw tooLarge(range);
     return { kind: "counted", count: integerOf("--seeds", range, 1) };
@@ -105,6 +106,13 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
     throw new UsageError(`--seeds: expected a count such as 200 or a range such as 1..500, found ${quoted(range)}.`);
   }
   return { kind: "exact", seeds: numberedSeeds("", first, last - first + 1), text: range };
+}
+
+export const UNLIMITED = "unlimited";
+
+/** As good as without an end: a limit ends the campaign. */
+export function endlessSeeds(text: string): Seeds {
+  return { kind: "counted", count: 1_000_000_000, text, isEndless: true };
 }
 
 /** As a seed, the name of an aimed run would give a run with other faults. */

@@ -1,7 +1,7 @@
 /** The flags of `seedbed campaign`: which runs they ask for, how these are done, and what contradicts itself. */
 import * as path from "node:path";
 import type { RunningOptions } from "../campaign/campaign-options.ts";
-import type { RunChoice, Seeds } from "../campaign/choose.ts";
+import type { RunChoice } from "../campaign/choose.ts";
 import { EPISODE_CHOICES } from "../campaign/episodes.ts";
 import { isGuided } from "../campaign/search/strategy.ts";
 import { formatShard } from "../campaign/shard.ts";
@@ -11,11 +11,13 @@ import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import {
+  endlessSeeds,
   newPerRunOf,
   pairs,
   seedsOf,
   shardOf,
   searchStrategyOf,
+  UNLIMITED,
   validationMode,
   words,
   workerCount,
@@ -32,6 +34,8 @@ export type CampaignArguments = ShrinkFlags & {
   readonly base?: string | undefined;
   readonly set: readonly string[];
   readonly timeLimit?: string | undefined;
+  readonly corpusRuns?: string | undefined;
+  readonly baseline?: string | undefined;
   readonly runTimeout?: string | undefined;
   readonly workers?: string | undefined;
   readonly bail: boolean;
@@ -81,17 +85,16 @@ type ChoiceFlags = Pick<
   | "exhaustive"
 >;
 
-/** As good as without an end: --until ends it. */
-function seedsUntil(until: string): Seeds {
-  return { kind: "counted", count: 1_000_000_000, text: `until ${until}`, isEndless: true };
-}
-
 export function choiceOf(args: ChoiceFlags): RunChoice {
   const isCounted = args.seed.length > 0 || args.seeds !== undefined;
   return {
     scenarios: args.scenarios,
     isAll: args.all,
-    seeds: isCounted ? seedsOf(args.seed, args.seeds, 1) : args.until === undefined ? null : seedsUntil(args.until),
+    seeds: isCounted
+      ? seedsOf(args.seed, args.seeds, 1)
+      : args.until === undefined
+        ? null
+        : endlessSeeds(`until ${args.until}`),
     settings: pairs("--set", args.set),
     ...searchStrategyOf(args),
     kinds: args.nemesis === undefined ? null : kindsOf(args.nemesis),
@@ -189,6 +192,8 @@ export function demandFitting(args: CampaignArguments): void {
   const seeds = seedsOf(args.seed, args.seeds, 1);
   if (args.lastFailed && (args.seed.length > 0 || args.seeds !== undefined || args.base !== undefined))
     throw new UsageError("--last-failed selects the seeds: it cannot be given with --seed, --seeds or --base.");
+  if (args.seeds === UNLIMITED && args.timeLimit === undefined && args.until === undefined)
+    throw new UsageError(`--seeds ${UNLIMITED} runs until the time limit. Give one, such as --time-limit 10m.`);
   if (isGuided(args.strategy)) demandOnePiece(args);
   if (args.shard !== undefined) {
     if (args.lastFailed) throw new UsageError("--shard cannot be given with --last-failed.");
@@ -238,6 +243,7 @@ export function optionsOf(args: CampaignArguments): RunningOptions {
     workers: workerCount(args.workers),
     ...(args.timeLimit === undefined ? {} : { timeLimitMs: millisecondsOf("--time-limit", args.timeLimit) }),
     ...(args.runTimeout === undefined ? {} : { runMsMax: millisecondsOf("--run-timeout", args.runTimeout) }),
+    ...(args.corpusRuns === undefined ? {} : { corpusRunsMax: integerOf("--corpus-runs", args.corpusRuns, 0) }),
     ...(failuresMax === undefined ? {} : { failuresMax }),
     ...(args.until === undefined ? {} : { newPerRunMin: newPerRunOf(args.until) }),
     isVerifyingAll: args.verifyDeterminism,

@@ -1,8 +1,8 @@
 /** The dashboard, for the command of that name and for `campaign --dashboard`. */
 import * as path from "node:path";
 import type { CampaignEvent } from "../campaign/campaign-options.ts";
-import { addToCorpus } from "../campaign/corpus-add.ts";
-import { corpusLines } from "./report/corpus.ts";
+import { addToCorpus, entryOf } from "../campaign/corpus-edit.ts";
+import { keptLines } from "./report/corpus.ts";
 import { Board, type Task } from "./report/dashboard/board.ts";
 import type { Terminal } from "./report/reporters.ts";
 import { UsageError } from "../runtime/errors.ts";
@@ -74,7 +74,9 @@ function view(): Promise<typeof import("./report/dashboard/view.ts")> {
 
 function kept({ file }: Task): string {
   try {
-    return corpusLines(addToCorpus([file])).join(" ");
+    return addToCorpus([entryOf(file).repro])
+      .flatMap(keptLines)
+      .join(" ");
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     return error.message;

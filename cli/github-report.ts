@@ -5,7 +5,7 @@ import type { CampaignReport } from "../campaign/campaign-report.ts";
 import type { ScenarioRef } from "../campaign/catalog.ts";
 import { type ScenarioPlace, scenarioPlace } from "../campaign/scenario-place.ts";
 import type { ShrunkFailure } from "../campaign/shrink/failures.ts";
-import { StoredFailure } from "../campaign/stored-failure.ts";
+import { smallestFile } from "./complete-report.ts";
 import { failureOf, formatFailure } from "./report/failure.ts";
 import { githubAnnotations, githubSummary, type GithubWish } from "./report/github.ts";
 import type { Terminal } from "./report/reporters.ts";
@@ -26,8 +26,9 @@ export function writeGithub(
   { scenarios, shrunk, terminal, isBesideJson }: GithubOptions,
   env: NodeJS.ProcessEnv = process.env,
 ): void {
-  const { replayCommand } = terminal;
+  const { replayCommand, command } = terminal;
   const wish: GithubWish = {
+    command,
     replayCommand: (repro, scenario, seed) => replayCommand(smallestFile(repro), scenario, seed),
     placeOf: (name) => placeIn(scenarios, name, env["GITHUB_WORKSPACE"]),
     smallestOf: (repro) => {
@@ -54,12 +55,6 @@ export function writeGithub(
 
 export function isOnGithub(): boolean {
   return process.env["GITHUB_ACTIONS"] === "true";
-}
-
-/** A shard may have made its failures small before they were merged. */
-function smallestFile(repro: string | null): string | null {
-  const failure = repro === null ? null : new StoredFailure(path.dirname(repro));
-  return failure?.has("shrunk") === true ? failure.path("shrunk") : repro;
 }
 
 /** GitHub finds files from the root of the repository, and the campaign may have been started below it. */

@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import yargs, { type Argv } from "yargs";
 import { UsageError } from "../runtime/errors.ts";
-import { toolRoot, toolVersion } from "../runtime/version.ts";
+import { packageRoot, toolVersion } from "../runtime/version.ts";
 import type { Command } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";
 import { HELP, type Help } from "./definitions/help.ts";
@@ -101,7 +101,7 @@ function addHelp(parser: Argv, command: Command, { examples, page, groups = {} }
   parser.usage([`seedbed ${usageOf(command)}`, command.summary, ["Examples:", ...lines].join("\n")].join("\n\n"));
   if (command.positionals !== undefined) parser.group(Object.keys(command.positionals), "Positionals:");
   for (const [heading, names] of Object.entries(groups)) parser.group(names.split(" "), `${heading}:`);
-  const file = path.join(toolRoot(), "docs", page);
+  const file = path.join(packageRoot(), "docs", page);
   const relative = path.relative(process.cwd(), file);
   parser.epilogue(`Manual: ${relative.startsWith("..") ? file : relative}`);
 }

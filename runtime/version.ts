@@ -8,10 +8,12 @@ export function toolRoot(): string {
   return path.resolve(path.dirname(fileURLToPath(import.meta.url)), "..");
 }
 
+/** The folder with package.json and the manual: the repository, or the installed package. */
+export function packageRoot(): string {
+  return fs.existsSync(path.join(toolRoot(), "package.json")) ? toolRoot() : path.dirname(toolRoot());
+}
+
 export function toolVersion(): string {
-  for (const folder of [toolRoot(), path.dirname(toolRoot())]) {
-    const file = path.join(folder, "package.json");
-    if (fs.existsSync(file)) return (JSON.parse(fs.readFileSync(file, "utf8")) as { version: string }).version;
-  }
-  return "0.0.0";
+  const file = path.join(packageRoot(), "package.json");
+  return fs.existsSync(file) ? (JSON.parse(fs.readFileSync(file, "utf8")) as { version: string }).version : "0.0.0";
 }

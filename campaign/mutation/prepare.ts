@@ -35,7 +35,11 @@ export async function prepare(
   notice: (message: string) => void,
 ): Promise<Prepared> {
   const files = await findFiles(choice.files);
-  const { selected: scenarios, runs } = await chooseRuns(
+  const {
+    selected: scenarios,
+    runs,
+    corpus,
+  } = await chooseRuns(
     {
       scenarios: choice.scenarios,
       isAll: choice.all,
@@ -49,6 +53,7 @@ export async function prepare(
     notice,
   );
   if (scenarios.length === 0) throw new UsageError(`--grep ${quoted(choice.grep)} matches none of the scenarios.`);
+  for (const { refusal } of corpus) if (refusal !== undefined) throw new UsageError(refusal);
   const all = readSources(files);
   const sources = {
     ...hashSources(),

@@ -4,7 +4,7 @@
  */
 import { SPECIFICATION_PROPERTY } from "../../run/validation.ts";
 import type { PoolResult } from "../pool.ts";
-import { isSameSignature, type Signature, signaturesOf } from "../signature.ts";
+import { isSameSignature, kindsOf, type Signature } from "../signature.ts";
 import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -20,13 +20,13 @@ export function seeking(as: RunsAs, property: string, { details }: Failing): Run
 }
 
 /**
- * The failing run in a result, when it fails with these signatures or some of them, the first one among them, and with
+ * The failing run in a result, when it fails with these kinds or some of them, the first one among them, and with
  * nothing else.
  */
 export function failingIn(result: PoolResult, kept: readonly Signature[]): Failing | null {
   if (result.type !== "done" || result.details === null || result.summary.verdict !== "failed") return null;
   const { details } = result;
-  const found = signaturesOf(details);
+  const found = kindsOf(details);
   const isKept = found.some((each) => isSameSignature(each, kept[0]!)); // what failed has a signature
   if (!isKept || !found.every((each) => kept.some((other) => isSameSignature(each, other)))) return null;
   return failingOf(details);

@@ -1,28 +1,20 @@
 /**
- * The failures of a campaign, made smaller after its end: the first one of each signature, all within one budget of
+ * The failures of a campaign, made smaller after its end: one example of each kind, all within one budget of
  * time.
  */
 import * as path from "node:path";
 import { hasSpecification } from "../../run/validation.ts";
-import { compareSeeds } from "../seed-order.ts";
 import type { Cataloged } from "../catalog.ts";
+import type { FailureKind } from "../kinds.ts";
 import type { FailureDetails } from "../protocol.ts";
-import { makeRepro, Provenance, readRepro, type ShrinkRecord } from "../repro.ts";
-import type { RunLine } from "../run-line.ts";
+import { failureRepro, Provenance, readRepro, type ShrinkRecord } from "../repro.ts";
+import { describeSignature, type Signature } from "../signature.ts";
 import { writeWhole } from "../store.ts";
 import { StoredFailure } from "../stored-failure.ts";
 import { type LaboratoryOptions, RunnerLaboratory } from "./laboratory.ts";
 import { reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
 import { type ShrinkProgress, shrink } from "./shrink.ts";
-
-/** Failures with one signature. */
-export type FailureKind = {
-  readonly signature: string;
-  /** The first by seed. */
-  readonly first: RunLine;
-  readonly runs: number;
-};
 
 export type ShrunkFailure = FailureKind & {
   readonly file: string;
@@ -45,35 +37,6 @@ export type FailureLimits = {
 /** Whether its first run violates this property. */
 export function isFailureOf({ first }: Pick<FailureKind, "first">, property: string | undefined): boolean {
   return first.properties.some(({ name, verdict }) => name === property && verdict === "invalid");
-}
-
-/** Sorts failures by kind as they come. What is kept does not grow with the campaign. */
-export class FailureKinds {
-  readonly #kinds: Map<string, FailureKind> = new Map();
-
-  add(line: RunLine): void {
-    const { scenario, seed, signature, repro } = line;
-    if (signature === undefined) return;
-    const key = JSON.stringify([scenario, signature]);
-    const before = this.#kinds.get(key);
-    // Beyond the first failures of a campaign there are no repros.
-    const isFirst = repro !== null && (before === undefined || compareSeeds(seed, before.first.seed) < 0);
-    if (isFirst) this.#kinds.set(key, { signature, first: line, runs: (before?.runs ?? 0) + 1 });
-    else if (before !== undefined) this.#kinds.set(key, { ...before, runs: before.runs + 1 });
-  }
-
-  /** The same lines, added as they are read. */
-  *adding(lines: Iterable<RunLine>): Generator<RunLine> {
-    for (const line of lines) {
-      this.add(line);
-      yield line;
-    }
-  }
-
-  /** By scenario and signature, whatever came first: the same with any number of workers. */
-  list(): readonly FailureKind[] {
-    return [...this.#kinds].sort(([x], [y]) => (x < y ? -1 : 1)).map(([, kind]) => kind);
-  }
 }
 
 /** Writes `shrunk.json` next to the repro of each kind that could be made smaller. */
@@ -108,9 +71,12 @@ export async function shrinkFailures(
         onProgress: (progress: ShrinkProgress) => onProgress?.(kind, progress),
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };
-      const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);
+      // The shrinker may drop every kind but the first.
+      const isOwn = (each: Signature): number => Number(describeSignature(each) === kind.kind);
+      const kept = found.signatures.toSorted((x, y) => isOwn(y) - isOwn(x));
+      const { smallest, record } = await shrink(laboratory, as, found.failing, kept, limits);
       const file = new StoredFailure(path.dirname(kind.first.repro)).path("shrunk");
-      const shrunk = { ...makeRepro(entry.ref, smallest.details.result, provenance), shrunk: record };
+      const shrunk = { ...failureRepro(entry.ref, smallest.details, provenance), shrunk: record };
       writeWhole(file, `${JSON.stringify(shrunk, null, 1)}\n`);
       onShrunk({ ...kind, file, record, details: smallest.details });
     }

@@ -1,7 +1,7 @@
 /** A recorded failure before it is shrunk: run again as it was recorded, to see whether it is still the same. */
 import type { Repro } from "../repro.ts";
 import { firstInvalid } from "../repro.ts";
-import { type Signature, signaturesOf } from "../signature.ts";
+import { kindsOf, type Signature } from "../signature.ts";
 import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 
@@ -36,5 +36,5 @@ export async function reproduce(
   if (mustKeepProperty && property !== repro.property) return { kind: "another", property };
   const failing = failingOf(details);
   if (failing === null) return { kind: "unknown", reason: "the scenario gives no plan or no operations" };
-  return { kind: "failing", failing, signatures: signaturesOf(details) };
+  return { kind: "failing", failing, signatures: kindsOf(details) };
 }

@@ -19,6 +19,7 @@ import {
   optionsOf,
   reporterNames,
 } from "../campaign-arguments.ts";
+import { reportCompleter } from "../complete-report.ts";
 import { writeGithub } from "../github-report.ts";
 import { makeReporters, type Reporter, type Terminal } from "../report/reporters.ts";
 import { phasePrinter, progressPrinter } from "../report/progress.ts";
@@ -57,6 +58,8 @@ export async function campaignWithShrinking(
   const dashboard = args.dashboard === true ? await (await import("../dashboard.ts")).Dashboard.load(terminal) : null;
   if (args.resume !== undefined) demandResumable(args, campaignIn(args.resume));
   const choice = choiceOf(args);
+  const flags = flagsOf(args, choice);
+  const completeReport = reportCompleter(flags, args.baseline);
 
   const interrupt = new AbortController();
   let releaseSignals = (): void => {};
@@ -94,7 +97,8 @@ export async function campaignWithShrinking(
     const result = await conductCampaign({
       choice,
       isLastFailed: args.lastFailed,
-      flags: flagsOf(args, choice),
+      flags,
+      completeReport,
       out: args.out,
       resume: args.resume,
       queue: args.queue,
@@ -144,7 +148,7 @@ function printStep(step: CampaignStep, { json, quiet }: CampaignArguments, { err
   if (quiet) return;
   if (step.type === "shrinking") {
     const found = counted(step.kinds, "kind of failure", "kinds of failure");
-    err(`${found}; shrinking the first run of each (--no-shrink skips this) …\n`);
+    err(`${found}; shrinking one run of each (--no-shrink skips this) …\n`);
   }
   if (step.type === "shrunk" && step.left > 0)
     err(`not shrunk: ${counted(step.left, "kind of failure", "kinds of failure")}; seedbed shrink has no time limit\n`);

@@ -11,6 +11,7 @@ import { makeTerminal } from "../terminal.ts";
 export type MergeArguments = {
   readonly folders: readonly string[];
   readonly out?: string | undefined;
+  readonly baseline?: string | undefined;
   readonly partial: boolean;
   readonly json: boolean;
   readonly quiet: boolean;
@@ -20,7 +21,7 @@ export type MergeArguments = {
 
 export async function mergeCommand(args: MergeArguments): Promise<number> {
   const plain = makeTerminal(args);
-  const options = { out: args.out, isPartial: args.partial, onNotice: noticePrinter(plain) };
+  const options = { out: args.out, baseline: args.baseline, isPartial: args.partial, onNotice: noticePrinter(plain) };
   const { folder, report, exitCode, scenarios } = await mergeShards(args.folders, options);
   const terminal = campaignTerminal(plain, flagsIn(folder));
   for (const reporter of makeReporters([args.json ? "json" : "progress"], terminal)) reporter.onEnd(report);

@@ -5,7 +5,8 @@
 import * as path from "node:path";
 import type { CampaignResult } from "../../campaign/conduct.ts";
 import { forgetUserFile } from "../../campaign/load-file.ts";
-import { type FailureKind, FailureKinds, isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
+import { type FailureKind, FailureKinds } from "../../campaign/kinds.ts";
+import { isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { PropertyResult } from "../../run/result.ts";
 import { EXIT, worstExit } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
@@ -91,14 +92,14 @@ async function tryOnce(
     const { name, engine } = choice;
     choice.fallBack(refusal);
     terminal.out(`${name} could not serve a run: starting again with ${choice.name}\n`);
-    for (const { signature } of kinds.list())
-      terminal.out(`  another run failed (${signature}); to see it again, set engine: "${engine}" in ${scenario}\n`);
+    for (const { kind } of kinds.open())
+      terminal.out(`  another run failed (${kind}); to see it again, set engine: "${engine}" in ${scenario}\n`);
     forgetUserFile(scenario);
     return tryOnce(args, terminal, choice, true);
   }
   if (exitCode === EXIT.interrupted) return exitCode;
   for (const line of memoryLines(retention)) terminal.out(`${line}\n`);
-  await explainFirst(reprosOf(kinds.list(), shrunk), args, terminal);
+  await explainFirst(reprosOf(kinds.open(), shrunk), args, terminal);
   if (failing.length > 0) terminal.out(`failing without any fault, as shown above: ${failing.join(", ")}\n`);
   const go = terminal.command(`campaign ${shellPath(scenario)} --seeds 200`);
   const { routes = [], objections = [] } = stored?.report.scenarios[0]?.account ?? {};
@@ -149,12 +150,12 @@ function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boo
   };
 }
 
-type Repro = Pick<ShrunkFailure, "file" | "signature">;
+type Repro = Pick<ShrunkFailure, "file" | "kind">;
 
 /** A lost write first, then what was shrunk. A failure that the budget did not reach keeps its original repro. */
 function reprosOf(kinds: readonly FailureKind[], shrunk: readonly ShrunkFailure[]): readonly Repro[] {
-  const left = kinds.filter(({ signature }) => !shrunk.some((each) => each.signature === signature));
-  const all = [...shrunk, ...left.map((kind) => ({ ...kind, file: kind.first.repro! }))]; // a kind has a repro
+  const left = kinds.filter(({ kind }) => !shrunk.some((each) => each.kind === kind));
+  const all = [...shrunk, ...left.map((each) => ({ ...each, file: each.first.repro! }))]; // a kind has a repro
   return all.toSorted((x, y) => Number(isFailureOf(y, DURABLE)) - Number(isFailureOf(x, DURABLE)));
 }
 
@@ -167,8 +168,8 @@ async function explainFirst(repros: readonly Repro[], args: TryArguments, termin
   await explainCommand({ target, workers: args.workers, json: false, color: args.color });
   terminal.out(`replay: ${terminal.command(`replay ${shellPath(target)}`)}\n`);
   terminal.out(`view:   ${terminal.command(`show ${shellPath(target)}`)}\n`);
-  for (const { file, signature } of others) {
+  for (const { file, kind } of others) {
     const command = terminal.command(`explain ${shellPath(path.relative(process.cwd(), file))}`);
-    terminal.out(`\nanother failure: ${signature}\n  ${command}\n`);
+    terminal.out(`\nanother failure: ${kind}\n  ${command}\n`);
   }
 }

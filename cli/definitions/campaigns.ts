@@ -27,18 +27,24 @@ import {
 import { MAELSTROM } from "./maelstrom.ts";
 import { MUTATE } from "./mutation.ts";
 
+const BASELINE = text("the directory of an earlier campaign: report which kinds of failure are new or gone");
+
 const CAMPAIGN_INPUT = {
   positionals: { scenarios: zeroOrMore("names, globs, or files that export scenarios") },
   flags: {
     seed: list("run exactly this seed"),
-    seeds: text("N: this many seeds for each scenario; A..B: exactly these seeds"),
+    seeds: text(
+      "N: this many for each scenario; unlimited: until --time-limit; A..B: exactly these, without the corpus",
+    ),
     base: BASE,
     set: SET,
     "time-limit": text("start no more runs after this time: 60s, 5m"),
     "run-timeout": text("kill a run that takes longer, and report its seed (default 30s)"),
     workers: WORKERS,
-    bail: toggle("stop at the first failure", "x"),
+    bail: toggle("stop at the first failure that is not known", "x"),
     "max-failures": text("stop after this many failures"),
+    "corpus-runs": text("how many runs search near each entry of the corpus (default 100)"),
+    baseline: BASELINE,
     "last-failed": toggle("repeat only the failures of the last campaign"),
     grep: text("run only scenarios whose name matches this regular expression", "g"),
     nemesis: text("inject only these kinds of faults: partition,kill"),
@@ -107,25 +113,51 @@ export const RUNNING: CommandGroup = {
 const keep = command({
   name: "keep",
   summary: "save repros in corpus/ as regression tests",
-  positionals: { repros: oneOrMore("repro files") },
+  positionals: { repros: oneOrMore("repro files, or the directories of failures") },
+  flags: { known: text("the failure is not fixed yet, for this reason: campaigns excuse its kind") },
   run: async (args) => (await import("../commands/corpus.ts")).corpusAddCommand(args),
 });
+
+const IDS = { ids: oneOrMore("ids of entries, as corpus list prints them") };
+
+const CORPUS: readonly Command[] = [
+  { ...keep, name: "add" },
+  command({
+    name: "list",
+    summary: "list the entries, with their ids and kinds of failure",
+    flags: { json: JSON_OUTPUT },
+    run: async (args) => (await import("../commands/corpus.ts")).corpusListCommand(args),
+  }),
+  command({
+    name: "fixed",
+    summary: "make known failures ordinary entries",
+    positionals: IDS,
+    run: async (args) => (await import("../commands/corpus.ts")).corpusFixedCommand(args),
+  }),
+  command({
+    name: "remove",
+    summary: "remove entries",
+    positionals: IDS,
+    run: async (args) => (await import("../commands/corpus.ts")).corpusRemoveCommand(args),
+  }),
+];
 
 export const MORE_CAMPAIGNS: CommandGroup = {
   title: "Manage campaigns",
   commands: [
     keep,
-    {
-      name: "corpus",
-      summary: "manage the corpus (corpus add is the same as keep)",
-      subcommands: [{ ...keep, name: "add" }],
-    },
+    { name: "corpus", summary: "list, change and remove the entries of corpus/", subcommands: CORPUS },
     MUTATE,
     command({
       name: "merge",
       summary: "combine the shards of a campaign into one report",
       positionals: { folders: oneOrMore("directories written by campaign --shard") },
-      flags: { out: RESULTS_FOLDER, partial: toggle("accept missing or interrupted shards"), ...OUTPUT },
+      flags: {
+        out: RESULTS_FOLDER,
+        baseline: BASELINE,
+        partial: toggle("accept missing or interrupted shards"),
+        ...OUTPUT,
+      },
       run: async (args) => (await import("../commands/merge.ts")).mergeCommand(args),
     }),
     command({

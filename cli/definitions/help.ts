@@ -10,14 +10,14 @@ export type Help = {
 };
 
 const CAMPAIGN_GROUPS = {
-  "Which runs": "seeds seed base set grep all last-failed shard resume",
+  "Which runs": "seeds seed base set grep all corpus-runs last-failed shard resume",
   Faults: "nemesis plan strategy",
   "When to stop": "bail max-failures time-limit until run-timeout",
   Checks: "monitors validate verify-determinism coverage coverage-files",
   Shrinking: "shrink shrink-budget shrink-attempts",
   Workers: "workers queue",
   "Services only": "episodes exhaustive isolation",
-  Output: "out reporter dashboard json quiet verbose",
+  Output: "out baseline reporter dashboard json quiet verbose",
 };
 
 const ONE_RUN = { "Without a repro": "seed set plan strategy" };
@@ -93,7 +93,13 @@ export const HELP: { readonly [command: string]: Help } = {
     page: "campaigns/report.md",
     groups: ONE_RUN,
   },
-  keep: { examples: { "keep shrunk.json": "run it first in every later campaign" }, page: "campaigns/ci.md" },
+  keep: {
+    examples: {
+      "keep repro.json": "campaigns with --seeds N then run it first",
+      'keep repro.json --known "bug 17"': "tolerate its kind of failure until it is fixed",
+    },
+    page: "campaigns/ci.md",
+  },
   mutate: {
     examples: { "mutate my.scenario.ts --files src": "see which bugs the scenario would miss" },
     page: "campaigns/mutation.md",

@@ -13,6 +13,7 @@ import { storeReport } from "../../campaign/store-report.ts";
 import type { CampaignConfig, StoredFlags } from "../../campaign/stored-campaign.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { storedChoice } from "../campaign-arguments.ts";
+import { reportCompleter } from "../complete-report.ts";
 import { REPORT_FILES } from "../report-files.ts";
 import { demandOptions, demandPath, NOTICE_OPTION, type Notice, PATH_OPTION } from "./options.ts";
 
@@ -21,6 +22,8 @@ export type MergeOptions = {
   readonly out?: string | undefined;
   /** Accept missing and interrupted shards. The report then counts their runs as not run. Default: false. */
   readonly isPartial?: boolean | undefined;
+  /** The folder of an earlier campaign. The report then says which kinds of failure are new, and which are gone. */
+  readonly baseline?: string | undefined;
   /** Receives what the command would print to stderr. */
   readonly onNotice?: ((notice: Notice) => void) | undefined;
 };
@@ -35,7 +38,7 @@ export type MergeResult = {
   readonly scenarios: readonly ScenarioRef[];
 };
 
-const OPTIONS = { out: PATH_OPTION, isPartial: z.boolean().optional(), onNotice: NOTICE_OPTION };
+const OPTIONS = { out: PATH_OPTION, baseline: PATH_OPTION, isPartial: z.boolean().optional(), onNotice: NOTICE_OPTION };
 
 export async function mergeShards(folders: readonly string[], options: MergeOptions = {}): Promise<MergeResult> {
   if (!Array.isArray(folders) || folders.length === 0)
@@ -45,6 +48,7 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
   const { out, isPartial = false, onNotice } = options;
   const parts = partsOf(folders);
   const [{ campaign }] = parts;
+  const complete = reportCompleter(campaign.flags, options.baseline);
   const whole = await chooseRuns(storedChoice(campaign), campaign.base, (message) =>
     onNotice?.({ kind: "info", message }),
   );
@@ -59,7 +63,8 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
     });
   const store = Store.create(outputFolder(out), config, "Choose another --out.");
   try {
-    const { report, exitCode } = conclude(mergeInto(store, merging));
+    const { report: merged, exitCode } = conclude(mergeInto(store, merging));
+    const report = complete(merged);
     storeReport(store, report, REPORT_FILES);
     return { folder: store.folder, report, exitCode, scenarios: whole.selected.map(({ ref }) => ref) };
   } finally {

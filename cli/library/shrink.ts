@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { z } from "zod";
 import type { FailureDetails } from "../../campaign/protocol.ts";
-import { makeRepro, Provenance, type Repro, type ShrinkRecord, soleOf } from "../../campaign/repro.ts";
+import { failureRepro, Provenance, type Repro, type ShrinkRecord, soleOf } from "../../campaign/repro.ts";
 import { type Laboratory, RunnerLaboratory, type RunsAs } from "../../campaign/shrink/laboratory.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { type Reproduced, reproduce } from "../../campaign/shrink/recorded.ts";
@@ -85,7 +85,7 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
     const limits = { attemptsMax, pass: everyPass(entry.scenario), onProgress };
     const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);
-    const repro = { ...makeRepro(entry.ref, smallest.details.result, new Provenance(), recorded.bug), shrunk: record };
+    const repro = { ...failureRepro(entry.ref, smallest.details, new Provenance(), recorded.bug), shrunk: record };
     writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
     return { kind: "shrunk", file, repro, details: smallest.details };
   } finally {

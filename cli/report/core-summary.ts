@@ -5,6 +5,7 @@ import type { RunLine } from "../../campaign/run-line.ts";
 import { isAimedRun } from "../../campaign/search/strategy.ts";
 import { compareSeeds } from "../../campaign/seed-order.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
+import { corpusLine } from "./corpus.ts";
 import { progressReporter, type Reporter, type Terminal } from "./reporters.ts";
 import { grouped, table } from "./style.ts";
 import { concerns, countsLine, executedAgain, formatSummary } from "./summary.ts";
@@ -58,6 +59,7 @@ export function coreReporter(terminal: Terminal, folder: string | undefined): Re
             ...LEGEND.map((line) => style.dim(line)),
             "",
             ...executedAgain(report, style, false),
+            ...(report.base === null ? ["fixed seeds, without the corpus and aimed runs"] : corpusLine(report)),
             ...concerns(report, style, false),
             `${style.green.bold("held")}: ${countsLine(report)}`,
             "",

@@ -1,6 +1,89 @@
-/** What became of repros that were to be added to a corpus. */
-import type { AddedRepro } from "../../campaign/corpus-add.ts";
+/** The corpus as text: what `keep` did, the list of entries, and what they did in a campaign. */
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { KeptFailure, ListedEntry } from "../../campaign/corpus-edit.ts";
+import { shortId } from "../../campaign/corpus-file.ts";
+import { counted, grouped } from "./style.ts";
 
-export function corpusLines(added: readonly AddedRepro[]): string[] {
-  return added.map(({ target, isNew }) => (isNew ? `added to ${target}` : `already in ${target}`));
+/** How the reader calls a command of the tool: "list" as "npx seedbed list". */
+type Command = (words: string) => string;
+type Report = Pick<CampaignReport, "corpus">;
+
+const OUTCOMES = { added: "added to", updated: "updated in", unchanged: "already in" };
+const ENTRIES_SHOWN_MAX = 10;
+
+export function keptLines({ target, outcome, repro: { kept, kinds = [] } }: KeptFailure): string[] {
+  const head = `${OUTCOMES[outcome]} ${target}`;
+  if (kept?.known === undefined) return [outcome === "updated" ? `${head}, as an ordinary entry` : head];
+  return [`${head}, as a known failure. Campaigns excuse:`, ...kinds.map((kind) => `  ${kind}`)];
+}
+
+type EntryDocument = {
+  readonly id: string;
+  readonly scenario: string;
+  readonly file: string;
+  readonly line: number;
+  readonly seed: string;
+  readonly kinds: readonly string[];
+  readonly runs: readonly ("full" | "shrunk")[];
+  readonly known?: string;
+};
+
+export function entryDocument({ corpusId, file, line, repro }: ListedEntry): EntryDocument {
+  const { scenario, input, property, kinds = property === null ? [] : [property], kept, shrunk } = repro;
+  const runs: EntryDocument["runs"] = kept?.other ? ["full", "shrunk"] : [shrunk === undefined ? "full" : "shrunk"];
+  const known = kept?.known === undefined ? {} : { known: kept.known };
+  return { id: shortId(corpusId), scenario, file, line, seed: input.seed, kinds, runs, ...known };
+}
+
+export function entryLines(entry: ListedEntry): string[] {
+  const { id, scenario, seed, kinds, runs, known } = entryDocument(entry);
+  const details = [...kinds, ...(known === undefined ? [] : [`known: ${JSON.stringify(known)}`])];
+  return [
+    `${id}  ${scenario}  seed ${JSON.stringify(seed)}  (${runs.join(" and ")} run)`,
+    ...details.map((line) => `          ${line}`),
+  ];
+}
+
+/** How many entries ran, or why they did not. Nothing for the report of an earlier release. */
+export function corpusLine({ corpus }: Report): string[] {
+  if (corpus === undefined) return [];
+  const { entries, known, nearRuns, unknownRuns, skipped, refused } = corpus;
+  const near = `, with ${counted(nearRuns, "run")} near ${entries === 1 ? "it" : "them"}`;
+  const unknown = unknownRuns === 0 ? "" : ` (${grouped(unknownRuns)} without a verdict)`;
+  const ran = `${countedEntries(entries)} ran${known === 0 ? "" : ` (${grouped(known)} known)`}`;
+  const parts = [
+    ...(entries === 0 ? [] : [`${ran}${nearRuns === 0 ? "" : near}${unknown}`]),
+    ...(refused.length === 0 ? [] : [`${countedEntries(refused.length)} cannot run`]),
+    ...(skipped === undefined ? [] : [`${countedEntries(skipped.entries)} skipped because of ${skipped.by}`]),
+  ];
+  return [`corpus: ${parts.length === 0 ? "no entries ran" : parts.join("; ")}`];
+}
+
+/** The entries that need the reader's attention, each with what to do. */
+export function corpusConcerns({ corpus }: Report, command: Command): string[] {
+  const { cut = 0, failed = [], gone = [], refused = [] } = corpus ?? {};
+  const lines = [
+    ...refused.map(
+      ({ scenario, id, reason }) =>
+        `corpus: ${scenario} cannot run entry ${id}: ${reason}\n  To remove it: ${command(`corpus remove ${id}`)}`,
+    ),
+    ...gone.map(
+      ({ scenario, id }) =>
+        `corpus: known entry ${id} of ${scenario} no longer reproduces, and excuses nothing.\n  If it is fixed, make it an ordinary entry: ${command(`corpus fixed ${id}`)}`,
+    ),
+    ...failed.map(
+      ({ scenario, id, isNear }) =>
+        `corpus: entry ${id} of ${scenario} fails ${isNear ? "in a run near it" : "as recorded"}`,
+    ),
+  ];
+  const more = lines.length - ENTRIES_SHOWN_MAX;
+  return [
+    ...lines.slice(0, ENTRIES_SHOWN_MAX),
+    ...(more > 0 ? [`corpus: ${more} more, in report.json`] : []),
+    ...(cut === 0 ? [] : [`corpus: the search near ${countedEntries(cut)} was cut at half of --time-limit`]),
+  ];
+}
+
+function countedEntries(count: number): string {
+  return counted(count, "entry", "entries");
 }

@@ -5,17 +5,20 @@
  * what is beyond that is lost without a word, or with the whole summary. So an annotation stands for a kind of failure,
  * not for a run, and the last one says how many more there are.
  */
-import type { FailureReport } from "../../campaign/aggregate.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
+import { faultFreeText } from "../../campaign/without-faults.ts";
 import { printable } from "../../runtime/printable.ts";
-import { failureKinds } from "./kinds.ts";
+import { corpusConcerns, corpusLine } from "./corpus.ts";
+import { baselineLines, failureKinds, remarksOf, shareText } from "./kinds.ts";
 import { counted, grouped } from "./style.ts";
-import { notRunLines } from "./not-run.ts";
+import { notRunLines, skippedLines } from "./not-run.ts";
 import { countsLine, unreachedLines } from "./summary.ts";
 import { neverLines } from "./untested.ts";
 
 export type GithubWish = {
+  /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
+  readonly command: (words: string) => string;
   /** Where a scenario stands in the repository; null for one of the tool. */
   readonly placeOf: (scenario: string) => ScenarioPlace | null;
   /** The failure that the run with this repro was shrunk to, in full; null where it was not. */
@@ -27,6 +30,7 @@ export const ANNOTATIONS_MAX = 10;
 export const MESSAGE_MAX = 4096;
 export const SUMMARY_BYTES_MAX: number = 1024 * 1024;
 const UNKNOWNS_SHOWN_MAX = 5;
+const KINDS_SHOWN_MAX = 50;
 const REASON_MAX = 300;
 
 /** A failure of each kind, as GitHub and a person need it. */
@@ -38,7 +42,7 @@ type Finding = {
 
 /** Commands for the runner, one a line, in the order of the report: the same with any number of workers. */
 export function githubAnnotations(report: CampaignReport, wish: GithubWish): string[] {
-  const warnings = concernsOf(report).map((text) => finding("seedbed", text));
+  const warnings = concernsOf(report, wish).map((text) => finding("seedbed", text));
   return [...annotations("error", errorsOf(report, wish)), ...annotations("warning", warnings)];
 }
 
@@ -69,33 +73,45 @@ export function githubSummary(report: CampaignReport, wish: GithubWish): string 
     ["| scenario | runs | failed | unknown | events |", "| --- | --: | --: | --: | --: |", ...rows.map(tableRow)].join(
       "\n",
     ),
-    ...concernsOf(report).map((text) => `- ${plainMarkdown(text)}`),
+    ...kindRows(report, wish),
+    ...[...corpusLine(report), ...baselineLines(report), ...concernsOf(report, wish)].map(
+      (text) => `- ${plainMarkdown(text.trim())}`,
+    ),
   ];
   const findings = errorsOf(report, wish).map(({ title, lines }) => `### ${plainMarkdown(title)}\n\n${fenced(lines)}`);
   return withinBytes(head, findings);
 }
 
 function findingsOf(report: CampaignReport, { placeOf, smallestOf, replayCommand }: GithubWish): Finding[] {
-  return report.scenarios.flatMap((scenario) =>
-    failureKinds(scenario).map((failures) => {
-      const [first] = failures;
-      const smallest = failures.map(({ repro }) => smallestOf(repro)).find((lines) => lines !== null);
-      const asFound = [...reasonOf(first), `replay: ${replayCommand(first.repro, scenario.name, first.seed)}`];
+  return failureKinds(report)
+    .filter(({ known }) => known === undefined)
+    .map(({ scenario, kind, count, share, status, seed, reason, repro }) => {
+      const asFound = [`seed ${JSON.stringify(seed)}`, ...reason.split("\n")];
       return {
-        title: `${scenario.name}: ${first.property} (${counted(failures.length, "run")})`,
-        lines: smallest ?? asFound,
-        place: placeOf(scenario.name),
+        title: `${scenario}: ${kind} (${counted(count, "run")}, ${shareText(share)}${status === undefined ? "" : `, ${status}`})`,
+        lines: smallestOf(repro) ?? [...asFound, `replay: ${replayCommand(repro, scenario, seed)}`],
+        place: placeOf(scenario),
       };
-    }),
-  );
+    });
 }
 
-function reasonOf({ seed, reason }: FailureReport): readonly string[] {
-  return [`seed ${JSON.stringify(seed)}`, ...reason.split("\n")];
+function kindRows(report: CampaignReport, { replayCommand }: GithubWish): string[] {
+  const rows = failureKinds(report)
+    .slice(0, KINDS_SHOWN_MAX)
+    .map((each) => {
+      const { scenario, kind, count, share, repro, seed } = each;
+      const cells = [scenario, kind, grouped(count), shareText(share), remarksOf(each).join(", ")];
+      return tableRow([...cells, replayCommand(repro, scenario, seed)].map(plainMarkdown).join(" | "));
+    });
+  const head = [
+    "| scenario | kind of failure | runs | share | status | replay |",
+    "| --- | --- | --: | --: | --- | --- |",
+  ];
+  return rows.length === 0 ? [] : [[...head, ...rows].join("\n")];
 }
 
 /** What a green check would hide. */
-function concernsOf(report: CampaignReport): string[] {
+function concernsOf(report: CampaignReport, { command }: GithubWish): string[] {
   const unknowns = report.scenarios.flatMap(({ name, unknowns: reasons }) => [
     ...reasons
       .slice(0, UNKNOWNS_SHOWN_MAX)
@@ -107,7 +123,10 @@ function concernsOf(report: CampaignReport): string[] {
       : [`unknown: ${name} for ${reasons.length - UNKNOWNS_SHOWN_MAX} more reasons, in report.json`]),
   ]);
   return [
+    ...(report.faultFreeFailures ?? []).map(faultFreeText),
     ...notRunLines(report),
+    ...skippedLines(report),
+    ...corpusConcerns(report, command),
     ...(report.vacuous ?? []).map((reason) => `unknown: ${reason}`),
     ...neverLines(report.scenarios),
     ...unreachedLines(report),

@@ -1,6 +1,7 @@
 /**
  * JUnit XML: a suite for each scenario; a case for each run that failed (a failure) or is unknown (an error), one
- * for all that held, one for all that were not run. A last suite has the reasons why the runs together are unknown.
+ * for all that held, one for all that were not run, and one for the known failures (skipped). Its output is the table
+ * of kinds. A last suite has the reasons why the runs together are unknown.
  * The numbers of suites are those of their cases, as CI servers add them up; how many runs stand behind them is a
  * property. junit.xsd says what may be in it.
  */
@@ -9,6 +10,8 @@ import type { FailureReport, ScenarioReport } from "../../campaign/aggregate.ts"
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { printable } from "../../runtime/printable.ts";
 import { remarkLines } from "./account.ts";
+import { failureKinds, kindTable } from "./kinds.ts";
+import { counted } from "./style.ts";
 
 type Counts = { readonly tests: number; readonly failures: number; readonly errors: number; readonly skipped: number };
 
@@ -22,7 +25,7 @@ export function formatJunit(report: CampaignReport): string {
   return (
     '<?xml version="1.0" encoding="UTF-8"?>\n' +
     `<testsuites name="seedbed" ${all} time="${seconds(report.totals.wallMs)}">\n` +
-    `${suites.map(({ scenario, counts }) => suite(scenario, counts, report.stopped)).join("")}${others.map(({ text }) => text).join("")}</testsuites>\n`
+    `${suites.map(({ scenario, counts }) => suite(scenario, counts, report)).join("")}${others.map(({ text }) => text).join("")}</testsuites>\n`
   );
 }
 
@@ -51,9 +54,9 @@ function vacuousSuite(reasons: readonly string[]): { counts: Counts; text: strin
   return { counts, text: reasons.length === 0 ? "" : text };
 }
 
-function countsOf({ held, failures, unknownRuns, notRun }: ScenarioReport): Counts {
+function countsOf({ held, failures, unknownRuns, notRun, known = 0 }: ScenarioReport): Counts {
   const errors = unknownRuns.length;
-  const skipped = notRun > 0 ? 1 : 0;
+  const skipped = Number(notRun > 0) + Number(known > 0);
   return { tests: failures.length + errors + skipped + (held > 0 ? 1 : 0), failures: failures.length, errors, skipped };
 }
 
@@ -61,8 +64,9 @@ function attributes({ tests, failures, errors, skipped }: Counts): string {
   return `tests="${tests}" failures="${failures}" errors="${errors}" skipped="${skipped}"`;
 }
 
-function suite(scenario: ScenarioReport, counts: Counts, stopped: string | undefined): string {
-  const { name, runs, corpusRuns, held, unknownRuns, notRun, wallMs } = scenario;
+function suite(scenario: ScenarioReport, counts: Counts, report: CampaignReport): string {
+  const kinds = failureKinds({ ...report, scenarios: [scenario] });
+  const { name, runs, corpusRuns, held, known = 0, unknownRuns, notRun, wallMs } = scenario;
   const cases = [
     ...scenario.failures.map((failure) => runCase(name, "failure", failure)),
     ...unknownRuns.map((found) => runCase(name, "error", found)),
@@ -72,9 +76,15 @@ function suite(scenario: ScenarioReport, counts: Counts, stopped: string | undef
   const troubleMs = [...scenario.failures, ...unknownRuns].reduce((sum, found) => sum + found.wallMs, 0);
   if (held > 0) cases.push(plain(`${held} ${held === 1 ? "run" : "runs"} held`, "", Math.max(0, wallMs - troubleMs)));
   if (notRun > 0) {
-    const message = escapeAttribute(`the campaign stopped early: ${stopped ?? "error"}`);
+    const message = escapeAttribute(`the campaign stopped early: ${report.stopped ?? "error"}`);
     cases.push(plain(`${notRun} ${notRun === 1 ? "run" : "runs"} not run`, `<skipped message="${message}"/>`, 0));
   }
+  if (known > 0) {
+    const message = escapeAttribute([...new Set(kinds.flatMap((kind) => kind.known ?? []))].join("; "));
+    cases.push(plain(`${counted(known, "run")} with known failures`, `<skipped message="${message}"/>`, 0));
+  }
+  const output = kindTable(kinds, ({ replay = "" }) => replay).join("\n");
+  if (output !== "") cases.push(`    <system-out>${escapeText(output)}</system-out>\n`);
   return (
     `  <testsuite name="${escapeAttribute(name)}" ${attributes(counts)} time="${seconds(wallMs)}">\n` +
     `    <properties><property name="runs" value="${runs}"/><property name="corpusRuns" value="${corpusRuns}"/></properties>\n` +
@@ -83,10 +93,11 @@ function suite(scenario: ScenarioReport, counts: Counts, stopped: string | undef
 }
 
 function runCase(scenario: string, tag: "failure" | "error", found: FailureReport): string {
+  const type = found.kinds === undefined ? "" : ` type="${escapeAttribute(found.kinds.join("; "))}"`;
   const corpus = found.isCorpus === true ? " of the corpus" : "";
   return (
     `    <testcase classname="${escapeAttribute(scenario)}" name="${escapeAttribute(`seed ${found.seed}${corpus}`)}" time="${seconds(found.wallMs)}">\n` +
-    `      <${tag} message="${escapeAttribute(found.property)}">${escapeText(withPath(found.reason, found.repro))}</${tag}>\n    </testcase>\n`
+    `      <${tag} message="${escapeAttribute(found.property)}"${type}>${escapeText(withPath(found.reason, found.repro))}</${tag}>\n    </testcase>\n`
   );
 }
 

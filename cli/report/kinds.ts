@@ -1,16 +1,94 @@
-/** The failures of a scenario by kind: runs with one signature fail in the same way (docs/campaigns/shrinking.md). */
-import type { FailureReport, ScenarioReport } from "../../campaign/aggregate.ts";
+/** The kinds of failure of a campaign as a table, and how they compare with a baseline (docs/campaigns/ci.md). */
+import type { FailureReport } from "../../campaign/aggregate.ts";
+import type { AbsentKind } from "../../campaign/baseline.ts";
+import type { FailureKindReport } from "../../campaign/kinds.ts";
+import type { StoredReport } from "../../campaign/stored-campaign.ts";
+import { counted, grouped, table } from "./style.ts";
 
-export type FailuresOfKind = readonly [FailureReport, ...FailureReport[]];
+type Report = Pick<StoredReport, "failureKinds" | "scenarios" | "baseline">;
 
-/** In the order of their first seeds. Where no evidence was kept the property stands for the signature. */
-export function failureKinds({ failures }: Pick<ScenarioReport, "failures">): FailuresOfKind[] {
-  const kinds = new Map<string, [FailureReport, ...FailureReport[]]>();
-  for (const failure of failures) {
-    const kind = failure.signature ?? failure.property;
-    const before = kinds.get(kind);
-    if (before === undefined) kinds.set(kind, [failure]);
-    else before.push(failure);
-  }
-  return [...kinds.values()];
+/** `failures`: the runs of this kind that the report lists. It lists no known ones. */
+export type Kind = FailureKindReport & { readonly failures: readonly FailureReport[] };
+
+const KINDS_SHOWN_MAX = 50;
+const MARKS_SHOWN_MAX = 20;
+
+/** The report of an earlier release has no kinds. There a signature, or else the property, stands for one. */
+export function failureKinds(report: Report): Kind[] {
+  const kindsOf = ({ kinds, signature, property }: FailureReport): readonly string[] =>
+    kinds ?? [signature ?? property];
+  return report.scenarios.flatMap(({ name, failures, runs, corpusRuns }) => {
+    const withKind = (kind: string): FailureReport[] => failures.filter((each) => kindsOf(each).includes(kind));
+    if (report.failureKinds !== undefined)
+      return report.failureKinds
+        .filter(({ scenario }) => scenario === name)
+        .map((each) => ({ ...each, failures: each.known === undefined ? withKind(each.kind) : [] }));
+    return [...new Set(failures.flatMap(kindsOf))].map((kind) => {
+      const own = withKind(kind);
+      const { property, seed, reason, repro } = own[0]!; // the kind is that of a failure
+      const counts = { count: own.length, corpusCount: 0, share: own.length / (runs + corpusRuns) };
+      return { scenario: name, kind, property, ...counts, seed, reason, repro, failures: own };
+    });
+  });
+}
+
+export function shareText(share: number): string {
+  const perCent = share * 100;
+  return `${perCent < 0.1 ? "<0.1" : perCent.toFixed(perCent < 10 ? 1 : 0)}%`;
+}
+
+/** Whether the kind is known, and whether the baseline had it. */
+export function remarksOf({ known, status }: FailureKindReport): string[] {
+  return [
+    ...(status === undefined ? [] : [status]),
+    ...(known === undefined ? [] : [`known: ${JSON.stringify(known)}`]),
+  ];
+}
+
+/** Each kind has a row, and below it its remarks and the command that replays its example. */
+export function kindTable(
+  kinds: readonly FailureKindReport[],
+  replayOf: (kind: FailureKindReport) => string,
+): string[] {
+  if (kinds.length === 0) return [];
+  const shown = kinds.slice(0, KINDS_SHOWN_MAX);
+  const hasSeveral = kinds.some(({ scenario }) => scenario !== kinds[0]!.scenario);
+  const [head, ...rows] = table([
+    ["", "runs", "share"],
+    ...shown.map((each) => ["", grouped(each.count), shareText(each.share)]),
+  ]);
+  const indent = " ".repeat(head!.length + 2);
+  return [
+    `${head}  kind of failure`,
+    ...shown.flatMap((each, i) => [
+      `${rows[i]}  ${hasSeveral ? `${each.scenario}: ` : ""}${each.kind}`,
+      ...(remarksOf(each).length === 0 ? [] : [`${indent}${remarksOf(each).join(", ")}`]),
+      ...(replayOf(each) === "" ? [] : [`${indent}${replayOf(each)}`]),
+    ]),
+    ...(kinds.length > shown.length ? [`${indent}and ${kinds.length - shown.length} more, in report.json`] : []),
+  ];
+}
+
+/** What the baseline had, and this campaign does not. */
+export function baselineLines({ baseline, failureKinds: kinds = [] }: Report): string[] {
+  if (baseline === undefined) return [];
+  const { folder, otherFlags, absentKinds, lostMarks } = baseline;
+  const counts = ["new", "persisting", "gone", "not seen"].map(
+    (name) => `${[...kinds, ...absentKinds].filter(({ status }) => status === name).length} ${name}`,
+  );
+  const marks = lostMarks.map(
+    ({ scenario, mark, count }) => `mark no longer reached: ${scenario}: ${mark} (${counted(count, "time")} before)`,
+  );
+  const details = [
+    ...(otherFlags.length === 0 ? [] : [`no kind counts as gone, because the flags differ: ${otherFlags.join(", ")}`]),
+    ...absentKinds.slice(0, KINDS_SHOWN_MAX).map(absentText),
+    ...marks.slice(0, MARKS_SHOWN_MAX),
+    ...(absentKinds.length > KINDS_SHOWN_MAX || marks.length > MARKS_SHOWN_MAX ? ["more are in report.json"] : []),
+  ];
+  return [`kinds of failure against ${folder}: ${counts.join(", ")}`, ...details.map((line) => `  ${line}`)];
+}
+
+function absentText({ status, scenario, kind, count, runsNeeded }: AbsentKind): string {
+  const needed = status === "gone" || runsNeeded === undefined ? "" : `; gone once ${grouped(runsNeeded)} runs hold`;
+  return `${status}: ${scenario}: ${kind} (${counted(count, "run")} before${needed})`;
 }

@@ -1,4 +1,4 @@
-/** The line of a campaign's summary about the runs that it left out. */
+/** The lines of a campaign's summary about the runs that it left out. */
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { REPEATED_ERRORS_MIN } from "../../campaign/repeated-error.ts";
 import { counted, grouped } from "./style.ts";
@@ -12,10 +12,13 @@ const STOPPED_BY = {
 };
 
 /** What was asked for and not run; nothing when all was. */
-export function notRunLines({ stopped, scenarios, totals, verdict }: CampaignReport): string[] {
+export function notRunLines({ stopped, scenarios, totals, verdict, seeds }: CampaignReport): string[] {
   // What --until leaves out was not wanted, unless it was asked for by name.
   if (stopped === undefined || (stopped === "novelty" && verdict !== "unknown")) return [];
-  if (totals.notRun === 0) return stopped === "novelty" ? [] : [`${STOPPED_BY[stopped]} before --until was met`];
+  if (totals.notRun === 0)
+    return stopped === "novelty" || !seeds.startsWith("until ")
+      ? []
+      : [`${STOPPED_BY[stopped]} before --until was met`];
   const planned = totals.notRun + scenarios.reduce((sum, { runs, corpusRuns }) => sum + runs + corpusRuns, 0);
   const cut = scenarios.filter(({ notRun }) => notRun > 0);
   const parts = cut.map(({ name, notRun, runs, corpusRuns }) =>
@@ -26,4 +29,16 @@ export function notRunLines({ stopped, scenarios, totals, verdict }: CampaignRep
   const why =
     broken === cut.length ? `stopped ${repeated}` : STOPPED_BY[stopped] + (broken > 0 ? `, or ${repeated}` : "");
   return [`${why}: ${grouped(totals.notRun)} of ${counted(planned, "run")} were not run (${parts.join(", ")})`];
+}
+
+/** What the choice of seeds left out, with the flag that includes it. */
+export function skippedLines(report: Pick<CampaignReport, "aimedSkipped" | "endedByDefaultSeeds">): string[] {
+  const { aimedSkipped: names = [], endedByDefaultSeeds: seeds } = report;
+  const of = names.length > 2 ? counted(names.length, "scenario") : names.join(" and ");
+  return [
+    ...(names.length === 0 ? [] : [`a range of seeds has no aimed runs (${of}); --seeds N includes them`]),
+    ...(seeds === undefined
+      ? []
+      : [`the default of ${seeds} seeds ended the campaign before --time-limit; --seeds unlimited runs until then`]),
+  ];
 }

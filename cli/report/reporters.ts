@@ -2,7 +2,8 @@
 import type { ChalkInstance } from "chalk";
 import type { CampaignEvent } from "../../campaign/campaign-options.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { failureOf, formatFailure } from "./failure.ts";
+import { isKnown } from "../../campaign/kinds.ts";
+import { failurePrinter } from "./failure-printer.ts";
 import { compact, counted, grouped } from "./style.ts";
 import { formatSummary } from "./summary.ts";
 
@@ -30,7 +31,6 @@ export type Reporter = {
   onEnd(report: CampaignReport): void;
 };
 
-const FAILURES_SHOWN_MAX = 5;
 const REDRAW_MS = 100;
 const LINE_EVERY_MS = 10_000;
 /** A campaign that would take longer is meant to be stopped. */
@@ -84,19 +84,20 @@ export function progressReporter(terminal: Terminal): Reporter {
     onEvent: (event) => {
       if (event.type === "run") {
         events += event.line.events;
-        if (event.line.verdict === "failed") failed++;
+        if (event.line.verdict === "failed" && !isKnown(event.line)) failed++;
         if (terminal.isVerbose) {
           clear();
           terminal.err(
-            `${event.line.verdict.padEnd(8)} ${event.line.scenario} ${event.line.seed} ${event.line.digest ?? "-"} ${event.line.wallMs.toFixed(0)} ms\n`,
+            `${(isKnown(event.line) ? "known" : event.line.verdict).padEnd(8)} ${event.line.scenario} ${event.line.seed} ${event.line.digest ?? "-"} ${event.line.wallMs.toFixed(0)} ms\n`,
           );
         }
         // Real processes have no events, and show their phases instead.
         if (events > 0 || event.line.episodes === undefined) draw(event.done, event.total);
       }
-      failures(event);
+      failures.onEvent(event);
     },
     onEnd: (report) => {
+      failures.onEnd(report);
       clear();
       for (const line of formatSummary(report, terminal.style, terminal)) terminal.out(`${line}\n`);
     },
@@ -114,12 +115,13 @@ export function dotReporter(terminal: Terminal): Reporter {
   return {
     onEvent: (event) => {
       if (event.type === "run" && !terminal.isQuiet) {
-        terminal.err({ held: ".", failed: "F", unknown: "?" }[event.line.verdict]);
+        terminal.err(isKnown(event.line) ? "k" : { held: ".", failed: "F", unknown: "?" }[event.line.verdict]);
         if (++column >= 80) endLine();
       }
-      failures(event);
+      failures.onEvent(event);
     },
     onEnd: (report) => {
+      failures.onEnd(report);
       endLine();
       for (const line of formatSummary(report, terminal.style, terminal)) terminal.out(`${line}\n`);
     },
@@ -129,30 +131,4 @@ export function dotReporter(terminal: Terminal): Reporter {
 /** The document alone. */
 export function jsonReporter(terminal: Terminal): Reporter {
   return { onEvent: () => {}, onEnd: (report) => terminal.out(`${JSON.stringify(report, null, 2)}\n`) };
-}
-
-/** Prints the first failures as they come, divergences and notices; returns what takes events. */
-function failurePrinter(terminal: Terminal, before: () => void): (event: CampaignEvent) => void {
-  let shown = 0;
-  const say = (lines: readonly string[]): void => {
-    before();
-    for (const line of lines) terminal.err(`${line}\n`);
-  };
-  return (event) => {
-    if (event.type === "notice") say([event.message]);
-    if (event.type === "divergence") {
-      say([
-        `${terminal.style.red.bold("NONDETERMINISM")}  ${event.scenario}  seed ${JSON.stringify(event.seed)}: two executions differ.`,
-        event.difference,
-      ]);
-    }
-    // The summary has the findings of episodes, each cause once.
-    if (event.type !== "failure" || (event.line.episodes?.findings.length ?? 0) > 0) return;
-    shown++;
-    if (shown === FAILURES_SHOWN_MAX + 1) say(["Further failures are stored with the results, but not printed."]);
-    if (shown > FAILURES_SHOWN_MAX) return;
-    const { line } = event;
-    const replay = terminal.replayCommand(line.repro, line.scenario, line.seed);
-    say([...formatFailure(failureOf(event.details, replay), terminal.style), ""]);
-  };
 }

@@ -1,6 +1,7 @@
 /** What a shrinker left, and why it left nothing. */
 import type { InputSize, ShrinkRecord } from "../../campaign/repro.ts";
-import type { FailureKind, ShrunkFailure } from "../../campaign/shrink/failures.ts";
+import type { FailureKind } from "../../campaign/kinds.ts";
+import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { Reproduced } from "../../campaign/shrink/recorded.ts";
 import type { ShrinkProgress } from "../../campaign/shrink/shrink.ts";
 import { counted } from "./style.ts";
@@ -29,13 +30,13 @@ export function unshrunkText(found: Exclude<Reproduced, { kind: "failing" }>, re
 }
 
 /** One failure of a campaign, in two lines. */
-export function shrunkFailureText({ first, signature, runs, record }: ShrunkFailure, replay: string): string {
+export function shrunkFailureText({ first, kind, runs, record }: ShrunkFailure, replay: string): string {
   const size = describeParts(record.after);
   const also = runs === 1 ? "" : ` (${counted(runs, "run")})`;
   const more = record.isComplete
     ? ""
     : `\n  gave up at a limit after ${counted(record.attempts, "attempt")}; seedbed shrink may make it smaller`;
-  return `shrunk: ${first.scenario}  ${signature}${also}\n  ${size}: ${replay}${more}`;
+  return `shrunk: ${first.scenario}  ${kind}${also}\n  ${size}: ${replay}${more}`;
 }
 
 /** `kind`: in a campaign, the failure that is being shrunk. */

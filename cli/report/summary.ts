@@ -6,16 +6,20 @@
 import type { ChalkInstance } from "chalk";
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import { ENTRY_PROPERTY } from "../../campaign/corpus-report.ts";
 import type { CampaignFinding } from "../../campaign/episodes.ts";
+import { faultFreeText } from "../../campaign/without-faults.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { accountLines } from "./account.ts";
 import { episodeLines, isRealTime } from "./episodes.ts";
 import { aimedLines, noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table, withCommas, wrapped } from "./style.ts";
-import { NOTE, UNSUPPORTED_PROPERTY } from "../../run/denials.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
-import { notRunLines } from "./not-run.ts";
+import { corpusConcerns, corpusLine } from "./corpus.ts";
+import { baselineLines, failureKinds, kindTable } from "./kinds.ts";
+import { notRunLines, skippedLines } from "./not-run.ts";
+import { unknownLines } from "./unknowns.ts";
 import { neverLines, restartLines, untestedLines } from "./untested.ts";
 
 export type SummaryWish = {
@@ -32,7 +36,10 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   // An interrupted campaign says of the others that they were not run.
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const isDetailed = wish.isVerbose || scenarios.length === 1;
-  const lines = codeCoverageLines(report.codeCoverage, wish.isVerbose);
+  const lines = [
+    ...(report.faultFreeFailures ?? []).map((each) => style.yellow(faultFreeText(each))),
+    ...codeCoverageLines(report.codeCoverage, wish.isVerbose),
+  ];
   for (const { name, episodes, account } of scenarios) {
     const replay = ({ repro, seed }: CampaignFinding): string => wish.replayCommand(repro, name, seed);
     if (episodes !== undefined) lines.push("", ...episodeLines(episodes, { style, replay }));
@@ -48,9 +55,21 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
     lines.push(...faultSum(scenarios));
   }
   lines.push(...executedAgain(report, style, isDetailed), ...noveltyLines(report, wish.isVerbose));
-  lines.push(...aimedLines(report, wish.isVerbose));
-  lines.push(...concerns(report, style, wish.isVerbose), ...verdictLines(report, style));
+  lines.push(...aimedLines(report, wish.isVerbose), ...corpusLine(report));
+  lines.push(...[...skippedLines(report), ...corpusConcerns(report, wish.command)].map((line) => style.yellow(line)));
+  lines.push(...concerns(report, style, wish.isVerbose), ...baselineLines(report));
+  lines.push(...kindLines(report, wish), ...verdictLines(report, style));
   return [...lines, ...nextLine(report, wish)];
+}
+
+/** The findings of episodes have their own lines, each cause once. */
+function kindLines(report: CampaignReport, { replayCommand }: SummaryWish): string[] {
+  const kinds = failureKinds(report).filter(({ scenario, property }) => {
+    const { episodes } = report.scenarios.find(({ name }) => name === scenario)!;
+    return episodes?.findings.some(({ check }) => check === property) !== true;
+  });
+  const rows = kindTable(kinds, ({ replay, repro, scenario, seed }) => replay ?? replayCommand(repro, scenario, seed));
+  return rows.length === 0 ? [] : ["", ...rows, ""];
 }
 
 /** What a reader must not miss, in any campaign. */
@@ -71,8 +90,9 @@ export function concerns(report: CampaignReport, style: ChalkInstance, isVerbose
 export function countsLine({ totals, scenarios, seeds, base }: CampaignReport): string {
   const { failed, unknown, wallMs } = totals;
   const runs = scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, totals.runs);
+  const known = scenarios.reduce((sum, each) => sum + (each.known ?? 0), 0);
   const of = `seeds ${seeds}${base === null ? "" : `, base ${base}`}`;
-  return `${counted(runs, "run")}, ${failed} failed, ${unknown} unknown in ${(wallMs / 1000).toFixed(1)} s (${of})`;
+  return `${counted(runs, "run")}, ${failed} failed, ${known === 0 ? "" : `${known} known, `}${unknown} unknown in ${(wallMs / 1000).toFixed(1)} s (${of})`;
 }
 
 function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
@@ -96,7 +116,7 @@ function nextLine(report: CampaignReport, { command, replayCommand }: SummaryWis
     if (first !== undefined) return [`next: ${replayCommand(first.repro, name, first.seed)}`];
   }
   for (const { name, unknowns } of report.scenarios) {
-    const [first] = unknowns;
+    const first = unknowns.find(({ property }) => property !== ENTRY_PROPERTY);
     if (first !== undefined) return [`next: ${replayCommand(first.repro, name, first.seed)}`];
   }
   if (report.verdict !== "held" || report.scenarios.length <= 1 || isRealTime(report)) return [];
@@ -224,33 +244,6 @@ function planLines({ name, plans: { faults, unstruck } }: ScenarioReport): strin
     `${name}: ${grouped(all)} of ${counted(faults, "planned fault")} not injected:`,
     ...codes.map(([code, count]) => `  ${grouped(count)}: ${WHY[code as MissCode] ?? code}`),
   ];
-}
-
-const UNKNOWNS_SHOWN_MAX = 5;
-const REASON_WIDTH_MAX = 300;
-/** The properties whose reasons have advice after their first line. */
-const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop"];
-const TIMEOUT_ADVICE = [
-  "Look for an endless loop, or one that polls without waiting: nothing else runs meanwhile.",
-  "In Go, a `select` with an empty `default:` needs a time.Sleep. If the run is only slow, raise --run-timeout.",
-];
-
-/** Why runs are unknown, each reason once, and where one of them can be looked at. */
-function unknownLines({ name, unknowns }: ScenarioReport, style: ChalkInstance): string[] {
-  const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, seed, repro }) => {
-    const [first = "", ...rest] = reason.split("\n");
-    const advice = rest.filter((line) => ADVISED.includes(property) || line.startsWith(NOTE));
-    if (first.startsWith("killed: time, ")) advice.push(...TIMEOUT_ADVICE);
-    const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
-    const where = repro === null ? `seed ${JSON.stringify(seed)}` : `seed ${JSON.stringify(seed)}, ${repro}`;
-    return [
-      style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`),
-      ...advice.map((line) => `  ${line}`),
-      `  first ${where}`,
-    ];
-  });
-  const more = unknowns.length - UNKNOWNS_SHOWN_MAX;
-  return more > 0 ? [...lines, `  and ${more} more reasons, in report.json`] : lines;
 }
 
 /** Whether the runs were worth their time; only for scenarios with enough runs to speak of a median. */

@@ -107,7 +107,7 @@ async function answerTo({ name, bytes }: CorpusFile): Promise<Answer> {
   const notices: string[] = [];
   let runs: ReturnType<typeof corpusRuns> = [];
   const answer = await told(() => {
-    runs = corpusRuns([entry], { notice: (message) => notices.push(message) });
+    runs = corpusRuns([entry], (message) => notices.push(message));
     return 0;
   });
   await expectAddLosesNothing();
@@ -129,7 +129,11 @@ async function answerTo({ name, bytes }: CorpusFile): Promise<Answer> {
   // Every line is a run, or is told to be the same as one before.
   expect(runs.length + notices.filter((notice) => /line \d+ is the same/.test(notice)).length).toBe(lines.length);
   if (runs.length === 0) expect(notices).toEqual([`corpus/${name} contains no repro.`]);
-  for (const { input } of runs) {
+  for (const { input, refusal } of runs) {
+    if (refusal !== undefined) {
+      expect(refusal).toMatch(/^corpus.own\.jsonl: line \d+: input/i);
+      continue;
+    }
     const { result } = await execute(entry.scenario, input);
     const judged = result.properties.find(({ verdict }) => verdict !== "valid");
     if (result.verdict === "held") expect(result.operations.ok).toBeGreaterThan(0);
@@ -152,7 +156,7 @@ test(
   30 * 60_000,
 );
 
-const refusal = async (): Promise<Awaited<ReturnType<typeof told>>> => told(() => corpusRuns([entry], {}).length);
+const refusal = async (): Promise<Awaited<ReturnType<typeof told>>> => told(() => corpusRuns([entry]).length);
 
 test.each<[what: string, text: () => string | Buffer, place: RegExp]>([
   ["a repro over many lines", () => JSON.stringify(repros[0], null, 2), /this is one repro over many lines/],
@@ -164,18 +168,18 @@ test.each<[what: string, text: () => string | Buffer, place: RegExp]>([
   ],
   ["a comment", () => `// kept\n${JSON.stringify(repros[0])}`, /line 1 is not valid JSON/],
   ["text in Latin-1", () => Buffer.from(`\n"${"\u00e9"}"\n`, "latin1"), /: line 2: expected text in UTF-8/],
-  [
-    "a workload that is wrong",
-    () =>
-      JSON.stringify({
-        ...repros[0],
-        input: { ...repros[0]!.input, workload: [{ process: 7, afterUs: 0, f: "read", value: null }] },
-      }),
-    /line 1: input\.workload\[0\]\.process/,
-  ],
+  ["an entry of a later format", () => JSON.stringify({ ...repros[0], kept: { format: 2 } }), /line 1: kept: format/],
 ])("%s is refused with its place", async (_what, text, place) => {
   fs.writeFileSync(FILE, text());
   expectRefusal(await refusal(), FILE, place);
+});
+
+test("an entry that the scenario cannot run has its place, and the others still run", () => {
+  const workload = [{ process: 7, afterUs: 0, f: "read", value: null }];
+  const wrong = { ...repros[0], input: { ...repros[0]!.input, workload } };
+  fs.writeFileSync(FILE, `${JSON.stringify(wrong)}\n${JSON.stringify(repros[1])}\n`);
+  const refusals = corpusRuns([entry]).map(({ refusal }) => refusal);
+  expect(refusals).toEqual([expect.stringMatching(/line 1: input\.workload\[0\]\.process/), undefined]);
 });
 
 test("a folder with the name of a corpus is refused, and so is a file in the place of the folder", async () => {

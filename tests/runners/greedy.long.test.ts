@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { runCampaign } from "../../campaign/campaign.ts";
+import { runCampaign } from "../../campaign/run-campaign.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import type { RunLine } from "../../campaign/store.ts";
 

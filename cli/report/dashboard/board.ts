@@ -4,13 +4,12 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { corpusFileIn } from "../../../campaign/corpus.ts";
-import { readTextFile } from "../../../campaign/document.ts";
+import { corpusFileOf, entriesIn } from "../../../campaign/corpus-file.ts";
 import { isLocked } from "../../../campaign/lock.ts";
 import { thingsOf } from "../../../campaign/novelty.ts";
-import { hashJson, parseRepro, readRepro } from "../../../campaign/repro.ts";
+import { hashJson, readRepro } from "../../../campaign/repro.ts";
 import type { RunLine } from "../../../campaign/run-line.ts";
-import { type FailureKind, FailureKinds } from "../../../campaign/shrink/failures.ts";
+import { type FailureKind, FailureKinds, isKnown } from "../../../campaign/kinds.ts";
 import { StoredCampaign } from "../../../campaign/stored-campaign.ts";
 import { StoredFailure } from "../../../campaign/stored-failure.ts";
 import { UsageError } from "../../../runtime/errors.ts";
@@ -133,17 +132,15 @@ function readCampaign(stored: StoredCampaign): Read {
     };
     scenarios.set(line.scenario, row);
     row.runs++;
-    if (line.verdict !== "held") row[line.verdict]++;
+    if (line.verdict !== "held" && !isKnown(line)) row[line.verdict]++;
     if (line.corpusId !== undefined) corpus.set(line.corpusId, line.verdict === "held");
     // The store may have been moved: an artifact of CI, say.
     const repro = line.repro === null ? null : stored.failure(line).path("repro");
-    // The first release wrote no signatures: the property that failed stands for the kind.
-    const signature = line.signature ?? line.properties.find(({ verdict }) => verdict === "invalid")?.name;
-    failures.add({ ...line, repro, ...(signature === undefined ? {} : { signature }) });
+    failures.add({ ...line, repro });
     addTo([series, row.series], line, seen);
   });
   const rows = [...scenarios.values()];
-  return { name: path.basename(folder), folder, scenarios: rows, kinds: failures.list(), corpus, series, damage };
+  return { name: path.basename(folder), folder, scenarios: rows, kinds: failures.open(), corpus, series, damage };
 }
 
 /** Returns what is wrong with the file: one damaged store must not hide the others. */
@@ -181,10 +178,5 @@ function reprosOf({ first }: FailureKind): string[] {
 
 /** The inputs in the corpus of a scenario. */
 function keptOf(scenario: string): string[] {
-  const file = path.join("corpus", corpusFileIn("corpus", scenario));
-  if (!fs.existsSync(file)) return [];
-  const lines = readTextFile(file).split("\n");
-  return lines.flatMap((line, i) =>
-    line.trim() === "" ? [] : [hashJson(parseRepro(line, `${file}: line ${i + 1}`).input)],
-  );
+  return entriesIn(corpusFileOf(scenario)).map(({ corpusId }) => corpusId);
 }

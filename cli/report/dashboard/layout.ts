@@ -65,8 +65,8 @@ export function tasksOf({ campaign, scenario }: Item): readonly Task[] {
 
 export function taskLines(tasks: readonly Task[], selected: number, width: number): Line[] {
   const colors = { open: "red", kept: "yellow", fixed: "green" } as const;
-  return tasks.map(({ state, signature, runs }, i) => ({
-    text: fitted(`${state.padEnd(6)}${signature} (${counted(runs, "run")})`, width),
+  return tasks.map(({ state, kind, runs }, i) => ({
+    text: fitted(`${state.padEnd(6)}${kind} (${counted(runs, "run")})`, width),
     color: colors[state],
     isSelected: i === selected,
   }));

@@ -2,11 +2,14 @@
 import { neverLines } from "../untested.ts";
 import type { EpisodesReport } from "../../../campaign/episodes.ts";
 import type { StoredReport, StoredScenario } from "../../../campaign/stored-campaign.ts";
+import { faultFreeText } from "../../../campaign/without-faults.ts";
 import type { EpisodeReport } from "../../../run/episodes.ts";
 import type { RunResult } from "../../../run/result.ts";
 import { remarkLines, sectionsOf } from "../account.ts";
 import { coverageText, episodeRemarks } from "../episodes.ts";
-import { failureKinds } from "../kinds.ts";
+import { corpusConcerns, corpusLine } from "../corpus.ts";
+import { baselineLines, failureKinds, remarksOf, shareText } from "../kinds.ts";
+import { skippedLines } from "../not-run.ts";
 import type {
   CampaignPage,
   CampaignPageFinding,
@@ -36,12 +39,25 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
     wallMs: totals.wallMs,
     eventsPerSecond: totals.eventsPerSecond,
     scenarios: scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0).map(rowOf),
-    findings: scenarios.flatMap((scenario) => [...failuresOf(scenario, stored), ...unknownsOf(scenario, stored)]),
+    findings: scenarios.flatMap((scenario) => [
+      ...failuresOf(report, scenario, stored),
+      ...unknownsOf(scenario, stored),
+    ]),
     episodes: scenarios.flatMap(({ name, episodes }) =>
       episodes === undefined ? [] : [episodesPart(name, episodes, stored.replayOf)],
     ),
     accounts: scenarios.flatMap(({ name, account, episodes }) => accountPart(name, account, episodes)),
-    vacuous: [...(report.vacuous ?? []), ...neverLines(scenarios)],
+    vacuous: [
+      ...(report.faultFreeFailures ?? []).map(faultFreeText),
+      ...(report.vacuous ?? []),
+      ...neverLines(scenarios),
+    ],
+    notes: [
+      ...baselineLines(report),
+      ...corpusLine(report),
+      ...corpusConcerns(report, (words) => `seedbed ${words}`),
+      ...skippedLines(report),
+    ],
     missed: sometimesMissed,
   };
 }
@@ -104,21 +120,25 @@ function rowOf(scenario: StoredScenario): CampaignPageScenario {
   };
 }
 
-/** One finding for each kind of failure: runs with one signature. */
-function failuresOf({ name, episodes, ...scenario }: StoredScenario, stored: StoredFailures): CampaignPageFinding[] {
-  const failures = scenario.failures.filter(
-    ({ property }) => !episodes?.findings.some(({ check }) => check === property),
+/** One finding for each kind of failure, except those that the episodes describe. */
+function failuresOf(report: StoredReport, scenario: StoredScenario, stored: StoredFailures): CampaignPageFinding[] {
+  const kinds = failureKinds({ ...report, scenarios: [scenario] }).filter(
+    ({ property }) => !scenario.episodes?.findings.some(({ check }) => check === property),
   );
-  return failureKinds({ failures }).map((of) => {
-    const { property, reason } = of[0];
+  return kinds.map((each) => {
+    const { kind, property, reason, count, share, known, repro } = each;
+    const runs = [each, ...each.failures.filter((other) => other.seed !== each.seed || other.repro !== repro)];
     return {
-      scenario: name,
+      scenario: scenario.name,
       property,
-      verdict: "failed",
+      kind,
+      verdict: known === undefined ? "failed" : "known",
       reason,
-      runs: of.length,
-      seeds: of.slice(0, SEEDS_MAX).map(({ seed, repro }) => ({ seed, page: stored.pageOf(repro) })),
-      smallest: of.map(({ repro }) => stored.smallestOf(repro)).find((found) => found !== null) ?? null,
+      runs: count,
+      remarks: [`${shareText(share)} of all`, ...remarksOf(each)],
+      seeds: runs.slice(0, SEEDS_MAX).map((run) => ({ seed: run.seed, page: stored.pageOf(run.repro) })),
+      replay: repro === null ? null : (stored.replayOf?.(repro) ?? null),
+      smallest: runs.map((run) => stored.smallestOf(run.repro)).find((found) => found !== null) ?? null,
     };
   });
 }

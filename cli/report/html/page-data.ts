@@ -207,9 +207,15 @@ export type CampaignPageScenario = {
 export type CampaignPageFinding = {
   readonly scenario: string;
   readonly property: string;
-  readonly verdict: "failed" | "unknown";
+  /** The kind of a failure. */
+  readonly kind?: string;
+  readonly verdict: "failed" | "known" | "unknown";
   readonly reason: string;
   readonly runs: number;
+  /** Its share of the runs, and whether it is new or known. */
+  readonly remarks?: readonly string[];
+  /** The command that replays the first of `seeds`. */
+  readonly replay?: string | null;
   /** The first of them, each with the page of its run where there is one. */
   readonly seeds: readonly { readonly seed: string; readonly page: string | null }[];
   /** The smallest run that fails in this way; null where none was shrunk. */
@@ -261,6 +267,8 @@ export type CampaignPage = {
   readonly accounts?: readonly PageAccount[];
   /** Why the runs together are unknown. */
   readonly vacuous?: readonly string[];
+  /** What the corpus did, what was skipped, and what the baseline had. */
+  readonly notes?: readonly string[];
   /** Reachability properties that no run reached. */
   readonly missed: readonly string[];
 };

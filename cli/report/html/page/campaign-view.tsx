@@ -26,10 +26,13 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
           <EpisodesView key={each.scenario} episodes={each} />
         ))}
         {findings.map((finding) => (
-          <Finding key={`${finding.scenario} ${finding.property} ${finding.reason}`} finding={finding} />
+          <Finding key={`${finding.scenario} ${finding.kind} ${finding.verdict} ${finding.reason}`} finding={finding} />
         ))}
         {page.accounts?.map((each) => (
           <AccountView key={each.scenario} account={each} />
+        ))}
+        {page.notes?.map((note) => (
+          <p key={note}>{note}</p>
         ))}
         {missed.length > 0 && <p>Never reached, and so not tested: {missed.join(", ")}</p>}
       </header>
@@ -41,11 +44,11 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
 }
 
 function Finding({ finding }: { readonly finding: CampaignPageFinding }): JSX.Element {
-  const { scenario, property, verdict, reason, runs, seeds, smallest } = finding;
+  const { scenario, property, kind = property, verdict, reason, runs, remarks = [], replay, seeds, smallest } = finding;
   return (
-    <section class={`broken ${verdict}`}>
+    <section class={`broken ${verdict === "known" ? "unknown" : verdict}`}>
       <h2>
-        {scenario}: {property} <small>{runs === 1 ? "1 run" : `${runs} runs`}</small>
+        {scenario}: {kind} <small>{[counted(runs, "run"), ...remarks].join(", ")}</small>
       </h2>
       <p>{reason.split("\n")[0]!.replace(`${property}: `, "")}</p>
       <p>
@@ -54,6 +57,11 @@ function Finding({ finding }: { readonly finding: CampaignPageFinding }): JSX.El
         ))}
         {runs > seeds.length && `and ${runs - seeds.length} more`}
       </p>
+      {smallest === null && replay && (
+        <p>
+          <code>{replay}</code>
+        </p>
+      )}
       {smallest !== null && (
         <p>
           shrunk to {counted(smallest.faults, "fault")}, {counted(smallest.operations, "operation")}{" "}

@@ -1,0 +1,128 @@
+/** Adds, lists, changes and removes the entries of the corpus in the working folder. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { quoted, UsageError } from "../runtime/errors.ts";
+import { extensionOf } from "../runtime/text-file.ts";
+import { demandNoBug } from "./corpus.ts";
+import {
+  CORPUS_FOLDER,
+  type CorpusEntry,
+  corpusFileOf,
+  corpusFolder,
+  entriesIn,
+  linesIn,
+  shortId,
+  writeLines,
+} from "./corpus-file.ts";
+import { FORMAT_VERSIONS } from "./formats.ts";
+import { hashJson, type Kept, type Repro, readRepro } from "./repro.ts";
+import { FAILURE_FILES } from "./store-files.ts";
+import { StoredFailure } from "./stored-failure.ts";
+
+/** What `keep` did with one failure. */
+export type KeptFailure = {
+  readonly target: string;
+  readonly outcome: "added" | "updated" | "unchanged";
+  readonly corpusId: string;
+  readonly repro: Repro;
+};
+
+/**
+ * The entry for a failure, from its folder or any of its files: the repro, and the other run of the two if the failure
+ * was shrunk. Throws UsageError.
+ */
+export function entryOf(given: string): { readonly file: string; readonly repro: Repro } {
+  const isFolder = fs.statSync(given, { throwIfNoEntry: false })?.isDirectory() === true;
+  const failure = new StoredFailure(isFolder ? given : path.dirname(given));
+  const { repro: _repro, shrunk: _shrunk, ...evidence } = FAILURE_FILES;
+  const isEvidence = Object.values<string>(evidence).includes(path.basename(given)) && fs.existsSync(given);
+  const file = (isFolder || isEvidence) && failure.has("repro") ? failure.path("repro") : given;
+  const repro = readRepro(file);
+  demandNoBug(repro, file);
+  if (!/^[a-z0-9][a-z0-9-]*$/.test(repro.scenario))
+    throw new UsageError(`${file}: scenario: ${JSON.stringify(repro.scenario)} is not a name of a scenario.`);
+  const name = repro.shrunk === undefined ? "shrunk" : "repro";
+  const other = failure.has(name) ? readRepro(failure.path(name)) : null;
+  const isPair =
+    other?.scenario === repro.scenario &&
+    other.input.seed === repro.input.seed &&
+    hashJson(other.input) !== hashJson(repro.input);
+  return { file, repro: isPair ? withKept(repro, { other: other.input }) : repro };
+}
+
+/** Sets or, with undefined, removes the fields that only an entry has. */
+export function withKept({ kept, ...repro }: Repro, change: { [name in keyof Kept]?: Kept[name] | undefined }): Repro {
+  const { other, known } = { ...kept, ...change };
+  if (other === undefined && known === undefined) return repro;
+  const fields = { ...(known === undefined ? {} : { known }), ...(other === undefined ? {} : { other }) };
+  return { ...repro, kept: { format: FORMAT_VERSIONS.kept, ...fields } };
+}
+
+/**
+ * A failure that is there already keeps its line, and becomes known or ordinary as the new repro is. Throws UsageError,
+ * and then nothing is written.
+ */
+export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
+  const changed = new Map<string, string[]>();
+  const results = repros.map((given): KeptFailure => {
+    const target = corpusFileOf(given.scenario);
+    const lines = changed.get(target) ?? linesIn(target);
+    const ids = idsOf(given);
+    const before = entriesIn(target, lines).find(({ repro }) => idsOf(repro).some((id) => ids.includes(id)));
+    const repro = before === undefined ? given : updated(before, given);
+    const corpusId = hashJson(repro.input);
+    if (before !== undefined && hashJson(before.repro) === hashJson(repro))
+      return { target, outcome: "unchanged", corpusId, repro };
+    lines[before === undefined ? lines.length : before.line - 1] = JSON.stringify(repro);
+    changed.set(target, lines);
+    return { target, outcome: before === undefined ? "added" : "updated", corpusId, repro };
+  });
+  for (const [target, lines] of changed) writeLines(target, lines);
+  return results;
+}
+
+function idsOf({ input, kept }: Repro): string[] {
+  return [input, ...(kept?.other === undefined ? [] : [kept.other])].map(hashJson);
+}
+
+function updated({ repro, corpusId }: CorpusEntry, given: Repro): Repro {
+  const other = [given.input, given.kept?.other].find((input) => input !== undefined && hashJson(input) !== corpusId);
+  const known = given.kept?.known;
+  const kinds = known === undefined || given.kinds === undefined ? {} : { kinds: given.kinds };
+  return withKept({ ...repro, ...kinds }, { other: other ?? repro.kept?.other, known });
+}
+
+export type ListedEntry = CorpusEntry & { readonly file: string };
+
+/** Every entry of every scenario. Throws UsageError for a line that is not a repro. */
+export function listCorpus(): ListedEntry[] {
+  const files = corpusFolder().filter((name) => extensionOf(name) === ".jsonl");
+  return files.flatMap((name) => {
+    const file = path.join(CORPUS_FOLDER, name);
+    return entriesIn(file).map((entry) => ({ ...entry, file }));
+  });
+}
+
+/**
+ * Replaces the entries with these ids by what `change` returns, and removes them for null. Returns them as they were.
+ * Throws UsageError, and then nothing is written.
+ */
+export function changeEntries(ids: readonly string[], change: (entry: ListedEntry) => Repro | null): ListedEntry[] {
+  const all = listCorpus();
+  const isNamed = ({ corpusId }: CorpusEntry, id: string): boolean => [corpusId, shortId(corpusId)].includes(id);
+  const missing = ids.find((id) => !all.some((entry) => isNamed(entry, id)));
+  if (missing !== undefined)
+    throw new UsageError(`${CORPUS_FOLDER} has no entry with the id ${quoted(missing)}. "corpus list" prints the ids.`);
+  const named = all.filter((entry) => ids.some((id) => isNamed(entry, id)));
+  const files = new Map(named.map(({ file }) => [file, linesIn(file) as (string | null)[]]));
+  for (const entry of named) {
+    const repro = change(entry);
+    files.get(entry.file)![entry.line - 1] = repro === null ? null : JSON.stringify(repro);
+  }
+  for (const [file, lines] of files)
+    writeLines(
+      file,
+      lines.filter((line) => line !== null),
+    );
+  return named;
+}

@@ -1,0 +1,60 @@
+/** Adds up what the entries of the corpus did in a campaign. */
+import { compareText } from "../checkers/values.ts";
+import { shortId } from "./corpus-file.ts";
+import { isKnown } from "./kinds.ts";
+import type { RunLine } from "./run-line.ts";
+
+/** The property of an entry that its scenario cannot run. Such an entry gives exit code 64. */
+export const ENTRY_PROPERTY = "corpus-entry";
+
+/** An entry, as `corpus list` names it. */
+export type EntryName = { readonly scenario: string; readonly id: string };
+
+export type CorpusReport = {
+  /** How many entries ran, and how many of those are known failures. */
+  readonly entries: number;
+  readonly known: number;
+  /** The runs near entries, and how many of them had no verdict. */
+  readonly nearRuns: number;
+  readonly unknownRuns: number;
+  /** For how many entries the time limit ended the search. */
+  readonly cut: number;
+  /** The entries that fail the campaign. `isNear`: a neighbour failed, and the recorded runs did not. */
+  readonly failed: readonly (EntryName & { readonly isNear: boolean })[];
+  /** The known entries that no longer reproduce, and so excuse nothing. */
+  readonly gone: readonly EntryName[];
+  /** The entries that their scenario cannot run. */
+  readonly refused: readonly (EntryName & { readonly reason: string })[];
+  /** The entries that were left out, and the flag that left them out. */
+  readonly skipped?: { readonly entries: number; readonly by: string };
+};
+
+export function refusalOf({ properties }: RunLine): string | undefined {
+  return properties.find(({ name }) => name === ENTRY_PROPERTY)?.reason;
+}
+
+/** `all`: the lines of the entries, in any order. */
+export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["skipped"]): CorpusReport {
+  const nameOf = ({ scenario, corpusId = "" }: RunLine): EntryName => ({ scenario, id: shortId(corpusId) });
+  const lines = all.toSorted(
+    (x, y) => compareText(x.scenario, y.scenario) || compareText(x.corpusId ?? "", y.corpusId ?? ""),
+  );
+  const sum = (count: (line: RunLine) => number | boolean | undefined): number =>
+    lines.reduce((total, line) => total + Number(count(line) ?? 0), 0);
+  return {
+    entries: sum((line) => refusalOf(line) === undefined),
+    known: sum(({ entry }) => entry?.known !== undefined),
+    nearRuns: sum(({ entry }) => entry?.nearRuns),
+    unknownRuns: sum(({ entry }) => entry?.unknownRuns),
+    cut: sum(({ entry }) => entry?.isCut),
+    failed: lines
+      .filter((line) => line.verdict === "failed" && !isKnown(line))
+      .map((line) => ({ ...nameOf(line), isNear: line.entry?.shows === "neighbour" })),
+    gone: lines.filter(({ entry }) => entry?.known === "gone").map(nameOf),
+    refused: lines.flatMap((line) => {
+      const reason = refusalOf(line);
+      return reason === undefined ? [] : { ...nameOf(line), reason };
+    }),
+    ...(skipped === undefined ? {} : { skipped }),
+  };
+}

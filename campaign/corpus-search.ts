@@ -1,0 +1,240 @@
+/**
+ * Runs the entries of the corpus: each exactly, and then its neighbours in a fixed order until one fails
+ * (docs/campaigns/ci.md). An entry has one result however many runs it took, so shards, `--resume` and `merge` need
+ * not know of the search. The runs of an entry are numbered, and the lowest number that ends the search counts, so the
+ * result does not depend on the number of workers.
+ *
+ * Known entries come first: until they are done, it is not known which failures they excuse.
+ */
+import { episodeNumber } from "../run/episodes.ts";
+import type { RunInput } from "../run/result.ts";
+import type { StopReason } from "./campaign-report.ts";
+import { NEIGHBOURS_DEFAULT, neighbourOf, type Origin } from "./corpus-neighbours.ts";
+import type { Task } from "./crew.ts";
+import { isKindOf } from "./kinds.ts";
+import type { PoolResult } from "./pool.ts";
+import type { Repro } from "./repro.ts";
+import type { EntryResult, RunLine } from "./run-line.ts";
+import type { PlannedRun } from "./run-plan.ts";
+import { describeKinds } from "./signature.ts";
+
+/** `index` is -1 for a known entry whose result this campaign does not record, such as one of another shard. */
+export type PlacedEntry = { readonly index: number; readonly run: PlannedRun & { readonly kept: Repro } };
+
+export type SearchOptions = {
+  /** The budget of neighbours for each entry. */
+  readonly neighboursMax: number;
+  readonly workers: number;
+  readonly taskOf: (index: number, run: PlannedRun) => Task;
+  /** Gets the run that stands for an entry. */
+  readonly onEntry: (task: Task, result: PoolResult) => void;
+  readonly stopReason: () => StopReason | null;
+};
+
+type Attempt = { readonly task: Task; readonly result: PoolResult; readonly kinds: readonly string[] };
+
+type Search = Pick<PlacedEntry, "run"> & {
+  index: number;
+  /** The recorded runs: the repro's own, and the other one if it has two. They have the first numbers. */
+  readonly recorded: readonly { readonly input: RunInput; readonly isShrunk: boolean }[];
+  /** By number: the recorded runs, and the neighbours that did not hold. */
+  readonly attempts: Map<number, Attempt>;
+  handedOut: number;
+  results: number;
+};
+
+/** Each round ends with idle workers, and runs that follow a failure in its round are wasted. */
+const ROUND_RUNS_PER_WORKER = 4;
+
+/** An entry of episodes has no schedule to vary, and runs like any other run of the plan. */
+export function isSearchable(run: PlannedRun): run is PlacedEntry["run"] {
+  return run.kept !== undefined && (run.refusal !== undefined || episodeNumber(run.input.seed) === null);
+}
+
+export class CorpusSearch {
+  readonly #options: SearchOptions;
+  readonly #searches: readonly Search[];
+  readonly #inHand: Map<number, { readonly search: Search; readonly number: number }> = new Map();
+  /** The reasons of the known kinds, by scenario and kind. */
+  readonly #reasons: Map<string, string> = new Map();
+  #isCut = false;
+
+  constructor(entries: readonly PlacedEntry[], options: SearchOptions) {
+    this.#options = options;
+    this.#searches = entries
+      .filter((entry) => entry.index >= 0 || isKnownEntry(entry))
+      .map((entry) => {
+        const { input, kept, shrunk } = entry.run.kept;
+        const other = kept?.other === undefined ? [] : [{ input: kept.other, isShrunk: shrunk === undefined }];
+        const recorded = [{ input, isShrunk: shrunk !== undefined }, ...other];
+        return { ...entry, recorded, attempts: new Map(), handedOut: 0, results: 0 };
+      });
+  }
+
+  /** Each round is asked for when the one before has its results. */
+  *rounds(): Generator<Iterable<Task>> {
+    const known = this.#searches.filter(isKnownEntry);
+    yield* this.#roundsOf(known, () => {});
+    for (const search of known) this.#learnKnown(search);
+    for (const search of known) this.#finish(search);
+    const ordinary = this.#searches.filter((search) => !isKnownEntry(search));
+    yield* this.#roundsOf(ordinary, (search) => this.#finish(search));
+  }
+
+  /** Takes the result if the task is one of its own. */
+  take(task: Task, result: PoolResult): boolean {
+    const { search, number } = this.#inHand.get(task.job.id) ?? {};
+    if (search === undefined || number === undefined) return false;
+    this.#inHand.delete(task.job.id);
+    search.results++;
+    const kinds = result.type === "done" && result.details !== null ? describeKinds(result.details) : [];
+    const hasHeld = result.type === "done" && result.summary.verdict === "held";
+    if (!hasHeld || number < search.recorded.length) search.attempts.set(number, { task, result, kinds });
+    return true;
+  }
+
+  /** For a task that will get no result. Returns whether the caller is to record it, in place of its entry. */
+  release({ job }: Task): boolean {
+    const { search } = this.#inHand.get(job.id) ?? {};
+    if (search === undefined) return true;
+    const isRecorded = search.index >= 0;
+    search.index = -1;
+    return isRecorded;
+  }
+
+  /** Hands out no more neighbours. Returns a test for those that may still be waiting. */
+  cut(): (task: Task) => boolean {
+    this.#isCut = true;
+    return ({ job }) => {
+      const { search, number = 0 } = this.#inHand.get(job.id) ?? {};
+      return search !== undefined && number >= search.recorded.length;
+    };
+  }
+
+  /** The known ones among the kinds of a run. An ordinary entry's own kind is never known: its bug is back. */
+  known({ entry, kept }: PlannedRun, kinds: readonly string[] = []): Pick<RunLine, "known"> {
+    const known = kinds.flatMap((kind) => {
+      const reason = this.#reasons.get(JSON.stringify([entry.scenario.name, kind]));
+      const isBack = kept !== undefined && kept.kept?.known === undefined && isOwnKind(kept, kind);
+      return reason === undefined || isBack ? [] : [[kind, reason] as const];
+    });
+    return known.length === 0 ? {} : { known: Object.fromEntries(known) };
+  }
+
+  *#roundsOf(searches: readonly Search[], onEnded: (search: Search) => void): Generator<Iterable<Task>> {
+    let open = searches;
+    if (open.length > 0 && this.#options.stopReason() === null)
+      yield this.#tasks(open, ({ recorded }) => recorded.length);
+    while (open.length > 0) {
+      const going = open.filter((search) => this.#goesOn(search));
+      for (const search of open) if (!going.includes(search)) onEnded(search);
+      open = going;
+      const count = Math.ceil((ROUND_RUNS_PER_WORKER * this.#options.workers) / open.length);
+      const upTo = (search: Search): number => Math.min(search.handedOut + count, this.#runsMax(search));
+      if (open.length > 0 && this.#options.stopReason() === null) yield this.#tasks(open, upTo);
+    }
+  }
+
+  *#tasks(searches: readonly Search[], upTo: (search: Search) => number): Generator<Task> {
+    for (const search of searches)
+      for (const end = upTo(search); search.handedOut < end; ) {
+        const number = search.handedOut;
+        if (this.#isCut && number >= search.recorded.length) break;
+        search.handedOut++;
+        const task = this.#options.taskOf(search.index, runOf(search, number));
+        this.#inHand.set(task.job.id, { search, number });
+        yield task;
+      }
+  }
+
+  #goesOn(search: Search): boolean {
+    if (this.#options.stopReason() !== null) return false;
+    const isWhole = search.results === search.handedOut && search.results >= search.recorded.length;
+    return isWhole && !this.#isCut && this.#endOf(search) === undefined && search.handedOut < this.#runsMax(search);
+  }
+
+  #runsMax(search: Search): number {
+    const { kept } = search.run;
+    const { result } = search.attempts.get(0) ?? {};
+    // A repro that was kept although it did not fail has no neighbours until its run changes.
+    const isSame = kept.verdict !== "failed" && result?.type === "done" && result.summary.digest === kept.digest;
+    // A small budget must not make a known failure look fixed.
+    const neighbours = Math.max(this.#options.neighboursMax, isKnownEntry(search) ? NEIGHBOURS_DEFAULT : 0);
+    return search.recorded.length + (isSame ? 0 : neighbours);
+  }
+
+  /** The number of the run that ends the search. A run that was killed ends it, since the next may take as long. */
+  #endOf(search: Search): number | undefined {
+    return firstOf(search, (attempt) => {
+      if (attempt.result.type !== "done") return true;
+      return isKnownEntry(search) ? reproduces(search, attempt) : this.#isNew(attempt);
+    });
+  }
+
+  #isNew({ task, kinds }: Attempt): boolean {
+    return Object.keys(this.known(task.run, kinds).known ?? {}).length < kinds.length;
+  }
+
+  /** Only a search that has used its whole budget shows that a known failure is gone. */
+  #isGone(search: Search): boolean {
+    return this.#endOf(search) === undefined && search.results >= this.#runsMax(search);
+  }
+
+  #learnKnown(search: Search): void {
+    const { scenario, kinds = [], kept } = search.run.kept;
+    if (this.#isGone(search)) return;
+    for (const kind of kinds) this.#reasons.set(JSON.stringify([scenario, kind]), kept!.known!);
+  }
+
+  #finish(search: Search): void {
+    const end = this.#endOf(search);
+    // Only the time limit may cut a search. After any other stop the entry counts as not run, and `--resume` runs it.
+    const mayBeCut = [null, "time"].includes(this.#options.stopReason());
+    if (search.index < 0 || !search.attempts.has(0) || !(mayBeCut || this.#isGone(search) || end !== undefined)) return;
+    const failure = firstOf(search, (attempt) => this.#isNew(attempt));
+    const number = failure !== undefined && failure <= (end ?? failure) ? failure : (end ?? 0);
+    const runs = end === undefined ? search.results : end + 1;
+    const isUnknown = ({ result }: Attempt): boolean => result.type === "done" && result.summary.verdict === "unknown";
+    const unknown = [...search.attempts].filter(([at, attempt]) => at > 0 && at < runs && isUnknown(attempt)).length;
+    const entry: EntryResult = {
+      nearRuns: Math.max(0, runs - search.recorded.length),
+      ...(unknown > 0 && { unknownRuns: unknown }),
+      ...(number > 0 && { shows: number < search.recorded.length ? "other" : "neighbour" }),
+      ...(end === undefined && !this.#isGone(search) && { isCut: true }),
+      ...(isKnownEntry(search) && { known: this.#isGone(search) ? "gone" : "open" }),
+    };
+    const { task, result } = search.attempts.get(number)!;
+    this.#options.onEntry({ ...task, run: { ...task.run, entryResult: entry } }, result);
+  }
+}
+
+function runOf({ run, recorded, attempts }: Search, number: number): PlannedRun {
+  if (number === 0) return run;
+  const { kept, entry } = run;
+  // Only the recorded property has to be checked to the end: a shrunk run is too small for the others.
+  const named = { ...run, name: kept.input.seed, ...(kept.property === null ? {} : { soleProperty: kept.property }) };
+  if (number < recorded.length) return { ...named, input: recorded[number]!.input };
+  const origins = recorded.map((each, i): Origin => {
+    const { result } = attempts.get(i)!; // the search goes on only after all recorded runs
+    return { ...each, events: result.type === "done" ? result.summary.events : 0 };
+  });
+  return { ...named, isNeighbour: true, input: neighbourOf(origins, number - recorded.length, entry.scenario) };
+}
+
+function firstOf({ attempts }: Search, matches: (attempt: Attempt) => boolean): number | undefined {
+  const numbers = [...attempts].flatMap(([number, attempt]) => (matches(attempt) ? [number] : []));
+  return numbers.length === 0 ? undefined : Math.min(...numbers);
+}
+
+function isKnownEntry({ run }: PlacedEntry): boolean {
+  return run.kept.kept?.known !== undefined;
+}
+
+function reproduces({ run }: Search, { kinds }: Attempt): boolean {
+  return kinds.some((kind) => isOwnKind(run.kept, kind));
+}
+
+/** A repro of an earlier release has only its property. */
+function isOwnKind({ kinds, property }: Repro, kind: string): boolean {
+  return kinds === undefined ? property !== null && isKindOf(kind, property) : kinds.includes(kind);
+}

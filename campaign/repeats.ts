@@ -1,0 +1,68 @@
+/** The runs that a campaign executes again: failures for their traces, and a sample to check determinism. */
+import type { CampaignOptions } from "./campaign-options.ts";
+import type { Crew, Task } from "./crew.ts";
+import type { Records } from "./records.ts";
+import { nameOf } from "./run-plan.ts";
+import { Traces } from "./traces.ts";
+import { inOrderOfVerification, type Repeated, TRACES_AGREE, verify } from "./verify.ts";
+
+/** So many runs wait to be executed again before that is done in the midst of a campaign. */
+const WAITING_MAX = 10_000;
+
+export class Repeats {
+  readonly traces: Traces = new Traces();
+  /** Seedbed itself failed in a second execution. */
+  hasBug = false;
+  readonly #options: Pick<CampaignOptions, "workers" | "onEvent">;
+  readonly #crew: Crew;
+  readonly #determinism: { checked: number; differed: number };
+  #waiting: Repeated[] = [];
+
+  constructor(options: CampaignOptions, crew: Crew, determinism: { checked: number; differed: number }) {
+    this.#options = options;
+    this.#crew = crew;
+    this.#determinism = determinism;
+  }
+
+  get isFull(): boolean {
+    return this.#waiting.length >= WAITING_MAX;
+  }
+
+  add(task: Repeated): void {
+    this.#waiting.push(task);
+  }
+
+  /** Checks the runs that were added since the last call. */
+  async verify(): Promise<void> {
+    const tasks = inOrderOfVerification(this.#waiting);
+    this.#waiting = [];
+    await verify(tasks, {
+      crew: this.#crew,
+      workers: this.#options.workers,
+      onChecked: () => this.#determinism.checked++,
+      onError: () => {
+        this.hasBug = true;
+      },
+      onSharedState: (message) => this.#options.onEvent?.({ type: "notice", message }),
+      onDiverged: (task, difference) => this.diverged(task, difference),
+    });
+  }
+
+  writeTraces(records: Records): Promise<void> {
+    return this.#crew.run(1, this.traces.tasks, (task, result) => {
+      if (result.type !== "done" || result.details === null) return;
+      records.writeTrace(task, result.details);
+      if (result.summary.digest !== task.digest) this.diverged(task, null);
+    });
+  }
+
+  diverged({ job, run }: Task, difference: string | null): void {
+    this.#determinism.differed++;
+    this.#options.onEvent?.({
+      type: "divergence",
+      scenario: job.scenario.name,
+      seed: nameOf(run).seed,
+      difference: difference ?? TRACES_AGREE,
+    });
+  }
+}

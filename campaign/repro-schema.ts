@@ -1,0 +1,76 @@
+/** What a repro file may contain (docs/reference/store.md). */
+import { z } from "zod";
+
+const verdict = z.enum(["held", "failed", "unknown"]);
+const json = z.json();
+
+const planned = z.strictObject({
+  process: z.int().nonnegative(),
+  afterUs: z.int().nonnegative(),
+  f: z.string(),
+  key: z.string().optional(),
+  value: json,
+  isShared: z.boolean().optional(),
+});
+
+const count = z.int().nonnegative();
+const size = z.strictObject({
+  faults: count,
+  messages: count.optional(),
+  operations: count,
+  clients: count,
+  nodes: count,
+  chaosUs: count,
+});
+
+const input = z.strictObject({
+  seed: z.string().min(1),
+  settings: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])),
+  // Absent where the scenario's own function for it failed: then it is drawn again.
+  plan: json.optional(),
+  workload: z.array(planned).optional(),
+  choices: z.array(z.strictObject({ at: z.string(), bits: z.int().min(0).max(0xffffffff) })),
+  reseeds: z.array(z.strictObject({ atEvent: z.int().nonnegative(), seed: z.string().min(1) })),
+});
+
+export const reproSchema: z.ZodType = z.strictObject({
+  format: z.literal(1),
+  tool: z.string(),
+  commit: z.strictObject({ id: z.string(), isDirty: z.boolean() }).nullable(),
+  sources: z.record(z.string(), z.string()),
+  node: z.string(),
+  scenario: z.string(),
+  /**
+   * The file of a user that exports the scenario, relative to the working folder of the campaign; null for one that
+   * comes with the tool.
+   */
+  file: z.string().nullable(),
+  input,
+  digest: z.string().nullable(),
+  verdict,
+  /** The property that failed first. */
+  property: z.string().nullable(),
+  kinds: z.array(z.string()).optional(),
+  /** The run was validated against its specification, which ends it at the first mismatch. */
+  isValidated: z.boolean().optional(),
+  /** A hash of the project's own specification that it was validated against. */
+  specificationHash: z.string().optional(),
+  /** A SHA-256 for each part of what was recorded: tells an edit by hand from a run that is not deterministic. */
+  recorded: z.record(z.string(), z.string()).optional(),
+  /** Guests that ran, with the hash of the files of each. */
+  programs: z.record(z.string(), z.string()).optional(),
+  /** How a shrunk repro came to be (docs/campaigns/shrinking.md). */
+  shrunk: z
+    .strictObject({
+      signatures: z.array(z.strictObject({ property: z.string(), anomaly: z.string() })).min(1),
+      attempts: z.int().nonnegative(),
+      isComplete: z.boolean(),
+      before: size,
+      after: size,
+      tried: z.record(z.string(), z.strictObject({ attempts: z.int(), smaller: z.int() })),
+    })
+    .optional(),
+  kept: z.strictObject({ format: z.literal(1), known: z.string().optional(), other: input.optional() }).optional(),
+  /** For a catalogued bug. */
+  bug: z.strictObject({ id: z.string(), patch: z.string() }).optional(),
+});

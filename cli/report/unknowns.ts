@@ -1,0 +1,35 @@
+/** The lines of a campaign's summary about runs without a verdict. */
+import type { ChalkInstance } from "chalk";
+import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import { ENTRY_PROPERTY } from "../../campaign/corpus-report.ts";
+import { NOTE, UNSUPPORTED_PROPERTY } from "../../run/denials.ts";
+import { counted } from "./style.ts";
+
+const UNKNOWNS_SHOWN_MAX = 5;
+const REASON_WIDTH_MAX = 300;
+/** The properties whose reasons have advice after their first line. */
+const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop"];
+const TIMEOUT_ADVICE = [
+  "Look for an endless loop, or one that polls without waiting: nothing else runs meanwhile.",
+  "In Go, a `select` with an empty `default:` needs a time.Sleep. If the run is only slow, raise --run-timeout.",
+];
+
+/** Why runs are unknown, each reason once, and where one of them can be looked at. */
+export function unknownLines({ name, unknowns: all }: ScenarioReport, style: ChalkInstance): string[] {
+  // An entry that cannot run has its own line.
+  const unknowns = all.filter(({ property }) => property !== ENTRY_PROPERTY);
+  const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, seed, repro }) => {
+    const [first = "", ...rest] = reason.split("\n");
+    const advice = rest.filter((line) => ADVISED.includes(property) || line.startsWith(NOTE));
+    if (first.startsWith("killed: time, ")) advice.push(...TIMEOUT_ADVICE);
+    const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
+    const where = repro === null ? `seed ${JSON.stringify(seed)}` : `seed ${JSON.stringify(seed)}, ${repro}`;
+    return [
+      style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`),
+      ...advice.map((line) => `  ${line}`),
+      `  first ${where}`,
+    ];
+  });
+  const more = unknowns.length - UNKNOWNS_SHOWN_MAX;
+  return more > 0 ? [...lines, `  and ${more} more reasons, in report.json`] : lines;
+}
