@@ -159,6 +159,11 @@ function guardedConditions(field: string, conditions: readonly Eventually[]): re
     measuredUs: claim.measuredUs ?? 0,
     pending: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.pending(), answers.requirePending),
     mismatch: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.mismatch?.() ?? {}, answers.requireMismatch),
+    lateReason: guard(
+      `${field} ${JSON.stringify(claim.name)}`,
+      () => claim.lateReason?.() ?? null,
+      answers.requirePending,
+    ),
   }));
 }
 

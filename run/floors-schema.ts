@@ -18,5 +18,6 @@ export const limitsSchema: z.ZodObject = z.strictObject({
   isEventsMaxUnknown: z.boolean().optional(),
   livenessUsMax: count.max(US_MAX).optional(),
   checkerStepsMax: count.optional(),
+  overtimeUs: z.int().min(0).max(US_MAX).optional(),
   finalUsMax: count.max(US_MAX).optional(),
 });

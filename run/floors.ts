@@ -37,6 +37,11 @@ export type Limits = {
   readonly livenessUsMax: number;
   /** The time that the final operations may take, in microseconds, besides their `afterUs` pauses. Default: 10 s. */
   readonly finalUsMax?: number;
+  /**
+   * How long a run goes on after a deadline has passed, to tell a late recovery from none. It fails in both cases.
+   * Default: 0, except in ready workloads.
+   */
+  readonly overtimeUs?: number;
   /** The total number of steps that the checks may take. */
   readonly checkerStepsMax: number;
 };

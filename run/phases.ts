@@ -32,6 +32,7 @@ import type { Strategy } from "../sim/world.ts";
 import { watchUndecided } from "./undecided.ts";
 import { happenedIn } from "./happened.ts";
 import { judge } from "./judge.ts";
+import { Overtime, type Wait } from "./overtime.ts";
 import { callSites } from "./place.ts";
 import {
   chaosEndUs,
@@ -112,6 +113,8 @@ export class Run {
   #isStopped = false;
   readonly #bounds: { name: string; reason: string }[] = [];
   #hasFailed = false;
+  /** A deadline has ended the run. */
+  #isOverdue = false;
   readonly #undecided: () => Undecided | undefined;
   /** When the silence after healing ended. */
   #healedUs = 0;
@@ -121,6 +124,8 @@ export class Run {
   #liveness: Verdict | null = null;
   readonly #eventually: Map<string, Verdict> = new Map();
   readonly #hasMonitors: boolean;
+  /** Null until a deadline has passed. */
+  #overtime: Overtime | null = null;
 
   /** `validate` is null for a run that no specification judges. */
   constructor(
@@ -219,13 +224,27 @@ export class Run {
     } catch (error) {
       const trouble = troubleOf(error);
       if (trouble === null) throw error;
-      return this.#finish(trouble);
+      return this.#overtime?.outcome(true) ?? this.#finish(trouble);
     }
-    return this.#finish(null);
+    return this.#overtime?.outcome(!this.#goesOn && !this.#isOverdue) ?? this.#finish(null);
   }
 
   get #goesOn(): boolean {
-    return !this.#hasFailed && !this.#isStopped && this.#bounds.length === 0;
+    return !this.#hasFailed && !this.#isOverdue && !this.#isStopped && this.#bounds.length === 0;
+  }
+
+  /** A deadline has passed. The run ends, unless the wait comes to its end in overtime. */
+  async #miss(verdict: Verdict, wait: Wait): Promise<void> {
+    const { overtimeUs = 0, eventsMax } = { ...LIMITS, ...this.#scenario.limits };
+    // A run that only looks for a property, or is to be stopped, has no use for more than the verdict.
+    const isWhole = this.#soughtProperty === null && this.#untilUs === Number.POSITIVE_INFINITY;
+    if (overtimeUs > 0 && isWhole) {
+      const runUntil = (timeUs: number): Promise<boolean> => this.#runUntil(timeUs).then(() => this.#goesOn);
+      const stage = { world: this.#control.world, overtimeUs, eventsMax, runUntil };
+      this.#overtime ??= new Overtime(this.#finish(null), verdict, stage);
+      if (await this.#overtime.extend(wait)) return;
+    }
+    this.#isOverdue = this.#goesOn;
   }
 
   #stopEarly(): void {
@@ -315,12 +334,16 @@ export class Run {
   /** The bounds of the claims count from `startUs`. */
   async #prove(eventually: readonly Eventually[], startUs: number, absent = "faults"): Promise<void> {
     const firstUs = this.#control.nowUs - startUs;
-    while (this.#goesOn) {
-      const pending = eventually.flatMap((claim) => {
+    let pending: readonly (Eventually & { readonly reason: string })[] = [];
+    const poll = (): string | null => {
+      pending = eventually.flatMap((claim) => {
         const reason = claim.pending();
         return reason === null ? [] : [{ ...claim, reason }];
       });
-      if (pending.length === 0) {
+      return pending[0]?.reason ?? null;
+    };
+    while (this.#goesOn) {
+      if (poll() === null) {
         if (this.#hasMonitors) for (const { name } of eventually) this.#eventually.set(name, validVerdict(name, 0));
         return;
       }
@@ -330,12 +353,10 @@ export class Run {
       if (late !== undefined) {
         const what = `After ${late.withinUs / 1000} ms without ${absent}, the property still does not hold: ${late.reason}`;
         for (const { name } of eventually) this.#eventually.delete(name);
-        this.#eventually.set(
-          late.name,
-          violatedVerdict(late.name, 0, late.reason, [what], compare(late.mismatch?.() ?? {})),
-        );
-        this.#hasFailed = true;
-        return;
+        const verdict = violatedVerdict(late.name, 0, late.reason, [what], compare(late.mismatch?.() ?? {}));
+        this.#eventually.set(late.name, verdict);
+        const kinds = (): readonly string[] => pending.flatMap((claim) => claim.mismatch?.().kinds ?? []);
+        return this.#miss(verdict, { startUs, reason: late.lateReason?.() ?? late.reason, pending: poll, kinds });
       }
       await this.#runUntil(this.#control.nowUs + EVENTUALLY_US);
     }
@@ -379,9 +400,14 @@ export class Run {
   async #completeAll(operations: readonly PlannedOperation[], bound: Bound): Promise<void> {
     const stage = { control: this.#control, workload: this.#workload, nodes: this.#context.nodes };
     const runUntil = (timeUs: number): Promise<boolean> => this.#runUntil(timeUs).then(() => this.#goesOn);
+    const isLiveness = bound.name === "liveness";
+    const startUs = this.#control.nowUs - (bound.silentUs ?? 0);
     const verdict = await completeAll({ ...stage, runUntil }, operations, bound);
-    if (verdict?.kind === "invalid") this.#hasFailed = true;
-    if (verdict?.kind === "invalid" || bound.name === "liveness") this.#liveness = verdict;
+    if (verdict?.kind === "invalid" || isLiveness) this.#liveness = verdict;
+    if (verdict?.kind !== "invalid") return;
+    const pending = (): string | null => (this.#workload.isIdle ? null : (this.#workload.waiting()[0] ?? ""));
+    const limit = isLiveness ? "livenessUsMax" : "finalUsMax";
+    await this.#miss(verdict, { startUs, reason: pending()!, pending, limit });
   }
 
   /** With `healing: core`, a random majority of nodes without lasting harm must do alone; the others stay down. */

@@ -97,8 +97,10 @@ export type Eventually = {
   readonly measuredUs?: number;
   /** Returns why the condition is still false, or null if it is true. Polled between events after healing. */
   pending(): string | null;
-  /** The objects that `pending` is about, with their values. Called once, if the deadline passes. */
+  /** The objects that `pending` is about, with their values. Called at the deadline, and after `limits.overtimeUs`. */
   mismatch?(): Mismatch;
+  /** Replaces the sentence of `pending` in the report of a late recovery, for which it may be too strong. */
+  lateReason?(): string | null;
 };
 
 /** The data passed to monitors at the end of a run. */

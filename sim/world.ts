@@ -116,6 +116,8 @@ const EFFECTS_TRACED_MAX = 1_000;
 export class World implements Kernel {
   nowUs = 0;
   eventCount = 0;
+  /** `run` stops at this count. */
+  eventsMax: number;
   readonly isTracing: boolean;
   readonly isTracingContents: boolean;
   readonly callSite: () => string | undefined;
@@ -176,7 +178,6 @@ export class World implements Kernel {
   #isPauseAsked = false;
   /** No incarnation has blocked so far: then nobody has to look whether one does. */
   #hasBlocked = false;
-  readonly #eventsMax: number;
   readonly #strategy: Strategy;
   #pctChangePoints: number[] = [];
   #pctChanges = 0;
@@ -205,7 +206,7 @@ export class World implements Kernel {
     this.#causes = this.isTracing ? new Causes() : null;
     this.#observedChanges = this.isTracing ? new ObservedChanges() : null;
     this.isDeepChecking = options.isDeepChecking ?? false;
-    this.#eventsMax = options.eventsMax ?? Number.POSITIVE_INFINITY;
+    this.eventsMax = options.eventsMax ?? Number.POSITIVE_INFINITY;
     this.#strategy = options.strategy ?? "random";
     this.#choices = new Map((options.choices ?? []).map((choice) => [choice.at, choice.bits >>> 0]));
     this.#openChoices = new Set(this.#choices.keys());
@@ -250,7 +251,7 @@ export class World implements Kernel {
           if (untilUs !== Number.POSITIVE_INFINITY) this.nowUs = untilUs;
           return stopWith(nextUs === Number.POSITIVE_INFINITY ? "idle" : "time");
         }
-        if (this.eventCount >= this.#eventsMax) return stopWith("events-max");
+        if (this.eventCount >= this.eventsMax) return stopWith("events-max");
         if (!this.#runNext()) return true;
       }
       // The last event was synchronous and is over: what the engine does in between must see its own clock.

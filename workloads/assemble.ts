@@ -4,6 +4,7 @@ import type { FaultKind } from "../nemesis/kinds/registry.ts";
 import { LATENCIES } from "../run/latencies.ts";
 import { linkOf } from "../run/phases.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
+import { US_MAX } from "../run/setting-rules.ts";
 import type { Setting } from "../run/settings.ts";
 import { redisServer } from "../runtime/guests/emulators.ts";
 import type { Random } from "../sim/random.ts";
@@ -91,7 +92,13 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       ...(latency && { latencyUs: LATENCIES[latency] }),
       ...given.settings,
     },
-    limits: { livenessUsMax: withinUs, finalUsMax: withinUs, ...parts.scenario.limits, ...given.limits },
+    limits: {
+      livenessUsMax: withinUs,
+      finalUsMax: withinUs,
+      overtimeUs: overtimeFor(withinUs),
+      ...parts.scenario.limits,
+      ...given.limits,
+    },
   });
 }
 
@@ -116,6 +123,10 @@ function faultsOf<F>(definition: Definition<F>, parts: Parts<F>): Pick<Scenario[
 /** Compares paths, because a scenario may have the URL from another copy of the module. */
 function isRedis(server: Server | undefined): boolean {
   return server instanceof URL && server.href === redisServer.href;
+}
+
+function overtimeFor(withinUs: number): number {
+  return Math.min(4 * Math.max(withinUs, WITHIN_US), US_MAX);
 }
 
 function only(count: number, about: string): Setting {

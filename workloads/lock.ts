@@ -44,8 +44,13 @@ export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
 export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
   const { overlapUs, permits = 1, participants = permits + 2, withinUs = WITHIN_US } = definition ?? {};
   const { holdUs = Math.max(100_000, 6 * overlapUs) } = definition ?? {};
-  if (holdUs <= overlapUs || participants <= permits)
-    throw new UsageError("lock(): nothing can be checked unless holdUs exceeds overlapUs, and participants permits.");
+  const refuse = (what: string, why: string): never => {
+    throw new UsageError(`lock(): ${what}. Otherwise ${why}, and nothing can be checked.`);
+  };
+  if (holdUs <= overlapUs)
+    refuse(`holdUs (${holdUs}) must be greater than overlapUs (${overlapUs})`, "every overlap is tolerated");
+  if (participants <= permits)
+    refuse(`participants (${participants}) must be greater than permits (${permits})`, "all may hold at once");
   return assemble(
     { ...definition, participants },
     {

@@ -45,7 +45,7 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
   let hosts: readonly string[] | null = null;
   let round: Map<string, Answer<PlainJson>> | null = null;
   let problem: Problem | null = { text: "no participant has reported yet", kinds: [UNREADABLE] };
-  let [firstUs, dueUs, trueSinceUs, isProven] = [0, 0, 0, false];
+  let [firstUs, dueUs, trueSinceUs, isProven, isLate] = [0, 0, 0, false, false];
 
   const startRound = (asked: readonly string[]): void => {
     const answers = new Map<string, Answer<PlainJson>>();
@@ -74,10 +74,13 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
       problem = problemIn(hosts, round);
       if (!wasTrue) trueSinceUs = nowUs;
       isProven = problem === null && nowUs - trueSinceUs >= STABLE_US;
-      const pauseUs = problem === null ? STABLE_US / 2 : Math.min((nowUs - firstUs) / 4, withinUs / 20, PAUSE_US.max);
+      const sinceUs = nowUs - firstUs;
+      const retryUs = isLate ? sinceUs / 40 : Math.min(sinceUs / 4, withinUs / 20, PAUSE_US.max);
+      const pauseUs = problem === null ? STABLE_US / 2 : retryUs;
       [round, dueUs] = [null, nowUs + Math.max(PAUSE_US.min, pauseUs)];
     }
-    isProven ||= problem === null && nowUs - firstUs >= withinUs;
+    // At the deadline itself, there is no time left to confirm.
+    if (!isLate && nowUs - firstUs >= withinUs) [isLate, isProven] = [true, problem === null];
     if (isProven) return null;
     if (round === null && nowUs >= dueUs) startRound(hosts);
     return problem?.text ?? "the result is being confirmed";

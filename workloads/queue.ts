@@ -58,7 +58,8 @@ export function queue(definition: QueueDefinition): Scenario {
           pending: () => jobs.unfinished(),
           mismatch: () => jobs.stuck(),
         };
-        if (guarantee !== "at-most-once") return { monitors, silently: [allFinish], eventually: [allFinish] };
+        const conditions = [{ ...allFinish, lateReason: () => jobs.unfinished("unfinished") }];
+        if (guarantee !== "at-most-once") return { monitors, silently: conditions, eventually: conditions };
         const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
         return { monitors, eventually: [{ ...allFinish, pending: () => jobs.standstill(), mismatch }] };
       },
@@ -112,13 +113,13 @@ class Jobs implements Monitor<{ job: Event }> {
     return this.#started === 0 ? "no worker got a job" : null;
   }
 
-  unfinished(): string | null {
+  unfinished(state = "stuck or lost"): string | null {
     const [first, ...rest] = this.#open();
     if (first === undefined) return null;
     const [job, { enqueued, started }] = first;
     const fate = started ? `${at(started, "started it")}, and no worker finished it` : "no worker got it";
     const others = rest.length === 0 ? "" : ` Also unfinished: ${some(rest.map(([name]) => `"${name}"`))}.`;
-    return `"${job}" is stuck or lost: ${at(enqueued!, "enqueued it")}, but ${fate}.${others}`;
+    return `"${job}" is ${state}: ${at(enqueued!, "enqueued it")}, but ${fate}.${others}`;
   }
 
   stuck(): Mismatch {

@@ -23,7 +23,7 @@ function slow(host: Host) {
 test("final reads wait for a replica in backoff, up to the deadline", async () => {
   expect(await problemsOf(replicas({ participant: slow, participants: 1 }))).toBe("");
   expect(await problemsOf(replicas({ participant: slow, participants: 1, withinUs: 5_000_000 }))).toMatch(
-    /^replicas-converge: After 5000 ms .* "e\d+" is on no replica, but n1 acknowledged/,
+    /^replicas-converge: It recovered after 1\d s.*\nAt the deadline: "e\d+" is on no replica, but n1 acknowledged/,
   );
 });
 
