@@ -1,11 +1,14 @@
 /** `seedbed maelstrom` */
 import { type Command, command } from "../../runtime/command/definition.ts";
-import { enabled, list, text, toggle } from "../../runtime/command/flags.ts";
+import { enabled, list, text, toggle, zeroOrMore } from "../../runtime/command/flags.ts";
 import { BASE, OUTPUT, PLAN, RESULTS_FOLDER, WORKERS } from "./flags.ts";
+
+const NODE = list("the name of one node");
 
 const test = command({
   name: "test",
   summary: "run one of Maelstrom's workloads against a node in JavaScript or Go",
+  positionals: { words: zeroOrMore("the node's arguments; those with a dash go after --") },
   flags: {
     workload: text(
       "echo, unique-ids, broadcast, g-set, g-counter, pn-counter, kafka, lin-kv (default), txn-list-append, txn-rw-register",
@@ -14,7 +17,7 @@ const test = command({
     bin: text("a JavaScript or TypeScript file, a Go package's folder, or a module for GOOS=js"),
     "node-count": text("this many nodes, named n0, n1, …"),
     nodes: text("the names of the nodes, with commas (default n1 to n5)"),
-    node: list("the name of one node"),
+    node: { ...NODE, options: { ...NODE.options, alias: "n" } },
     concurrency: text("number of clients; 2n is two for each node (default 1n)"),
     rate: text("operations per second (default 5)"),
     "time-limit": text("the length of a test, in simulated seconds (default 60)"),

@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import { argumentName } from "../../runtime/command/flags.ts";
 import { INTEGER, type Notation, readValue } from "../../runtime/command/values.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
 import { idleFields, type MaelstromDefinition, testOf } from "../../workloads/maelstrom/definition.ts";
 
 export type TestFlags = {
@@ -10,7 +10,8 @@ export type TestFlags = {
   readonly node: readonly string[];
   readonly nodes?: string | undefined;
   readonly nodeCount?: string | undefined;
-  /** What follows `--`: the arguments of the node. */
+  /** The arguments of the node: these words, and what follows `--`. */
+  readonly words: readonly string[];
   readonly "--"?: readonly string[] | undefined;
 };
 
@@ -56,6 +57,7 @@ const FLAGS: { readonly [field: string]: readonly [string, Notation<unknown>] } 
 
 /** Throws UsageError that names the flag. Maelstrom accepts a flag that has no effect, so that only gets a notice. */
 export function definitionOf(flags: TestFlags, notice: (message: string) => void): FileDefinition {
+  flags.words.forEach(refuseDash);
   if (flags.bin === undefined)
     throw new UsageError(
       "--bin is missing. Give the node's JavaScript or TypeScript file, or its Go package's folder.",
@@ -67,7 +69,9 @@ export function definitionOf(flags: TestFlags, notice: (message: string) => void
   const names = [...(readValue("--nodes", flags.nodes, WORDS) ?? []), ...flags.node];
   const count = readValue("--node-count", flags.nodeCount, INTEGER);
   if (count !== undefined && names.length > 0) notice("--node-count overrides the names of --nodes and --node.");
-  const argv = flags["--"] ?? [];
+  if (flags.words.length > 0)
+    notice(`The node gets these words as arguments: ${flags.words.map((word) => quoted(word)).join(" ")}`);
+  const argv = [...flags.words, ...(flags["--"] ?? [])];
   const definition: FileDefinition = {
     workload: "lin-kv",
     node: { file: path.resolve(flags.bin), ...(argv.length > 0 && { argv }) },
@@ -82,4 +86,14 @@ export function definitionOf(flags: TestFlags, notice: (message: string) => void
   });
   for (const [field, reason] of idle) notice(`${flagOf(field)} has no effect: ${reason}`);
   return definition;
+}
+
+/** Web pages turn hyphens into dashes. Maelstrom gives such a flag to the node, and runs another test than was meant. */
+function refuseDash(word: string): void {
+  const [dashes] = /^[\p{Dash}]+(?=\p{L})/u.exec(word) ?? [];
+  if (dashes === undefined) return;
+  const name = word.slice(dashes.length);
+  throw new UsageError(
+    `The first character of ${quoted(word)} is not a hyphen. Write ${name.length > 1 ? "--" : "-"}${name}, or put the word after -- if it is an argument of the node.`,
+  );
 }

@@ -14,7 +14,7 @@ const maelstrom = (flags: string) => seedbed(["maelstrom", "test", "-j", "1", ..
 const BROADCAST = "-w broadcast --node-count 3 --topology line --time-limit 4 --nemesis partition --seed 1";
 
 test("a failure has the nodes' logs, JUnit and a repro that replays", async () => {
-  const { code, stdout } = await maelstrom(`${BROADCAST} --bin broadcast.mjs --no-shrink --out lost -- once`);
+  const { code, stdout } = await maelstrom(`${BROADCAST} --bin broadcast.mjs --no-shrink --out lost once`);
   expect(code).toBe(1);
   expect(stdout).toMatch(/^messages per operation: [\d.]+ between servers/m);
   expect(fs.readFileSync(path.join(cwd, "lost/node-logs/n1.log"), "utf8")).toContain("neighbours: n0,n2");
@@ -53,6 +53,7 @@ test.each([
   ["--bin broadcast.mjs --username root", "Unknown argument: username"],
   ["--bin broadcast.mjs --time-limit 5m", "--time-limit: expected a number of seconds"],
   ["--bin broadcast.mjs -w broadcast --topology star", "--topology: "],
+  ["--bin broadcast.mjs –-nemesis partition", "is not a hyphen. Write --nemesis,"],
   ["-w echo", "--bin is missing"],
 ])("%s is a usage error", async (flags, message) => {
   const { code, stderr } = await maelstrom(flags);
