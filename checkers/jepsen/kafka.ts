@@ -5,12 +5,12 @@
  * acknowledged value below the highest polled offset that nobody polled), unexpected (polled, never sent), G1a (polled,
  * sent by a failed operation), precommitted-read (polled by the transaction that sent it), poll-skip and
  * nonmonotonic-poll (within an operation: int-…; between two of a process), nonmonotonic-send and
- * int-nonmonotonic-send. Only counted: unseen (acknowledged, above the highest polled offset), int-send-skip (others
- * may write in between). A process that subscribes may be given other partitions at any time: gaps between its polls
- * are then no fault. Cycles are not searched here.
+ * int-nonmonotonic-send. Only counted: int-send-skip (others may write in between) and, unless the history ends with
+ * final polls, unseen (acknowledged, above the highest polled offset). A process that subscribes
+ * may be given other partitions at any time: gaps between its polls are then no fault. Cycles are not searched here.
  */
 import type { PlainJson } from "../history.ts";
-import { demandKnownOptions, listOption, type NamedChecker, OptionError } from "../named-checker.ts";
+import { booleanOption, demandKnownOptions, listOption, type NamedChecker, OptionError } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { indexKafka, type KafkaIndex, type Poll, type Send } from "./kafka-index.ts";
 import { type Call, conclude, nameCall, onCalls, type Violation } from "./support.ts";
@@ -19,6 +19,7 @@ const TYPES: readonly string[] = [
   "inconsistent-offsets",
   "duplicate",
   "lost-write",
+  "unseen",
   "unexpected",
   "G1a",
   "precommitted-read",
@@ -30,7 +31,11 @@ const TYPES: readonly string[] = [
   "nonmonotonic-send",
 ];
 
-const OPTIONS = { allow: "comma-separated kinds of anomaly to ignore (none)" };
+const OPTIONS = {
+  allow: "comma-separated kinds of anomaly to ignore (none)",
+  "polled-to-end":
+    "the history ends with polls of all keys, so every acknowledged message must have been polled (false)",
+};
 
 export const kafka: NamedChecker = {
   name: "kafka",
@@ -43,28 +48,33 @@ export const kafka: NamedChecker = {
       if (!TYPES.includes(type))
         throw new OptionError(`option allow: no kind "${type}" (kinds are ${TYPES.join(", ")}).`);
     }
-    return onCalls("kafka", history, (calls) => checkLog(calls, allowed));
+    const isPolledToEnd = booleanOption(options, "polled-to-end", false);
+    return onCalls("kafka", history, (calls) => checkLog(calls, allowed, isPolledToEnd));
   },
 };
 
 type KafkaFinding = { readonly type: string; readonly violation: Violation };
 
-function checkLog(calls: readonly Call[], allowed: readonly string[]): Verdict {
+function checkLog(calls: readonly Call[], allowed: readonly string[], isPolledToEnd: boolean): Verdict {
   const index = indexKafka(calls);
+  const unseen = unseenWrites(index);
   const found: KafkaFinding[] = [
     ...offsetErrors(index),
     ...valueErrors(index),
     ...lostWrites(index),
     ...pollOrderErrors(index, calls),
     ...sendOrderErrors(index),
+    ...(isPolledToEnd ? unseen : []),
   ];
   const counts: Record<string, number> = {};
   for (const { type } of found) counts[type] = (counts[type] ?? 0) + 1;
-  const violations = found.filter(({ type }) => !allowed.includes(type)).map(({ violation }) => violation);
+  const violations = found
+    .filter(({ type }) => !allowed.includes(type))
+    .map(({ type, violation }) => ({ ...violation, kind: type }));
   const polled = index.polls.reduce((sum, poll) => sum + poll.messages.length, 0);
   const acknowledged = index.sends.filter((send) => send.call.outcome === "ok").length;
   const unknown = polled === 0 ? "nothing was polled" : undefined;
-  const details: PlainJson = { counts, acknowledged, polled, unseen: countUnseen(index) };
+  const details: PlainJson = { counts, acknowledged, polled, unseen: unseen.length };
   return conclude({ checker: "kafka", property: "a log", calls, violations, unknown, details });
 }
 
@@ -150,15 +160,15 @@ function lostWrites(index: KafkaIndex): KafkaFinding[] {
   return found;
 }
 
-function countUnseen(index: KafkaIndex): number {
+function unseenWrites(index: KafkaIndex): KafkaFinding[] {
   const highest = highestPolled(index);
   const polled = polledValues(index);
-  return index.sends.filter(
-    ({ call, key, value, offset }) =>
-      call.outcome === "ok" &&
-      !polled.has(`${key} ${value}`) &&
-      (offset === undefined || offset > (highest.get(key) ?? -1)),
-  ).length;
+  return index.sends.flatMap(({ call, key, value, offset }) => {
+    if (call.outcome !== "ok" || polled.has(`${key} ${value}`)) return [];
+    if (offset !== undefined && offset <= (highest.get(key) ?? -1)) return [];
+    const sentence = `${value} was sent to key ${key} and acknowledged (${nameCall(call)}), and not even the final polls returned it.`;
+    return [{ type: "unseen", violation: { sentence, calls: [call] } }];
+  });
 }
 
 type Last = { readonly rank: number; readonly poll: Poll };

@@ -124,7 +124,7 @@ function figuresOf({ floors: { counts } }: ScenarioReport, runs: number): string
     ...(of("allMessagesPerOperation") ? [`messages per operation: ${messages}${scope}`] : []),
     ...(of("stableLatencyMsMax") === undefined ? [] : [`stable latency in ms: ${latencies.join(", ")}${scope}`]),
     ...(counts["malformedReplies"]?.runsPerCent
-      ? ['some replies were malformed, and count as unknown outcomes: replay a seed, and look for "replied without"']
+      ? ['some replies were malformed, and count as unknown outcomes: replay a seed, and look for "replied with"']
       : []),
   ];
 }

@@ -14,7 +14,7 @@ function register({ type, key, value, from, to }) {
   if (type !== "write" && !values.has(key)) return { type: "error", code: 20 };
   if (type === "cas" && values.get(key) !== from) return { type: "error", code: 22 };
   if (type !== "read") values.set(key, value ?? to);
-  return { value: values.get(key) };
+  return type === "read" ? { value: values.get(key) } : {};
 }
 
 function step([f, key, value]) {
@@ -34,7 +34,7 @@ serve({
   },
   read: (body) => {
     if (workload === "lin-kv") return register(body);
-    return { messages: elements, value: workload === "g-set" ? elements : total };
+    return workload === "broadcast" ? { messages: elements } : { value: workload === "g-set" ? elements : total };
   },
   write: register,
   cas: register,

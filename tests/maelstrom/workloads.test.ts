@@ -2,8 +2,9 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { run } from "../../run/execute.ts";
+import { execute, run } from "../../run/execute.ts";
 import { resolvePlan } from "../../run/resolve.ts";
+import type { RunResult } from "../../run/result.ts";
 import { type MaelstromDefinition, type MaelstromWorkload, maelstrom } from "../../workloads/maelstrom/index.ts";
 
 const STORE = path.join(import.meta.dirname, "store.fixture.mjs");
@@ -35,6 +36,7 @@ function nodeWith(code: string): string {
     const { src, dest, body } = JSON.parse(line);
     const send = (to, fields) => console.log(JSON.stringify({ src: dest, dest: to, body: fields }));
     const reply = (fields) => send(src, { type: body.type + "_ok", in_reply_to: body.msg_id, ...fields });
+    const ECHO = { echo: body.echo };
     if (body.type === "init") return reply();
     ${code}
   });`);
@@ -86,7 +88,7 @@ test("the figures follow the topology and the latency", async () => {
     if (body.type === "topology") globalThis.peers = body.topology[dest];
     if (body.type === "broadcast" && seen.add(body.message))
       for (const peer of peers) if (peer !== src) send(peer, { type: "broadcast", message: body.message });
-    if (body.msg_id) reply({ messages: [...seen] });`);
+    if (body.msg_id) reply(body.type === "read" ? { messages: [...seen] } : {});`);
   const test = { workload: "broadcast", node, nodes: 4, topology: "line", rate: 200, latencyUs: 100_000 } as const;
   const { counts } = await runOf(test);
   // Half of the operations are broadcasts, and each crosses three links.
@@ -112,15 +114,91 @@ test("a node that was killed gets init again", async () => {
   ).toContain("both returned 0");
 });
 
+test("a restart repeats init but not topology, and an older repro keeps its rules", async () => {
+  const node = nodeWith(`
+    if (body.type === "topology") globalThis.hasTopology = true;
+    else if (!globalThis.hasTopology) process.exit(3);
+    reply(body.type === "read" ? { messages: [] } : {});`);
+  const scenario = maelstrom({
+    workload: "broadcast",
+    node,
+    nodes: 1,
+    nemesis: ["kill"],
+    nemesisIntervalUs: 2_000_000,
+  });
+  const exits = ({ properties }: RunResult) => properties.some(({ reason }) => reason.includes("exited with code 3"));
+  const result = await run(scenario, { seed: "1" });
+  const { isStrict: _, ...settings } = result.input.settings;
+  expect([exits(result), exits(await run(scenario, { ...result.input, settings }))]).toEqual([true, false]);
+});
+
+test("an echo may be lost to a kill, but not to a partition", async () => {
+  const test = { workload: "echo", nemesisIntervalUs: 500_000, nodes: 2 } as const;
+  expect(await verdictOf({ ...test, node: nodeWith("reply(ECHO)"), nemesis: ["kill"] })).toBe("held");
+  const node =
+    nodeWith(`dest === "n0" ? send(body.client ?? src, { type: "echo_ok", ...ECHO, in_reply_to: body.msg_id })
+    : send("n0", { ...body, client: src })`);
+  expect(await verdictOf({ ...test, node, nemesis: ["partition"] })).toContain("not every echo succeeded");
+});
+
+test.each<[string, number, Partial<MaelstromDefinition>, string]>([
+  ["cas", 22, {}, "failed requests-served: no cas succeeded"],
+  ["read", 20, {}, "failed requests-served: no read succeeded"],
+  ["cas", 22, { nemesis: ["pause"], nemesisIntervalUs: 200_000, rate: 200 }, "failed requests-served: no cas"],
+  ["cas", 22, { rate: 4 }, "unknown requests-served: no cas succeeded"],
+  ["txn", 30, { workload: "txn-list-append" }, "failed requests-served: no txn succeeded"],
+])("a node that refuses every %s with error %i, under %j, is %s", async (type, code, fields, verdict) => {
+  const node = nodeWith(`
+    globalThis.values ??= {};
+    if (body.type === "${type}") return reply({ type: "error", code: ${code} });
+    if (body.type === "read") return reply(body.key in values ? { value: values[body.key] } : { type: "error", code: 20 });
+    if (body.type === "cas" && values[body.key] !== body.from) return reply({ type: "error", code: 22 });
+    values[body.key] = body.value ?? body.to;
+    reply();`);
+  expect(await verdictOf({ workload: "lin-kv", node, ...fields })).toContain(verdict);
+});
+
+test.each([
+  ["keeps three messages", "log.slice(from, 3)", "not even the final polls returned it"],
+  ["returns one message, and only at times", "Math.random() < 0.3 ? log.slice(from, from + 1) : []", "held"],
+  ["returns nothing until 15 s have passed", "performance.now() > 15_000 ? log.slice(from) : []", "held"],
+  ["returns nothing until 25 s have passed", "performance.now() > 25_000 ? log.slice(from) : []", "failed kafka"],
+])("a log that %s, with arbitrary committed offsets, gets Maelstrom's verdict", async (_, polled, verdict) => {
+  const node = nodeWith(`
+    const logOf = (key) => ((globalThis.logs ??= {})[key] ??= []);
+    const poll = (log, from) => ${polled};
+    if (body.type === "send") return reply({ offset: logOf(body.key).push([logOf(body.key).length, body.msg]) - 1 });
+    if (body.type !== "poll") return reply(body.keys && { offsets: { 0: 99 } });
+    reply({ msgs: Object.fromEntries(Object.entries(body.offsets).map(([key, from]) => [key, poll(logOf(key), from)])) });`);
+  expect(await verdictOf({ workload: "kafka", node, concurrency: 2 })).toContain(verdict);
+});
+
+test("a slow node neither lowers the rate nor leaves its clients on old keys", async () => {
+  const node = nodeWith('setTimeout(reply, dest === "n0" ? 0 : 500, { type: "error", code: 11 })');
+  const scenario = maelstrom({ workload: "lin-kv", node, nodes: 2, concurrency: 4, rate: 100, timeLimitUs: 5_000_000 });
+  const keys = (await execute(scenario, { seed: "1" })).history
+    .filter(({ type }) => type === "invoke")
+    .map(({ key }) => Number(key));
+  expect(keys.length).toBeGreaterThan(450);
+  expect(keys).toEqual(keys.toSorted((x, y) => x - y));
+});
+
+test("a failed cas of a service has both values in its text", async () => {
+  const node = nodeWith(`
+    if (body.type === "error") console.error(body.text), process.exit(1);
+    if (body.type === "echo") for (const to of [[1, "a"], 2]) send("lin-kv", { type: "cas", key: 1, from: { b: null }, to, create_if_not_exists: true });`);
+  expect(await verdictOf({ workload: "echo", node })).toContain('current value [1 "a"] is not {"b" nil}');
+});
+
 const ANSWER = `const answer = (line) => {
   const { src, dest, body } = JSON.parse(line);
-  return JSON.stringify({ src: dest, dest: src, extra: 1, body: { ...body, type: body.type + "_ok", in_reply_to: body.msg_id } });
+  return JSON.stringify({ src: dest, dest: src, id: 1, body: { ...body, type: body.type + "_ok", in_reply_to: body.msg_id } });
 };`;
 
 test.each([
   [
     ".ts",
-    `process.stdin.on("data", (chunk: Buffer) => { for (const part of [answer(String(chunk)), "\\r\\n\\n"]) process.stdout.write(part); });`,
+    `process.stdin.on("data", (chunk: Buffer) => { for (const part of [answer(String(chunk)), "\\r\\n"]) process.stdout.write(part); });`,
   ],
   [
     ".mjs",
@@ -165,8 +243,14 @@ test.each([
   ['console.log("Got it")', /^failed protocol: n0 printed a line that is not JSON, at .*\nGot it\n.*stderr/],
   ['console.log("{}")', /^failed protocol: n0 printed a message without a src, at .*\n\{\}$/],
   ['send("n7", {})', /^failed protocol: n0 printed a message to an unknown dest.*\n.*"dest":"n7"/],
-  ["reply({ in_reply_to: 99 })", /^failed protocol: n0 printed a reply to a request that its dest never sent.*\n.*:99/],
-  ["reply({ in_reply_to: undefined })", /^failed protocol: n0 printed a reply without in_reply_to/],
+  ["reply({ in_reply_to: 99 })", /^failed requests-served: .*\n.*a reply to a request that its dest never sent.*:99/],
+  ["reply({ in_reply_to: undefined })", /^failed requests-served: .*\n.*n0 printed a reply without in_reply_to/],
+  ["reply(ECHO); reply({ in_reply_to: undefined })", /^held/],
+  ['console.log(" ")', /^failed protocol: n0 printed an empty line/],
+  ["console.log(JSON.stringify({ src, dest, body, at: 1 }))", /^failed protocol: .* with the extra field "at"/],
+  ["reply({ ...ECHO, by: null })", /^failed requests-served: no echo.*\nn0 replied with the extra field "by"/],
+  ["reply({ ...ECHO, msg_id: null })", /^failed requests-served: no echo.*\n.* no integer in "msg_id"/],
+  ["if (body.msg_id !== 3) reply(ECHO)", /^failed requests-served: not every echo succeeded \(1 of/],
   ['console.error("no handler"); process.exit(3)', /^failed protocol: n0 exited with code 3.*\nstderr: no handler$/],
   ["body.absent.field", /^failed no-uncaught-error: n0 .*\nTypeError/],
   ["reply({ ecko: 1 })", /^failed requests-served: no echo succeeded.*\nn0 replied without the field "echo": .*ecko/],
@@ -205,11 +289,13 @@ test("a run that reaches its limit of events is unknown", async () => {
 
 test("only the definite error codes make an operation fail, and availability counts them", async () => {
   const node = nodeWith(
-    'reply(body.msg_id > 2 ? { echo: body.echo } : { type: "error", code: [11, 13][body.msg_id - 1] })',
+    'reply(body.msg_id > 2 ? { id: body.msg_id } : { type: "error", code: [11, 13][body.msg_id - 1] })',
   );
-  const { operations, properties } = await runOf({ workload: "echo", node, availability: "total" });
+  const { operations, properties } = await runOf({ workload: "unique-ids", node, availability: "total" });
   expect(operations).toMatchObject({ fail: 1, info: 1 });
   expect(properties.filter(({ verdict }) => verdict !== "valid").map(({ name }) => name)).toEqual(["availability"]);
+  const availability = operations.ok / (operations.ok + 2);
+  expect(await verdictOf({ workload: "unique-ids", node, availability })).toBe("held");
 });
 
 test.each([

@@ -1,25 +1,11 @@
 /** The checks that only Maelstrom's workloads need. */
 import type { Mismatch } from "../../checkers/differences.ts";
-import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
-import {
-  type Call,
-  conclude,
-  onCalls,
-  pairCalls,
-  same,
-  textOf,
-  type Violation,
-} from "../../checkers/jepsen/support.ts";
+import type { PlainJson } from "../../checkers/history.ts";
+import { type Call, conclude, onCalls, same, textOf, type Violation } from "../../checkers/jepsen/support.ts";
 import { type Verdict, withMismatch } from "../../checkers/verdict.ts";
-import { unknownVerdict, validVerdict, violatedVerdict } from "../../run/checks.ts";
-import type { Check, RunData, RunEnd } from "../../run/scenario.ts";
-import type { Cluster } from "./cluster.ts";
-import { ERROR } from "./messages.ts";
+import { satisfies } from "../../run/checks.ts";
+import type { Check, RunData } from "../../run/scenario.ts";
 
-export const SERVED = "requests-served";
-
-/** Errors with which a node that works refuses a request. */
-const REFUSAL = new RegExp(`^error (?:${ERROR.keyDoesNotExist}|${ERROR.preconditionFailed}|${ERROR.txnConflict}) `);
 const VALUES_SHOWN_MAX = 8;
 
 type Finding = Violation & Mismatch;
@@ -93,19 +79,12 @@ export const COUNTERS_CONVERGE: Check = checkOf("converged", true, (calls, nodeO
     }));
 });
 
-/** Every kind of request must be served at least once. If only faults may have prevented that, the run is unknown. */
-export function servedVerdict({ history, faultWindows }: RunEnd, cluster: Cluster): Verdict {
-  const completed = cluster.hasViolation ? [] : pairCalls(history).flatMap(({ completion }) => completion ?? []);
-  const isServed = ({ type, error = "" }: HistoryEvent): boolean => type === "ok" || REFUSAL.test(`${error}`);
-  const served = new Set(completed.filter(isServed).map(({ f }) => f));
-  const failures = completed.filter(({ f }) => !served.has(f));
-  const malformed = failures.find(({ error }) => cluster.malformed.has(`${error}`));
-  const example = malformed ?? failures.at(-1);
-  if (example === undefined) return validVerdict(SERVED, completed.length);
-  const sentence = `no ${example.f} succeeded`;
-  const attempts = failures.filter(({ f }) => f === example.f).length;
-  const lines = [`${sentence} (${attempts} failed), for example:`, `${example.error}`];
-  return malformed !== undefined || faultWindows.length === 0
-    ? violatedVerdict(SERVED, completed.length, sentence, lines)
-    : unknownVerdict(SERVED, completed.length, lines.join(" "));
+/** Compares the share exactly. The checker, which words the failure, counts in thousandths. */
+export function availability(share: number): Check {
+  const check = (run: RunData): Verdict => {
+    const count = (wanted: string): number => run.history.filter(({ type }) => type === wanted).length;
+    const permille = count("ok") / count("invoke") >= share ? 0 : Math.ceil(share * 1000);
+    return satisfies("availability", { "ok-permille-min": permille }).check(run);
+  };
+  return { name: "availability", needsFinal: false, check };
 }

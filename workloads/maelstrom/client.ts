@@ -3,12 +3,17 @@ import type { PlainJson } from "../../checkers/history.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import type { DatagramSocket, Host } from "../../sim/host.ts";
 import type { Cluster } from "./cluster.ts";
-import { type Body, CODEC, DEFINITE_ERRORS, Message, PORT, shortened } from "./messages.ts";
+import { type Body, CODEC, DEFINITE_ERRORS, Message, PORT, refusedInReply, shortened } from "./messages.ts";
 
 export type Reply = { readonly type: "ok"; readonly value: PlainJson } | Exclude<Outcome, { readonly type: "ok" }>;
 
 /** How to take the result from a reply. `from` returns undefined if the reply does not have what is `expected`. */
-export type Result = { readonly expected: string; readonly from: (body: Body) => PlainJson | undefined };
+export type Result = {
+  /** The only field that the reply may have, besides its type and ids. */
+  readonly name?: string;
+  readonly expected: string;
+  readonly from: (body: Body) => PlainJson | undefined;
+};
 
 export const TIMEOUT_US = 5_000_000;
 const POLL_US = 10_000;
@@ -36,6 +41,10 @@ export class Caller {
     });
   }
 
+  sleep(us: number): Promise<void> {
+    return this.#host.timers.sleep(us);
+  }
+
   /** A request that changes nothing, so that one without a result has failed. */
   async read(request: Body, result: Result): Promise<Reply> {
     const reply = await this.call(request, result);
@@ -50,17 +59,22 @@ export class Caller {
 
   async call(request: Body, result: Result): Promise<Reply> {
     const cluster = this.#cluster;
-    while (cluster.started.size < cluster.test.nodes.length) await this.#host.timers.sleep(POLL_US);
+    while (cluster.started.size < cluster.test.nodes.length) await this.sleep(POLL_US);
     const reply = await this.#exchange(request);
-    if (reply === null)
-      return { type: "info", error: `${this.node} did not reply within ${this.#timeoutUs / 1000} ms` };
+    if (reply === null) {
+      const stray = cluster.strays.get(this.#host.name);
+      const silence = `${this.node} did not reply within ${this.#timeoutUs / 1000} ms`;
+      return { type: "info", error: stray === undefined ? silence : `${silence}. ${stray}` };
+    }
     const body = reply.exactBody;
     if (body["type"] === "error") return errorOf(body);
     const isOk = body["type"] === `${request["type"]}_ok`;
     const value = isOk ? result.from(body) : undefined;
-    if (value !== undefined) return { type: "ok", value };
+    const refused = cluster.isStrict ? refusedInReply(body, result.name === undefined ? [] : [result.name]) : null;
+    if (value !== undefined && refused === null) return { type: "ok", value };
     const expected = isOk ? result.expected : `the type ${request["type"]}_ok`;
-    const error = `${this.node} replied without ${expected}: ${shortened(reply.line)}`;
+    const flaw = value === undefined ? `without ${expected}` : `with ${refused}`;
+    const error = `${this.node} replied ${flaw}: ${shortened(reply.line)}`;
     cluster.malformed.add(error);
     return { type: "info", error };
   }
@@ -69,6 +83,7 @@ export class Caller {
     const { name, timers } = this.#host;
     const id = this.#cluster.requestIds.get(name)! + 1;
     this.#cluster.requestIds.set(name, id);
+    this.#cluster.strays.delete(name);
     this.#cluster.sent.clients++;
     return new Promise((resolve) => {
       const settle = (reply: Message | null): void => {
@@ -94,11 +109,12 @@ function errorOf({ code = null, text }: Body): Reply {
 
 /** The field `name`, whatever it holds. */
 export function field(name: string): Result {
-  return { expected: `the field "${name}"`, from: (body) => body[name] };
+  return { name, expected: `the field "${name}"`, from: (body) => body[name] };
 }
 
 export function integer(name: string): Result {
   return {
+    name,
     expected: `an integer in "${name}"`,
     from: (body) => (Number.isInteger(body[name]) ? body[name] : undefined),
   };

@@ -28,12 +28,16 @@ type Mark = { readonly atUs: number; readonly count: number };
 export class Cluster {
   readonly test: Test;
   readonly latencyUs: number;
+  /** False only in repros of Seedbed 0.3, which replay under the rules that they were recorded with. */
+  readonly isStrict: boolean;
   /** The nodes that have completed their setup, in any boot. */
   readonly started: Set<string> = new Set();
   /** For each client, the id of its latest request. They count from 1. */
   readonly requestIds: Map<string, number>;
   /** The errors of replies that did not have the expected form. */
   readonly malformed: Set<string> = new Set();
+  /** For each client, the last reply that fitted none of its requests. It explains a timeout. */
+  readonly strays: Map<string, string> = new Map();
   readonly sent: { servers: number; clients: number } = { servers: 0, clients: 0 };
   /** The number of lines that nodes have received. */
   delivered = 0;
@@ -53,6 +57,7 @@ export class Cluster {
   constructor(test: Test, control: Control, { settings, clients }: ScenarioContext, options: WatchOptions) {
     this.test = test;
     this.latencyUs = settings.latencyUs;
+    this.isStrict = settings["isStrict"] === true;
     this.requestIds = new Map(clients.map((client) => [client, 0]));
     this.#control = control;
     this.#options = options;
@@ -128,7 +133,7 @@ export class Cluster {
 
   /** Only when it is first called, so that reports show no idle hosts. The nemesis does not know it. */
   #startService(name: string): void {
-    this.#control.addHost({ name, program: runService });
+    this.#control.addHost({ name, program: (host) => runService(host, this.isStrict) });
     this.#connect(name);
     this.#control.boot(name, true);
   }

@@ -19,15 +19,19 @@ export function planOf(test: Test, random: Random, { settings, nodes }: Scenario
   const kinds = test.nemesis.filter((kind) => settings.hasFaults && (kind !== "partition" || nodes.length > 1));
   const faults = kinds.flatMap((kind) => {
     const draws = random.fork(kind);
-    return timesOf(draws, test.nemesisIntervalUs, context).map(
-      (time): Fault =>
-        kind === "partition" ? { kind, ...shapeOf(draws, nodes), ...time } : drawFault(kind, draws, context, time),
-    );
+    const extents = random.fork(`${kind}/all`);
+    return timesOf(draws, test.nemesisIntervalUs, context).map((time): Fault => {
+      if (kind === "partition") return { kind, ...shapeOf(draws, nodes), ...time };
+      const fault = drawFault(kind, draws, context, time);
+      // In Jepsen, at least one in six of these hits all nodes.
+      const mayHitAll = fault.kind === "kill" || fault.kind === "pause";
+      return mayHitAll && extents.below(6) === 0 ? { ...fault, hosts: ["all"] } : fault;
+    });
   });
   return { format: 1, faults: inOrder(faults) };
 }
 
-/** A test is often a single run. Unlike in Maelstrom, its first fault is therefore neither late nor brief. */
+/** A test is often a single run. Its first fault is therefore neither late nor brief. */
 function timesOf(random: Random, meanUs: number, { startUs, endUs }: DrawContext): { atUs: number; forUs: number }[] {
   const times: { atUs: number; forUs: number }[] = [];
   let atUs = startUs + random.below(Math.min(meanUs, Math.ceil((endUs - startUs) / 2)));

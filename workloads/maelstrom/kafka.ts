@@ -3,6 +3,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { satisfies } from "../../run/checks.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { type Caller, integer, listIn, type Reply, type Result } from "./client.ts";
+import type { Cluster } from "./cluster.ts";
 import type { Test } from "./definition.ts";
 import { Keys } from "./keys.ts";
 import { type Body, isObject } from "./messages.ts";
@@ -11,9 +12,24 @@ import type { Workload } from "./workload.ts";
 type Entry = readonly [offset: number, value: PlainJson];
 type Logs = { [key: string]: readonly Entry[] };
 
+/** The progress of a client's final poll. */
+type FinalPolls = {
+  readonly ends: ReadonlyMap<string, number>;
+  readonly own: ReadonlySet<string>;
+  /** The keys that are left in this round. */
+  readonly open: string[];
+  /** The keys for the next round: the node has yet to return an acknowledged message of each. */
+  readonly behind: string[];
+  readonly logs: Logs;
+  deadlineUs: number | null;
+};
+
 /** The argument of the final `assign`: the client's share of all keys, from their beginning. */
 const REWIND = "rewind";
 const KEYS_PER_POLL_MAX = 4;
+/** As in Maelstrom, final polls wait this long for a message, and are repeated five times a second. */
+const PATIENCE_US = 10_000_000;
+const REPEAT_US = 200_000;
 
 export function kafka(test: Test): Workload {
   const poll = { f: "poll", value: [["poll"]] };
@@ -21,10 +37,8 @@ export function kafka(test: Test): Workload {
     title: "logs lose, skip and reorder no message",
     generator: (random) => {
       const keys = new Keys(random, test);
-      const assigned = new Set<number>();
-      return (process) => {
-        if (!assigned.has(process) || random.chance(100_000)) {
-          assigned.add(process);
+      return () => {
+        if (random.chance(100_000)) {
           const drawn = Array.from({ length: random.between(1, KEYS_PER_POLL_MAX) }, () => `${keys.toRead()}`);
           return { f: "assign", value: [...new Set(drawn)] };
         }
@@ -34,61 +48,101 @@ export function kafka(test: Test): Workload {
       };
     },
     final: [{ f: "assign", value: REWIND }, poll],
-    start: ({ requestIds }) => {
-      const sentKeys = new Set<string>();
+    start: (cluster) => {
+      /** For each key that was sent to, the highest acknowledged offset. */
+      const ends = new Map<string, number>();
       return {
         invoker: (caller, process) => {
-          const share = (): string[] => [...sentKeys].filter((_, i) => i % requestIds.size === process);
-          const consumer = new Consumer(caller);
-          return ({ f, value }: PlannedOperation) => {
+          const share = (): string[] => [...ends.keys()].filter((_, i) => i % cluster.requestIds.size === process);
+          const consumer = new Consumer(caller, cluster);
+          // One client of each node asks for the keys of the others, too.
+          const rewind = (): Promise<Outcome> => consumer.rewind(share(), ends, process < test.nodes.length);
+          return async ({ f, value }: PlannedOperation) => {
             if (f === "poll") return consumer.poll();
-            if (f === "assign") return value === REWIND ? consumer.rewind(share()) : consumer.assign(value as string[]);
-            const [[, key, message]] = value as [[string, string, PlainJson]];
-            sentKeys.add(key);
-            return send(caller, key, message);
+            if (f === "assign") return value === REWIND ? rewind() : consumer.assign(value as string[]);
+            const [[, key, msg]] = value as [[string, string, PlainJson]];
+            if (!ends.has(key)) ends.set(key, -1);
+            const reply = await caller.call({ type: "send", key, msg }, integer("offset"));
+            if (reply.type !== "ok") return reply;
+            ends.set(key, Math.max(ends.get(key)!, reply.value as number));
+            return { type: "ok", value: [["send", key, [reply.value, msg]]] };
           };
         },
       };
     },
     // A message counts as lost if no poll returned it, which only the final polls can show.
-    checks: [{ ...satisfies("kafka"), needsFinal: true }],
+    checks: [
+      {
+        name: "kafka",
+        needsFinal: true,
+        check: (run) => satisfies("kafka", { "polled-to-end": run.settings["isStrict"] === true }).check(run),
+      },
+    ],
   };
-}
-
-async function send(caller: Caller, key: string, message: PlainJson): Promise<Outcome> {
-  const reply = await caller.call({ type: "send", key, msg: message }, integer("offset"));
-  return reply.type === "ok" ? { type: "ok", value: [["send", key, [reply.value, message]]] } : reply;
 }
 
 class Consumer {
   readonly #caller: Caller;
+  readonly #cluster: Cluster;
   /** For each assigned key, the offset to poll next. */
   #offsets: Map<string, number> = new Map();
-  #isDraining = false;
+  #final: FinalPolls | null = null;
 
-  constructor(caller: Caller) {
+  constructor(caller: Caller, cluster: Cluster) {
     this.#caller = caller;
+    this.#cluster = cluster;
   }
 
-  /** A key that was not assigned before starts at its committed offset. */
+  /** Maelstrom asks for the committed offsets, and then starts a key that was not assigned before at 0 anyway. */
   async assign(keys: readonly string[]): Promise<Outcome> {
     const reply = await this.#caller.read({ type: "list_committed_offsets", keys }, COMMITTED);
     if (reply.type !== "ok") return reply;
-    const committed = reply.value as Body;
+    const committed = this.#cluster.isStrict ? {} : (reply.value as Body);
     const offsetOf = (key: string): number => this.#offsets.get(key) ?? Math.max(0, Number(committed[key] ?? 0));
     this.#offsets = new Map(keys.map((key) => [key, offsetOf(key)]));
     return { type: "ok" };
   }
 
-  /** The next poll reads these logs from their beginning to their end. */
-  async rewind(keys: readonly string[]): Promise<Outcome> {
+  /** The next poll reads these logs, and with `readsAll` the others too, from their beginning to their end. */
+  async rewind(keys: readonly string[], ends: ReadonlyMap<string, number>, readsAll: boolean): Promise<Outcome> {
+    const { isStrict } = this.#cluster;
     this.#offsets = new Map(keys.map((key) => [key, 0]));
-    this.#isDraining = true;
+    const open = [...new Set([...keys, ...(isStrict && readsAll ? ends.keys() : [])])];
+    this.#final = { ends, own: new Set(keys), open, behind: [], logs: {}, deadlineUs: null };
     return this.assign(keys);
   }
 
   async poll(): Promise<Outcome> {
-    const reply = await (this.#isDraining ? this.#drain() : this.#fetch(this.#offsets));
+    const final = this.#final;
+    const reply = await (final === null ? this.#commit(await this.#fetch(this.#offsets)) : this.#finish(final));
+    return reply.type === "ok" ? { type: "ok", value: [["poll", reply.value]] } : reply;
+  }
+
+  /** A few keys at a time, since a node may need a round trip for each message. After a failure it resumes. */
+  async #finish(final: FinalPolls): Promise<Reply> {
+    if (!this.#cluster.isStrict) return this.#commit(await this.#drain());
+    const { ends, own, open, behind, logs } = final;
+    const offsetOf = (key: string): number => this.#offsets.get(key) ?? 0;
+    while (open.length + behind.length > 0) {
+      // The client's own keys come first, and each is read once however long that takes.
+      if (!own.has(open[0]!)) final.deadlineUs ??= this.#cluster.nowUs + PATIENCE_US;
+      if (final.deadlineUs !== null && this.#cluster.nowUs > final.deadlineUs) break;
+      if (open.length === 0) {
+        await this.#caller.sleep(REPEAT_US);
+        open.push(...behind.splice(0));
+      }
+      const asked = new Map(open.slice(0, KEYS_PER_POLL_MAX).map((key) => [key, offsetOf(key)]));
+      const reply = await this.#commit(onlyKeys(asked, await this.#fetch(asked)));
+      if (reply.type !== "ok") return reply;
+      for (const [key, entries] of Object.entries(reply.value as Logs)) logs[key] = [...(logs[key] ?? []), ...entries];
+      // A reply may leave out any key, so only one without news shows that the node has no more.
+      if ([...asked].some(([key, offset]) => offsetOf(key) > offset)) continue;
+      behind.push(...open.splice(0, asked.size).filter((key) => offsetOf(key) <= ends.get(key)!));
+    }
+    return { type: "ok", value: logs };
+  }
+
+  async #commit(reply: Reply): Promise<Reply> {
     if (reply.type !== "ok") return reply;
     const highest = highestOffsets(reply.value as Logs);
     if (highest.size > 0) {
@@ -96,10 +150,10 @@ class Consumer {
       if (outcome.type !== "ok") return { ...outcome, error: `commit_offsets: ${outcome.error}` };
     }
     for (const [key, offset] of highest) this.#offsets.set(key, Math.max(offset + 1, this.#offsets.get(key) ?? 0));
-    return { type: "ok", value: [["poll", reply.value]] };
+    return reply;
   }
 
-  /** A few keys at a time, since a node may need a round trip for each message. */
+  /** The final poll of a repro of Seedbed 0.3. */
   async #drain(): Promise<Reply> {
     const logs: Logs = {};
     const open = new Map(this.#offsets);
@@ -122,6 +176,12 @@ class Consumer {
   }
 }
 
+/** Maelstrom's final polls ask for all keys at once, so a node need not leave any out. */
+function onlyKeys(asked: ReadonlyMap<string, number>, reply: Reply): Reply {
+  if (reply.type !== "ok") return reply;
+  return { ...reply, value: Object.fromEntries(Object.entries(reply.value as Logs).filter(([key]) => asked.has(key))) };
+}
+
 function highestOffsets(logs: Logs): Map<string, number> {
   const filled = Object.entries(logs).filter(([, entries]) => entries.length > 0);
   return new Map(filled.map(([key, entries]) => [key, entries.reduce((most, [offset]) => Math.max(most, offset), -1)]));
@@ -130,6 +190,7 @@ function highestOffsets(logs: Logs): Map<string, number> {
 /** An object whose values `convert` accepts. Go writes an empty map as null. */
 function objectOf(name: string, values: string, convert: (value: PlainJson) => PlainJson | undefined): Result {
   return {
+    name,
     expected: `an object of ${values} in "${name}"`,
     from: ({ [name]: given }) => {
       if (given !== null && !isObject(given)) return undefined;

@@ -49,8 +49,8 @@ export class Message {
   }
 }
 
-/** The message, or what is wrong with the line. Further fields are allowed. */
-export function parseMessage(line: string): Message | string {
+/** The message, or what is wrong with the line. Further fields are allowed unless `isStrict`. */
+export function parseMessage(line: string, isStrict = false): Message | string {
   let value: unknown;
   try {
     value = JSON.parse(line);
@@ -61,7 +61,24 @@ export function parseMessage(line: string): Message | string {
   const { src, dest, body } = value;
   if (typeof src !== "string" || src === "") return "a message without a src";
   if (typeof dest !== "string" || dest === "") return "a message without a dest";
-  return isObject(body) ? new Message(src, dest, body, line) : "a message whose body is not an object";
+  if (!isObject(body)) return "a message whose body is not an object";
+  const refused = isStrict ? refusedField(value, ["src", "dest", "body"], "id") : null;
+  return refused === null ? new Message(src, dest, body, line) : `a message with ${refused}`;
+}
+
+/** Describes a field that Maelstrom does not allow in a successful reply whose own fields are `names`. */
+export function refusedInReply(body: Body, names: readonly string[]): string | null {
+  return refusedField(body, ["type", "in_reply_to", ...names], "msg_id");
+}
+
+/** Besides `names`, only the integer `idName` is allowed. */
+function refusedField(object: Body, names: readonly string[], idName: string): string | null {
+  for (const name of Object.keys(object)) {
+    if (names.includes(name) || (name === idName && Number.isInteger(object[name]))) continue;
+    const what = name === idName ? "a value that is no integer in" : "the extra field";
+    return `${what} ${shortened(JSON.stringify(name))}, which Maelstrom refuses`;
+  }
+  return null;
 }
 
 export function isObject(value: unknown): value is Body {

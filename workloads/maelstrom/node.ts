@@ -2,11 +2,12 @@
 import { StringDecoder } from "node:string_decoder";
 import { PRINTED_MAX } from "../../runtime/guests/boot.ts";
 import type { DatagramSocket, Host, Timer } from "../../sim/host.ts";
+import { TIMEOUT_US } from "./client.ts";
 import { type Cluster, OVERHEAD_US, SETUP_CLIENT } from "./cluster.ts";
-import { type Body, CODEC, Message, PORT, parseMessage, shortened } from "./messages.ts";
+import { type Body, CODEC, Message, PORT, parseMessage, refusedInReply, shortened } from "./messages.ts";
 import type { Launch } from "./program.ts";
 
-/** How long a node may take to reply to `init`, and to `topology`. */
+/** How long a node may take to reply to `init`. */
 export const SETUP_US_MAX = 10_000_000;
 
 /** Real processes do not start in the same microsecond, and programs seed their generators with the time. */
@@ -33,11 +34,12 @@ export class NodeProcess {
   #logged = 0;
   readonly #lastLogs: (string | Uint8Array)[] = [];
 
-  /** `setup` follows `init`. */
+  /** `setup` follows `init`. As in Maelstrom, a node that has completed it does not get it again after a restart. */
   constructor(host: Host, cluster: Cluster, launch: Launch, setup: readonly Body[]) {
     this.#host = host;
     this.#cluster = cluster;
-    this.#setup = [{ type: "init", node_id: host.name, node_ids: cluster.test.nodes }, ...setup];
+    const init = { type: "init", node_id: host.name, node_ids: cluster.test.nodes };
+    this.#setup = cluster.isStrict && cluster.started.has(host.name) ? [init] : [init, ...setup];
     this.#socket = host.net.open({ port: PORT, codec: CODEC, onMessage: (message) => this.#receive(message) });
     host.timers.after(host.random.below(START_US_MAX), () => {
       const write = launch(host, cluster.test.nodes.indexOf(host.name), {
@@ -57,20 +59,22 @@ export class NodeProcess {
     if (request === undefined) this.#cluster.started.add(this.#host.name);
     else {
       const message = new Message(SETUP_CLIENT, this.#host.name, { ...request, msg_id: this.#acknowledged + 1 });
+      const withinUs = this.#cluster.isStrict && this.#acknowledged > 0 ? TIMEOUT_US : SETUP_US_MAX;
       // After a restart, a fault may be what delays the reply.
       if (this.#host.boot.incarnation === 1)
-        this.#deadline = this.#host.timers.after(SETUP_US_MAX, () => this.#reportSilence(message));
+        this.#deadline = this.#host.timers.after(withinUs, () => this.#reportSilence(message, withinUs));
       this.#host.log(`receives ${request["type"]}`);
       this.#deliver(message);
     }
     for (const message of this.#waiting.splice(0)) this.#offer(message);
   }
 
-  #reportSilence({ body, line }: Message): void {
+  #reportSilence({ body, line }: Message, withinUs: number): void {
     const unfinished =
       this.#partialLine === "" ? [] : [`Its output lacks a line break: ${shortened(this.#partialLine)}`];
-    const sentence = `${this.#host.name} did not reply to ${body["type"]} within ${SETUP_US_MAX / 1_000_000} s`;
-    this.#cluster.violate(sentence, [shortened(line), ...unfinished, ...this.#logLines()]);
+    const sentence = `${this.#host.name} did not reply to ${body["type"]} within ${withinUs / 1_000_000} s`;
+    const stray = this.#cluster.strays.get(SETUP_CLIENT);
+    this.#cluster.violate(sentence, [shortened(line), ...(stray ? [stray] : []), ...unfinished, ...this.#logLines()]);
   }
 
   #receive(message: Message): void {
@@ -101,25 +105,37 @@ export class NodeProcess {
       this.#partialLine = "";
       start = end + 1;
       if (line !== "") this.#send(line);
+      else if (this.#cluster.isStrict) this.#reject("an empty line", "Maelstrom reads nothing after it.");
     }
     if (this.#partialLine.length <= LINE_LENGTH_MAX) this.#partialLine += text.slice(start);
     else this.#reject("a line without an end", this.#partialLine);
   }
 
   #send(line: string): void {
-    const message = parseMessage(line);
+    const message = parseMessage(line, this.#cluster.isStrict);
     const problem = typeof message === "string" ? message : this.#problemWith(message);
-    if (typeof message === "string" || problem !== null) this.#reject(problem!, line);
+    if (typeof message === "string" || problem !== null) {
+      this.#reject(problem!, line);
+      return;
+    }
+    const stray = this.#strayIn(message);
+    if (stray !== null)
+      this.#cluster.strays.set(message.dest, `${this.#host.name} printed ${stray}: ${shortened(line)}`);
+    if (stray !== null && !this.#cluster.isStrict) this.#reject(stray, line);
     else if (message.dest === SETUP_CLIENT) this.#acknowledge(message);
     else if (this.#cluster.admit(this.#host, message)) this.#transmit(message);
   }
 
-  /** `src` may be that of a client, whose request the node forwards. A client ignores a late or repeated reply. */
-  #problemWith({ src, dest, body }: Message): string | null {
-    const cluster = this.#cluster;
-    if (!cluster.has(src)) return "a message from an unknown src";
-    const latestId = dest === SETUP_CLIENT ? this.#setup.length : cluster.requestIds.get(dest);
-    if (latestId === undefined) return cluster.has(dest) ? null : "a message to an unknown dest";
+  /** `src` may be that of a client, whose request the node forwards. */
+  #problemWith({ src, dest }: Message): string | null {
+    if (!this.#cluster.has(src)) return "a message from an unknown src";
+    return dest === SETUP_CLIENT || this.#cluster.has(dest) ? null : "a message to an unknown dest";
+  }
+
+  /** A client ignores such a reply, as it does a late or repeated one. */
+  #strayIn({ dest, body }: Message): string | null {
+    const latestId = dest === SETUP_CLIENT ? this.#setup.length : this.#cluster.requestIds.get(dest);
+    if (latestId === undefined) return null;
     const id = body["in_reply_to"] ?? null;
     if (id === null) return /_ok$|^error$/.test(`${body["type"]}`) ? "a reply without in_reply_to" : null;
     const isKnown = typeof id === "number" && Number.isInteger(id) && id >= 1 && id <= latestId;
@@ -129,8 +145,10 @@ export class NodeProcess {
   #acknowledge({ body, line }: Message): void {
     const expected = this.#setup[this.#acknowledged]?.["type"];
     if (expected === undefined || body["in_reply_to"] !== this.#acknowledged + 1) return;
-    if (body["type"] !== `${expected}_ok`) {
-      this.#reject(`a reply to ${expected} that is not ${expected}_ok`, line);
+    const isOk = body["type"] === `${expected}_ok`;
+    const refused = this.#cluster.isStrict && expected !== "init" ? refusedInReply(body, []) : null;
+    if (!isOk || refused !== null) {
+      this.#reject(`a reply to ${expected} ${isOk ? `with ${refused}` : `that is not ${expected}_ok`}`, line);
       return;
     }
     this.#acknowledged++;
@@ -152,7 +170,9 @@ export class NodeProcess {
 
   #reject(what: string, line: string): void {
     const hints = [
-      ...(what.includes("JSON") ? ["Only messages may go to stdout, one on each line. Write logs to stderr."] : []),
+      ...(/JSON|empty line/.test(what)
+        ? ["Only messages may go to stdout, one on each line. Write logs to stderr."]
+        : []),
       ...(what.endsWith("src") && this.#acknowledged === 0 ? ["A node learns its name from init."] : []),
     ];
     this.#cluster.violate(`${this.#host.name} printed ${what}`, [shortened(line), ...hints]);

@@ -1,5 +1,4 @@
 /** Makes a scenario from one of Maelstrom's workloads and a node program. */
-import { satisfies } from "../../run/checks.ts";
 import {
   type PlannedOperation,
   type Scenario,
@@ -9,7 +8,7 @@ import {
 } from "../../run/scenario.ts";
 import type { Setting, SettingValue } from "../../run/settings.ts";
 import type { Random } from "../../sim/random.ts";
-import { SERVED, servedVerdict } from "./checks.ts";
+import { availability } from "./checks.ts";
 import { Caller, TIMEOUT_US } from "./client.ts";
 import { Cluster, OVERHEAD_US, PROTOCOL } from "./cluster.ts";
 import { type MaelstromDefinition, type MaelstromWorkload, type Test, testOf } from "./definition.ts";
@@ -17,6 +16,7 @@ import { planOf } from "./faults.ts";
 import { kafka } from "./kafka.ts";
 import { NodeProcess, SETUP_US_MAX } from "./node.ts";
 import { launcherOf } from "./program.ts";
+import { SERVED, servedVerdict } from "./served.ts";
 import { broadcast, growOnlySet } from "./sets.ts";
 import { transactions } from "./transactions.ts";
 import { counter, echo, linearizableStore, uniqueIds } from "./values.ts";
@@ -50,7 +50,6 @@ export function maelstrom(definition: MaelstromDefinition): Scenario {
   const workload = WORKLOADS[test.workload](test);
   const { setup = [], final = [], timeoutUs = TIMEOUT_US } = workload;
   const runs = new WeakMap<ScenarioContext, Run>();
-  const available = { "ok-permille-min": Math.ceil((test.availability ?? 0) * 1000) };
   return scenario({
     name: test.name,
     title: workload.title,
@@ -61,6 +60,12 @@ export function maelstrom(definition: MaelstromDefinition): Scenario {
       latencyUs: only(Math.max(1, test.latencyUs), "mean latency between nodes, in microseconds"),
       hasFaults: { kind: "boolean", truePerMillion: 1_000_000, about: "whether faults are injected" },
       healing: only("all", "all nodes run after the chaos phase"),
+      isStrict: {
+        kind: "boolean",
+        truePerMillion: 1_000_000,
+        inOlderRepros: false,
+        about: "messages, restarts and final polls follow Maelstrom's rules; false in repros of Seedbed 0.3",
+      },
     },
     node: (_name, context) => (host) => void new NodeProcess(host, runs.get(context)!.cluster, launch, setup),
     client: (host, context) => {
@@ -96,7 +101,7 @@ export function maelstrom(definition: MaelstromDefinition): Scenario {
       runs.set(context, run);
       return watchOf(run, context.settings.chaosUs + (final.length > 0 ? FINAL_PAUSE_US : 0));
     },
-    checks: [...workload.checks, ...(test.availability === null ? [] : [satisfies("availability", available)])],
+    checks: [...workload.checks, ...(test.availability === null ? [] : [availability(test.availability)])],
     limits: {
       eventsMax: 4 * test.maxMessages + 1_000_000,
       isEventsMaxUnknown: true,
@@ -111,24 +116,21 @@ function only(value: SettingValue, about: string): Setting {
   return { kind: "choice", of: [value], about };
 }
 
-/** Each client pauses for a random time after each reply, so that all together send at about the given rate. */
+/**
+ * One schedule for all clients, which take turns. A busy client is passed over, so a slow node neither lowers the rate
+ * nor leaves its clients behind on old keys.
+ */
 function operationsOf(workload: Workload, rate: number, random: Random, context: ScenarioContext): PlannedOperation[] {
   const { clients, settings } = context;
-  const gapUsMax = Math.min(Math.ceil((2_000_000 * clients.length) / rate), Number.MAX_SAFE_INTEGER);
-  // The round trip takes the rest of the gap between two operations.
-  const pauseShare = Math.max(0, 1 - (4 * OVERHEAD_US.mean) / gapUsMax);
-  const times: { process: number; afterUs: number; atUs: number }[] = [];
-  for (const process of rate === 0 ? [] : clients.keys()) {
-    // The first pause is shorter, as for a client that was already running.
-    let gapUs = random.below(Math.ceil(Math.min(gapUsMax / 2, settings.chaosUs)));
-    for (let atUs = gapUs; atUs < settings.chaosUs; atUs += gapUs) {
-      times.push({ process, afterUs: Math.floor(gapUs * pauseShare), atUs });
-      gapUs = random.between(1, gapUsMax);
-    }
+  const gapUsMax = Math.min(Math.ceil(2_000_000 / rate), Number.MAX_SAFE_INTEGER);
+  const [next, gaps] = [workload.generator(random.fork("operations")), random.fork("gaps")];
+  const operations: PlannedOperation[] = [];
+  for (let atUs = 0, afterUs = 0; rate > 0 && atUs < settings.chaosUs; atUs += afterUs) {
+    const process = operations.length % clients.length;
+    operations.push({ process, afterUs, isShared: true, ...next(process) });
+    afterUs = gaps.between(1, gapUsMax);
   }
-  const next = workload.generator(random.fork("operations"));
-  times.sort((x, y) => x.atUs - y.atUs || x.process - y.process);
-  return times.map(({ process, afterUs }) => ({ process, afterUs, ...next(process) }));
+  return operations;
 }
 
 /** A run that stops before `endUs` has no figures. */

@@ -2,7 +2,7 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import { canonicalText, isSameValue } from "../../checkers/values.ts";
 import type { Host } from "../../sim/host.ts";
-import { type Body, CODEC, ERROR, Message, PORT } from "./messages.ts";
+import { type Body, CODEC, ERROR, isObject, Message, PORT } from "./messages.ts";
 
 /** Returns the body of the reply. */
 type Service = (request: Body, caller: string) => Body;
@@ -27,7 +27,7 @@ const SERVICES: { readonly [name: string]: (host: Host) => Service } = {
 export const SERVICE_NAMES: readonly string[] = Object.keys(SERVICES);
 
 /** The program of a host that has the name of a service. */
-export function runService(host: Host): void {
+export function runService(host: Host, isStrict: boolean): void {
   const service = SERVICES[host.name]!(host);
   // A fault may duplicate a datagram, which the caller of a service has no way to guard against.
   const seen = new WeakSet<Message>();
@@ -39,7 +39,9 @@ export function runService(host: Host): void {
       if (seen.has(message)) return;
       seen.add(message);
       const { src, exactBody } = message;
-      const reply = { ...service(exactBody, src), in_reply_to: exactBody["msg_id"] ?? null };
+      const body = service(exactBody, src);
+      const older = !isStrict && body["code"] === ERROR.preconditionFailed && { text: "the key has another value" };
+      const reply = { ...body, ...older, in_reply_to: exactBody["msg_id"] ?? null };
       socket.send({ host: src, port: PORT }, new Message(host.name, src, reply));
     },
   });
@@ -58,7 +60,16 @@ function apply(request: Body, value: Value): { readonly reply: Body; readonly wr
     return { reply: error(ERROR.keyDoesNotExist, "key does not exist") };
   if (type === "read") return { reply: { type: "read_ok", value } };
   if (value === undefined || isSameValue(value, from)) return { reply: { type: "cas_ok" }, written: to };
-  return { reply: error(ERROR.preconditionFailed, "the key has another value") };
+  return { reply: error(ERROR.preconditionFailed, `current value ${ednOf(value)} is not ${ednOf(from)}`) };
+}
+
+/** As Maelstrom prints a value. Some nodes parse the text of a failed cas. */
+function ednOf(value: Value = null): string {
+  if (value === null) return "nil";
+  if (Array.isArray(value)) return `[${value.map(ednOf).join(" ")}]`;
+  if (!isObject(value)) return canonicalText(value);
+  const entries = Object.entries(value).map((entry) => entry.map(ednOf).join(" "));
+  return `{${entries.join(", ")}}`;
 }
 
 function linearizableStore(): Service {

@@ -47,6 +47,7 @@ function setFull(): Check {
 function clientsOf(cluster: Cluster, names: Names): Clients {
   const latencies = new StableLatencies();
   const elements: Result = {
+    name: names.elements,
     expected: `a list in "${names.elements}"`,
     // Maelstrom allows a value to be listed twice.
     from: (body) => listIn(body[names.elements]) && [...new Set(listIn(body[names.elements]))],

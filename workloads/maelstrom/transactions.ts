@@ -29,6 +29,7 @@ export function transactions(test: Test): Workload {
 /** The request's steps, with the values that the reply has for its reads. */
 function completed(asked: readonly Micro[], hasLists: boolean): Result {
   return {
+    name: "txn",
     expected: `the steps of the request in "txn"${hasLists ? ", with a list or null for each read" : ""}`,
     from: ({ txn }) => {
       const given = listIn(txn) ?? [];

@@ -30,10 +30,12 @@ export function uniqueIds(): Workload {
 }
 
 export function counter({ workload }: Test): Workload {
-  const deltaMin = workload === "g-counter" ? 0 : -5;
+  // Maelstrom's g-counter is its pn-counter without the negative additions.
+  const [deltaMin, addsPerMillion] = workload === "g-counter" ? [0, 333_333] : [-5, 500_000];
   return {
     title: "all nodes arrive at the sum of the additions",
-    generator: (random) => () => (random.chance(500_000) ? { f: "add", value: random.between(deltaMin, 4) } : READ),
+    generator: (random) => () =>
+      random.chance(addsPerMillion) ? { f: "add", value: random.between(deltaMin, 4) } : READ,
     final: [READ],
     start: stateless((caller, { f, value }) =>
       f === "read" ? caller.read({ type: f }, integer("value")) : caller.write({ type: f, delta: value }),
@@ -47,7 +49,7 @@ export function linearizableStore({ nodes, latencyUs }: Test): Workload {
     title: "reads, writes and compare-and-sets are linearizable",
     timeoutUs: Math.max(1_000_000, 10 * latencyUs),
     generator: (random) => {
-      const keys = new Map<number, { readonly key: string; left: number }>();
+      const keys = new Map<number, { readonly key: string; left: number; value?: number }>();
       let nextKey = 0;
       return (process) => {
         // Two clients of each node share a key.
@@ -56,8 +58,12 @@ export function linearizableStore({ nodes, latencyUs }: Test): Workload {
         const current = keys.get(group)!;
         current.left--;
         const f = random.pick(["read", "read", "write", "cas"]);
-        const draw = (): number => random.below(REGISTER_VALUES);
-        return { f, key: current.key, value: f === "read" ? null : f === "write" ? draw() : [draw(), draw()] };
+        if (f === "read") return { f, key: current.key, value: null };
+        const [drawn, to] = [random.below(REGISTER_VALUES), random.below(REGISTER_VALUES)];
+        // Half of them expect the likely value, so that one succeeds even in a short test.
+        const from = random.chance(500_000) ? (current.value ?? drawn) : drawn;
+        if (f === "write" || from === current.value) current.value = to;
+        return { f, key: current.key, value: f === "write" ? to : [from, to] };
       };
     },
     start: stateless((caller, { f, key, value }) => {

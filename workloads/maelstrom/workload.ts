@@ -12,7 +12,7 @@ export type Workload = {
   readonly setup?: readonly Body[];
   /** How long a client waits for a reply. Default: 5 s. */
   readonly timeoutUs?: number;
-  /** Returns a function that draws the operations of a run, in the order of their planned times. */
+  /** Returns a function that draws the operations of a run in order. If `process` is busy, another client takes one. */
   readonly generator: (random: Random) => (process: number) => Step;
   /** What each client does once the system has had time to converge. */
   readonly final?: readonly Step[];
