@@ -1,5 +1,6 @@
 /** Clocks: Date, performance, hrtime, the default date of Intl, Temporal.Now, time stamps of events and files. */
 import type { HostGlobals } from "../../sim/engine.ts";
+import { FineClock } from "./fine-clock.ts";
 import {
   type AnyFunction,
   current,
@@ -18,8 +19,30 @@ export function wallMs(owner: HostGlobals): number {
   return Math.floor(owner.wallUs() / 1000);
 }
 
+/** Only guests have one. Other programs read the host's clock as it is. */
+const fineClocks = new WeakMap<HostGlobals, { readonly clock: FineClock; readonly phaseNs: number }>();
+
+/** Call it in the first event of a boot. The last three digits come from the host's name, so hosts differ too. */
+export function startFineClock(): void {
+  const owner = current()!;
+  const phaseNs = [...owner.hostName].reduce((hash, char) => (hash * 31 + char.charCodeAt(0)) % 997, 0);
+  fineClocks.set(owner, { clock: new FineClock(), phaseNs });
+}
+
+/** A reading of the program, which advances a guest's fine clock. */
+export function monotonicNs(owner: HostGlobals): number {
+  const fine = fineClocks.get(owner);
+  return fine === undefined ? owner.monotonicUs() * 1000 : fine.clock.read(owner.monotonicUs()) * 1000 + fine.phaseNs;
+}
+
 export function monotonicMs(owner: HostGlobals): number {
-  return owner.monotonicUs() / 1000;
+  return monotonicNs(owner) / 1_000_000;
+}
+
+/** The same clock without advancing it, for the readings that Node makes by itself. */
+export function stampMs(owner: HostGlobals): number {
+  const fine = fineClocks.get(owner);
+  return ((owner.monotonicUs() + (fine?.clock.leadUs ?? 0)) * 1000 + (fine?.phaseNs ?? 0)) / 1_000_000;
 }
 
 /** Wall time of the boot as the host saw it when it first asked. Constant from there on, as in Node. */
@@ -37,7 +60,7 @@ export function guardClocks(replace: Replace): void {
   const clock = Object.getPrototypeOf(performance) as object;
   replace(clock, "now", simulate(monotonicMs));
   replace(clock, "timeOrigin", simulate(timeOriginMs));
-  replace(Event.prototype, "timeStamp", simulate(monotonicMs));
+  replace(Event.prototype, "timeStamp", simulate(stampMs));
   const buffer = nodeRequire("node:buffer") as Owner;
   for (const owner of [globalThis, buffer]) replace(owner, "File", simulatedFile);
   guardIntl(replace);

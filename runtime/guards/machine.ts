@@ -3,7 +3,7 @@
  * each boot.
  */
 import type { HostGlobals } from "../../sim/engine.ts";
-import { monotonicMs } from "./clocks.ts";
+import { monotonicNs, stampMs } from "./clocks.ts";
 import {
   type AnyFunction,
   current,
@@ -60,11 +60,13 @@ function warningName(options: unknown): string {
   return (options as { type?: string } | undefined)?.type ?? "Warning";
 }
 
+const SECOND_NS = 1_000_000_000;
+
 function guardProcessTime(replace: Replace): void {
   replace(
     process,
     "uptime",
-    simulate((owner) => owner.monotonicUs() / 1_000_000),
+    simulate((owner) => monotonicNs(owner) / SECOND_NS),
   );
   replace(process, "hrtime", (real) => {
     const realBigint = (real as unknown as { bigint(): bigint }).bigint;
@@ -73,12 +75,12 @@ function guardProcessTime(replace: Replace): void {
       const isValid = since === undefined || (Array.isArray(since) && since.length === 2);
       if (owner === null || !isValid) return real.call(this, since);
       const [seconds, nanoseconds] = (since ?? [0, 0]) as [number, number];
-      const us = owner.monotonicUs() - (seconds * 1_000_000 + Math.floor(nanoseconds / 1000));
-      return [Math.floor(us / 1_000_000), (((us % 1_000_000) + 1_000_000) % 1_000_000) * 1000];
+      const ns = monotonicNs(owner) - (seconds * SECOND_NS + nanoseconds);
+      return [Math.floor(ns / SECOND_NS), ((ns % SECOND_NS) + SECOND_NS) % SECOND_NS];
     }, real);
     const bigint = disguise((): bigint => {
       const owner = current();
-      return owner === null ? realBigint() : BigInt(owner.monotonicUs()) * 1000n;
+      return owner === null ? realBigint() : BigInt(monotonicNs(owner));
     }, realBigint);
     return Object.defineProperty(hrtime, "bigint", {
       configurable: true,
@@ -124,7 +126,7 @@ function guardOs(replace: Replace): void {
       return guarded;
     });
   answer("hostname", ({ hostName }) => hostName);
-  answer("uptime", (owner) => monotonicMs(owner) / 1000);
+  answer("uptime", (owner) => stampMs(owner) / 1000);
   answer("loadavg", () => [0, 0, 0]);
   answer("cpus", () => [{ model: "simulated", speed: 0, times: { ...NO_TIMES } }]);
   answer("availableParallelism", () => 1);

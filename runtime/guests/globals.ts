@@ -3,6 +3,8 @@
  * assigns to `globalThis` is gone after a restart and unseen by others.
  */
 import { Console } from "node:console";
+import { stampMs } from "../guards/clocks.ts";
+import { simulate } from "../guards/kit.ts";
 import { CHANNEL_NAMES } from "./browser/channels.ts";
 import { GuestError } from "./errors.ts";
 import type { Internal } from "./internals.ts";
@@ -118,6 +120,14 @@ export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions,
     ),
   );
   return globals;
+}
+
+/** fetch times each step of a request, which must not move the program's clock. */
+export function libraryGlobals(globals: Internal): Internal {
+  const now = simulate(stampMs)(() => performance.now());
+  return Object.create(globals, {
+    performance: { value: Object.create(globals["performance"], { now: { value: now } }) },
+  });
 }
 
 export function completeGlobals(globals: Internal, library: Library, channels: () => Internal): void {

@@ -1,6 +1,7 @@
 /** One boot of a guest: its own copy of Node's library, its globals, and its code evaluated in them. */
 import * as nodeModule from "node:module";
 import { eventHooks, finishEarlierBoots, scrutiny } from "../event-hooks.ts";
+import { startFineClock } from "../guards/clocks.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Boot, makeBoot } from "./boot.ts";
 import { makeCryptoJobs } from "./bindings/crypto-jobs.ts";
@@ -20,7 +21,7 @@ import { foldersOf, makeFiles } from "./files/binding.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import { GuestExit, refusing } from "./errors.ts";
 import { collectIfLarge } from "./garbage.ts";
-import { completeGlobals, makeGlobals } from "./globals.ts";
+import { completeGlobals, libraryGlobals, makeGlobals } from "./globals.ts";
 import { type Internal, internals as findInternals } from "./internals.ts";
 import { makeAsyncHooks } from "./library/async-hooks.ts";
 import { Library } from "./library/library.ts";
@@ -60,6 +61,7 @@ export function bootGuest(
   const boot = makeBoot(host, { ...options, dns }, internals, fingerprint);
   const process = makeProcess(boot, program.name);
   systemCallsOf(host.disk).install(foldersOf(program.folders, process.cwd()));
+  startFineClock();
   shareBuiltIns();
   scrutinize(host);
   const assets = new Assets(boot, program);
@@ -79,7 +81,7 @@ export function bootGuest(
     machine,
     onShare: share,
     process,
-    globals,
+    globals: libraryGlobals(globals),
     modules,
     webCrypto,
     bindings: {

@@ -3,6 +3,7 @@
  * simulated host. Each boot evaluates it again: `syscall/js` can change its global object.
  */
 import { compileFunction } from "node:vm";
+import { FineClock } from "../../guards/fine-clock.ts";
 import { engine } from "../wasm.ts";
 import { crashError } from "./crash.ts";
 
@@ -14,8 +15,12 @@ export type Surroundings = {
   readonly env: { readonly [name: string]: string };
   /** For `js.Global()`. */
   readonly globals: { readonly fs: object; readonly [name: string]: object };
+  /** Called whenever Go reads the monotonic clock. */
+  onReading(): void;
   monotonicUs(): number;
   wallUs(): number;
+  /** The scenario declares a bound on the offset of wall clocks. */
+  readonly isSynchronized: boolean;
   uint32(): number;
   setTimeout(callback: () => void, delayMs: number): () => void;
   onExit(code: number): void;
@@ -99,19 +104,26 @@ function clockImports(go: Go, around: Surroundings): Imports {
     go.mem.setUint32(address, value % WORD, true);
     go.mem.setInt32(address + 4, Math.floor(value / WORD), true);
   };
-  const firstReading = around.uint32() % 500;
-  let lastUs = 0;
+  const phaseNs = around.uint32() % 500;
+  const fine = new FineClock();
+  // The scheduler reads the monotonic clock all the time, so each of those readings adds only a nanosecond.
   let readings = 0;
+  let [lastUs, leadNs] = [-1, 0];
   return {
-    "runtime.nanotime1": (stack) => store((stack >>> 0) + 8, UPTIME_NS + around.monotonicUs() * 1000),
+    "runtime.nanotime1": (stack) => {
+      around.onReading();
+      store((stack >>> 0) + 8, UPTIME_NS + (around.monotonicUs() + fine.leadUs) * 1000 + readings++);
+    },
     "runtime.walltime": (stack) => {
-      const nowUs = around.wallUs();
-      // Readings within a microsecond differ, as on real machines: programs make names from UnixNano.
-      readings = nowUs === lastUs ? Math.min(readings + 1, 999) : firstReading;
-      lastUs = nowUs;
+      const atUs = around.monotonicUs();
+      // A lead that stays would break the bound on the offset.
+      if (around.isSynchronized) leadNs = Math.max(phaseNs, leadNs + 1 - (atUs - lastUs) * 1000);
+      else leadNs = phaseNs + (fine.read(atUs) - atUs) * 1000;
+      lastUs = atUs;
+      const nowUs = around.wallUs() + Math.floor(leadNs / 1000);
       const seconds = Math.floor(nowUs / 1_000_000);
       store((stack >>> 0) + 8, seconds);
-      go.mem.setInt32((stack >>> 0) + 16, (nowUs - seconds * 1_000_000) * 1000 + readings, true);
+      go.mem.setInt32((stack >>> 0) + 16, (nowUs - seconds * 1_000_000) * 1000 + (leadNs % 1000), true);
     },
   };
 }

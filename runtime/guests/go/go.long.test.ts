@@ -86,7 +86,7 @@ describe.skipIf(!hasGo)("a Go program", () => {
 
   test("has virtual time, and randomness that depends only on the seed", async () => {
     const first = await play([probe("chance")], "a");
-    expect(first.lines[0]).toBe("1h0m0s 2023 +00 true");
+    expect(first.lines[0]).toBe("1h0m0s 2023 +00 true true true");
     expect(await play([probe("chance")], "a")).toEqual(first);
     expect((await play([probe("chance")], "b")).lines[1]).not.toBe(first.lines[1]);
   });

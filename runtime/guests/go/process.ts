@@ -96,11 +96,12 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     argv: [module.command, ...(options.argv ?? [])],
     env: { HOSTNAME: host.name, HOME: "/root", ...options.env },
     globals: { ...files, seedbed: makeSockets(host, scheduler) },
-    monotonicUs: () => {
+    onReading: () => {
       if (++readings > READINGS_MAX) throw SPINNING;
-      return host.clock.monotonicUs();
     },
+    monotonicUs: host.clock.monotonicUs,
     wallUs: host.clock.wallUs,
+    isSynchronized: host.clock.offsetUsMax !== undefined,
     uint32: host.random.uint32,
     setTimeout: (callback, delayMs) => scheduler.after(delayMs * 1000, callback),
     onExit: (code) => {

@@ -81,7 +81,7 @@ test("a write leaves the real file alone, and a power loss leaves the installed 
 
 test("paths, stacks and the digest do not depend on where the project and its linked packages are", async () => {
   const files = {
-    "main.ts": 'import { where } from "linked"; console.log(where(), performance.now());',
+    "main.ts": 'import { where } from "linked"; console.log(where(), Math.floor(performance.now()));',
     "package.json": "{}",
     "node_modules/linked": "-> ../../library",
     "../library/package.json": '{ "name": "linked" }',
