@@ -6,6 +6,8 @@
  * turn must find the real globals, so the host has them only from its first callback on (`resumeEvent`).
  */
 import type { HostGlobals } from "../sim/engine.ts";
+import type { Properties } from "../sim/properties.ts";
+import type { Undecided } from "./undecided.ts";
 import { current, runAs, setCurrent } from "./guards/kit.ts";
 
 export type EventHooks = {
@@ -25,7 +27,11 @@ export type EventHooks = {
   /** Set before a guest boots. They get node:timers, node:timers/promises and each module before the program can use it. */
   onTimers?: (timers: object, promises: object) => void;
   onModule?: (file: string, exports: unknown) => void;
+  sharedFunctions?: () => readonly SharedFunction[];
 };
+
+/** A function that a guest's module put on a built-in object, and that other guests saw there too. */
+export type SharedFunction = { readonly name: string; readonly module: string };
 
 /** How a run is examined beyond its verdict (runtime/guests/scrutiny.ts). None of it changes a digest. */
 export type Scrutiny = {
@@ -59,6 +65,19 @@ export function eventHooks(): EventHooks {
 /** Undefined unless the event that runs now is a guest's, in a run that traces contents. */
 export function guestCallSite(): EventHooks["callSite"] {
   return hooks.get(current())?.callSite;
+}
+
+/** Marks the functions that guests have shared by accident, and returns why they make a failure unknown. */
+export function doubtOfSharing(properties: Properties, hasFailed: boolean): Undecided | undefined {
+  const all = [...hooks.values()].find((each) => each.sharedFunctions)?.sharedFunctions?.() ?? [];
+  const names = [...new Set(all.map(({ name, module }) => `${name}, by ${module}`))];
+  for (const name of names) properties.mark(SHARED_STATE_MARK + name);
+  if (!hasFailed || names.length === 0) return undefined;
+  return {
+    property: "shared-built-in",
+    cause: `the run failed after a change that reached all guests: ${names.join("; ")}`,
+    remedy: "Make that change while the module loads, or in a module of the guest's option preload.",
+  };
 }
 
 /** Forgets the earlier boots of the host whose event runs now. What they left for the end of the run still waits. */

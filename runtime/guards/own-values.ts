@@ -15,8 +15,13 @@ const PROPERTIES = [
   [Error, "stackTraceLimit"],
 ] as const;
 
+export function isOwnValue(object: object, key: PropertyKey): boolean {
+  // The guards may have put a proxy in the place of `Date`.
+  return PROPERTIES.some(([owner, name]) => name === key && (owner === object || object === Date));
+}
+
 /** Call it before a guest's code runs. The returned function ends the separation; call it outside of any event. */
-export function separateOwnValues(): () => void {
+export function separateOwnValues(onEnter: (host: HostGlobals) => void): () => void {
   const replaced = new WeakMap<HostGlobals, Values>();
   let common = read();
   setSwitchListener((from, to) => {
@@ -26,6 +31,7 @@ export function separateOwnValues(): () => void {
     else replaced.set(from, read());
     const own = to === null ? undefined : replaced.get(to);
     if (own !== undefined || !isCommon) write(own ?? common);
+    if (to !== null) onEnter(to);
   });
   return () => setSwitchListener(null);
 }

@@ -16,7 +16,7 @@ afterEach(() => {
 
 test.each([
   ["global", "globalThis.undeclared"],
-  ["prototype", "Map.prototype.leaked"],
+  ["prototype", "Set.prototype.clear"],
   ["module", "querystring.leaked"],
 ])("a deep check names a changed %s and the host that changed it", async (action, name) => {
   expect((await reach(action, { isCheckingClaims: true })).marks).toEqual([`shared state changed: ${name}, by n2`]);

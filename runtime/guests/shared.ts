@@ -1,26 +1,36 @@
 /**
- * What all guests of a process share: the built-in objects, and the modules that only compute. What a run has changed
- * in them is put back at its end, so that a run does not depend on those before it.
+ * What all guests of a process share: the built-in objects, and the modules that only compute. A boot's changes to them
+ * stay its own as far as possible, and all are undone at the end of the run.
  */
 import { EventEmitter } from "node:events";
 import { getDefaultHighWaterMark, Readable, setDefaultHighWaterMark, Writable } from "node:stream";
 import { inspect } from "node:util";
-import { eventHooks } from "../event-hooks.ts";
+import { eventHooks, type SharedFunction } from "../event-hooks.ts";
 import { separateOwnValues } from "../guards/own-values.ts";
 import { runAs } from "../guards.ts";
+import { disguise, makeReplace } from "../guards/kit.ts";
+import type { Internal } from "./internals.ts";
+import { changedKeys, OwnProperties, propertiesOf } from "./own-properties.ts";
 
-type Properties = Map<PropertyKey, PropertyDescriptor>;
-type Snapshot = { readonly name: string; readonly first: Properties; last: Properties };
+type Run = {
+  readonly properties: OwnProperties;
+  /** The code of the modules that guests have loaded, by their paths. */
+  readonly modules: Map<string, object>;
+  readonly reported: Set<string>;
+  realGlobals: ReturnType<typeof propertiesOf>;
+  boots: number;
+};
 
-/** Of all guests of the present run, so that a change is charged to the one whose event made it. */
-const snapshots = new Map<object, Snapshot>();
+let run: Run | null = null;
 
-/** Rarely changed, so they are put back but not compared after each event. */
+/** The objects that libraries extend most, with their prototypes. Additions to them are found at any time. */
+const COUNTED = "Object Function Array String Number BigInt Symbol Promise Error Map Set Date RegExp JSON Math".split(
+  " ",
+);
 const OTHER_GLOBALS =
-  `Date RegExp Boolean WeakMap WeakSet ArrayBuffer DataView Uint8Array TypeError RangeError SyntaxError
+  `Reflect Buffer Boolean WeakMap WeakSet ArrayBuffer DataView Uint8Array TypeError RangeError SyntaxError
   Atomics Intl URL URLSearchParams TextEncoder TextDecoder AbortController AbortSignal Event EventTarget Blob File
-  PerformanceMark PerformanceObserver`.split(/\s+/);
-const unwatched = new Map<object, Properties>();
+  PerformanceMark PerformanceObserver ReadableStream`.split(/\s+/);
 
 /** Settings that modules keep in variables of their own. */
 const SETTINGS = [
@@ -38,97 +48,89 @@ const SETTINGS = [
 
 /** Called at each boot, before anything else is shared. */
 export function shareBuiltIns(): void {
-  if (snapshots.size > 0) return;
-  eventHooks().afterRun.push(separateOwnValues(), restore);
-  for (const setting of SETTINGS) setting.first = setting.last = setting.get();
-  const classes = {
-    Object,
-    Function,
-    Array,
-    String,
-    Number,
-    BigInt,
-    Symbol,
-    Promise,
-    Error,
-    Map,
-    Set,
-    Buffer,
-    EventEmitter,
-    Readable,
-    Writable,
+  run ??= start();
+  run.boots++;
+  eventHooks().sharedFunctions = sharedFunctions;
+}
+
+function start(): Run {
+  const properties = new OwnProperties();
+  const unwrap = wrapDefinitions(properties);
+  const restore = (): void => {
+    properties.restore();
+    unwrap();
+    for (const { set, first } of SETTINGS) set(first);
+    run = null;
   };
-  for (const [name, type] of Object.entries(classes)) {
-    share(name, type);
-    share(`${name}.prototype`, type.prototype);
+  eventHooks().afterRun.push(
+    separateOwnValues((boot) => properties.switchTo(boot)),
+    restore,
+  );
+  for (const setting of SETTINGS) setting.first = setting.last = setting.get();
+  const named = (names: string[], owner: object) => names.map((name) => [name, Reflect.get(owner, name)] as const);
+  const all = runAs(null, () => [
+    ...named([...COUNTED, ...OTHER_GLOBALS], globalThis),
+    ...named(Object.getOwnPropertyNames(Intl), Intl),
+    ...Object.entries({ EventEmitter, Readable, Writable, TypedArray: Object.getPrototypeOf(Uint8Array) }),
+    ["util.inspect.defaultOptions", inspect.defaultOptions] as const,
+  ]);
+  for (const [name, object] of all) {
+    properties.add(name, object, COUNTED.includes(name));
+    if (object.prototype !== undefined) properties.add(`${name}.prototype`, object.prototype, COUNTED.includes(name));
   }
-  for (const [name, object] of Object.entries({
-    globalThis,
-    JSON,
-    Math,
-    Reflect,
-    "RegExp.prototype": RegExp.prototype,
-    "Date.prototype": Date.prototype,
-    "util.inspect.defaultOptions": inspect.defaultOptions,
-  }))
-    share(name, object);
-  runAs(null, () => {
-    const others = [
-      ...OTHER_GLOBALS.map((name) => Reflect.get(globalThis, name)),
-      ...Object.getOwnPropertyNames(Intl).map((name) => Reflect.get(Intl, name)),
-      Object.getPrototypeOf(Uint8Array),
-    ];
-    for (const object of others.flatMap((each) => [each, each.prototype]))
-      if (object !== undefined && !snapshots.has(object)) unwatched.set(object, propertiesOf(object));
-  });
+  return { properties, modules: new Map(), reported: new Set(), realGlobals: propertiesOf(globalThis), boots: 0 };
+}
+
+/** Returns the function that removes the wrappers. */
+function wrapDefinitions(properties: OwnProperties): () => void {
+  const { replace, undo } = makeReplace();
+  for (const owner of [Object, Reflect])
+    replace(owner, "defineProperty", (real) =>
+      disguise((object: object, key: PropertyKey, descriptor: PropertyDescriptor) => {
+        return real(object, key, properties.beforeDefinition(object, key, descriptor));
+      }, real),
+    );
+  replace(Object, "defineProperties", (real) =>
+    disguise((object: object, descriptors: Internal) => {
+      if (!properties.has(object)) return real(object, descriptors);
+      for (const key of Reflect.ownKeys({ ...descriptors }))
+        Object.defineProperty(object, key, descriptors[key as string]);
+      return object;
+    }, real),
+  );
+  return undo;
 }
 
 /** Called before a guest gets the object. */
 export function share(name: string, object: object): void {
-  if (snapshots.has(object)) return;
-  const first = runAs(null, () => propertiesOf(object));
-  snapshots.set(object, { name, first, last: first });
+  if (run?.properties.has(object) === false) run.properties.add(name, object);
 }
 
-/** The names of what has changed since the last call. */
+/** Called before a guest runs the code of a module. */
+export function beforeModule(path: string, code: object): void {
+  run?.modules.set(path, code);
+  run?.properties.beforeModule();
+}
+
+/** The names of what has changed for all hosts since the last call. */
 export function* changes(): Generator<string> {
-  for (const [object, snapshot] of snapshots) {
-    const before = snapshot.last;
-    snapshot.last = propertiesOf(object);
-    for (const key of changedKeys(before, snapshot.last)) yield `${snapshot.name}.${String(key)}`;
-  }
+  const { properties, reported, realGlobals } = run!; // called in a guest's event
+  for (const key of changedKeys(realGlobals, globalThis)) yield `globalThis.${String(key)}`;
+  run!.realGlobals = propertiesOf(globalThis);
+  for (const name of properties.pendingStrays()) if (!reported.has(name) && reported.add(name)) yield name;
   for (const setting of SETTINGS) {
     if (setting.get() !== setting.last) yield setting.name;
     setting.last = setting.get();
   }
 }
 
-function restore(): void {
-  // Guests have global objects of their own. What is new on the real one may belong to a module of the tool.
-  snapshots.delete(globalThis);
-  for (const [object, { first }] of snapshots) unwatched.set(object, first);
-  for (const [object, first] of unwatched)
-    for (const key of changedKeys(first, propertiesOf(object))) {
-      const original = first.get(key);
-      if (original === undefined) Reflect.deleteProperty(object, key);
-      else Reflect.defineProperty(object, key, original);
-    }
-  snapshots.clear();
-  unwatched.clear();
-  for (const { set, first } of SETTINGS) set(first);
-}
-
-function propertiesOf(object: object): Properties {
-  return new Map(Reflect.ownKeys(object).map((key) => [key, Object.getOwnPropertyDescriptor(object, key)!]));
-}
-
-/**
- * Accessors are not called. Node replaces many of them with their value when they are first read: that is no change.
- */
-function* changedKeys(before: Properties, now: Properties): Generator<PropertyKey> {
-  for (const [key, { get, value }] of now) {
-    const old = before.get(key);
-    if (old?.get === undefined && !Object.is(old?.value, get ?? value)) yield key;
-  }
-  for (const [key, { get, value }] of before) if ((get ?? value) !== undefined && !now.has(key)) yield key;
+/** A function leads to its module by its text. */
+function sharedFunctions(): SharedFunction[] {
+  if (run === null || run.boots < 2) return [];
+  const modules = [...run.modules];
+  return run.properties.strays().flatMap(({ name, value }) => {
+    const text = typeof value === "function" ? Function.prototype.toString.call(value) : null;
+    const found = modules.find(([, code]) => text !== null && String(code).includes(text));
+    return found === undefined ? [] : [{ name, module: found[0] }];
+  });
 }

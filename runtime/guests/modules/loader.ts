@@ -11,6 +11,7 @@ import type { Internal } from "../internals.ts";
 import { AddOns } from "../packages/add-ons.ts";
 import { makeSubstitutes } from "../packages/substitutes.ts";
 import type { GuestProgram } from "../project/program.ts";
+import { beforeModule } from "../shared.ts";
 import type { Databases } from "../sqlite/databases.ts";
 import { functionWith } from "./dynamic-imports.ts";
 import {
@@ -155,6 +156,7 @@ export class Loader {
     const { filename, exports } = module;
     this.#parts.boot.fingerprint(source.hash);
     this.#announce(filename, source);
+    beforeModule(filename, source.codeAs(filename));
     const code = this.#bind(source.codeAs(filename));
     const hooks = { dependency: (specifier: string) => this.#dependency(specifier, module, source) };
     const load = source.hasImportCalls ? (specifier: unknown) => importWith(hooks, specifier) : undefined;

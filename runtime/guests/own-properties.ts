@@ -1,0 +1,160 @@
+/**
+ * Gives each boot its own properties on the objects that all share. They are taken off when another host runs, and put
+ * on again afterwards. To compare all objects at each such switch is too slow. So that is done only if a module was
+ * loaded; otherwise additions to the language's objects are found by counting, and definitions by a wrapper.
+ */
+import type { HostGlobals } from "../../sim/engine.ts";
+import { current } from "../guards/kit.ts";
+import { isOwnValue } from "../guards/own-values.ts";
+
+type Properties = Map<PropertyKey, PropertyDescriptor>;
+type Shared = {
+  readonly name: string;
+  readonly object: object;
+  readonly first: Properties;
+  /** What a host sees that has not changed it: `first`, with the strays. */
+  readonly common: Properties;
+  readonly slots: Map<PropertyKey, Slot>;
+};
+type Slot = { readonly shared: Shared; readonly key: PropertyKey };
+/** Undefined stands for a deleted property. */
+type Own = Map<Slot, PropertyDescriptor | undefined>;
+
+/** A change that was found too late to tell who made it. All hosts see it until the run ends. */
+export type Stray = { readonly name: string; readonly value: unknown };
+
+// Guests may replace these.
+const { defineProperty, deleteProperty, getOwnPropertyDescriptor, ownKeys } = Reflect;
+const { keys, is } = Object;
+
+export class OwnProperties {
+  readonly #shared = new Map<object, Shared>();
+  readonly #counted: { readonly shared: Shared; count: number }[] = [];
+  readonly #ofBoots = new WeakMap<HostGlobals, Own>();
+  readonly #strays: Stray[] = [];
+  /** The properties that are in place: those of the boot that ran last. */
+  #own: Own = new Map();
+  #hasLoaded = false;
+
+  /** Create it in an event. */
+  constructor() {
+    this.#ofBoots.set(current()!, this.#own);
+  }
+
+  has(object: object): boolean {
+    return this.#shared.has(object);
+  }
+
+  add(name: string, object: object, isCounted = false): void {
+    const first = propertiesOf(object);
+    const shared = { name, object, first, common: new Map(first), slots: new Map() };
+    this.#shared.set(object, shared);
+    if (isCounted) this.#counted.push({ shared, count: keys(object).length });
+  }
+
+  /** Returns the descriptor to define: a property that is not configurable could never be taken off. */
+  beforeDefinition(object: object, key: PropertyKey, descriptor: PropertyDescriptor): PropertyDescriptor {
+    const shared = this.#shared.get(object);
+    if (shared === undefined || current() === null || Object(descriptor) !== descriptor) return descriptor;
+    if (getOwnPropertyDescriptor(object, key)?.configurable === false) return descriptor;
+    this.#claim(shared, typeof key === "symbol" ? key : String(key));
+    return Object.create(descriptor, { configurable: { value: true } });
+  }
+
+  beforeModule(): void {
+    if (!this.#hasLoaded) this.strays();
+    this.#hasLoaded = true;
+  }
+
+  switchTo(boot: HostGlobals): void {
+    const [own, next] = [this.#own, this.#ofBoots.get(boot) ?? new Map()];
+    if (own === next) return;
+    this.#ofBoots.set(boot, next);
+    this.#collect();
+    this.#own = next;
+    if (own.size + next.size === 0) return;
+    for (const slot of own.keys()) {
+      own.set(slot, getOwnPropertyDescriptor(slot.shared.object, slot.key));
+      if (!next.has(slot)) write(slot.shared.object, slot.key, slot.shared.common.get(slot.key));
+    }
+    for (const [{ shared, key }, descriptor] of next) write(shared.object, key, descriptor);
+    for (const each of this.#counted) each.count = keys(each.shared.object).length;
+  }
+
+  /** Compares all objects, and returns the strays of the run so far. */
+  strays(): readonly Stray[] {
+    this.#collect();
+    for (const [{ name, object, common }, key] of this.#unclaimed()) {
+      const found = getOwnPropertyDescriptor(object, key);
+      if (found === undefined) common.delete(key);
+      else common.set(key, found);
+      this.#strays.push({ name: `${name}.${String(key)}`, value: found?.get ?? found?.value });
+    }
+    return this.#strays;
+  }
+
+  /** The names of the changes that will become strays. It changes nothing, so only some runs may call it. */
+  pendingStrays(): string[] {
+    const isAdded = (shared: Shared, key: PropertyKey): boolean =>
+      typeof key === "string" && !shared.common.has(key) && this.#counted.some((each) => each.shared === shared);
+    return (this.#hasLoaded ? [] : this.#unclaimed())
+      .filter(([shared, key]) => !isAdded(shared, key))
+      .map(([{ name }, key]) => `${name}.${String(key)}`);
+  }
+
+  restore(): void {
+    for (const { object, first, slots } of this.#shared.values())
+      for (const key of [...slots.keys(), ...changedKeys(first, object)]) write(object, key, first.get(key));
+  }
+
+  #collect(): void {
+    if (this.#hasLoaded) for (const [shared, key] of this.#unclaimed()) this.#claim(shared, key);
+    this.#hasLoaded = false;
+    for (const each of this.#counted) {
+      const { shared } = each;
+      const now = keys(shared.object);
+      if (now.length === each.count && this.#own.size === 0) continue;
+      each.count = now.length;
+      for (const key of now) if (!shared.common.has(key)) this.#claim(shared, key);
+    }
+  }
+
+  #unclaimed(): (readonly [Shared, PropertyKey])[] {
+    const found: (readonly [Shared, PropertyKey])[] = [];
+    for (const shared of this.#shared.values())
+      for (const key of changedKeys(shared.common, shared.object))
+        if (!this.#own.has(shared.slots.get(key)!) && !isOwnValue(shared.object, key)) found.push([shared, key]);
+    return found;
+  }
+
+  #claim(shared: Shared, key: PropertyKey): void {
+    if (isOwnValue(shared.object, key)) return;
+    const slot = shared.slots.get(key) ?? { shared, key };
+    shared.slots.set(key, slot);
+    // Its value is read at the next switch.
+    this.#own.set(slot, undefined);
+  }
+}
+
+function write(object: object, key: PropertyKey, descriptor: PropertyDescriptor | undefined): void {
+  if (descriptor === undefined) deleteProperty(object, key);
+  else defineProperty(object, key, descriptor);
+}
+
+export function propertiesOf(object: object): Properties {
+  return new Map(ownKeys(object).map((key) => [key, getOwnPropertyDescriptor(object, key)!]));
+}
+
+/** Accessors are not called. Node replaces many of them with their value when they are first read: that is no change. */
+export function changedKeys(before: Properties, object: object): PropertyKey[] {
+  const changed: PropertyKey[] = [];
+  let kept = 0;
+  for (const key of ownKeys(object)) {
+    const [old, now] = [before.get(key), getOwnPropertyDescriptor(object, key)!];
+    if (old !== undefined) kept++;
+    if (old === undefined || (old.get === undefined && !is(old.value, now.get ?? now.value))) changed.push(key);
+  }
+  if (kept < before.size)
+    for (const key of before.keys()) if (getOwnPropertyDescriptor(object, key) === undefined) changed.push(key);
+  return changed;
+}
