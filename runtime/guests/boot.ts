@@ -38,10 +38,12 @@ export type GuestOptions = {
    */
   readonly replace?: { readonly [module: string]: string | false };
   /**
-   * If true, the program has a browser's `localStorage` and IndexedDB on its disk, `WebSocket`, `window`, and the online
-   * and offline events. It has no DOM.
+   * If true, the program has a browser's `localStorage` and IndexedDB on its disk, `WebSocket`, `window`, a visible
+   * `document`, and the online and offline events. It has no DOM.
    */
   readonly isBrowser?: boolean;
+  /** With `isBrowser`: the URL of the page, against which relative URLs resolve. Default: "http://localhost/". */
+  readonly location?: string;
   /**
    * If true, the run fails the property "guest-runs" whenever the program exits by itself. By default it fails only if
    * the first boot exits immediately; after any other exit, the supervisor restarts the program.

@@ -14,6 +14,7 @@ const OPTIONS = [
   "preload",
   "replace",
   "isBrowser",
+  "location",
   "mustRun",
   "isScript",
   "reordersFileCalls",
@@ -45,6 +46,9 @@ export function requireOptions(options: GuestOptions): void {
   if (typeof root !== "string") throw new UsageError(`root must be the path of a directory, found ${quoted(root)}.`);
   if (typeof isBrowser !== "boolean")
     throw new UsageError(`isBrowser must be true or false, found ${quoted(isBrowser)}.`);
+  const { location } = options;
+  if (location !== undefined && !(isBrowser && /^https?:\/\//.test(location) && URL.canParse(location)))
+    throw new UsageError(`location needs isBrowser and a URL such as "http://n1:8080/", found ${quoted(location)}.`);
   const isTarget = (target: unknown): boolean => target === false || (typeof target === "string" && target !== "");
   if (Object(replace) !== replace || Array.isArray(replace) || !Object.values(replace).every(isTarget))
     throw new UsageError(`replace must map each module to another module or to false, found ${quoted(replace)}.`);

@@ -104,6 +104,31 @@ test("a host is offline while it is cut off from all others, also when it boots 
   expect(fault.effects).toBe(2);
 });
 
+test("a page is visible, has a location and frames, and its storage has a class", async () => {
+  const entry =
+    page(`console.log(document.visibilityState, document.hidden, location.href, localStorage instanceof Storage);
+    addEventListener("own", ({ target }) => console.log(target === window));
+    dispatchEvent(new Event("own"));
+    cancelAnimationFrame(requestAnimationFrame(() => console.log("cancelled")));
+    const frame = () => new Promise(requestAnimationFrame);
+    const [first, same] = await Promise.all([frame(), frame()]);
+    console.log(same - first, Math.round((await frame()) - first));`);
+  expect((await runScript(entry, BROWSER)).lines).toEqual(["visible false http://localhost/ true", "true", "0 16"]);
+  expect(() => guest(entry, { ...BROWSER, location: "n1:80" })).toThrow("location needs isBrowser and a URL");
+});
+
+test("a module that takes the document for a DOM finds none, until the program brings its own", async () => {
+  const entry = write({
+    "main.js": `const found = () => console.log(typeof document, ...["./dom", "test", "sync"].map((name) => require(name)()));
+      found(); globalThis.document = { createElement: () => "own" }; found();`,
+    "dom.js": 'module.exports = () => typeof document === "object" && document.createElement("a");',
+    "node_modules/test/index.js": "module.exports = () => typeof document + typeof location;",
+    "node_modules/sync/index.js": 'module.exports = () => typeof document === "object" && document.visibilityState;',
+  });
+  const { lines } = await runScript(entry, BROWSER);
+  expect(lines).toEqual(["object false undefinedundefined visible", "object own objectundefined undefined"]);
+});
+
 test("without the option, a guest has none of it", async () => {
   const entry = write({ "main.js": "console.log(typeof window, typeof indexedDB, typeof addEventListener);" });
   expect((await runScript(entry)).lines).toEqual(["undefined undefined undefined"]);

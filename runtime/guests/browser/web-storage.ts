@@ -1,24 +1,50 @@
 /** `localStorage` and `sessionStorage`. Items are also properties, as in a browser. */
-import type { Internal } from "../internals.ts";
 import type { StoredMap } from "./stored-map.ts";
 
-export function makeWebStorage(map: StoredMap): object {
-  const { entries } = map;
-  const methods: Internal = {
-    get length() {
-      return entries.size;
-    },
-    key: (index: number) => [...entries.keys()][index] ?? null,
-    getItem: (key: unknown) => entries.get(`${key}`) ?? null,
-    setItem: (key: unknown, value: unknown) => map.commit([[`${key}`, `${value}`]]),
-    removeItem: (key: unknown) => map.commit(entries.has(`${key}`) ? [[`${key}`, null]] : []),
-    clear: () => map.commit([...entries.keys()].map((key) => [key, null])),
+const maps = new WeakMap<object, StoredMap>();
+
+/** A class for each boot, since programs replace its methods. */
+export function makeStorageClass(): { readonly prototype: object } {
+  const mapOf = (storage: object): StoredMap => {
+    if (!maps.has(storage)) throw new TypeError("Illegal invocation");
+    return maps.get(storage)!;
   };
+  return class Storage {
+    constructor() {
+      throw new TypeError("Illegal constructor");
+    }
+    get length(): number {
+      return mapOf(this).entries.size;
+    }
+    key(index: number): unknown {
+      return [...mapOf(this).entries.keys()][index] ?? null;
+    }
+    getItem(key: unknown): unknown {
+      return mapOf(this).entries.get(`${key}`) ?? null;
+    }
+    setItem(key: unknown, value: unknown): void {
+      mapOf(this).commit([[`${key}`, `${value}`]]);
+    }
+    removeItem(key: unknown): void {
+      remove(mapOf(this), `${key}`);
+    }
+    clear(): void {
+      mapOf(this).commit([...mapOf(this).entries.keys()].map((key) => [key, null]));
+    }
+  };
+}
+
+function remove(map: StoredMap, key: string): void {
+  map.commit(map.entries.has(key) ? [[key, null]] : []);
+}
+
+export function makeWebStorage(map: StoredMap, { prototype }: { readonly prototype: object }): object {
+  const { entries } = map;
   const done = (_: unknown): boolean => true;
-  return new Proxy(Object.create(methods), {
-    get: (target, key) => (key in target ? target[key] : entries.get(key as string)),
-    set: (_, key, value) => done(methods["setItem"](key, value)),
-    deleteProperty: (_, key) => done(methods["removeItem"](key)),
+  const storage: object = new Proxy(Object.create(prototype), {
+    get: (target, key) => (key in target ? Reflect.get(target, key, storage) : entries.get(key as string)),
+    set: (_, key, value) => done(map.commit([[`${key as string}`, `${value}`]])),
+    deleteProperty: (_, key) => done(remove(map, key as string)),
     has: (target, key) => key in target || entries.has(key as string),
     ownKeys: () => [...entries.keys()],
     getOwnPropertyDescriptor: (_, key) =>
@@ -26,4 +52,6 @@ export function makeWebStorage(map: StoredMap): object {
         ? { value: entries.get(key as string), writable: true, enumerable: true, configurable: true }
         : undefined,
   });
+  maps.set(storage, map);
+  return storage;
 }

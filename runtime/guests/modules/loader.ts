@@ -6,6 +6,7 @@ import { isBuiltin } from "node:module";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Boot } from "../boot.ts";
+import { hiddenNames } from "../browser/page.ts";
 import type { Assets } from "../files/assets.ts";
 import type { Internal } from "../internals.ts";
 import { AddOns } from "../packages/add-ons.ts";
@@ -157,7 +158,7 @@ export class Loader {
     this.#parts.boot.fingerprint(source.hash);
     this.#announce(filename, source);
     beforeModule(filename, source.codeAs(filename));
-    const code = this.#bind(source.codeAs(filename));
+    const code = this.#bind(source.codeAs(filename), this.#parts.boot.options.isBrowser ? hiddenNames(source) : []);
     const hooks = { dependency: (specifier: string) => this.#dependency(specifier, module, source) };
     const load = source.hasImportCalls ? (specifier: unknown) => importWith(hooks, specifier) : undefined;
     const require = source.hasRequire ? requireOf(this.Module, module, this.#main) : undefined;

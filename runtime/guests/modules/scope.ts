@@ -23,11 +23,21 @@ export function inScope(parameters: readonly string[]): readonly [head: string, 
   ];
 }
 
-/** Returns what binds code to the globals of one boot. Called in the boot's first event. */
-export function makeScope(globals: Internal): (code: ScopedCode) => Code {
-  const scopes = { globals, undeclared: watchUndeclared(globals) };
+/**
+ * Returns what binds code to the globals of one boot. Called in the boot's first event. The code does not find the
+ * `hidden` names, unless the program has assigned them.
+ */
+export function makeScope(globals: Internal): (code: ScopedCode, hidden: readonly string[]) => Code {
+  const undeclared = watchUndeclared(globals);
   const bound = BOUND.map((name) => globals[name]);
-  return (code) => code.call(scopes)(...bound);
+  const getterOf = (name: string): unknown => Object.getOwnPropertyDescriptor(globals, name)?.get;
+  const lazy = new Set(Object.getOwnPropertyNames(globals).map(getterOf).filter(Boolean));
+  const without = (hidden: readonly unknown[]): object =>
+    new Proxy(globals, {
+      has: (_, name) => name in globals && !(hidden.includes(name) && lazy.has(getterOf(name as string))),
+    });
+  return (code, hidden) =>
+    code.call({ globals: hidden.length === 0 ? globals : without(hidden), undeclared })(...bound);
 }
 
 /**
