@@ -35,7 +35,20 @@ export function hostAt(address: string): string | null {
 
 /** Whether the address means this host, to bind or to connect to. */
 export function isOwnAddress(address: string, hostName: string): boolean {
-  return isLoopback(address) || address === "0.0.0.0" || address === "::" || hostAt(address) === hostName;
+  return isLoopback(address) || isWildcard(address) || hostAt(address) === hostName;
+}
+
+export function isWildcard(address: string): boolean {
+  return address === "0.0.0.0" || address === "::";
+}
+
+/** All hosts are in the network 10.0.0.0/8. */
+export function isBroadcast(address: string): boolean {
+  return address === "255.255.255.255" || address === "10.255.255.255";
+}
+
+export function isMulticast(address: string): boolean {
+  return /^2(?:2[4-9]|3\d)\./.test(address);
 }
 
 export function isLoopback(address: string): boolean {

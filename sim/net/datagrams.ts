@@ -6,19 +6,12 @@
  * then. So a message may outlive a restart of its target, as on a real network.
  */
 import { hashText } from "../hash.ts";
-import {
-  type Address,
-  type Codec,
-  DATAGRAM_BYTES_MAX,
-  type DatagramOptions,
-  type DatagramSocket,
-  NetError,
-  type PlainData,
-} from "../host.ts";
+import { type Address, type Codec, DATAGRAM_BYTES_MAX, NetError, type PlainData } from "../host.ts";
 import { type EventId, type EventKind, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
 import { contentText } from "../trace.ts";
 import { assertInteger } from "./assert.ts";
 import { flipBits } from "./damage.ts";
+import type { Group, GroupOptions, GroupSocket } from "./groups.ts";
 import { type Link, makePacket, type Packet, type Protocol, removeFromFlight } from "./link.ts";
 import { type DatagramPort, freePort, type NetHost, PORT_MAX } from "./net-host.ts";
 import type { Effective } from "./rule.ts";
@@ -61,12 +54,13 @@ export class Datagrams implements Protocol {
     this.#wire = wire;
   }
 
-  open<M>(host: NetHost, incarnation: Incarnation, options: DatagramOptions<M>): DatagramSocket<M> {
+  open<M>(host: NetHost, incarnation: Incarnation, options: GroupOptions<M>): GroupSocket<M> {
     const number = this.#choosePort(host, options.port);
     const port: DatagramPort = {
       address: Object.freeze({ host: host.name, port: number }),
       codec: options.codec as Codec<unknown>,
       onMessage: options.onMessage as DatagramPort["onMessage"],
+      hears: options.hears,
       isSync: options.sync === true,
       isOpen: true,
     };
@@ -75,6 +69,9 @@ export class Datagrams implements Protocol {
       address: port.address,
       send: (to, message) => {
         if (this.#kernel.enter(incarnation) && port.isOpen) this.#send(host, port, to, message);
+      },
+      sendToGroup: (to, message) => {
+        if (this.#kernel.enter(incarnation) && port.isOpen) this.#sendToGroup(host, port, to, message);
       },
       close: () => {
         if (!this.#kernel.enter(incarnation) || !port.isOpen) return;
@@ -158,6 +155,16 @@ export class Datagrams implements Protocol {
       kernel.trace("net.send", host.name, { to: to.host, ordinal, sizeBytes, ...this.describe(packet), ...content });
     }
     this.#wire.transmit(packet);
+  }
+
+  #sendToGroup(host: NetHost, port: DatagramPort, to: Group, message: unknown): void {
+    const sender = { ...port, address: Object.freeze({ ...port.address, group: to.group }) };
+    const listeners = this.#topology.hosts.filter(
+      ({ name, datagramPorts }) => to.reaches(name) && datagramPorts.get(to.port)?.hears?.(sender.address),
+    );
+    for (const { name } of listeners) this.#send(host, sender, { host: name, port: to.port }, message);
+    if (listeners.length === 0 && this.#kernel.isTracing)
+      this.#kernel.trace("net.drop", host.name, { to: to.group, reason: "no-host" });
   }
 
   /** The arrival of a message at a host that was not ready for it when it was sent. */

@@ -4,6 +4,7 @@
 import type { Address, Codec } from "../host.ts";
 import type { ActiveFault, Incarnation } from "../kernel.ts";
 import type { Endpoint } from "./endpoint.ts";
+import type { Origin } from "./groups.ts";
 import type { Link, Packet } from "./link.ts";
 import type { ListenerState } from "./streams.ts";
 
@@ -38,6 +39,7 @@ export type DatagramPort = {
   readonly address: Address;
   readonly codec: Codec<unknown>;
   readonly onMessage: (message: unknown, from: Address) => void | Promise<void>;
+  readonly hears: ((from: Origin) => boolean) | undefined;
   readonly isSync: boolean;
   isOpen: boolean;
 };

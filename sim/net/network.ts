@@ -66,7 +66,8 @@ export class Network {
             onMessage === options.onMessage ? options : { ...options, onMessage },
           );
         }
-        return { address: Object.freeze({ host: host.name, port: options.port }), send: () => {}, close: () => {} };
+        const address = Object.freeze({ host: host.name, port: options.port });
+        return { address, send: () => {}, sendToGroup: () => {}, close: () => {} };
       },
       listen: (port, accept, options) => {
         if (kernel.enter(incarnation))

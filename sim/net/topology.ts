@@ -41,6 +41,10 @@ export class Topology {
     this.#hostsByName.set(host.name, host);
   }
 
+  get hosts(): readonly NetHost[] {
+    return this.#hosts;
+  }
+
   hostAt(index: number): NetHost {
     return this.#hosts[index]!; // indexes come from hosts that were added
   }

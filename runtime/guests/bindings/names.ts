@@ -1,6 +1,6 @@
 /** Names and addresses: those of the hosts, and the names that the scenario gives. Only A records exist. */
 import { current } from "../../guards/kit.ts";
-import { addressOf, hostAt, isLoopback, isNumbered } from "../addresses.ts";
+import { addressOf, hostAt, isLoopback, isNumbered, isOwnAddress } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import type { Request } from "./tcp.ts";
@@ -38,6 +38,14 @@ function lookUp({ options: { dns = {} } }: Boot, given: string): string | null {
   if (isNumbered(name) || current()?.hasHost?.(name) === true) return addressOf(name);
   current()?.deny?.("unresolved", name);
   return null;
+}
+
+/** The host that a packet to this address goes to. A failing run gets a note about an address that no host has. */
+export function routeTo({ host, options }: Boot, address: string): string | null {
+  const target = isOwnAddress(address, host.name) ? host.name : (hostAt(address) ?? options.dns?.[address] ?? null);
+  const isMissing = target === null || (isNumbered(target) && current()?.hasHost?.(target) === false);
+  if (isMissing) current()?.deny?.("unresolved", address);
+  return target;
 }
 
 const nameAt = (address: string): string | null => (isLoopback(address) ? "localhost" : hostAt(address));

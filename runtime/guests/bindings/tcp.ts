@@ -3,10 +3,11 @@
  * the states of a socket are Node's own code above it.
  */
 import type { Connection, ConnectionHandlers, KeepAliveOptions, Listener, NetError } from "../../../sim/host.ts";
-import { addressOf, hostAt, isOwnAddress } from "../addresses.ts";
+import { addressOf, isOwnAddress } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import { Handle } from "./handle.ts";
+import { routeTo } from "./names.ts";
 
 /** What Node hands to a call that completes later. */
 export type Request = { oncomplete(...results: unknown[]): void; [name: string]: unknown };
@@ -104,8 +105,16 @@ class TcpHandle extends Handle {
     return 0;
   }
 
-  get isConnected(): boolean {
+  override get isConnected(): boolean {
     return this.#connection !== null;
+  }
+
+  protected get isActive(): boolean {
+    return this.#listener !== null || (this.#connection !== null && this.#isReading && !this.#hasEnded);
+  }
+
+  protected override get hasRequests(): boolean {
+    return this.#cancelConnect !== null || this.#writes.length > 0;
   }
 
   bind6(address: string, port: number): number {
@@ -134,8 +143,8 @@ class TcpHandle extends Handle {
   // ---- Clients ----
 
   connect(request: Request, address: string, port: number): number {
-    const { host, options } = this.boot;
-    const target = isOwnAddress(address, host.name) ? host.name : (hostAt(address) ?? options.dns?.[address] ?? null);
+    const { host } = this.boot;
+    const target = routeTo(this.boot, address);
     if (target === null) return this.boot.errno("ENETUNREACH");
     const settled = (status: number): void => {
       this.#cancelConnect = null;

@@ -1,30 +1,40 @@
 /** The handle under dgram.Socket, over the datagrams of the host: they may be lost, doubled and reordered. */
-import type { Codec, DatagramSocket, NetError } from "../../../sim/host.ts";
-import { describeText, messageText, plainText } from "../../message-text.ts";
-import { addressOf, hostAt, isOwnAddress } from "../addresses.ts";
+import { isIPv4, isIPv6 } from "node:net";
+import { DATAGRAM_BYTES_MAX, type NetError } from "../../../sim/host.ts";
+import type { GroupSocket, Origin } from "../../../sim/net/groups.ts";
+import { addressOf, isBroadcast, isLoopback, isMulticast, isOwnAddress } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
+import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import { Handle } from "./handle.ts";
+import { routeTo } from "./names.ts";
+import { type Receiver, UdpPorts } from "./udp-ports.ts";
 
 type Target = { address: string; port: number; family?: string; size?: number };
+/** `host` is null for a group, and for an address that no host has. */
+type Peer = { readonly address: string; readonly port: number; readonly host: string | null };
+type Options = { mayBroadcast: boolean; loopsBack: boolean; hasHops: boolean; isOnLoopback: boolean };
 
-const BYTES: Codec<Uint8Array> = {
-  typeOf: () => "udp",
-  describe: (bytes) => describeText(plainText(bytes) ?? messageText(bytes)),
-  sizeOf: (bytes) => bytes.length,
-  encode: (bytes) => bytes,
-  decode: (bytes) => bytes,
-};
 const ANY = "0.0.0.0";
-const DATAGRAM_BYTES_MAX = 65_507;
 /** The default of Linux. */
 const BUFFER_BYTES = 212_992;
+const INT_MAX = 0x7fff_ffff;
+/** Flags of uv_udp_bind. */
+const IPV6_ONLY = 1;
+const REUSE_ADDRESS = 4;
+const REUSE_PORT = 256;
 
 export function makeUdp(boot: Boot): Internal {
   const real = boot.internals.internalBinding("udp_wrap");
+  const ports = new UdpPorts(boot);
   class UDP extends UdpHandle {
+    // A udp6 socket has both stacks. Node assigns these to `bind`, `connect` and `send`, so they must not call those.
+    readonly bind6 = super.bind;
+    readonly connect6 = super.connect;
+    readonly send6 = super.send;
+
     constructor() {
-      super(boot);
+      super(boot, ports);
     }
   }
   return { ...real, UDP };
@@ -32,45 +42,48 @@ export function makeUdp(boot: Boot): Internal {
 
 class UdpHandle extends Handle {
   onmessage: ((count: number, handle: UdpHandle, bytes: Buffer, from: Target) => void) | undefined;
-  #socket: DatagramSocket<Uint8Array> | null = null;
+  readonly #ports: UdpPorts;
+  /** Until then libuv has no descriptor, so options fail with EBADF. */
+  #bound: (Receiver & { readonly socket: GroupSocket<Uint8Array> }) | null = null;
   readonly #bufferBytes = new Map<boolean, number>();
   #isReceiving = false;
-  #local: Target = { address: ANY, port: 0 };
-  #peer: Target | null = null;
+  #peer: Peer | null = null;
+  readonly #options: Options = { mayBroadcast: false, loopsBack: true, hasHops: true, isOnLoopback: false };
 
-  bind(address: string, port: number): number {
-    if (!isOwnAddress(address, this.boot.host.name)) return this.boot.errno("EADDRNOTAVAIL");
-    try {
-      this.#socket = this.boot.host.net.open({
-        port,
-        codec: BYTES,
-        onMessage: (bytes, from) => {
-          if (!this.#isReceiving || this.isClosed) return;
-          const peer = this.#peer;
-          if (peer !== null && (peer.port !== from.port || this.#hostAt(peer.address) !== from.host)) return;
-          const sender = from.host === this.boot.host.name ? "127.0.0.1" : addressOf(from.host);
-          const source = { address: sender, family: "IPv4", port: from.port, size: bytes.length };
-          this.onmessage?.(bytes.length, this, Buffer.from(bytes), source);
-        },
-      });
-    } catch (error) {
-      return this.boot.errno((error as NetError).code);
-    }
-    this.#local = { address, port: this.#socket.address.port };
-    return 0;
+  constructor(boot: Boot, ports: UdpPorts) {
+    super(boot);
+    this.#ports = ports;
   }
 
-  bind6(address: string, port: number): number {
-    return this.bind(address, port);
+  protected get isActive(): boolean {
+    return this.#isReceiving;
+  }
+
+  /** Node leaves it to this call to convert the port, which may be text. */
+  bind(address: string, port: unknown, flags: number): number {
+    const { host, errno } = this.boot;
+    if (this.#bound !== null) return errno("EINVAL");
+    if (!isOwnAddress(address, host.name) && !isGroup(address)) return errno("EADDRNOTAVAIL");
+    const receiver: Receiver = {
+      address,
+      isShared: (flags & (REUSE_ADDRESS | REUSE_PORT)) !== 0,
+      isIpv6Only: address === "::1" || (flags & IPV6_ONLY) !== 0,
+      memberships: [],
+      accepts: (from) => this.#peer === null || (this.#peer.port === from.port && this.#peer.host === from.host),
+      receive: (bytes, from) => this.#receive(bytes, from),
+    };
+    try {
+      this.#bound = Object.assign(receiver, { socket: this.#ports.bind(Number(port) & 0xffff, receiver) });
+    } catch (error) {
+      return errno((error as NetError).code);
+    }
+    return 0;
   }
 
   connect(address: string, port: number): number {
-    this.#peer = { address, port };
+    if (isBroadcast(address) && !this.#options.mayBroadcast) return this.boot.errno("EACCES");
+    this.#peer = this.#peerAt(address, port);
     return 0;
-  }
-
-  connect6(address: string, port: number): number {
-    return this.connect(address, port);
   }
 
   disconnect(): number {
@@ -79,22 +92,29 @@ class UdpHandle extends Handle {
   }
 
   /** With port and address, or without them to the peer. What it returns says that the request is done already. */
-  send(_request: unknown, chunks: readonly Uint8Array[], _count: number, ...to: unknown[]): number {
-    const [port, address] = to.length >= 3 ? (to as [number, string]) : [this.#peer!.port, this.#peer!.address];
-    const bytes = new Uint8Array(Buffer.concat(chunks));
+  send(_request: unknown, chunks: readonly ArrayBufferView[], _count: number, ...to: unknown[]): number {
+    const { address, port, host } = to.length >= 3 ? this.#peerAt(to[1] as string, to[0] as number) : this.#peer!;
+    const views = chunks.map(({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength));
+    const bytes = new Uint8Array(Buffer.concat(views));
     if (bytes.length > DATAGRAM_BYTES_MAX) return this.boot.errno("EMSGSIZE");
-    const host = this.#hostAt(address);
-    if (host !== null) this.#socket?.send({ host, port }, bytes);
+    const { mayBroadcast, loopsBack, hasHops, isOnLoopback } = this.#options;
+    if (isBroadcast(address) && !mayBroadcast) return this.boot.errno("EACCES");
+    const reaches = (name: string): boolean =>
+      isBroadcast(address) || (name === this.boot.host.name ? loopsBack || isOnLoopback : hasHops && !isOnLoopback);
+    const { socket } = this.#bound!; // Node binds before it sends
+    if (isGroup(address)) socket.sendToGroup({ group: address, port, reaches }, bytes);
+    else if (host !== null) socket.send({ host, port }, bytes);
     return bytes.length + 1;
   }
 
-  send6(request: unknown, chunks: readonly Uint8Array[], count: number, ...to: unknown[]): number {
-    return this.send(request, chunks, count, ...to);
+  #peerAt(address: string, port: number): Peer {
+    return { address, port, host: isGroup(address) ? null : routeTo(this.boot, address) };
   }
 
-  #hostAt(address: string): string | null {
-    const { name } = this.boot.host;
-    return isOwnAddress(address, name) ? name : hostAt(address);
+  #receive(bytes: Uint8Array, { host, port, group }: Origin): void {
+    if (!this.#isReceiving || this.isClosed) return;
+    const address = host === this.boot.host.name && group === undefined ? "127.0.0.1" : addressOf(host);
+    this.onmessage?.(bytes.length, this, Buffer.from(bytes), { address, family: "IPv4", port, size: bytes.length });
   }
 
   recvStart(): number {
@@ -108,14 +128,12 @@ class UdpHandle extends Handle {
   }
 
   getsockname(out: Target): number {
-    Object.assign(out, this.#local, { family: "IPv4" });
-    return 0;
+    if (this.#bound === null) return this.boot.errno("EBADF");
+    return fill(out, this.#bound.address, this.#bound.socket.address.port);
   }
 
   getpeername(out: Target): number {
-    if (this.#peer === null) return this.boot.errno("ENOTCONN");
-    Object.assign(out, this.#peer, { family: "IPv4" });
-    return 0;
+    return this.#peer === null ? this.boot.errno("ENOTCONN") : fill(out, this.#peer.address, this.#peer.port);
   }
 
   /** Every datagram that is sent has left. */
@@ -127,38 +145,96 @@ class UdpHandle extends Handle {
     return 0;
   }
 
-  /** A size of 0 asks. Linux doubles what is set. */
-  bufferSize(size: number, isReceiving: boolean): number {
+  // ---- Options ----
+
+  /** A size of 0 asks. Linux doubles what is set. An error goes into `context`. */
+  bufferSize(size: number, isReceiving: boolean, context: object): number | undefined {
+    if (size > INT_MAX || this.#bound === null) {
+      const [code, message] = size > INT_MAX ? ["EINVAL", "invalid argument"] : ["EBADF", "bad file descriptor"];
+      const syscall = `uv_${isReceiving ? "recv" : "send"}_buffer_size`;
+      Object.assign(context, { errno: this.boot.errno(code), code, message, syscall });
+      return undefined;
+    }
     if (size > 0) this.#bufferBytes.set(isReceiving, 2 * size);
     return this.#bufferBytes.get(isReceiving) ?? BUFFER_BYTES;
   }
 
+  /** There is no router, so one hop reaches every host. */
   setTTL(hops: number): number {
-    return hops >= 1 && hops <= 255 ? 0 : this.boot.errno("EINVAL");
+    return (hops | 0) >= 1 && (hops | 0) <= 255 ? this.#set({}) : this.boot.errno("EINVAL");
   }
 
-  setBroadcast(): number {
+  setMulticastTTL(hops: number): number {
+    return (hops | 0) >= 0 && (hops | 0) <= 255 ? this.#set({ hasHops: (hops | 0) !== 0 }) : this.boot.errno("EINVAL");
+  }
+
+  setBroadcast(flag: number): number {
+    return this.#set({ mayBroadcast: flag !== 0 });
+  }
+
+  setMulticastLoopback(flag: number): number {
+    return this.#set({ loopsBack: flag !== 0 });
+  }
+
+  setMulticastInterface(address: string): number {
+    if (!isIPv4(address) && !isIPv6(address)) return this.boot.errno("EINVAL");
+    if (!isOwnAddress(address, this.boot.host.name)) return this.boot.errno("EADDRNOTAVAIL");
+    return this.#set({ isOnLoopback: isLoopback(address) });
+  }
+
+  #set(options: Partial<Options>): number {
+    if (this.#bound === null) return this.boot.errno("EBADF");
+    Object.assign(this.#options, options);
     return 0;
   }
 
-  /** There are no groups that a simulated host could join. */
-  addMembership(): number {
-    return this.boot.errno("ENODEV");
+  // ---- Multicast groups ----
+
+  addMembership(group: string, card?: string): number {
+    return this.#changeMembership("add", group, card);
   }
 
-  dropMembership(): number {
-    return this.boot.errno("ENODEV");
+  dropMembership(group: string, card?: string): number {
+    return this.#changeMembership("drop", group, card);
   }
 
-  setMulticastTTL(): number {
-    return 0;
+  addSourceSpecificMembership(source: string, group: string, card?: string): number {
+    return this.#changeMembership("add", group, card, source);
   }
 
-  setMulticastLoopback(): number {
+  dropSourceSpecificMembership(source: string, group: string, card?: string): number {
+    return this.#changeMembership("drop", group, card, source);
+  }
+
+  #changeMembership(change: "add" | "drop", group: string, givenCard?: string, source?: string): number {
+    const { host, errno } = this.boot;
+    if (isIPv6(group)) throw new GuestError("IPv6 multicast", "join a group of IPv4, such as 239.1.1.1.");
+    const card = givenCard ?? ANY;
+    if (![group, card, source ?? ANY].every(isIPv4)) return errno("EINVAL");
+    // As libuv does. A later bind then fails.
+    if (this.#bound === null) this.bind(ANY, 0, REUSE_ADDRESS);
+    if (change === "add" && !isMulticast(group)) return errno("EINVAL");
+    if (!isOwnAddress(card, host.name)) return errno(change === "add" ? "ENODEV" : "EADDRNOTAVAIL");
+    const { memberships } = this.#bound!;
+    const isOnLoopback = isLoopback(card);
+    const at = memberships.findIndex(
+      (each) => each.group === group && each.isOnLoopback === isOnLoopback && each.source === source,
+    );
+    if (change === "add" && at >= 0) return errno(source === undefined ? "EADDRINUSE" : "EADDRNOTAVAIL");
+    if (change === "drop" && at < 0) return errno("EADDRNOTAVAIL");
+    if (change === "add") memberships.push({ group, isOnLoopback, source });
+    else memberships.splice(at, 1);
     return 0;
   }
 
   protected release(): void {
-    this.#socket?.close();
+    if (this.#bound !== null) this.#ports.unbind(this.#bound.socket.address.port, this.#bound);
   }
+}
+
+const isGroup = (address: string): boolean => isBroadcast(address) || isMulticast(address);
+
+function fill(out: Target, address: string, port: number): number {
+  Object.assign(out, { address, port, family: address.includes(":") ? "IPv6" : "IPv4" });
+  return 0;
 }
