@@ -27,6 +27,7 @@ export type SwitchListener = (from: HostGlobals | null, to: HostGlobals | null) 
 
 let present: HostGlobals | null = null;
 let onSwitch: SwitchListener | null = null;
+let onEnter: ((host: HostGlobals) => void) | null = null;
 
 /** Whose event runs now; null between events, where every guard passes through to the real function. */
 export function current(): HostGlobals | null {
@@ -35,7 +36,13 @@ export function current(): HostGlobals | null {
 
 export function setCurrent(globals: HostGlobals | null): void {
   if (onSwitch !== null && globals !== present) onSwitch(present, globals);
+  if (onEnter !== null && globals !== null) onEnter(globals);
   present = globals;
+}
+
+/** Sets the one function that is called before the code of a host runs or goes on. */
+export function setEnterListener(listener: typeof onEnter): void {
+  onEnter = listener;
 }
 
 /** Sets the one function that is called whenever `current()` changes. */

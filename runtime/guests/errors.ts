@@ -20,10 +20,15 @@ export class GuestError extends Error {
   }
 }
 
+/** For what a program may well do without: it goes on, and a failing run gets the note of a refusal. */
+export function noteRefusal(what: string, instead: string): void {
+  void new GuestError(what, instead);
+}
+
 /**
  * A function or class that throws when it is used. Others may derive from it: it has the prototype of the real one.
  */
-export function refusing(what: string, instead: string, real?: { readonly prototype?: object }): object {
+export function refusing(what: string, instead: string, real?: { readonly prototype?: object }): () => never {
   function refuse(): never {
     const name = callingPackage();
     throw new GuestError(what, name === null ? instead : `${instead} The package ${name} has called it.`);

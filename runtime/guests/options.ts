@@ -1,6 +1,7 @@
 /** Scenarios in plain JavaScript have no compiler that would notice an option without effect. */
 import { quoted, UsageError } from "../errors.ts";
 import type { GuestOptions } from "./boot.ts";
+import { timeZoneOf } from "./time-zone.ts";
 
 const OPTIONS = [
   "env",
@@ -55,8 +56,8 @@ export function requireOptions(options: GuestOptions): void {
   const { hostname } = machine;
   if (hostname !== undefined && !(typeof hostname === "string" && /^[a-z\d][a-z\d.-]*$/.test(hostname)))
     throw new UsageError(`machine.hostname must be a lower-case name such as "web-1", found ${quoted(hostname)}.`);
-  if (!/^(?:Etc\/)?(?:UTC|GMT)$/.test(env["TZ"] ?? "UTC"))
-    throw new UsageError(`TZ=${env["TZ"]} would have no effect: all hosts use UTC. Remove it from env.`);
+  if (timeZoneOf(env["TZ"] ?? "UTC") === null)
+    throw new UsageError(`TZ must name a time zone such as "Europe/Paris", found ${quoted(env["TZ"])}.`);
 }
 
 export function requireKnown(given: object, known: readonly string[], owner: string): void {

@@ -2,6 +2,8 @@
 import { EventEmitter } from "node:events";
 import { constants } from "node:os";
 import { Readable, Writable } from "node:stream";
+import { eventHooks } from "../event-hooks.ts";
+import { runAs } from "../guards.ts";
 import type { Boot } from "./boot.ts";
 import { GuestExit, refusing } from "./errors.ts";
 import { canonical } from "./files/paths.ts";
@@ -9,6 +11,7 @@ import { processFigures } from "./machine.ts";
 import { withoutColumns } from "./modules/stacks.ts";
 import { isTypeScript } from "./modules/tsconfig.ts";
 import { addOnError } from "./packages/add-ons.ts";
+import { setTimeZone } from "./time-zone.ts";
 
 /** How often a program that stops is asked whether it still waits for something. */
 const IDLE_US = 10_000;
@@ -23,6 +26,13 @@ const REFUSED_FINALIZATION = Object.fromEntries(
   ]),
 );
 
+const REFUSED_CALLS = Object.fromEntries(
+  [
+    ["setuid setgid seteuid setegid setgroups initgroups", "the user is always root: turn the change of user off."],
+    ["setUncaughtExceptionCaptureCallback", 'use process.on("uncaughtException").'],
+  ].flatMap(([names, instead]) => names!.split(" ").map((name) => [name, refusing(`process.${name}`, instead!)])),
+);
+
 export type GuestProcess = NodeJS.Process;
 
 /** `filename` is the program in argv. Whatever is not set here is Node's own, as the guards have it. */
@@ -32,13 +42,13 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   let cwd = options.cwd ?? "/app";
   let isExiting = false;
   const exit = (code?: number): never => {
-    const status = Number(code ?? guest.exitCode ?? 0);
-    guest.exitCode = status;
-    // A listener may call process.exit again.
+    guest.exitCode = Number(code ?? guest.exitCode ?? 0);
+    // A listener may call process.exit again, or change the code.
     if (!isExiting) {
       isExiting = true;
-      events.emit("exit", status);
+      events.emit("exit", guest.exitCode);
     }
+    const status = Number(guest.exitCode ?? 0);
     if (!boot.hasExited) options.pipes?.onExit(status);
     boot.hasExited = true;
     host.exit(`process.exit(${status})`);
@@ -66,13 +76,12 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     abort: () => exit(134),
     // Exit hooks raise a signal again after they have removed their listeners.
     kill: (pid: number, signal: NodeJS.Signals | number = "SIGTERM") => {
-      if (pid !== guest.pid) throw boot.systemError("ESRCH", "kill");
+      if (Number(pid) !== guest.pid && Number(pid) !== 0) throw boot.systemError("ESRCH", "kill");
       if (signal !== 0) raise(boot, events, signal);
       return true;
     },
-    // Emscripten's file system asks for the constants.
-    binding: (name: string) =>
-      name === "constants" ? boot.internals.internalBinding(name) : Reflect.get(process, "binding")(name),
+    binding: (name: string) => legacyBinding(boot, name),
+    ...REFUSED_CALLS,
     // A runner has a parent and a main module; a guest has neither.
     ...{ send: undefined, disconnect: undefined, channel: undefined, connected: undefined, mainModule: undefined },
     ...{ _channel: undefined, _send: undefined, _disconnect: undefined, _handleQueue: undefined },
@@ -116,10 +125,30 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   return guest;
 }
 
-/** As in Node, whatever is assigned becomes a string. */
+/** Old packages ask `process.binding` for tables and type checks, which reach nothing outside of the program. */
+function legacyBinding({ internals }: Boot, name: string): object {
+  if (name === "constants" || name === "uv") return { ...internals.internalBinding(name) };
+  if (name === "natives") return { ...internals.natives };
+  if (name === "util") return runAs(null, () => internals.requireBuiltin("internal/legacy/processbinding")["util"]());
+  return refusing(`process.binding(${JSON.stringify(name)})`, "it reaches native code: use the public module.")();
+}
+
+/** As in Node, whatever is assigned becomes a string, and TZ takes effect at once. */
 function makeEnvironment(variables: object): NodeJS.ProcessEnv {
-  const set = (target: object, name: string | symbol, value: unknown): boolean => Reflect.set(target, name, `${value}`);
-  return Object.assign(new Proxy({}, { set }), variables) as NodeJS.ProcessEnv;
+  const environment = new Proxy<object>(
+    {},
+    {
+      set: (target, name, value) => {
+        if (name === "TZ") setTimeZone(`${value}`);
+        return Reflect.set(target, name, `${value}`);
+      },
+      deleteProperty: (target, name) => {
+        if (name === "TZ") setTimeZone("UTC");
+        return Reflect.deleteProperty(target, name);
+      },
+    },
+  );
+  return Object.assign(environment, variables) as NodeJS.ProcessEnv;
 }
 
 /** A signal that the program sends to itself: its listeners hear it later, and without any it ends at once. */
@@ -135,9 +164,26 @@ function raise({ host, soon, systemError }: Boot, events: EventEmitter, signal: 
 
 /** A service that closes its server ends when the last connection has, without a call of process.exit. */
 export function endWhenIdle(boot: Boot, process: GuestProcess): void {
-  boot.host.timers.after(IDLE_US, () => {
-    if ([...boot.waiting].some((each) => each.hasRef())) endWhenIdle(boot, process);
-    else process.exit(process.exitCode ?? (boot.isAwaiting ? EXIT_UNSETTLED_AWAIT : 0));
+  const { timers } = boot.host;
+  const isWaiting = (): boolean => [...boot.waiting].some((each) => each.hasRef());
+  const end = (): void => process.exit(process.exitCode ?? (boot.isAwaiting ? EXIT_UNSETTLED_AWAIT : 0));
+  timers.after(IDLE_US, () => {
+    if (isWaiting()) return endWhenIdle(boot, process);
+    if (process.listenerCount("beforeExit") === 0) return end();
+    // What the listeners and their microtasks start may be over before the next event of this function.
+    const { afterEvent } = eventHooks();
+    let hasWork = false;
+    const look = (): void => {
+      hasWork ||= isWaiting();
+    };
+    afterEvent.push(look);
+    timers.after(0, () => {
+      afterEvent.splice(afterEvent.indexOf(look), 1);
+      if (hasWork) endWhenIdle(boot, process);
+      else end();
+    });
+    process.emit("beforeExit", Number(process.exitCode ?? 0));
+    look();
   });
 }
 

@@ -56,7 +56,7 @@ test.each([
   [{ machine: { locale: "de" } }, 'has no option "locale"'],
   [{ machine: { cpus: 0 } }, "machine.cpus must be an integer from 1 to 1024, found 0."],
   [{ machine: { hostname: "" } }, "machine.hostname must be"],
-  [{ env: { TZ: "Asia/Tokyo" } }, "TZ=Asia/Tokyo would have no effect"],
+  [{ env: { TZ: ":/etc/localtime" } }, "TZ must name a time zone"],
 ])("the options %j are refused", (options, message) => {
   expect(() => guest("./fixtures/habits.cjs", options as GuestOptions)).toThrow(message);
 });

@@ -80,7 +80,6 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
     constructor() {
       super();
       open.add(this);
-      this[kOnMessageBegin] = () => void Object.assign(this.#progress, begun());
       this.#follow(kOnHeadersComplete, { hasHeaders: true });
       this.#follow(kOnMessageComplete, { sinceMs: null });
     }
@@ -88,7 +87,10 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
     override initialize(...args: unknown[]): void {
       super.initialize(...args.slice(0, 4));
       this.#list = (args[4] as ConnectionsList | undefined) ?? null;
-      if (this.#list !== null) this.#progress = this.#list.add(this);
+      if (this.#list === null) return;
+      this.#progress = this.#list.add(this);
+      // The library clears it before each use of the parser.
+      this[kOnMessageBegin] = () => void Object.assign(this.#progress, begun());
     }
 
     override close(): void {

@@ -2,6 +2,7 @@
 import { current } from "../../guards/kit.ts";
 import { addressOf, hostAt, isLoopback, isNumbered, isOwnAddress } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
+import { noteRefusal } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import type { Request } from "./tcp.ts";
 
@@ -9,6 +10,7 @@ import type { Request } from "./tcp.ts";
 const LOOKUP_US = 200;
 const NAME_LENGTH_MAX = 255;
 const TTL_SECONDS = 60;
+const DNS_PORT = 53;
 
 export function makeNames(boot: Boot): Internal {
   const { internals, errno, soon } = boot;
@@ -24,8 +26,10 @@ export function makeNames(boot: Boot): Internal {
       const address = lookUp(boot, name);
       return address === null ? answer(request, errno("EAI_NONAME"), null) : answer(request, null, [address]);
     },
-    getnameinfo: (request: Request, address: string, port: number) =>
-      answer(request, null, nameAt(address) ?? address, String(port)),
+    getnameinfo: (request: Request, address: string, port: number) => {
+      const name = nameAt(address);
+      return name === null ? answer(request, errno("EAI_NONAME"), null, null) : answer(request, null, name, `${port}`);
+    },
     ChannelWrap: makeChannel(boot, Object.getOwnPropertyNames(real["ChannelWrap"].prototype)),
   };
 }
@@ -50,10 +54,16 @@ export function routeTo({ host, options }: Boot, address: string): string | null
 
 const nameAt = (address: string): string | null => (isLoopback(address) ? "localhost" : hostAt(address));
 
+/** Whether a name server is on a host of the run, and is not the resolver of the machine. */
+function isProgram([address, port]: readonly unknown[]): boolean {
+  if (isLoopback(String(address))) return port !== DNS_PORT;
+  return current()?.hasHost?.(hostAt(String(address)) ?? "") === true;
+}
+
 /** What stands under dns.resolve and dns.Resolver. Whichever server is set, it knows the same names. */
 function makeChannel(boot: Boot, methods: readonly string[]): object {
   class Channel {
-    #servers: unknown[] = [["127.0.0.1", 53]];
+    #servers: unknown[][] = [["127.0.0.1", DNS_PORT]];
     #cancellations = 0;
 
     getServers(): unknown[] {
@@ -78,6 +88,8 @@ function makeChannel(boot: Boot, methods: readonly string[]): object {
 
     answer(request: Request, results: readonly unknown[]): number {
       const before = this.#cancellations;
+      if (this.#servers.some(isProgram))
+        noteRefusal("A query to a DNS server of the scenario", "Seedbed answers it: list the names in the option dns.");
       boot.soon(() => request.oncomplete(...(this.#cancellations > before ? ["ECANCELLED"] : results)), LOOKUP_US);
       return 0;
     }
@@ -86,7 +98,10 @@ function makeChannel(boot: Boot, methods: readonly string[]): object {
     (Channel.prototype as Internal)[method] = function (this: Channel, request: Request, name: string) {
       const address = lookUp(boot, name);
       if (address === null) return this.answer(request, ["ENOTFOUND"]);
-      return this.answer(request, method === "queryA" ? [0, [address], [TTL_SECONDS]] : ["ENODATA"]);
+      if (method === "queryA") return this.answer(request, [0, [address], [TTL_SECONDS]]);
+      if (method === "queryAny") return this.answer(request, [0, [{ address, ttl: TTL_SECONDS, type: "A" }]]);
+      if (method === "querySrv") noteRefusal("An SRV query", "names have only A records: configure hosts and ports.");
+      return this.answer(request, ["ENODATA"]);
     };
   return Channel;
 }

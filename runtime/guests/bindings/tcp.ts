@@ -83,6 +83,8 @@ class TcpHandle extends Handle {
   /** After the end of the stream libuv reads no more, so only a write learns of a reset. */
   #hasEnded = false;
   #userBuffer: Uint8Array | null = null;
+  /** The rest of a segment, which waits for the user's buffer while the reader pauses. */
+  #unread: Uint8Array = new Uint8Array(0);
   /** Gives up the attempt to connect that is under way. */
   #cancelConnect: (() => void) | null = null;
   /** Writes that wait until the send buffer has room. */
@@ -146,6 +148,7 @@ class TcpHandle extends Handle {
     const { host } = this.boot;
     const target = routeTo(this.boot, address);
     if (target === null) return this.boot.errno("ENETUNREACH");
+    if (port === 0) return this.boot.errno("ECONNREFUSED");
     const settled = (status: number): void => {
       this.#cancelConnect = null;
       request.oncomplete(status, this, request, true, true);
@@ -174,7 +177,12 @@ class TcpHandle extends Handle {
 
   readStart(): number {
     this.#isReading = true;
-    this.#connection?.resume();
+    if (this.#unread.length === 0) this.#connection?.resume();
+    else
+      this.boot.soon(() => {
+        this.#fillUserBuffer();
+        if (this.#isReading && this.#unread.length === 0) this.#connection?.resume();
+      });
     return 0;
   }
 
@@ -212,9 +220,12 @@ class TcpHandle extends Handle {
 
   /** Hands bytes to the reader. TLS gives back those that came with the end of its handshake. */
   receive(bytes: Uint8Array): void {
-    if (this.#userBuffer !== null) this.#fillUserBuffer(bytes);
     // The reader may keep and change the memory; that of a segment belongs to the network.
-    else this.#deliver(bytes.length, new Uint8Array(bytes).buffer);
+    if (this.#userBuffer === null) this.#deliver(bytes.length, new Uint8Array(bytes).buffer);
+    else {
+      this.#unread = Buffer.concat([this.#unread, bytes]);
+      this.#fillUserBuffer();
+    }
   }
 
   #deliver(bytesOrError: number, buffer?: ArrayBuffer): void {
@@ -229,11 +240,11 @@ class TcpHandle extends Handle {
     this.#userBuffer = buffer;
   }
 
-  #fillUserBuffer(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length && !this.isClosed; ) {
-      const part = bytes.subarray(at, at + this.#userBuffer!.length);
+  #fillUserBuffer(): void {
+    while (this.#unread.length > 0 && this.#isReading && !this.isClosed) {
+      const part = this.#unread.subarray(0, this.#userBuffer!.length);
       this.#userBuffer!.set(part);
-      at += part.length;
+      this.#unread = this.#unread.subarray(part.length);
       this.#deliver(part.length);
     }
   }

@@ -48,6 +48,8 @@ export function refusedMembers(id: string, real: Internal): Internal {
       const found = Object.getOwnPropertyDescriptor(real, name);
       if (found !== undefined) refused[name] = refusing(`node:${id} ${name}`, instead, found.value);
     }
+  // Packages ask whether a debugger is attached.
+  if (id.startsWith("inspector")) refused["url"] = () => undefined;
   return refused;
 }
 
