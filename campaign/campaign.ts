@@ -18,7 +18,7 @@ import { IndexSet } from "./index-set.ts";
 import { campaignJobOf } from "./job.ts";
 import { type FailureKind, isKnown } from "./kinds.ts";
 import { ESTIMATE_RUNS_MIN } from "./novelty.ts";
-import type { KillReason, PoolResult } from "./pool.ts";
+import type { Killed, PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
 import { Repeats } from "./repeats.ts";
 import { Records } from "./records.ts";
@@ -41,7 +41,7 @@ export class Campaign {
   /** How many runs of the plan were handed out or skipped, and the number of the next job. */
   #next = 0;
   #nextId = 0;
-  #secondChances: (Task & { readonly reason: KillReason })[] = [];
+  #secondChances: (Task & { readonly killed: Killed })[] = [];
   readonly #repeats: Repeats;
   #search!: CorpusSearch;
   #timeLimit!: TimeLimit;
@@ -149,7 +149,8 @@ export class Campaign {
       for (const tasks of this.#rounds(first))
         await elsewhere.run(tasks, {
           onResult: take,
-          onDeadly: (task) => this.#search.release(task) && this.#recordKilled(task, "killed: crash", DEADLY),
+          onDeadly: (task) =>
+            this.#search.release(task) && this.#recordKilled(task, { reason: "killed: crash" }, DEADLY),
           onDiverged: (task, difference) => this.#repeats.diverged(task, difference),
         });
     if (this.#next >= this.#plan.length) return;
@@ -209,7 +210,7 @@ export class Campaign {
 
   /** The machine may have been busy, so a run that was killed gets a second chance, alone. */
   #take(task: Task, result: PoolResult): void {
-    if (result.type === "killed") this.#secondChances.push({ ...task, reason: result.reason });
+    if (result.type === "killed") this.#secondChances.push({ ...task, killed: result });
     else if (result.type === "error") this.#onError(task, result);
     else this.#record(task, this.#records.lineOf(task, result), result.details, result.summary.properties);
   }
@@ -285,15 +286,15 @@ export class Campaign {
     // After the time limit one is enough: each may take as long as a run can.
     const isLate = this.#stopReason === "time";
     for (const task of isLate ? tasks.splice(1) : [])
-      this.#recordKilled(task, task.reason, "with no time to try again");
+      this.#recordKilled(task, task.killed, "with no time to try again");
     await this.#crew.runRounds({ workers: 1, measurement: this.#options.measurement }, [tasks], (task, result) => {
-      if (result.type === "killed") this.#recordKilled(task, result.reason, "twice, the second time alone");
+      if (result.type === "killed") this.#recordKilled(task, result, "twice, the second time alone");
       else this.#take(task, result);
     });
   }
 
-  #recordKilled(task: Task, reason: KillReason, how: string): void {
-    const line = this.#records.lineWithout(task, { name: "bounded", reason: `${reason}, ${how}` });
+  #recordKilled(task: Task, { reason, advice = "" }: Killed, how: string): void {
+    const line = this.#records.lineWithout(task, { name: "bounded", reason: `${reason}, ${how}\n${advice}`.trim() });
     this.#record(task, { ...line, reason }, null);
   }
 }

@@ -30,7 +30,7 @@ export type CrewOptions = {
   readonly execPath?: string | undefined;
 };
 
-export const RUN_MS_MAX = 30_000;
+export { RUN_MS_MAX } from "./run-clock.ts";
 export const RESIDENT_MB_MAX = 900;
 
 export class Crew {
@@ -66,7 +66,7 @@ export class Crew {
   ): Promise<void> {
     if (this.#isClosed) return;
     const inHand = new Map<Job, T>();
-    const { mayStop, runMsMax = RUN_MS_MAX, residentMbMax = RESIDENT_MB_MAX, execPath } = this.#options;
+    const { mayStop, runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath } = this.#options;
     const pool = new Pool({
       ...runners,
       ...(mayStop ? { sentMax: 1 } : {}),

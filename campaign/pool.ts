@@ -9,21 +9,22 @@ import type { ChildProcess } from "node:child_process";
 import { isHeapFull, residentBytes } from "../runtime/spawn.ts";
 import type { Measurement } from "./coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
+import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
 import { startRunner } from "./runner-process.ts";
 
 export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
 
+/** `advice`: lines that say what to do about it. */
+export type Killed = { readonly reason: KillReason; readonly advice?: string };
+
 export type PoolResult =
   | Extract<FromRunner, { type: "done" } | { type: "error" }>
-  | { readonly type: "killed"; readonly id: number; readonly reason: KillReason };
-
-/** A run that reports progress may take this many times its limit. */
-const PROGRESS_TIME_FACTOR = 30;
+  | ({ readonly type: "killed"; readonly id: number } & Killed);
 
 export type PoolOptions = {
   readonly workers: number;
-  /** A run that takes longer is killed, milliseconds of wall time. */
-  readonly runMsMax: number;
+  /** A run that takes longer is killed, milliseconds of wall time. Default: its scenario's limit, or 30 s. */
+  readonly runMsMax?: number | undefined;
   /** A runner whose resident memory passes this is killed, MiB. */
   readonly residentMbMax: number;
   readonly execPath?: string;
@@ -47,11 +48,8 @@ type Runner = {
   readonly sent: Job[];
   /** Families of scenarios that it has run: their code is loaded and compiled there. */
   readonly families: Set<string>;
-  startedMs: number;
-  /** When a run last reported progress. */
-  progressMs: number;
-  /** It has started a run. The time before, to boot and load a scenario, has its own limit. */
-  isReady: boolean;
+  /** Of the present run. The time before a run, to boot and load a scenario, has its own limit. */
+  clock: RunClock;
   killing: KillReason | null;
 };
 
@@ -137,9 +135,7 @@ export class Pool {
       process: child,
       sent: [],
       families: new Set(),
-      startedMs: Date.now(),
-      progressMs: 0,
-      isReady: false,
+      clock: loadingClock(),
       killing: null,
     };
     this.#runners.add(runner);
@@ -160,7 +156,7 @@ export class Pool {
     if (runner.killing !== null || this.#waiting.length === 0 || runner.sent.length >= this.#handMax()) return false;
     const job = this.#nextFor(runner);
     this.#look();
-    if (runner.sent.length === 0) runner.startedMs = Date.now();
+    if (runner.sent.length === 0) runner.clock = loadingClock();
     runner.sent.push(job);
     const message: ToRunner = { type: "job", job };
     runner.process.send(message, () => {});
@@ -201,24 +197,28 @@ export class Pool {
 
   #onMessage(runner: Runner, message: FromRunner): void {
     if (message.type === "ready" || message.type === "start") {
-      runner.startedMs = Date.now();
-      if (message.type === "start") runner.isReady = true;
-      return;
-    }
-    if (message.type === "progress") {
-      if (Date.now() - runner.startedMs < PROGRESS_TIME_FACTOR * this.#options.runMsMax) runner.progressMs = Date.now();
+      runner.clock = message.type === "ready" ? loadingClock() : this.#clockOf(runner.sent[0]!, message.runMsMax);
       return;
     }
     if (message.type === "coverage") {
       this.#options.measurement?.add(message.scripts);
       return;
     }
+    if (message.type !== "done" && message.type !== "error") {
+      runner.clock.hear(message.type, Date.now());
+      return;
+    }
     const job = runner.sent.shift();
     if (job === undefined || job.id !== message.id) throw new Error(`a runner returned run ${message.id} out of order`);
-    runner.startedMs = Date.now();
+    runner.clock = loadingClock();
     this.#options.onResult(job, message);
     this.#feed(runner);
     this.#settleIfIdle();
+  }
+
+  #clockOf({ input }: Job, statedMs = RUN_MS_MAX): RunClock {
+    const factor = episodeNumber(input.seed) === null ? 1 : EPISODES_TIME_FACTOR;
+    return new RunClock(Date.now(), factor * (this.#options.runMsMax ?? statedMs));
   }
 
   #onExit(runner: Runner): void {
@@ -229,7 +229,8 @@ export class Pool {
     runner.sent.length = 0;
     if (present !== undefined) {
       const reason = runner.killing ?? (isHeapFull(runner.process) ? "killed: memory" : "killed: crash");
-      this.#options.onResult(present, { type: "killed", id: present.id, reason });
+      const advice = reason === "killed: time" && { advice: runner.clock.advice(Date.now()).join("\n") };
+      this.#options.onResult(present, { type: "killed", id: present.id, reason, ...advice });
     }
     if (!this.#isClosing && this.#waiting.length > 0) this.#feed(this.#spawn());
     this.#settleIfIdle();
@@ -248,13 +249,15 @@ export class Pool {
       if (runner.sent.length === 0 || runner.killing !== null) continue;
       const bytes = runner.process.pid === undefined ? null : residentBytes(runner.process.pid);
       if (bytes !== null && bytes > this.residentBytesPeak) this.residentBytesPeak = bytes;
-      const factor = episodeNumber(runner.sent[0]!.input.seed) === null ? 1 : EPISODES_TIME_FACTOR;
-      const silentMs = nowMs - Math.max(runner.startedMs, runner.progressMs);
-      if (silentMs > (runner.isReady ? factor * this.#options.runMsMax : BOOT_MS_MAX)) runner.killing = "killed: time";
+      if (runner.clock.isOver(nowMs)) runner.killing = "killed: time";
       else if (bytes !== null && bytes > this.#options.residentMbMax * 1024 * 1024) runner.killing = "killed: memory";
       if (runner.killing !== null) runner.process.kill("SIGKILL");
     }
   }
+}
+
+function loadingClock(): RunClock {
+  return new RunClock(Date.now(), BOOT_MS_MAX);
 }
 
 /**

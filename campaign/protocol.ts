@@ -4,6 +4,7 @@ import type { ScenarioRef } from "./catalog.ts";
 import type { ScriptCounts } from "./coverage/script.ts";
 import type { Selection } from "./coverage/selection.ts";
 import type { FaultWindow, RunInput, RunOutcome, RunResult } from "../run/result.ts";
+import type { Sign } from "../runtime/progress.ts";
 
 export type Job = {
   readonly id: number;
@@ -48,9 +49,9 @@ export type ToRunner =
 
 export type FromRunner =
   | { readonly type: "ready" }
-  | { readonly type: "start"; readonly id: number }
-  /** The present run has called `noteProgress`. */
-  | { readonly type: "progress" }
+  /** `runMsMax`: the limit that the scenario states. */
+  | { readonly type: "start"; readonly id: number; readonly runMsMax?: number | undefined }
+  | { readonly type: Sign }
   /** What a run executed of the measured code. Its "done" follows. */
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }
   | {

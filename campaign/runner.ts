@@ -3,7 +3,7 @@
  * attributed.
  */
 import { installGuards } from "../runtime/guards.ts";
-import { onProgress } from "../runtime/progress.ts";
+import { onSign, type Sign } from "../runtime/progress.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
 import type { Collector } from "./coverage/collector.ts";
@@ -32,12 +32,13 @@ function send(message: FromRunner): void {
   process.send?.(message);
 }
 
-const PROGRESS_MS = 200;
-let progressMs = 0;
-onProgress(() => {
-  if (performance.now() - progressMs < PROGRESS_MS) return;
-  progressMs = performance.now();
-  send({ type: "progress" });
+const SIGN_MS = 200;
+/** When the present run last sent each sign. A short run sends none about time. */
+let signedMs: { [Each in Sign]?: number } = {};
+onSign((sign) => {
+  if (performance.now() - (signedMs[sign] ?? 0) < SIGN_MS) return;
+  signedMs[sign] = performance.now();
+  send({ type: sign });
 });
 
 process.on("message", (message: ToRunner) => {
@@ -59,7 +60,8 @@ async function runJob(job: Job): Promise<void> {
   try {
     const scenario = await scenarioOf(job);
     // Loading the scenario does not count against the run's time limit.
-    send({ type: "start", id: job.id });
+    send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax });
+    signedMs = { time: performance.now() };
     const start = process.hrtime.bigint();
     const cpu = process.cpuUsage();
     const { id: _id, scenario: _ref, input, ...options } = job;

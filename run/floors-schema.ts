@@ -19,5 +19,6 @@ export const limitsSchema: z.ZodObject = z.strictObject({
   livenessUsMax: count.max(US_MAX).optional(),
   checkerStepsMax: count.optional(),
   overtimeUs: z.int().min(0).max(US_MAX).optional(),
+  runMsMax: count.optional(),
   finalUsMax: count.max(US_MAX).optional(),
 });

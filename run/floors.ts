@@ -42,6 +42,8 @@ export type Limits = {
    * Default: 0, except in ready workloads.
    */
   readonly overtimeUs?: number;
+  /** The real time after which a campaign kills a run, in milliseconds. `--run-timeout` overrides it. Default: 30 s. */
+  readonly runMsMax?: number;
   /** The total number of steps that the checks may take. */
   readonly checkerStepsMax: number;
 };

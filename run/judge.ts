@@ -9,6 +9,7 @@ import { noWriteReason, writesOf } from "../checkers/writes.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import { shortfallsOf } from "./catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
+import { CRASH_LOOP_PROPERTY } from "./crash-loops.ts";
 import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "./optional-parts.ts";
@@ -61,6 +62,8 @@ type Evidence = {
   readonly lacksFinal?: boolean;
   /** What clients threw, for a run that is too thin. */
   readonly thrown: readonly Thrown[];
+  /** A sentence for each node that was in a crash loop at the end. */
+  readonly crashLoops?: readonly string[];
   /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
   readonly undecided?: Undecided | undefined;
 };
@@ -91,9 +94,17 @@ export function judge(evidence: Evidence): Judgement {
   const thin = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
   if (!named.some(({ verdict }) => verdict.kind === "invalid")) {
     // First, as the root of what the checks could not say.
-    named.unshift(...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
+    named.unshift(...loopsIn(evidence), ...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
   }
-  return { ...withNotes(judgedBy(named), denialNotes(evidence.properties)), counts, sometimes };
+  const notes = [...denialNotes(evidence.properties), ...(evidence.crashLoops ?? [])];
+  return { ...withNotes(judgedBy(named), notes), counts, sometimes };
+}
+
+function loopsIn({ crashLoops = [], history }: Evidence): NamedVerdict[] {
+  const name = CRASH_LOOP_PROPERTY;
+  return crashLoops
+    .slice(0, 1)
+    .map((reason) => ({ name, verdict: unknownVerdict(name, history.length, reason), monitor: false }));
 }
 
 /** Adds them to the reason of the deciding property, and not to its evidence, which signatures are made of. */

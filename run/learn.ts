@@ -75,6 +75,10 @@ async function profileRun(
   let profiler = null as Profiler | null;
   const watch: Scenario["watch"] = (control, context, options) => {
     const found = scenario.watch?.(control, context, options) ?? {};
+    // Such an error fails every run at its start, so there is nothing to learn from loading the program again.
+    control.world.properties.onUncaught = () => {
+      if (control.nowUs === 0 && scenario.uncaughtIsFailure !== false) control.isSupervising = false;
+    };
     profiler = new Profiler(control, context, scenario.network?.(context).stream?.userTimeoutUs);
     return found;
   };

@@ -16,6 +16,7 @@ import { asked } from "./asked.ts";
 import { remainingOperations, shortfallsOf } from "./catch-up.ts";
 import { simulatedClients } from "./client-stage.ts";
 import { type Bound, completeAll, FINAL_US_MAX, hasFinalOperations } from "./completion.ts";
+import { awaitCrashLoops, crashLoops } from "./crash-loops.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import type { Topic } from "../sim/channel.ts";
@@ -221,6 +222,7 @@ export class Run {
       if (this.#goesOn) await this.#healAndProveLiveness();
       if (this.#goesOn) await this.#prove(this.#watch.eventually ?? [], this.#healedUs);
       if (this.#goesOn) await this.#catchUpAndRead();
+      if (this.#goesOn) await awaitCrashLoops(this.#control, this.#context.nodes, this.#goOnUntil);
     } catch (error) {
       const trouble = troubleOf(error);
       if (trouble === null) throw error;
@@ -239,8 +241,7 @@ export class Run {
     // A run that only looks for a property, or is to be stopped, has no use for more than the verdict.
     const isWhole = this.#soughtProperty === null && this.#untilUs === Number.POSITIVE_INFINITY;
     if (overtimeUs > 0 && isWhole) {
-      const runUntil = (timeUs: number): Promise<boolean> => this.#runUntil(timeUs).then(() => this.#goesOn);
-      const stage = { world: this.#control.world, overtimeUs, eventsMax, runUntil };
+      const stage = { world: this.#control.world, overtimeUs, eventsMax, runUntil: this.#goOnUntil };
       this.#overtime ??= new Overtime(this.#finish(null), verdict, stage);
       if (await this.#overtime.extend(wait)) return;
     }
@@ -271,6 +272,9 @@ export class Run {
     for (const name of [...nodes, ...clientHosts]) this.#control.boot(name, true);
   }
 
+  /** Resolves to false if the run has ended. */
+  readonly #goOnUntil = (timeUs: number): Promise<boolean> => this.#runUntil(timeUs).then(() => this.#goesOn);
+
   async #runUntil(timeUs: number): Promise<void> {
     const stop = await this.#control.run(Math.min(timeUs, this.#untilUs));
     if (this.#untilUs <= timeUs && stop !== "paused" && stop !== "events-max") this.#isStopped = true;
@@ -300,7 +304,7 @@ export class Run {
     // First, so that a host that is down does not boot the old version again.
     if (isUpgrading) installNewVersion(this.#control);
     this.#nemesis.healAll({ keepDown: this.#chooseOutsiders() });
-    if (isUpgrading) await finishUpgrade(this.#control, (timeUs) => this.#runUntil(timeUs).then(() => this.#goesOn));
+    if (isUpgrading) await finishUpgrade(this.#control, this.#goOnUntil);
     const faultsEndUs = this.#control.nowUs;
     await this.#keepSilence();
     if (!this.#goesOn) return;
@@ -399,10 +403,9 @@ export class Run {
 
   async #completeAll(operations: readonly PlannedOperation[], bound: Bound): Promise<void> {
     const stage = { control: this.#control, workload: this.#workload, nodes: this.#context.nodes };
-    const runUntil = (timeUs: number): Promise<boolean> => this.#runUntil(timeUs).then(() => this.#goesOn);
     const isLiveness = bound.name === "liveness";
     const startUs = this.#control.nowUs - (bound.silentUs ?? 0);
-    const verdict = await completeAll({ ...stage, runUntil }, operations, bound);
+    const verdict = await completeAll({ ...stage, runUntil: this.#goOnUntil }, operations, bound);
     if (verdict?.kind === "invalid" || isLiveness) this.#liveness = verdict;
     if (verdict?.kind !== "invalid") return;
     const pending = (): string | null => (this.#workload.isIdle ? null : (this.#workload.waiting()[0] ?? ""));
@@ -481,6 +484,7 @@ export class Run {
       soughtProperty: this.#soughtProperty,
       lacksFinal: !this.#hasReadFinally && !this.#isStopped && hasFinalOperations(this.#scenario, this.#context),
       thrown: this.#workload.thrown(),
+      crashLoops: this.#isStopped ? [] : crashLoops(this.#control, this.#context.nodes),
       undecided: this.#undecided() ?? this.#undecidedBound(),
     });
     const result: RunResult = {

@@ -5,6 +5,7 @@ import type { Engine } from "../sim/engine.ts";
 import { makeDrive, type YieldPolicy } from "./barrier.ts";
 import { finishRun, startRun } from "./event-hooks.ts";
 import { bindContext, installGuards, setCurrent, startJobCount, usesContexts } from "./guards.ts";
+import { noteTime } from "./progress.ts";
 
 export type NodeEngineOptions = {
   readonly yieldPolicy?: YieldPolicy;
@@ -34,7 +35,7 @@ export async function withNodeEngine<T>(options: NodeEngineOptions, use: (engine
     const { isDisturbed = false, isTracingContents = false } = options;
     startRun({ isDisturbed, isTracingContents, isDeepChecking: jobs !== null });
     const drive = makeDrive(options.yieldPolicy);
-    return await use({ drive, setCurrent, jobCount: jobs?.count ?? null, bindContext, usesContexts });
+    return await use({ drive, setCurrent, jobCount: jobs?.count ?? null, bindContext, usesContexts, noteTime });
   } finally {
     jobs?.stop();
     finishRun();

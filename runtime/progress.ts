@@ -1,16 +1,32 @@
-/**
- * Lets a run that is bounded by limits of its own report that it still advances. The time limit of a worker then counts
- * from the last report, so that it ends an endless loop, and not a run that is only long.
- */
+/** What a run tells the process that limits its real time. None of it has an effect on the run. */
 import { runAs } from "./guards.ts";
 
-let listener: (() => void) | null = null;
+/**
+ * "progress": the run is bounded by limits of its own, so its time limit counts from here. "time": virtual time has
+ * advanced. "go": a Go program has started.
+ */
+export type Sign = "progress" | "time" | "go";
 
-export function onProgress(given: () => void): void {
+let listener: ((sign: Sign) => void) | null = null;
+let notedUs = 0;
+
+export function onSign(given: (sign: Sign) => void): void {
   listener = given;
 }
 
-/** It has no effect on the run. */
 export function noteProgress(): void {
-  if (listener !== null) runAs(null, listener);
+  give("progress");
+}
+
+export function noteTime(nowUs: number): void {
+  if (nowUs > notedUs) give("time");
+  notedUs = nowUs;
+}
+
+export function noteGoProgram(): void {
+  give("go");
+}
+
+function give(sign: Sign): void {
+  if (listener !== null) runAs(null, () => listener?.(sign));
 }

@@ -32,7 +32,7 @@ export type ControlOptions = WorldOptions & {
   readonly disk?: HostDiskOptions;
   /** Allows `host.buggify` to return true. */
   readonly isBuggified?: boolean;
-  /** The delay before a process that exited or crashed is restarted. Null, the default, leaves it down. */
+  /** The delay before a process that exited or crashed is restarted. It grows after repeated crashes during loading. Null, the default, leaves it down. */
   readonly supervisorDelayUs?: number | null;
 };
 
@@ -257,16 +257,17 @@ export class Control {
     });
     const machine = this.#machines[incarnation.hostIndex]!;
     machine.end("kill", `uncaught ${name}`);
-    this.#exited(machine, `uncaught ${name}`);
+    this.#exited(machine, `uncaught ${name}`, false, text);
   }
 
   /** The program has ended: the supervisor boots it again. */
-  #exited(machine: Machine, reason: string, isAsked = false): void {
+  #exited(machine: Machine, reason: string, isAsked: boolean, uncaught?: string): void {
+    if (!isAsked) machine.crashes.exited(reason, uncaught);
     if (!isAsked && this.exits.length < EXITS_MAX) this.exits.push({ host: machine.name, timeUs: this.nowUs, reason });
     const delayUs = this.#options.supervisorDelayUs ?? null;
     if (delayUs === null || !this.#isSupervising || !this.#supervised.has(machine)) return;
     const incarnation = machine.incarnationNumber;
-    this.world.schedule(this.nowUs + delayUs, () => {
+    this.world.schedule(this.nowUs + machine.crashes.restartDelayUs(delayUs), () => {
       // A fault may have taken the machine down or booted it in between: then it is not ours to boot.
       if (
         this.#isSupervising &&
@@ -274,7 +275,7 @@ export class Control {
         machine.incarnationNumber === incarnation &&
         !machine.isHeldDown
       ) {
-        machine.boot(false);
+        machine.boot(false, true);
       }
     });
   }

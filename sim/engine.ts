@@ -24,6 +24,8 @@ export type Engine = {
   readonly bindContext?: <F extends (...args: never[]) => unknown>(callback: F) => F;
   /** True once a context is in use: events then run one by one, each from the context of the engine. */
   readonly usesContexts?: () => boolean;
+  /** Gets the virtual time now and then, between events. It must not change the simulation. */
+  readonly noteTime?: (nowUs: number) => void;
 };
 
 /** The host state that the guarded globals use during an event of that host. */

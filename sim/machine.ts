@@ -5,6 +5,7 @@
  * unseen. The end takes effect at once, also in the middle of an event of its own.
  */
 import type { HostClock } from "./clock.ts";
+import { Crashes } from "./crashes.ts";
 import type { HostDisk } from "./disk/host-disk.ts";
 import type { HostGlobals } from "./engine.ts";
 import type { QueuedEvent } from "./event-queue.ts";
@@ -61,6 +62,7 @@ export class Machine {
   readonly groups: readonly string[];
   readonly clock: HostClock;
   readonly disk: HostDisk;
+  readonly crashes: Crashes = new Crashes();
   /** A fault keeps the machine down: the supervisor must not boot it. */
   isHeldDown = false;
   readonly #parts: MachineParts;
@@ -116,7 +118,7 @@ export class Machine {
   }
 
   /** Boots a new incarnation as an event of its own; does nothing when the machine is up. */
-  boot(isClusterFirst: boolean): void {
+  boot(isClusterFirst: boolean, isBySupervisor = false): void {
     if (this.#incarnation !== null) return;
     const { world, network, clock } = this.#parts;
     const version = this.#installed;
@@ -124,6 +126,7 @@ export class Machine {
     this.#booted = version;
     const number = ++this.#boots;
     clock.boot(world.nowUs);
+    this.crashes.booted(world.nowUs, isBySupervisor);
     const host = new SimulatedHost(this.#parts, { incarnation: number, isClusterFirst });
     const incarnation = host.incarnation;
     this.#incarnation = incarnation;
@@ -157,6 +160,7 @@ export class Machine {
     incarnation.onStop = null;
     this.#incarnation = null;
     this.#parked = [];
+    this.crashes.ended(world.nowUs);
     this.#host!.end();
     this.#host = null;
     world.note(how === "kill" ? 0x6b111 : 0x10551);

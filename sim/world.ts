@@ -263,7 +263,10 @@ export class World implements Kernel {
     await this.engine.drive(
       step,
       (error, rejected) => this.#stray(error, rejected),
-      () => this.#leaveEvent(),
+      () => {
+        this.#leaveEvent();
+        this.engine.noteTime?.(this.nowUs);
+      },
     );
     if (this.#fatal !== null) throw this.#fatal;
     return stop;

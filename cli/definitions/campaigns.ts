@@ -39,7 +39,7 @@ const CAMPAIGN_INPUT = {
     base: BASE,
     set: SET,
     "time-limit": text("start no more runs after this time: 60s, 5m"),
-    "run-timeout": text("kill a run that takes longer, and report its seed (default 30s)"),
+    "run-timeout": text("kill a run that takes longer, and report its seed (default: the scenario's, or 30s)"),
     workers: WORKERS,
     bail: toggle("stop at the first failure that is not known", "x"),
     "max-failures": text("stop after this many failures"),

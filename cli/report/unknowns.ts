@@ -9,10 +9,6 @@ const UNKNOWNS_SHOWN_MAX = 5;
 const REASON_WIDTH_MAX = 300;
 /** The properties whose reasons have advice after their first line. */
 const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop"];
-const TIMEOUT_ADVICE = [
-  "Look for an endless loop, or one that polls without waiting: nothing else runs meanwhile.",
-  "In Go, a `select` with an empty `default:` needs a time.Sleep. If the run is only slow, raise --run-timeout.",
-];
 
 /** Why runs are unknown, each reason once, and where one of them can be looked at. */
 export function unknownLines({ name, unknowns: all }: ScenarioReport, style: ChalkInstance): string[] {
@@ -21,7 +17,6 @@ export function unknownLines({ name, unknowns: all }: ScenarioReport, style: Cha
   const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, seed, repro }) => {
     const [first = "", ...rest] = reason.split("\n");
     const advice = rest.filter((line) => ADVISED.includes(property) || line.startsWith(NOTE));
-    if (first.startsWith("killed: time, ")) advice.push(...TIMEOUT_ADVICE);
     const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
     const where = repro === null ? `seed ${JSON.stringify(seed)}` : `seed ${JSON.stringify(seed)}, ${repro}`;
     return [

@@ -123,5 +123,5 @@ export const membershipLarge: Scenario = membershipScenario({
     isTight: { kind: "boolean", truePerMillion: 0, about: "small limits; off unless set" },
     latencyUs: { kind: "integer", min: 500, max: 2_000, about: "mean one-way latency of a link" },
   },
-  limits: { eventsMax: 200_000_000 },
+  limits: { eventsMax: 200_000_000, runMsMax: 900_000 },
 });

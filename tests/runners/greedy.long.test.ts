@@ -1,5 +1,7 @@
 import { fileURLToPath } from "node:url";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { Pool, type PoolResult } from "../../campaign/pool.ts";
+import { RunClock } from "../../campaign/run-clock.ts";
 import { runCampaign } from "../../campaign/run-campaign.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import type { RunLine } from "../../campaign/store.ts";
@@ -41,4 +43,20 @@ test.each([
   ).toEqual(["1", "2", "4", "5"]);
   expect(report.totals).toMatchObject({ runs: 5, failed: 0, unknown: 1 });
   expect(exitCode).toBe(2);
+});
+
+test("a slow run ends at its scenario's limit unless the campaign has one, and is not called a loop", async () => {
+  const killedAt = async (runMsMax?: number): Promise<PoolResult> => {
+    const results: PoolResult[] = [];
+    const pool = new Pool({ workers: 1, runMsMax, residentMbMax: 900, onResult: (_, result) => results.push(result) });
+    const options = { hasMonitors: true, isDeepChecking: false, isTracing: false };
+    await pool.run([{ id: 0, scenario: { name: "slow", file: FILE }, input: { seed: "1" }, ...options }]);
+    pool.close();
+    return results[0]!;
+  };
+  const limits = vi.spyOn(RunClock.prototype, "advice");
+  expect(await killedAt()).toMatchObject({ reason: "killed: time", advice: expect.stringMatching(/^The run is slow/) });
+  expect(await killedAt(1)).toMatchObject({ reason: "killed: time" });
+  expect(limits.mock.contexts.map((clock) => (clock as RunClock).limitMs)).toEqual([3_000, 1]);
+  limits.mockRestore();
 });

@@ -47,3 +47,14 @@ export const offHeap: Scenario = greedy("off-heap", async () => {
     await null;
   }
 });
+
+/** Its virtual time advances, but its timers keep it busy for far longer than its own limit. */
+export const slow: Scenario = scenario({
+  ...syncLoop,
+  name: "slow",
+  node: () => async (host) => {
+    for (;;) await host.timers.sleep(1);
+  },
+  settings: { chaosUs: { kind: "choice", of: [3_000_000_000], about: "long" } },
+  limits: { eventsMax: 10_000_000_000, runMsMax: 3_000 },
+});

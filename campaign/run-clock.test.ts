@@ -1,0 +1,31 @@
+import { expect, test } from "vitest";
+import { RunClock } from "./run-clock.ts";
+
+function adviceAfter(...advancedMs: readonly number[]): string {
+  const clock = new RunClock(0, 30_000);
+  for (const atMs of advancedMs) clock.hear("time", atMs);
+  expect([clock.isOver(30_000), clock.isOver(30_001)]).toEqual([false, true]);
+  return clock.advice(30_001).join("\n");
+}
+
+test("a run whose virtual time still advances is slow, and any other is stuck", () => {
+  expect(adviceAfter(1_000, 29_000, 29_500)).toMatch(/^The run is slow/);
+  expect(adviceAfter(1_000, 29_000, 29_500)).not.toContain("loop");
+  for (const times of [[], [1_000, 2_000], [29_000]])
+    expect(adviceAfter(...times)).toMatch(/^Look for an endless loop/);
+});
+
+test("only a run with a Go program gets advice about Go", () => {
+  const clock = new RunClock(0, 30_000);
+  expect(clock.advice(30_001).join()).not.toContain("Go");
+  clock.hear("go", 1);
+  expect(clock.advice(30_001).join()).toContain("In Go");
+});
+
+test("progress extends the limit, up to thirty times", () => {
+  const clock = new RunClock(0, 1_000);
+  clock.hear("progress", 29_000);
+  expect(clock.isOver(30_000)).toBe(false);
+  clock.hear("progress", 30_000);
+  expect(clock.isOver(30_001)).toBe(true);
+});
