@@ -6,6 +6,7 @@ import type { Mismatch } from "../checkers/differences.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../checkers/writes.ts";
+import { doubtOfSharing } from "../runtime/event-hooks.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import { shortfallsOf } from "./catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
@@ -83,16 +84,17 @@ export function judge(evidence: Evidence): Judgement {
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
   named.unshift(...troubles.map(troubled));
   const { soleProperty } = evidence;
-  const undecided = evidence.undecided ?? (troubles.length === 0 ? endedByRefusal(evidence.properties) : undefined);
+  const hasFailed = named.some(({ verdict }) => verdict.kind === "invalid");
+  const refusal = troubles.length === 0 ? endedByRefusal(evidence.properties) : undefined;
+  const undecided = evidence.undecided ?? refusal ?? doubtOfSharing(evidence.properties, hasFailed);
   if (undecided !== undefined) {
     const { property: name, cause, remedy } = undecided;
     const verdict = unknownVerdict(name, history.length, `${cause}\n${remedy}`);
     return { ...judgedBy([{ name, verdict, monitor: false }]), counts, sometimes };
   }
-  if (soleProperty !== null && !named.some(({ verdict }) => verdict.kind === "invalid"))
-    return { ...judgedBy([soleNamed(named, soleProperty)]), counts, sometimes };
+  if (soleProperty !== null && !hasFailed) return { ...judgedBy([soleNamed(named, soleProperty)]), counts, sometimes };
   const thin = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
-  if (!named.some(({ verdict }) => verdict.kind === "invalid")) {
+  if (!hasFailed) {
     // First, as the root of what the checks could not say.
     named.unshift(...loopsIn(evidence), ...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
   }

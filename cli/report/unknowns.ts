@@ -8,7 +8,7 @@ import { counted } from "./style.ts";
 const UNKNOWNS_SHOWN_MAX = 5;
 const REASON_WIDTH_MAX = 300;
 /** The properties whose reasons have advice after their first line. */
-const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop"];
+const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop", "shared-built-in"];
 
 /** Why runs are unknown, each reason once, and where one of them can be looked at. */
 export function unknownLines({ name, unknowns: all }: ScenarioReport, style: ChalkInstance): string[] {
