@@ -98,22 +98,25 @@ export class Overtime {
   }
 
   #amended(evidence: Evidence, isCut: boolean): Evidence {
-    const [first = "", ...rest] = evidence.lines;
     const cut = "another failure or the limit on events ended the run";
     if (this.#unmet !== null) {
       const { tookUs, reason, kinds } = this.#unmet;
       const end = isCut ? `, when ${cut}` : "";
       const isSaid = evidence.lines.some((line) => line.endsWith(reason));
       const line = `It had not recovered after ${seconds(tookUs)}${end}${isSaid ? "." : `: ${reason}`}`;
-      return { ...evidence, lines: [first, line, ...rest], ...(kinds?.length && { kinds: [...new Set(kinds)] }) };
+      // Reports expect the differences right after the first line.
+      const lines = evidence.lines.toSpliced(1 + (evidence.differences?.length ?? 0), 0, line);
+      return { ...evidence, lines, ...(kinds?.length && { kinds: [...new Set(kinds)] }) };
     }
     const { tookUs, wait } = this.#longest!; // no wait is unmet, and there was one
     const limit = wait.limit === undefined ? "" : ` (limits.${wait.limit} outside a ready workload)`;
     const effect = isCut ? `be enough for that${limit}, but then ${cut}` : `pass${limit}`;
     const line = `It recovered after ${seconds(tookUs)}, which is too late. withinUs: ${enough(tookUs)} would ${effect}.`;
+    const [first = "", ...rest] = evidence.lines;
     const details = rest.filter((each) => each !== this.#firstReason);
     const lines = [line, `At the deadline: ${this.#firstReason}`, ...details];
-    return { ...evidence, lines, signatureLine: first, kinds: [LATE_KIND] };
+    // The differences are those of the deadline, so they stay behind its line.
+    return { ...evidence, lines, differences: [], signatureLine: first, kinds: [LATE_KIND] };
   }
 }
 

@@ -82,6 +82,12 @@ test("a loss after a late recovery is not called late", async () => {
   expect(lines[1]).toContain('had not recovered after 600 s: "last1" is on no replica');
 });
 
+test("the differences of a failure still follow its first line", async () => {
+  const participant = ({ name }: Host) => ({ edit: () => "refused", read: () => [], state: () => name });
+  const { lines, differences } = evidenceOf(await execute(replicas({ participant }), INPUT));
+  expect(lines.slice(1)).toEqual([differences![0]!.text, "It had not recovered after 600 s."]);
+});
+
 test("the overtime of a busy system ends at its limit on events", async () => {
   const participant = ({ timers }: Host) => {
     const tick = (): void => void timers.after(10_000, tick);
