@@ -26,9 +26,11 @@ export function isGiven(part: unknown): boolean {
 /** A complete definition is returned as it is. */
 export function withDefaults(definition: ScenarioDefinition & Pick<Scenario, "faults">): Scenario {
   const { client = NO_CLIENT, operations = NO_OPERATIONS, checks = [] } = definition;
+  const { disk } = definition;
+  const fixed = typeof disk === "object" ? { disk: () => disk } : null;
   const isComplete =
-    client === definition.client && operations === definition.operations && checks === definition.checks;
-  return (isComplete ? definition : { ...definition, client, operations, checks }) as Scenario;
+    client === definition.client && operations === definition.operations && checks === definition.checks && !fixed;
+  return (isComplete ? definition : { ...definition, client, operations, checks, ...fixed }) as Scenario;
 }
 
 type Parts = {

@@ -211,7 +211,11 @@ export class Run {
       isBuggified: settings.isBuggified,
       supervisorDelayUs: SUPERVISOR_DELAY_US,
       network: scenario.network?.(this.#context) ?? { link: linkOf(settings) },
-      disk: { ...(settings.isSteady && settings.isSliced ? STEADY_DISK : {}), ...scenario.disk?.(this.#context) },
+      disk: {
+        ...(settings.isSteady && settings.isSliced ? STEADY_DISK : {}),
+        ...scenario.disk?.(this.#context),
+        ...options.disk,
+      },
       clocks: scenario.clocks?.(this.#context) ?? {},
     };
   }

@@ -1,5 +1,6 @@
 /** How a run is executed and judged, besides its scenario and input. */
 import type { YieldPolicy } from "../runtime/barrier.ts";
+import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { RealTimeOptions } from "./real-time.ts";
 
 export type RunOptions = {
@@ -34,5 +35,7 @@ export type RunOptions = {
    * of a stopped run is not meaningful.
    */
   readonly untilUs?: number;
+  /** Overrides options of the scenario's disks, to see whether a failure depends on them. */
+  readonly disk?: HostDiskOptions;
   readonly yieldPolicy?: YieldPolicy;
 };

@@ -91,7 +91,7 @@ const scenarioSchema = z.strictObject({
   floors: floorsSchema.optional(),
   limits: limitsSchema.optional(),
   network: anyFunction.optional(),
-  disk: anyFunction.optional(),
+  disk: z.union([anyFunction, z.record(z.string(), z.unknown())]).optional(),
   clocks: anyFunction.optional(),
   groups: anyFunction.optional(),
   uncaughtIsFailure: z.boolean().optional(),

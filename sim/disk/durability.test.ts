@@ -403,3 +403,26 @@ it("a tear spares the synced bytes between two writes to one sector", async () =
   // More than the four combinations of old and new: the writes themselves can turn to garbage.
   expect(ends.size).toBeGreaterThan(4);
 });
+
+it("with syncCommitsNames, a sync keeps the names that were changed before it, and no later ones", async () => {
+  const outcomes = async (syncCommitsNames: boolean): Promise<string[]> => {
+    const seen = new Set<string>();
+    for (let seed = 0; seed < 40; seed++) {
+      const rig = new DiskRig({ seed: `${seed}`, syncCommitsNames });
+      await rig.boot(async (disk) => {
+        await disk.mkdir("/member");
+        await (await disk.open("/member/log", { create: true })).sync();
+        await disk.mkdir("/later");
+      });
+      rig.crash("power-loss");
+      const paths = await rig.boot(async (disk) => {
+        const names = await disk.list("/");
+        return [...names, ...(names.includes("member") ? await disk.list("/member") : [])].join();
+      });
+      seen.add(paths!.value);
+    }
+    return [...seen].sort();
+  };
+  expect(await outcomes(true)).toEqual(["later,member,log", "member,log"]);
+  expect(await outcomes(false)).toContain("");
+});

@@ -28,6 +28,7 @@ export type EffectsContext = {
   readonly files: FileSystem;
   readonly faults: ActiveDiskFaults;
   readonly capacityPages: number;
+  readonly syncCommitsNames: boolean;
   onHarm(fault: ActiveFault, path: string, what: string): void;
 };
 
@@ -168,7 +169,14 @@ export class DiskEffects {
       }
     }
     this.#makeStable(data);
+    this.#commitNames();
     this.#files.recorder?.record({ verb: "sync", path: file.path, node: file.node });
+  }
+
+  #commitNames(): void {
+    if (!this.#context.syncCommitsNames) return;
+    this.#files.names.commit();
+    this.durableVersion += 1;
   }
 
   #maybeFailSync(operation: Operation, file: OpenFile): void {
@@ -238,6 +246,7 @@ export class DiskEffects {
       }
     }
     this.#files.names.sync(directory);
+    this.#commitNames();
     this.#files.recorder?.record({ verb: "syncDir", path, node: directory });
     this.durableVersion += 1;
   }

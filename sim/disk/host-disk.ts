@@ -71,6 +71,7 @@ export class HostDisk {
       files: this.#files,
       faults: this.#faults.active,
       capacityPages,
+      syncCommitsNames: this.options.syncCommitsNames === true,
       onHarm: (fault, path, what) => this.#faults.harm(fault.kind, path, what),
     });
   }

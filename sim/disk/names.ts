@@ -190,8 +190,12 @@ export class NameTree {
 
   #commitOlderHalf(): void {
     this.#onJournalFull();
-    const older = this.#waiting.splice(0, WAITING_MAX / 2);
-    for (const operation of older) {
+    this.commit(WAITING_MAX / 2);
+  }
+
+  /** Makes the oldest operations durable, by default all. */
+  commit(count: number = this.#waiting.length): void {
+    for (const operation of this.#waiting.splice(0, count)) {
       settle(operation);
       for (const { directory } of operation.changes) {
         directory.pending = directory.pending.filter((waiting) => waiting.state === "waiting");

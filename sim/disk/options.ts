@@ -28,6 +28,8 @@ export type DiskOptions = {
   readonly bytesPerUs: number;
   /** The share of changed, unsynced sectors that a power loss tears even without a `disk-torn` fault. */
   readonly tearPerMillion: number;
+  /** Any sync also makes all earlier changes of names durable, as the journal of ext4 does. */
+  readonly syncCommitsNames?: boolean;
 };
 
 export const DEFAULT_DISK_OPTIONS: DiskOptions = {
@@ -39,6 +41,7 @@ export const DEFAULT_DISK_OPTIONS: DiskOptions = {
   metadata: { minUs: 5, maxUs: 50, tailPerMillion: 1_000, tailMaxUs: 1_000 },
   bytesPerUs: 200,
   tearPerMillion: 100_000,
+  syncCommitsNames: false,
 };
 
 /** Each kind of operation always takes the middle of its default range. */
@@ -71,6 +74,8 @@ export function diskOptions(given: Partial<DiskOptions>): DiskOptions {
   requireCount("capacityBytes", capacityBytes);
   requireCount("bytesPerUs", options.bytesPerUs);
   requireCount("tearPerMillion", options.tearPerMillion);
+  if (typeof (options.syncCommitsNames ?? false) !== "boolean")
+    throw new RangeError(`disk option syncCommitsNames: ${options.syncCommitsNames} is not true or false`);
   for (const name of ["read", "write", "sync", "metadata"] as const) {
     const range = options[name];
     if (range.minUs < 1)
