@@ -3,6 +3,7 @@ import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { BaselineReport } from "./baseline.ts";
+import type { ControlFinding } from "./control-findings.ts";
 import { type CorpusReport, corpusReport } from "./corpus-report.ts";
 import type { CodeCoverage } from "./coverage/summary.ts";
 import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
@@ -12,7 +13,6 @@ import type { Unreached } from "./reachability.ts";
 import { idleMonitors } from "./never.ts";
 import { mostlyUntested } from "./untested.ts";
 import type { RunPlan } from "./run-plan.ts";
-import type { FaultFreeFailure } from "./without-faults.ts";
 
 /** The result of a campaign, as stored in report.json. */
 export type CampaignReport = {
@@ -39,8 +39,8 @@ export type CampaignReport = {
   readonly interrupted?: true;
   /** The failures by scenario and kind, known ones included. Absent in reports of earlier releases. */
   readonly failureKinds?: readonly FailureKindReport[];
-  /** The scenarios with a run that fails although no fault is injected; absent if none was found. */
-  readonly faultFreeFailures?: readonly FaultFreeFailure[];
+  /** The failures that need no fault, or that need the strict disk model; absent if none was found. */
+  readonly controlFindings?: readonly ControlFinding[];
   /** Absent in reports of earlier releases. */
   readonly corpus?: CorpusReport;
   /** The scenarios whose aimed runs a range of seeds left out; absent if there are none. */

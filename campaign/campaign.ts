@@ -16,7 +16,7 @@ import { CorpusSearch, isSearchable } from "./corpus-search.ts";
 import { Crew, type Task } from "./crew.ts";
 import { IndexSet } from "./index-set.ts";
 import { campaignJobOf } from "./job.ts";
-import { type FailureKind, isKnown } from "./kinds.ts";
+import { isKnown } from "./kinds.ts";
 import { ESTIMATE_RUNS_MIN } from "./novelty.ts";
 import type { Killed, PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
@@ -26,6 +26,7 @@ import { type RunLine, shownRun } from "./run-line.ts";
 import { listedRuns, nameOf, type PlannedRun, type RunPlan } from "./run-plan.ts";
 import { scenarioPlace } from "./scenario-place.ts";
 import { TimeLimit } from "./time-limit.ts";
+import { sharedStateOf } from "./verify.ts";
 
 /** So many runs wait for a second chance before that is done in the midst of a campaign. */
 const SECOND_CHANCES_MAX = 1_000;
@@ -34,7 +35,7 @@ const DEADLY = "together with its worker, repeatedly, even when run alone";
 export class Campaign {
   readonly #options: ConductedOptions;
   readonly #plan: RunPlan;
-  readonly #aggregate: Aggregate;
+  readonly aggregate: Aggregate;
   readonly #records: Records;
   readonly #crew: Crew;
   readonly #finished: IndexSet = new IndexSet();
@@ -58,12 +59,12 @@ export class Campaign {
     this.#options = options;
     this.#plan = "corpusLength" in runs ? runs : listedRuns(runs);
     this.#nextLook = this.#plan.corpusLength + ESTIMATE_RUNS_MIN * scenarios.length;
-    this.#aggregate = new Aggregate(scenarios.map(({ scenario }) => scenario.name));
+    this.aggregate = new Aggregate(scenarios.map(({ scenario }) => scenario.name));
     const files = scenarios.map(({ ref }) => ref.file);
     this.#records = new Records(options.store, files, options.bug);
     const mayStop = [failuresMax, timeLimitMs, options.newPerRunMin].some((limit) => limit !== undefined);
     this.#crew = new Crew({ mayStop, runMsMax, residentMbMax, execPath });
-    this.#repeats = new Repeats(options, this.#crew, this.#aggregate.determinism);
+    this.#repeats = new Repeats(options, this.#crew, this.aggregate.determinism);
   }
 
   async run(): Promise<{ report: CampaignReport; exitCode: number }> {
@@ -89,17 +90,12 @@ export class Campaign {
     return conclude({
       ...this.#options,
       plan: this.#plan,
-      aggregate: this.#aggregate,
+      aggregate: this.aggregate,
       stopReason: this.#stopReason,
       hasBug: this.#hasBug || this.#repeats.hasBug,
       wallMs: performance.now() - startMs,
       residentBytesPeak: this.#crew.residentBytesPeak,
     });
-  }
-
-  /** The kinds of failure that are worth shrinking. */
-  openKinds(): readonly FailureKind[] {
-    return this.#aggregate.kinds.open();
   }
 
   /** Takes the entries of the corpus out of the plan's order, and records those that cannot run. */
@@ -128,7 +124,7 @@ export class Campaign {
       if (index < 0 || !this.#finished.add(index))
         throw new UsageError(`${shownRun(line)}: ${index < 0 ? "not a run of this campaign" : "a second result"}.`);
       const isWanted = line.verdict === "failed" && this.#repeats.traces.wants(index, line);
-      const input = isWanted ? this.#records.inputWithoutTrace(line) : null;
+      const input = isWanted && !isKnown(line) ? this.#records.inputWithoutTrace(line) : null;
       if (input !== null) this.#repeats.traces.add(this.#task(index), input, line.digest);
       this.#count(index, line);
       if (this.#repeats.isFull) await this.#repeats.verify();
@@ -158,7 +154,7 @@ export class Campaign {
     await this.#repeats.verify();
   }
 
-  /** A plan that no result guides is one round. */
+  /** After `first`, a plan that no result guides is one round. */
   *#rounds(first: Iterable<Iterable<Task>>): Generator<Iterable<Task>> {
     yield* first;
     const advance = (): void => this.#plan.schedule?.advance(this.#options.timeLimitMs !== undefined);
@@ -192,7 +188,7 @@ export class Campaign {
 
   /** A search for the violation of one property goes on after other failures. */
   #repeatedError({ name }: { readonly name: string }): RunLine | null {
-    return this.#options.failuresOf === undefined ? this.#aggregate.repeatedError(name) : null;
+    return this.#options.failuresOf === undefined ? this.aggregate.repeatedError(name) : null;
   }
 
   #task(index: number, run: PlannedRun = this.#plan.at(index)): Task {
@@ -234,7 +230,7 @@ export class Campaign {
 
   #record(task: Task, given: RunLine, details: FailureDetails | null, properties = given.properties): void {
     const marked = { ...given, ...this.#search?.known(task.run, given.kinds) };
-    const line = this.#records.write(task, marked, details, this.#aggregate.kinds.wants(marked));
+    const line = this.#records.write(task, marked, details, this.aggregate.kinds.wants(marked));
     this.#count(task.index, line);
     const total = this.#options.isEndless === true ? Number.POSITIVE_INFINITY : this.#plan.size;
     this.#options.onEvent?.({ type: "run", line, done: this.#done, total, properties });
@@ -262,7 +258,8 @@ export class Campaign {
     const hasFailed = line.verdict === "failed" && !isKnown(line);
     if (hasFailed && (failuresOf === undefined || violates)) this.#failed++;
     if (hasFailed) this.#timeLimit.reserve(this.#options.reserveMs ?? 0);
-    this.#aggregate.add(line);
+    this.aggregate.add(line);
+    this.#repeats.noteSharedState(sharedStateOf(line));
     this.#lookForNew();
     const isWanted = this.#options.isVerifyingAll === true || isSampled(line.scenario, line.seed);
     // The plan has only the recorded run of an entry.
@@ -277,7 +274,7 @@ export class Campaign {
     const { newPerRunMin = 0 } = this.#options;
     if (newPerRunMin === 0 || this.#done < this.#nextLook) return;
     this.#nextLook = Math.ceil(this.#done * 1.02);
-    if (this.#aggregate.newPerRun() < newPerRunMin) this.#stop("novelty");
+    if (this.aggregate.newPerRun() < newPerRunMin) this.#stop("novelty");
   }
 
   async #secondChance(): Promise<void> {

@@ -13,6 +13,7 @@ import { type CampaignReport, conclude } from "./campaign-report.ts";
 import type { Cataloged, ScenarioRef } from "./catalog.ts";
 import { type ChosenRuns, chooseRuns, type RunChoice } from "./choose.ts";
 import { chooseLastFailed } from "./choose-failed.ts";
+import { Controls } from "./controls.ts";
 import { Measurement } from "./coverage/measurement.ts";
 import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
@@ -29,7 +30,6 @@ import { COVERAGE_FOLDER } from "./store-files.ts";
 import { type ReportFiles, storeReport } from "./store-report.ts";
 import type { StoredFlags } from "./stored-campaign.ts";
 import { shrinkMs, shrinkReserveMs } from "./time-limit.ts";
-import { FaultFreeCheck } from "./without-faults.ts";
 
 export type CampaignRequest = {
   readonly choice: RunChoice;
@@ -160,7 +160,7 @@ async function runAndShrink(
   const startMs = performance.now();
   // The repro of real processes has only the failing episodes already.
   const shrinkBudgetMs = crew ? 0 : (request.shrinking?.budgetMs ?? 0);
-  const faultFree = new FaultFreeCheck(chosen.selected, (event) => request.onEvent?.(event), signal);
+  const controls = new Controls(chosen.selected, (event) => request.onEvent?.(event), signal);
   let needsLink = request.out === undefined && request.resume === undefined;
   const campaign = new Campaign({
     ...(chosen.corpusRunsMax === undefined ? {} : { corpusRunsMax: chosen.corpusRunsMax }),
@@ -188,22 +188,22 @@ async function runAndShrink(
           request.onNotice(`${path.join(path.dirname(folder), "latest")} cannot be updated.`);
         needsLink = false;
       }
-      faultFree.onEvent(event);
+      controls.onEvent(event);
     },
   });
-  const ended = await campaign.run().finally(() => faultFree.settled());
+  const ended = await campaign.run().finally(() => controls.settled());
   for (const notice of validationNotices({ ...running, scenarios: chosen.selected }, ended.report))
     request.onNotice(notice);
   await coordinator?.close();
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
-  const found = faultFree.found.length === 0 ? {} : { faultFreeFailures: faultFree.found };
+  const found = controls.findings.length === 0 ? {} : { controlFindings: controls.findings };
   const whole = { ...ended.report, ...found, ...(codeCoverage && { codeCoverage }) };
   const report = request.completeReport?.(whole) ?? whole;
   const exitCode = codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode;
   storeReport(store, report, request.reportFiles);
   await onStep?.({ type: "reported", folder, report });
   const budgetMs = shrinkMs(running.timeLimitMs, shrinkBudgetMs, performance.now() - startMs);
-  const shrunk = await shrinkAfterwards(request, campaign.openKinds(), chosen.selected, budgetMs);
+  const shrunk = await shrinkAfterwards(request, campaign.aggregate.kinds.open(), chosen.selected, budgetMs);
   return { exitCode, shrunk, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
 }
 

@@ -30,7 +30,6 @@ export type CrewOptions = {
   readonly execPath?: string | undefined;
 };
 
-export { RUN_MS_MAX } from "./run-clock.ts";
 export const RESIDENT_MB_MAX = 900;
 
 export class Crew {

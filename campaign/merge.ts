@@ -151,8 +151,15 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
   };
 }
 
+/** What the control runs of the shards found, each thing once. */
+export function controlFindingsOf(parts: readonly Part[]): Pick<CampaignReport, "controlFindings"> {
+  const all = parts.flatMap((part) => endOf(part).controlFindings ?? []);
+  const distinct = new Map(all.map((each) => [JSON.stringify([each.scenario, each.disk]), each]));
+  return all.length === 0 ? {} : { controlFindings: [...distinct.values()] };
+}
+
 /** What the report of a shard says of how it went; the rest is added up from its lines. */
-type End = Pick<CampaignReport, "determinism" | "workers" | "stopped" | "residentMbPeak"> & {
+type End = Pick<CampaignReport, "determinism" | "workers" | "stopped" | "residentMbPeak" | "controlFindings"> & {
   readonly totals: Pick<CampaignReport["totals"], "wallMs">;
 };
 

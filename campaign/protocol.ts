@@ -1,5 +1,6 @@
 /** What the coordinator of a campaign and its runner processes say to each other; all of it JSON. */
 import type { HistoryEvent } from "../checkers/history.ts";
+import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { ScenarioRef } from "./catalog.ts";
 import type { ScriptCounts } from "./coverage/script.ts";
 import type { Selection } from "./coverage/selection.ts";
@@ -27,6 +28,7 @@ export type Job = {
   readonly soleProperty?: string;
   readonly soughtProperty?: string;
   readonly untilUs?: number;
+  readonly disk?: HostDiskOptions;
 };
 
 /** The full record of a run that failed or is unknown. */

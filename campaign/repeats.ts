@@ -16,6 +16,7 @@ export class Repeats {
   readonly #options: Pick<CampaignOptions, "workers" | "onEvent">;
   readonly #crew: Crew;
   readonly #determinism: { checked: number; differed: number };
+  readonly #sharedState: Set<string> = new Set();
   #waiting: Repeated[] = [];
 
   constructor(options: CampaignOptions, crew: Crew, determinism: { checked: number; differed: number }) {
@@ -43,7 +44,7 @@ export class Repeats {
       onError: () => {
         this.hasBug = true;
       },
-      onSharedState: (message) => this.#options.onEvent?.({ type: "notice", message }),
+      onSharedState: (message) => this.noteSharedState([message]),
       onDiverged: (task, difference) => this.diverged(task, difference),
     });
   }
@@ -54,6 +55,14 @@ export class Repeats {
       records.writeTrace(task, result.details);
       if (result.summary.digest !== task.digest) this.diverged(task, null);
     });
+  }
+
+  /** Reports each thing that a guest has changed for all hosts, once. */
+  noteSharedState(messages: readonly string[]): void {
+    for (const message of messages) {
+      if (!this.#sharedState.has(message)) this.#options.onEvent?.({ type: "notice", message });
+      this.#sharedState.add(message);
+    }
   }
 
   diverged({ job, run }: Task, difference: string | null): void {

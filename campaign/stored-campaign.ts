@@ -45,7 +45,7 @@ export type StoredReport = Pick<
 > &
   Pick<
     CampaignReport,
-    "failureKinds" | "faultFreeFailures" | "corpus" | "aimedSkipped" | "endedByDefaultSeeds" | "baseline"
+    "failureKinds" | "controlFindings" | "corpus" | "aimedSkipped" | "endedByDefaultSeeds" | "baseline"
   > & {
     readonly scenarios: readonly StoredScenario[];
     readonly totals: Omit<CampaignReport["totals"], "notRun">;

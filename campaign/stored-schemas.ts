@@ -118,7 +118,7 @@ export const reportSchema: z.ZodType = z.looseObject({
       }),
     )
     .optional(),
-  faultFreeFailures: z.array(z.looseObject({ scenario: z.string(), seed: z.string(), kinds: texts })).optional(),
+  controlFindings: z.array(z.looseObject({ scenario: z.string(), seed: z.string(), properties: texts })).optional(),
   corpus: z.looseObject({ entries: count, failed: entries, gone: entries, refused: entries }).optional(),
   aimedSkipped: texts.optional(),
   baseline: z

@@ -6,6 +6,7 @@ import { SHARED_STATE_MARK } from "../runtime/event-hooks.ts";
 import type { Crew, Task } from "./crew.ts";
 import { firstDifference } from "./divergence.ts";
 import { familyOf, type PoolResult } from "./pool.ts";
+import type { RunSummary } from "./protocol.ts";
 
 /** A run that was done, to be done again. */
 export type Repeated = Task & { readonly digest: string | null };
@@ -33,7 +34,7 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
     if (result.type === "error") onError(task, result);
     if (result.type !== "done") return;
     onChecked();
-    for (const line of sharedStateOf(task, result)) shared.add(line);
+    for (const line of sharedStateOf(result.summary)) shared.add(line);
     const leak = result.summary.properties.find(({ name }) => name === SYSTEM_PROPERTY);
     if (leak !== undefined) onDiverged(task, `The second execution ended with ${leak.name}: ${leak.reason}`);
     else if (result.summary.digest !== task.digest) differing.push(task);
@@ -42,9 +43,9 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
   for (const line of shared) onSharedState(line);
 }
 
-function sharedStateOf({ job }: Task, result: PoolResult): string[] {
-  const marks = result.type === "done" ? Object.keys(result.summary.marks) : [];
-  return marks.filter((mark) => mark.startsWith(SHARED_STATE_MARK)).map((mark) => `${job.scenario.name}: ${mark}`);
+/** What guests have changed for all hosts in a run, a sentence each. */
+export function sharedStateOf({ scenario, marks }: Pick<RunSummary, "scenario" | "marks">): string[] {
+  return Object.keys(marks).flatMap((mark) => (mark.startsWith(SHARED_STATE_MARK) ? `${scenario}: ${mark}` : []));
 }
 
 /** Runs a differing seed twice more with traces, in two processes, to name the first event that differs. */
@@ -58,7 +59,7 @@ async function explain(task: Task, crew: Crew, shared: Set<string>): Promise<str
   }
   // What made them differ may be state that guests share, which only deep checks name.
   await crew.run(1, [{ ...task, job: { ...task.job, isDeepChecking: true } }], (_task, result) => {
-    for (const line of sharedStateOf(task, result)) shared.add(line);
+    if (result.type === "done") for (const line of sharedStateOf(result.summary)) shared.add(line);
   });
   return traces.length === 2 ? firstDifference(traces[0]!, traces[1]!) : null;
 }

@@ -153,7 +153,7 @@ jobs:
         with: { node-version: 24, cache: "\${{ hashFiles('${lock}') != '' && 'npm' || '' }}"${lockPath} }
       # package.json must name seedbed: a git URL, or a tarball that is committed.
       - run: if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes pnpm install; else npm install; fi${within(project)}
-      # Repros in corpus/${name}.jsonl run first. To add one: npx seedbed keep path/to/repro.json
+      # Repros in corpus/${name}.jsonl run first. To add one: npx seedbed keep path/to/repro.json [--known "reason"]
       - run: npx --no-install seedbed campaign ${scenario} --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results${within(folder)}
       - uses: actions/upload-artifact@v7
         if: failure()

@@ -150,7 +150,14 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "vitest",
     path: "cli/vitest",
-    imports: [...TESTING_IMPORTS, "campaign/stored-*.ts", "campaign/run-line.ts"],
+    imports: [
+      ...TESTING_IMPORTS,
+      "campaign/stored-*.ts",
+      "campaign/run-line.ts",
+      "campaign/control-findings.ts",
+      "cli/report/corpus.ts",
+      "cli/report/kinds.ts",
+    ],
     ...TOOL,
   },
   { name: "fast-check", path: "run/fast-check", imports: TESTING_IMPORTS, ...TOOL },

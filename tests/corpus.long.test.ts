@@ -10,7 +10,7 @@ test("every line of the corpus holds", async () => {
   const files = fs.readdirSync(folder);
   const kept = files.flatMap((file) => fs.readFileSync(path.join(folder, file), "utf8").trim().split("\n"));
   const out = path.join(temporaryFolder(), "out");
-  const flags = ["--seeds", "1", "--base", "seedbed", "--no-shrink", "--quiet", "--out", out];
+  const flags = ["--seeds", "1", "--base", "seedbed", "--corpus-runs", "0", "--no-shrink", "--quiet", "--out", out];
   const names = files.map((file) => path.basename(file, ".jsonl"));
   const { code, stderr } = await seedbed(["campaign", ...names, ...flags], { cwd: repository });
   expect(code, stderr).toBe(0);

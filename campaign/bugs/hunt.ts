@@ -121,7 +121,6 @@ type Failure = {
 
 type Cost = { readonly events: number; readonly cpuMs: number };
 
-const RUN_MS_MAX = 30_000;
 const RESIDENT_MB_MAX = 900;
 
 class Search {
@@ -146,7 +145,6 @@ class Search {
     this.#options = options;
     this.#pool = new Pool({
       workers: options.workers,
-      runMsMax: RUN_MS_MAX,
       residentMbMax: RESIDENT_MB_MAX,
       sentMax: 1,
       entry: mutant.runnerEntry,

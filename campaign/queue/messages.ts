@@ -19,7 +19,7 @@ export type Announcement = {
   /** The only scenario files that a job may name. */
   readonly files: readonly string[];
   /** A run that takes longer is killed. */
-  readonly runMsMax: number;
+  readonly runMsMax?: number | undefined;
 };
 
 /** Runs that a worker takes at once. */
@@ -72,7 +72,7 @@ const announcement = z.looseObject({
   node: version,
   sources: hashes,
   files: z.array(z.string()),
-  runMsMax: count,
+  runMsMax: count.optional(),
 } satisfies Record<keyof Announcement, z.ZodType>);
 
 /** Strict, because a runner passes every field on to `execute` as an option. The run itself validates the plan. */
@@ -100,6 +100,7 @@ const job = z.strictObject({
   soleProperty: z.string().optional(),
   soughtProperty: z.string().optional(),
   untilUs: count.optional(),
+  disk: z.never().optional(),
 } satisfies Record<keyof Job, z.ZodType>);
 
 const chunk = z.strictObject({ jobs: z.array(job).min(1) });

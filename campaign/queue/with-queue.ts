@@ -2,7 +2,6 @@
 import { filesOf, sourcesOf } from "../resume.ts";
 import type { Coordinator, CoordinatorOptions } from "./coordinator.ts";
 import type { ChosenRuns } from "../choose.ts";
-import { RUN_MS_MAX } from "../crew.ts";
 import { portable } from "../../runtime/sources.ts";
 import { toolVersion } from "../../runtime/version.ts";
 import * as path from "node:path";
@@ -35,7 +34,7 @@ async function coordinatorFor(url: string, chosen: ChosenRuns, options: QueueOpt
   const files = filesOf(chosen);
   const campaign = {
     version: toolVersion(),
-    runMsMax: options.runMsMax ?? RUN_MS_MAX,
+    runMsMax: options.runMsMax,
     sources: sourcesOf(files),
     files: files.map((file) => portable(path.relative(process.cwd(), file))),
   };

@@ -4,7 +4,7 @@
  */
 import { SPECIFICATION_PROPERTY } from "../../run/validation.ts";
 import type { PoolResult } from "../pool.ts";
-import { isSameSignature, kindsOf, type Signature } from "../signature.ts";
+import { isSameSignature, kindsOf, type Signature, signaturesOf } from "../signature.ts";
 import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -47,7 +47,13 @@ export class Candidates {
   async mayFail(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (boolean | undefined)[]> {
     const as = seeking(this.#as, this.#kept[0]!.property, smallest); // what failed has a signature
     const results = await this.#laboratory.run(as, inputs);
-    return results.map((result) => (result === undefined ? undefined : failingIn(result, this.#kept) !== null));
+    // Such a run has no overtime, so a late recovery shows only in its signature. The whole run decides.
+    const [like] = signaturesOf(smallest.details).filter(({ property }) => property === as.soughtProperty);
+    const isLike = (result: PoolResult): boolean =>
+      result.type === "done" &&
+      result.details !== null &&
+      signaturesOf(result.details).some((each) => like !== undefined && isSameSignature(each, like));
+    return results.map((result) => result && (failingIn(result, this.#kept) !== null || isLike(result)));
   }
 
   /** The whole run of one that may fail; null when it does not fail in the same way, undefined when the search ended. */

@@ -6,7 +6,14 @@ import type { RunInput } from "../../run/result.ts";
 /** How the failure was recorded, and so how it is run again. */
 export type RunsAs = Pick<
   Job,
-  "scenario" | "isValidating" | "goesOnAfterMonitors" | "eventsMax" | "soleProperty" | "soughtProperty" | "untilUs"
+  | "scenario"
+  | "isValidating"
+  | "goesOnAfterMonitors"
+  | "eventsMax"
+  | "soleProperty"
+  | "soughtProperty"
+  | "untilUs"
+  | "disk"
 >;
 
 export type LaboratoryOptions = {
@@ -16,7 +23,6 @@ export type LaboratoryOptions = {
   readonly onRun?: ((summary: RunSummary) => void) | undefined;
 };
 
-const RUN_MS_MAX = 30_000;
 const RESIDENT_MB_MAX = 900;
 
 /** Who runs the candidates. */
@@ -41,7 +47,6 @@ export class RunnerLaboratory implements Laboratory {
     this.workers = workers;
     this.#pool = new Pool({
       workers,
-      runMsMax: RUN_MS_MAX,
       residentMbMax: RESIDENT_MB_MAX,
       ...(entry === undefined ? {} : { entry }),
       onResult: (job, result) => {

@@ -4,7 +4,7 @@ import { type Scenario, scenario } from "../../run/scenario.ts";
 import { validVerdict } from "../../run/checks.ts";
 import { FATE_LOST } from "../../sim/fates.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
-import { signaturesOf } from "../signature.ts";
+import { kindsOf } from "../signature.ts";
 import { failingOf } from "./failing.ts";
 import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
 import { singleMessages } from "./messages.ts";
@@ -46,7 +46,7 @@ async function shrunk(subject: Scenario, fault: object, { workers = 1, attemptsM
   const details = await detailsOf(execute, subject, inputWith(fault));
   const laboratory = localLaboratory(execute, subject, workers);
   const as = { scenario: { name: "x", file: null } };
-  return shrink(laboratory, as, failingOf(details)!, signaturesOf(details), { pass: singleMessages, attemptsMax });
+  return shrink(laboratory, as, failingOf(details)!, kindsOf(details), { pass: singleMessages, attemptsMax });
 }
 
 test("a fault gives way to the messages whose loss matters, with any number of workers", async () => {

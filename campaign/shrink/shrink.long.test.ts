@@ -5,7 +5,7 @@ import type { RunInput } from "../../run/result.ts";
 import { type Check, type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
 import { makeRepro, Provenance, type Repro } from "../repro.ts";
-import { signaturesOf } from "../signature.ts";
+import { kindsOf } from "../signature.ts";
 import { type Attempt, replacing, stubbornly } from "./attempts.ts";
 import { bluntFault } from "./blunt.ts";
 import { failingOf, sizeOf } from "./failing.ts";
@@ -28,7 +28,7 @@ async function shrunkOf(
   const details = await detailsOf(execute, subject, input);
   const laboratory = localLaboratory(execute, subject, workers, interruptedAfter);
   const limits = { pass: everyPass(subject), ...(attemptsMax === undefined ? {} : { attemptsMax }) };
-  return shrink(laboratory, AS, failingOf(details)!, signaturesOf(details), limits);
+  return shrink(laboratory, AS, failingOf(details)!, kindsOf(details), limits);
 }
 
 const wrote = ({ history }: RunData, value: number): boolean =>
@@ -120,7 +120,7 @@ test.each(["13", "5"])(
     expect({ faults, messages, isSmall: operations <= 3 }).toEqual({ faults: 0, messages: 1, isSmall: true });
     const again = await detailsOf(execute, lessonStaleRead, smallest.input);
     expect(again.result.digest).toBe(smallest.details.result.digest);
-    expect(signaturesOf(again)).toEqual(record.signatures);
+    expect(kindsOf(again)).toEqual(record.signatures);
     expect(sizeOf(smallest.input)).toEqual(record.after);
   },
 );

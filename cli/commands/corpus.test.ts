@@ -1,8 +1,9 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { listCorpus } from "../../campaign/corpus-edit.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { corpusAddCommand } from "./corpus.ts";
+import { corpusAddCommand, corpusFixedCommand, corpusRemoveCommand } from "./corpus.ts";
 
 const corpus = path.resolve(import.meta.dirname, "../../corpus/kv.jsonl");
 const home = process.cwd();
@@ -19,22 +20,22 @@ afterAll(() => {
   vi.restoreAllMocks();
 });
 
-const add = (...repros: string[]): number => corpusAddCommand({ repros });
+const add = (...repros: string[]): Promise<number> => corpusAddCommand({ repros });
 const lines = (): string[] => fs.readFileSync("corpus/kv.jsonl", "utf8").trimEnd().split("\n");
 
-test("repros are added one a line, each once, also behind a line without its end", () => {
-  expect(add("one.json", "one.json")).toBe(0);
+test("repros are added one a line, each once, also behind a line without its end", async () => {
+  expect(await add("one.json", "one.json")).toBe(0);
   expect(lines()).toHaveLength(1);
   fs.writeFileSync("corpus/kv.jsonl", lines()[0]!);
-  expect(add("two.json", "one.json")).toBe(0);
+  expect(await add("two.json", "one.json")).toBe(0);
   expect(lines().map((line) => (JSON.parse(line) as { scenario: string }).scenario)).toEqual(["kv", "kv"]);
 });
 
-test("what cannot be written leaves the corpus as it was", () => {
+test("what cannot be written leaves the corpus as it was", async () => {
   const before = lines();
   fs.writeFileSync("corpus/kv.jsonl", `${before[0]!}\n`);
   fs.mkdirSync("corpus/kv.jsonl.part");
-  expect(() => add("two.json")).toThrow(/^corpus.kv\.jsonl cannot be written \(EISDIR\)\.$/);
+  await expect(add("two.json")).rejects.toThrow(/^corpus.kv\.jsonl cannot be written \(EISDIR\)\.$/);
   expect(lines()).toEqual([before[0]]);
   fs.rmdirSync("corpus/kv.jsonl.part");
 });
@@ -43,11 +44,35 @@ test.each([
   ["no JSON", "{", /broken\.json is not valid JSON/],
   ["another document", "{}", /broken\.json: /],
   ["a name that leads elsewhere", '"../../x"', /scenario/],
-])("%s is refused before anything is written", (_what, text, message) => {
+])("%s is refused before anything is written", async (_what, text, message) => {
   const sound = fs.readFileSync("one.json", "utf8");
   const isName = text.startsWith('"');
   fs.writeFileSync("broken.json", isName ? sound.replace('"scenario": "kv"', `"scenario": ${text}`) : text);
   const before = lines();
-  expect(() => add("one.json", "broken.json")).toThrow(message);
+  await expect(add("one.json", "broken.json")).rejects.toThrow(message);
   expect(lines()).toEqual(before);
+});
+
+test("either file of a failure keeps both runs in one entry, which can become known, fixed and removed", async () => {
+  const full = { ...JSON.parse(fs.readFileSync("one.json", "utf8")), scenario: "own", verdict: "failed", kinds: ["p"] };
+  const size = { faults: 0, operations: 0, clients: 1, nodes: 1, chaosUs: 1 };
+  const record = { signatures: [{ property: "p", anomaly: "" }], attempts: 1, isComplete: true, tried: {} };
+  const small = { ...full, input: { ...full.input, workload: [] }, shrunk: { ...record, before: size, after: size } };
+  fs.mkdirSync("failure");
+  for (const [name, value] of Object.entries({ repro: full, shrunk: small, verdict: {} }))
+    fs.writeFileSync(`failure/${name}.json`, JSON.stringify(value));
+  const own = () => listCorpus().filter(({ repro }) => repro.scenario === "own");
+  await add("failure/shrunk.json", "failure/repro.json", "failure/verdict.json", "failure");
+  expect(own().map(({ repro }) => repro)).toEqual([{ ...small, kept: { format: 1, other: full.input } }]);
+
+  await corpusAddCommand({ repros: ["failure"], known: "open" });
+  const [{ corpusId, repro }] = own();
+  expect(repro.kept.known).toBe("open");
+  corpusFixedCommand({ ids: [corpusId.slice(0, 8)] });
+  expect(own()[0].repro.kept).toEqual({ format: 1, other: full.input });
+
+  const others = lines();
+  expect(() => corpusRemoveCommand({ ids: [corpusId, "none"] })).toThrow('no entry with the id "none"');
+  corpusRemoveCommand({ ids: [corpusId] });
+  expect([fs.existsSync("corpus/own.jsonl"), lines()]).toEqual([false, others]);
 });

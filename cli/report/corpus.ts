@@ -69,7 +69,7 @@ export function corpusConcerns({ corpus }: Report, command: Command): string[] {
     ),
     ...gone.map(
       ({ scenario, id }) =>
-        `corpus: known entry ${id} of ${scenario} no longer reproduces, and excuses nothing.\n  If it is fixed, make it an ordinary entry: ${command(`corpus fixed ${id}`)}`,
+        `corpus: known entry ${id} of ${scenario} no longer reproduces, and excuses nothing.\n  If it is fixed, make it an ordinary entry: ${command(`corpus fixed ${id}`)}\n  If not, remove it, and keep a new repro with --known.`,
     ),
     ...failed.map(
       ({ scenario, id, isNear }) =>

@@ -29,7 +29,7 @@ test("runs that fail in one way are one annotation, at the scenario, that ends w
   const report = reportOf([failing("1", "50 %\nlost", "x"), failing("2", "50 %\nlost", "x")]);
   const placeOf = (): { file: string; line: number } => ({ file: "deep/my,own.scenario.ts", line: 5 });
   expect(githubAnnotations(report, { ...wish, placeOf })).toEqual([
-    '::error file=deep/my%2Cown.scenario.ts,line=5,title=mine%3A own (2 runs)::seed "1"%0Aown: 50 %25%0Alost%0Areplay: npx seedbed replay results/1.json',
+    '::error file=deep/my%2Cown.scenario.ts,line=5,title=mine%3A x (2 runs%2C 100%25)::seed "1"%0Aown: 50 %25%0Alost%0Areplay: npx seedbed replay results/1.json',
   ]);
 });
 
@@ -38,7 +38,7 @@ test("a failure that was made small is shown small, whichever run it was made of
   const smallestOf = (repro: string | null): readonly string[] | null =>
     repro === "results/2.json" ? ["FAIL mine", "replay: small"] : null;
   expect(githubAnnotations(report, { ...wish, smallestOf })).toEqual([
-    "::error title=mine%3A own (2 runs)::FAIL mine%0Areplay: small",
+    "::error title=mine%3A x (2 runs%2C 100%25)::FAIL mine%0Areplay: small",
   ]);
   expect(githubSummary(report, { ...wish, smallestOf })).toContain("```text\nFAIL mine\nreplay: small\n```");
 });

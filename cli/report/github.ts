@@ -7,7 +7,7 @@
  */
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
-import { faultFreeText } from "../../campaign/without-faults.ts";
+import { controlText } from "../../campaign/control-findings.ts";
 import { printable } from "../../runtime/printable.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "./kinds.ts";
@@ -85,11 +85,12 @@ export function githubSummary(report: CampaignReport, wish: GithubWish): string 
 function findingsOf(report: CampaignReport, { placeOf, smallestOf, replayCommand }: GithubWish): Finding[] {
   return failureKinds(report)
     .filter(({ known }) => known === undefined)
-    .map(({ scenario, kind, count, share, status, seed, reason, repro }) => {
+    .map(({ scenario, kind, count, share, status, seed, reason, repro, failures }) => {
+      const smallest = [{ repro }, ...failures].map((each) => smallestOf(each.repro)).find((lines) => lines !== null);
       const asFound = [`seed ${JSON.stringify(seed)}`, ...reason.split("\n")];
       return {
         title: `${scenario}: ${kind} (${counted(count, "run")}, ${shareText(share)}${status === undefined ? "" : `, ${status}`})`,
-        lines: smallestOf(repro) ?? [...asFound, `replay: ${replayCommand(repro, scenario, seed)}`],
+        lines: smallest ?? [...asFound, `replay: ${replayCommand(repro, scenario, seed)}`],
         place: placeOf(scenario),
       };
     });
@@ -123,7 +124,7 @@ function concernsOf(report: CampaignReport, { command }: GithubWish): string[] {
       : [`unknown: ${name} for ${reasons.length - UNKNOWNS_SHOWN_MAX} more reasons, in report.json`]),
   ]);
   return [
-    ...(report.faultFreeFailures ?? []).map(faultFreeText),
+    ...(report.controlFindings ?? []).map(controlText),
     ...notRunLines(report),
     ...skippedLines(report),
     ...corpusConcerns(report, command),

@@ -53,6 +53,7 @@ export function reportOf(lines: readonly RunLine[], notRun: { readonly [name: st
     unreached: [],
     newPerRun: aggregate.newPerRun(),
     ...(missing === 0 ? {} : { stopped: "time" as const }),
+    failureKinds: aggregate.failureKinds(),
     scenarios: aggregate.scenarios(new Map(Object.entries(notRun))),
     totals: aggregate.totals(3000, missing),
     residentMbPeak: 1,

@@ -8,7 +8,7 @@ import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { ENTRY_PROPERTY } from "../../campaign/corpus-report.ts";
 import type { CampaignFinding } from "../../campaign/episodes.ts";
-import { faultFreeText } from "../../campaign/without-faults.ts";
+import { controlText } from "../../campaign/control-findings.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { accountLines } from "./account.ts";
@@ -37,7 +37,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const isDetailed = wish.isVerbose || scenarios.length === 1;
   const lines = [
-    ...(report.faultFreeFailures ?? []).map((each) => style.yellow(faultFreeText(each))),
+    ...(report.controlFindings ?? []).map((each) => style.yellow(controlText(each))),
     ...codeCoverageLines(report.codeCoverage, wish.isVerbose),
   ];
   for (const { name, episodes, account } of scenarios) {

@@ -1,12 +1,16 @@
 /** What a person reads when a simulation fails in a test: one screen. */
 import * as path from "node:path";
+import type { StoredReport } from "../../campaign/stored-campaign.ts";
 import { StoredFailure } from "../../campaign/stored-failure.ts";
 import { episodeNumber } from "../../run/episodes.ts";
+import { controlText } from "../../campaign/control-findings.ts";
+import { corpusConcerns, corpusLine } from "../report/corpus.ts";
+import { kindTable } from "../report/kinds.ts";
 import { runTool, type ToolContext } from "./tool.ts";
 import { shellPath } from "../../runtime/shell.ts";
 
 /** Of the document that `campaign --json` prints, what is told here. */
-export type CampaignDocument = {
+export type CampaignDocument = Pick<StoredReport, "corpus" | "failureKinds" | "controlFindings"> & {
   readonly base: string | null;
   readonly determinism: { readonly differed: number };
   readonly vacuous?: readonly string[];
@@ -26,13 +30,28 @@ const HEAD_LINES_MAX = 8;
 /** The first line of a step of an explanation. */
 const STEP = /^ *[\d.]+ ms {2}/;
 
+/** What a test that passes must not hide: known failures, and entries of the corpus that were skipped or need care. */
+export function warningsOf(document: CampaignDocument): string[] {
+  const known = kindTable(document.failureKinds?.filter((each) => each.known !== undefined) ?? [], () => "");
+  return [
+    ...(document.corpus?.skipped === undefined ? [] : corpusLine(document)),
+    ...corpusConcerns(document, (words) => `npx seedbed ${words}`),
+    ...(known.length === 0 ? [] : [known.join("\n")]),
+  ];
+}
+
 export async function failureText(document: CampaignDocument, context: ToolContext): Promise<string> {
   const [scenario] = document.scenarios;
   if (scenario === undefined) return "no run was executed";
   const { failures, unknowns, runs, corpusRuns, failed, notRun } = scenario;
-  const [failure] = failures;
-  const head = `${failed} of ${runs + corpusRuns} runs fail`;
-  if (failure !== undefined) return [head, "", ...(await detailsOf(failure, context))].join("\n");
+  const kinds = document.failureKinds?.filter(({ known }) => known === undefined) ?? [];
+  // The example of a kind is the run that was shrunk.
+  const failure = kinds[0] ?? failures[0];
+  if (failure !== undefined) {
+    const head = [...(document.controlFindings ?? []).map(controlText), `${failed} of ${runs + corpusRuns} runs fail`];
+    const table = kinds.length < 2 ? [] : ["", ...kindTable(kinds, ({ replay = "" }) => replay)];
+    return [...head, "", ...(await detailsOf(failure, context)), ...table].join("\n");
+  }
   if (document.determinism.differed > 0)
     return "two executions of one seed differ: the system depends on something outside the simulation (docs/simulation/determinism.md)";
   const [unknown] = unknowns;

@@ -3,7 +3,7 @@ import type { Scenario } from "../../run/scenario.ts";
 import { fileOf } from "../../run/scenario-file.ts";
 import { callerIn } from "../../runtime/caller.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
-import { type CampaignDocument, failureText } from "./failure-text.ts";
+import { type CampaignDocument, failureText, warningsOf } from "./failure-text.ts";
 import { flagsOf } from "./flags.ts";
 import { freshFolder } from "./folder.ts";
 import { otherDigest, otherModule } from "./same-code.ts";
@@ -58,9 +58,10 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
     const out = freshFolder(context.cwd, scenario.name, task);
     const words = ["campaign", file, "--grep", `^${scenario.name}$`, ...flagsOf(options, timeLimitMs), "--out", out];
     const { code, stdout, stderr } = await runTool([...words, "--json"], context);
-    const isReport = stdout.startsWith("{") && code !== EXIT.usage && code !== EXIT.internal;
+    const isReport = stdout.startsWith("{") && code !== EXIT.internal;
     const report = isReport ? (JSON.parse(stdout) as CampaignDocument) : undefined;
     for (const warning of report?.scenarios[0]?.specification?.warnings ?? []) console.warn(printable(warning));
+    for (const warning of report === undefined ? [] : warningsOf(report)) console.warn(printable(warning));
     if (code === EXIT.held) return refuse(await otherDigest(scenario, { ...options, file, folder: out }));
     if (code === EXIT.nothingMatched && stdout === "")
       throw failureAt(

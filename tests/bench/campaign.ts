@@ -4,7 +4,7 @@
  *
  * SEEDBED_BENCH_PARTS selects parts, separated by commas. SEEDBED_BENCH_SECONDS is the length of a timed campaign
  * (default 60), and SEEDBED_BENCH_SEEDS the number of seeds of `first` and of each scenario (default 5); `core` takes
- * eight times as many.
+ * eight times as many, and `rates` twelve times.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -26,7 +26,7 @@ type Bench = {
   readonly seeds: number;
 };
 
-const PARTS: { readonly [name: string]: (bench: Bench) => void } = { first, core, timed, scenarios, start };
+const PARTS: { readonly [name: string]: (bench: Bench) => void } = { first, core, rates, timed, scenarios, start };
 
 /** `against`: another checkout, installed and built. It is measured in turns with this one. */
 export async function benchCampaign(against?: string): Promise<void> {
@@ -79,6 +79,15 @@ function core({ sides, folder, seeds }: Bench): void {
   compare("  per operation", "processor us", done, (each) => (1e6 * each.processor) / each.operations, headline);
   compare("  completed operations", "in all", done, (each) => each.operations);
   compare("  effective faults", "in all", done, (each) => each.faults);
+}
+
+/** What sizes a job in CI: counted seeds, so with aimed runs. */
+function rates({ sides, folder, seeds }: Bench): void {
+  for (const name of ["kv", "crdt-maps", "membership", "balancer", "stack"]) {
+    const done = sides.map((side) => campaign(side, [name, "--seeds", `${12 * seeds}`, "--base", "bench"], folder));
+    const what = `\`campaign ${name} --seeds ${12 * seeds} --workers 1\``;
+    compare(what, "runs per processor s", done, (each) => each.runs / each.processor, headline);
+  }
 }
 
 function timed({ sides, folder, seconds }: Bench): void {

@@ -22,7 +22,7 @@ import { leastSettings } from "../../campaign/shrink/least.ts";
 import { detailsOf, localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
 import { clients, everyPass, fewerNodes } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
-import { type Signature, signaturesOf } from "../../campaign/signature.ts";
+import { type Signature, kindsOf } from "../../campaign/signature.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 
 const BUGS_DEFAULT = [
@@ -103,7 +103,7 @@ async function subjectOf(bug: Bug): Promise<Subject & { readonly ours: Pass; rea
     laboratory: localLaboratory(mutant.execute, scenario),
     bug,
     failing: failingOf(details)!, // it has kept its plan and its workload
-    signatures: signaturesOf(details),
+    signatures: kindsOf(details),
     ours: everyPass(scenario),
     hierarchical: inTurn([clients, fewerNodes(least), faults, operations]),
   };

@@ -20,7 +20,7 @@ import { failingOf } from "../../campaign/shrink/failing.ts";
 import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
-import { describeSignature, isSameSignature, type Signature, signaturesOf } from "../../campaign/signature.ts";
+import { describeSignature, isSameSignature, type Signature, kindsOf } from "../../campaign/signature.ts";
 import type { RunInput } from "../../run/result.ts";
 
 const BUILDS = 20;
@@ -76,7 +76,7 @@ async function judged({ first, second, signature }: Pair): Promise<string | null
   try {
     for (const input of inputsOf(first)) {
       const details = await runIn(both, input);
-      const signatures = details === null ? [] : signaturesOf(details);
+      const signatures = details === null ? [] : kindsOf(details);
       const isOfBoth = signatures.length > 0 && isSameSignature(signatures[0]!, signature);
       if (!isOfBoth || (await runIn(mended, input)) !== null) continue;
       const limits = { attemptsMax: ATTEMPTS_MAX, pass: everyPass(await loadScenario(as.scenario)) };

@@ -2,7 +2,7 @@
 import { neverLines } from "../untested.ts";
 import type { EpisodesReport } from "../../../campaign/episodes.ts";
 import type { StoredReport, StoredScenario } from "../../../campaign/stored-campaign.ts";
-import { faultFreeText } from "../../../campaign/without-faults.ts";
+import { controlText } from "../../../campaign/control-findings.ts";
 import type { EpisodeReport } from "../../../run/episodes.ts";
 import type { RunResult } from "../../../run/result.ts";
 import { remarkLines, sectionsOf } from "../account.ts";
@@ -47,11 +47,7 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
       episodes === undefined ? [] : [episodesPart(name, episodes, stored.replayOf)],
     ),
     accounts: scenarios.flatMap(({ name, account, episodes }) => accountPart(name, account, episodes)),
-    vacuous: [
-      ...(report.faultFreeFailures ?? []).map(faultFreeText),
-      ...(report.vacuous ?? []),
-      ...neverLines(scenarios),
-    ],
+    vacuous: [...(report.controlFindings ?? []).map(controlText), ...(report.vacuous ?? []), ...neverLines(scenarios)],
     notes: [
       ...baselineLines(report),
       ...corpusLine(report),

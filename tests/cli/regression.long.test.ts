@@ -1,0 +1,148 @@
+/** Kinds of failure, known failures and the corpus, in the cases that the guide in docs/campaigns/ci.md leaves out. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { runCampaign, selectScenarios } from "../../index.ts";
+import { seedbed, temporaryFolder } from "./seedbed.ts";
+
+/** A run writes one value below 20. BUGS says for which of them it fails: "often" for 0 to 5, "rare" for 5 and 6. */
+const SOURCE = `const bugs = (process.env.BUGS ?? "often,rare").split(",");
+const WRONG = { often: (value) => value < 6, rare: (value) => value === 5 || value === 6, always: () => true };
+export const two = {
+  name: "two", title: "two independent bugs", aimsFaults: true,
+  settings: { nodes: { kind: "choice", of: [1], about: "nodes" }, chaosUs: { kind: "choice", of: [100000], about: "length" } },
+  faults: { kinds: (process.env.FAULTS ?? "pause,kill").split(","), intensityPerMille: 20000 },
+  node: () => () => {},
+  client: () => ({ invoke: async ({ value }) => ({ type: "ok", value }) }),
+  operations: (random) => [{ process: 0, afterUs: 1000, f: "write", value: random.below(20) }],
+  checks: [{
+    name: "sound",
+    check: ({ history }) => {
+      const kinds = bugs.filter((bug) => history.some(({ value }) => WRONG[bug]?.(value)));
+      const evidence = { property: "sound", lines: ["it is " + kinds[0]], kinds, proof: [] };
+      return { checker: "sound", operations: 1, ...(kinds.length > 0 ? { kind: "invalid", evidence } : { kind: "valid" }) };
+    },
+  }],
+};
+`;
+
+let cwd = "";
+beforeEach(() => {
+  cwd = temporaryFolder();
+  fs.writeFileSync(path.join(cwd, "two.mjs"), SOURCE);
+});
+
+const tool = (line, env = {}) => seedbed(line.split(" "), { cwd, env });
+const campaign = (flags, env) => tool(`campaign two.mjs -j 1 --no-shrink ${flags}`, env);
+async function report(flags, env) {
+  const { code, stdout } = await campaign(`${flags} --json`, env);
+  return { code, ...JSON.parse(stdout) };
+}
+
+async function keep(kind, flags = "", env = {}) {
+  const { failureKinds } = await report("--seeds 1..60", env);
+  const { repro } = failureKinds.find((each) => each.kind === `sound: ${kind}`);
+  expect((await tool(`keep ${path.dirname(repro)}${flags}`)).code).toBe(0);
+}
+
+test("each kind is printed once, and the summary says what a range of seeds left out", async () => {
+  await keep("rare");
+  const { stdout, stderr } = await campaign("--seeds 1..60");
+  expect(stderr.match(/^ {4}it is \w+/gm).sort()).toEqual(["    it is often", "    it is rare"]);
+  expect(stderr.indexOf("two fails without any fault")).toBe(0);
+  expect(stdout).toMatch(
+    /runs +share +kind of failure\n +\d+ +\d+% +sound: often\n.*replay .*\n +\d+ +[\d.]+% +sound: rare\n/,
+  );
+  expect(stdout).toContain(
+    "corpus: 1 entry skipped because of --seeds 1..60\na range of seeds has no aimed runs (two)",
+  );
+});
+
+test("a rare kind keeps its repro behind more failures than the store has room for", async () => {
+  const { failureKinds } = await report("--seeds 1..260", { BUGS: "always,rare" });
+  const late = await report("--seeds 1..260", { BUGS: "always" });
+  expect(late.scenarios[0].failures.at(-1).repro).toBeNull();
+  expect(failureKinds.map(({ repro }) => fs.existsSync(repro))).toEqual([true, true]);
+});
+
+test("a known kind neither stops --bail nor sets the exit code, in shards, ranges and the library too", async () => {
+  await keep("often", " --known open");
+  const bailed = await report("--seeds 1..60 --bail");
+  expect(bailed).toMatchObject({ code: 1, corpus: { known: 1 } });
+  expect(bailed.scenarios[0].failures.every(({ kinds }) => kinds.includes("sound: rare"))).toBe(true);
+
+  const only = { BUGS: "often" };
+  for (const shard of [0, 1])
+    expect((await campaign(`--seeds 60 --base b --shard ${shard}/2 --out part-${shard}`, only)).code).toBe(0);
+  const merged = await tool("merge part-0 part-1 --out whole --json", only);
+  expect([merged.code, JSON.parse(merged.stdout).failureKinds]).toMatchObject([0, [{ known: "open", corpusCount: 1 }]]);
+  expect(fs.readFileSync(path.join(cwd, "whole/junit.xml"), "utf8")).toMatch(
+    /<skipped message="open"\/>.*sound: often/s,
+  );
+
+  const before = process.cwd();
+  process.chdir(cwd);
+  try {
+    const scenarios = await selectScenarios({ arguments: ["two.mjs"] });
+    const runs = Array.from({ length: 60 }, (_, i) => ({
+      entry: scenarios[0],
+      input: { seed: `${i + 1}` },
+      isCorpus: false,
+    }));
+    const options = { scenarios, runs, store: null, base: null, seedsText: "", workers: 1 };
+    const [{ known, failures }] = (await runCampaign(options)).report.scenarios;
+    expect(known).toBeGreaterThan(5);
+    expect(failures.every(({ kinds }) => kinds.includes("sound: rare"))).toBe(true);
+  } finally {
+    process.chdir(before);
+  }
+});
+
+test("a campaign whose runs nearly all end in a known failure is unknown", async () => {
+  await keep("always", " --known open", { BUGS: "always" });
+  const { code, vacuous } = await report("--seeds 10", { BUGS: "always" });
+  expect([code, vacuous]).toEqual([2, [expect.stringContaining("10 of 10 runs of two ended in a known failure")]]);
+});
+
+test("a failure that needs a name to be lost after a sync names the disk option, with which the scenario holds", async () => {
+  const source = (disk) => `export default {
+    name: "names", title: "syncs a file, but not its directory", ${disk}
+    settings: { nodes: { kind: "choice", of: [1], about: "nodes" } },
+    faults: { kinds: ["power-loss"] },
+    node: () => async (host) => {
+      const isThere = (await host.disk.list("/")).length > 0;
+      host.always(isThere || host.boot.incarnation === 1, "file-survives");
+      await (await host.disk.open("/file", { create: true })).sync();
+    },
+    client: () => ({ invoke: async () => ({ type: "ok" }) }),
+    operations: () => [{ process: 0, afterUs: 1000, f: "write", value: 1 }],
+    checks: [{ name: "none", check: () => ({ kind: "valid", checker: "none", operations: 1 }) }],
+  };`;
+  fs.writeFileSync(path.join(cwd, "two.mjs"), source(""));
+  const { stdout } = await campaign("--seeds 1..10");
+  expect(stdout).toMatch(/needs the strict disk model.*file-survives\n.*\n.*disk: \{ syncCommitsNames: true \}/);
+  fs.writeFileSync(path.join(cwd, "two.mjs"), source("disk: { syncCommitsNames: true },"));
+  expect((await campaign("--seeds 1..10")).code).toBe(0);
+});
+
+test("an entry that cannot run gives exit code 64 and the command that removes it, and the rest runs", async () => {
+  await keep("often");
+  const env = { BUGS: "none", FAULTS: "delay" };
+  const { code, stdout } = await campaign("--seeds 5 --time-limit 10m", env);
+  expect([code, stdout]).toEqual([64, expect.stringMatching(/^two +6 +0 +1 /m)]);
+  expect((await tool(/corpus remove \w+/.exec(stdout)[0])).code).toBe(0);
+  const after = await campaign("--time-limit 10m", env);
+  expect([after.code, after.stdout]).toEqual([
+    0,
+    expect.stringContaining("the default of 60 seeds ended the campaign"),
+  ]);
+});
+
+test("a time limit cuts the search without changing the exit code, and leaves time to shrink", async () => {
+  await keep("often");
+  const cut = await report("--seeds unlimited --time-limit 6s --corpus-runs 1000000", { BUGS: "none" });
+  expect(cut).toMatchObject({ code: 0, stopped: "time", corpus: { entries: 1, cut: 1 } });
+  expect((await tool("campaign two.mjs -j 1 --seeds unlimited --time-limit 4s --out night")).code).toBe(1);
+  expect(fs.readdirSync(path.join(cwd, "night"), { recursive: true }).join()).toContain("shrunk.json");
+  expect((await campaign("--seeds unlimited")).code).toBe(64);
+});
