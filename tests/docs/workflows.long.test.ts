@@ -1,6 +1,4 @@
-/**
- * The workflows of docs/campaigns/ci.md, line by line, as GitHub would run them: in a project that `init` has written.
- */
+/** Follows docs/campaigns/ci.md literally, and runs its workflows line by line as GitHub would. */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -19,7 +17,6 @@ beforeAll(() => {
   fs.symlinkSync(path.resolve(main, "../../.."), path.join(modules, "seedbed"));
   fs.writeFileSync(path.join(modules, ".bin", "seedbed"), `#!/bin/sh\nexec "${process.execPath}" "${main}" "$@"\n`);
   fs.chmodSync(path.join(modules, ".bin", "seedbed"), 0o755);
-  seedbed("init");
 }, 60_000);
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
 
@@ -45,7 +42,7 @@ function job(
 ): { readonly code: number | null; readonly log: string; readonly summary: string } {
   const command = line
     .replace(/\$\{\{ matrix\.shard \}\}/g, String(shard))
-    .replace(/--seeds \d+/, "--seeds 12 --workers 1");
+    .replace(/--seeds (\d+|unlimited)/, "--seeds 12 --workers 1");
   const summary = path.join(folder, "summary.md");
   fs.rmSync(summary, { force: true });
   const env = {
@@ -69,6 +66,36 @@ function job(
     summary: fs.existsSync(summary) ? fs.readFileSync(summary, "utf8") : "",
   };
 }
+
+test("the guide's commands and edits give the exit codes and the output that it shows", () => {
+  let output = "";
+  let commands = 0;
+  for (const { info, text } of blocksOf(readPage("docs/campaigns/ci.md"))) {
+    const lines = text.trimEnd().split("\n");
+    if (info === "sh guide") {
+      const results = lines.map((line) => {
+        const env = { ...plainEnv(), npm_config_yes: "false" };
+        const { status, stdout, stderr } = spawnSync("bash", ["-c", line], { cwd: folder, encoding: "utf8", env });
+        expect(status, `${line}\n${stdout}${stderr}`).toBe(Number(/# exit (\d+)$/.exec(line)?.[1] ?? 0));
+        return stdout;
+      });
+      output = results.join("");
+      commands += lines.length;
+    }
+    if (info === "text") for (const part of lines.flatMap((line) => line.split("…"))) expect(output).toContain(part);
+    if (info.startsWith("diff ")) {
+      const file = path.join(folder, info.slice("diff ".length));
+      const side = (other: string) => lines.flatMap((line) => (line.startsWith(other) ? [] : line.slice(1))).join("\n");
+      const source = fs.readFileSync(file, "utf8");
+      expect(source).toContain(side("+"));
+      fs.writeFileSync(file, source.replace(side("+"), side("-")));
+    }
+  }
+  expect(commands).toBeGreaterThan(8);
+  for (const name of ["corpus", "register.ts", "register.scenario.ts", ".github"])
+    fs.rmSync(path.join(folder, name), { recursive: true });
+  seedbed("init");
+});
 
 test("the workflow for pull requests holds, and fails with an annotation once the register forgets to sync", () => {
   const [install, campaign, ...more] = linesOf("pull-request.yml");
@@ -101,7 +128,7 @@ test("the workflow for pull requests holds, and fails with an annotation once th
 
 test("the workflow of the night runs four shards and merges them", () => {
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true, force: true });
-  const [install, campaign, again, merge, ...more] = linesOf("nightly.yml");
+  const [install, campaign, again, merge, save, ...more] = linesOf("nightly.yml");
   expect([install, again, more]).toEqual(["npm ci", "npm ci", []]);
   for (const shard of [0, 1, 2, 3]) {
     const { code, log } = job(campaign!, shard);
@@ -110,4 +137,7 @@ test("the workflow of the night runs four shards and merges them", () => {
   const whole = job(merge!);
   expect(whole.code, whole.log).toBe(0);
   expect(whole.summary).toMatch(/^\| register \| 1[23] \| 0 \| 0 \|/m);
+  expect(job(save!).code).toBe(0);
+  fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true });
+  expect(job(merge!).summary).toContain("kinds of failure against previous: 0 new");
 });
