@@ -42,6 +42,8 @@ export type TxnVariant = Listing & {
   readonly isolations?: readonly IsolationSetting[];
   /** Returns a function that draws the next operation. `turn` counts the operations of one client. */
   readonly workload: (random: Random, context: TxnContext) => (turn: number, process: number) => Planned;
+  /** Its keys depend on the turn. The clients then share one schedule, so that a slow one is not left on old keys. */
+  readonly hasMovingKeys?: boolean;
   readonly asRead: PaceOptions["asRead"];
   /** The outcome if the transaction commits. */
   readonly perform: (operation: Planned, performing: Performing) => Promise<Outcome>;
@@ -113,7 +115,9 @@ function operationsOf(random: Random, context: TxnContext, variant: TxnVariant):
     };
   });
   const operationUs = 12 * settings.latencyUs + settings.pauseUsMax;
-  return paced(operations, random, settings, { operationUs, asRead: variant.asRead });
+  const own = paced(operations, random, settings, { operationUs, asRead: variant.asRead });
+  if (variant.hasMovingKeys !== true) return own;
+  return own.map((each) => ({ ...each, afterUs: Math.floor(each.afterUs / clients.length), isShared: true }));
 }
 
 function clientOf(host: Host, router: Router, context: TxnContext, variant: TxnVariant): Client {

@@ -101,11 +101,12 @@ export const txnRegister: Scenario = txnScenario({
   sometimes: allowedAnomalies("rw-register"),
 });
 
-/** The keys of a group are spread over the ranges. Each client writes at most one of them, and reads all. */
+/** The keys of a group are spread over the ranges. Each is written at most once, and a read has all of them. */
 export const txnLongFork: Scenario = txnScenario({
   ...listed("txn-long-fork"),
   ...SHARED,
   isolations: ["serializable", "snapshot"],
+  hasMovingKeys: true,
   workload: (random, context) => (turn, process) => {
     const group = keysOf(context).map((key) => `${key}/${Math.floor(turn / 8)}`);
     const isWriting = turn % 8 === process % 8 && process < group.length;
