@@ -2,6 +2,7 @@
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
 import { UNDECIDED, type Undecided } from "../../undecided.ts";
+import { noteGoProgram } from "../../progress.ts";
 import { collectIfLarge } from "../garbage.ts";
 import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
@@ -43,6 +44,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   let lastWords: Uint8Array = new Uint8Array();
   const { uncaught, deny } = current()!; // a program starts in an event of its host
   collectIfLarge();
+  noteGoProgram();
   host.identify(module.name, module.hash);
   let exitCode: number | null = null;
   let missing: { readonly path: string; readonly atUs: number } | null = null;
