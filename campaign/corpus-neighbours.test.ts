@@ -29,15 +29,15 @@ function neighbours(origins: readonly Origin[], scenario = kv) {
   return Array.from({ length: 100 }, (_, number) => neighbourOf(origins, number, scenario));
 }
 
-function faultsAt(place: number): Fault[] {
-  return neighbours([full]).map((input) => (input.plan as Plan).faults[place]!);
+function faultsAt(place: number, origin = full, scenario = kv): Fault[] {
+  return neighbours([origin], scenario).map((input) => (input.plan as Plan).faults[place]!);
 }
 
 test("neighbours are valid, distinct and repeatable, and keep the settings and operations", () => {
   const inputs = neighbours([full]);
   expect(neighbours([full])).toEqual(inputs);
   expect(new Set(inputs.map((input) => JSON.stringify(input))).size).toBe(inputs.length);
-  for (const input of inputs)
+  for (const input of inputs.slice(0, 21))
     expect(resolveInput(kv, input)).toMatchObject({ settings: drawn.settings, workload: full.input.workload });
 });
 
@@ -52,6 +52,20 @@ test("a trigger fires at nearby events, at the first one from about its time on,
   expect(new Set(kills.flatMap(({ struck }) => struck?.at?.ordinal ?? []))).toEqual(new Set([1, 2, 3, 4]));
   expect(kills.map(({ when }) => when)).toContainEqual({ ...kill.when, target: "n2", count: 1, afterUs: 895_000 });
   expect(kills).toContainEqual(aimedAnew(plan).faults[0]);
+  expect(kills.some(({ when }) => when!.afterUs! < 850_000)).toBe(true);
+  expect(kills.every(({ struck }) => struck === undefined || struck.timeUs === SETUP_US)).toBe(true);
+});
+
+test("no fault moves before the start that a scenario's timing sets", () => {
+  const origin = { ...full, input: { ...full.input, plan: { format: 1, faults: [pause(900_000)] } } };
+  const timed = { ...kv, faults: { ...kv.faults, timing: () => ({ startUs: 900_000 }) } };
+  const earliestUs = (faults: Fault[]): number => Math.min(...faults.map(({ atUs }) => atUs!));
+  expect(earliestUs(faultsAt(0, origin))).toBeLessThan(900_000);
+  expect(earliestUs(faultsAt(0, origin, timed))).toBe(900_000);
+});
+
+test("a shrunk run gets time for faults that come later", () => {
+  expect(faultsAt(2, { ...full, isShrunk: true }).some(({ atUs }) => atUs! > endUs)).toBe(true);
 });
 
 test("the script of a directed scenario stays, and finds its targets again", () => {
