@@ -12,7 +12,8 @@ import { hasGo } from "./go.fixture.ts";
 import { type GoOptions, go } from "./go.ts";
 import { loadGo } from "./module.ts";
 import { startGo } from "./process.ts";
-import { build, toolchainFor } from "./toolchain.ts";
+import { build } from "./build/build.ts";
+import { toolchainFor } from "./toolchain.ts";
 
 const PROBE = path.join(import.meta.dirname, "fixtures", "probe");
 const HOUR_US = 3_600_000_000;
@@ -168,10 +169,10 @@ describe.skipIf(!hasGo)("a build", () => {
     expect(loadGo(second)).toMatchObject({ name: "Go package example.test/p", hash: loadGo(first).hash });
     expect(fs.readdirSync(first)).toEqual(["go.mod", "main.go", "more.go"]);
     expect(loadGo(first, ["more"]).hash).not.toBe(loadGo(first).hash);
-    const bytes = build(toolchainFor(first), first, []);
+    const bytes = build(toolchainFor(first), first);
     expect(loadGo(path.join(folderWith({ "p.wasm": bytes }), "p.wasm")).hash).toBe(loadGo(first).hash);
     fs.appendFileSync(path.join(first, "main.go"), "func init() { println() }\n");
-    expect(build(toolchainFor(first), first, []).equals(bytes)).toBe(false);
+    expect(build(toolchainFor(first), first).equals(bytes)).toBe(false);
   });
 
   test.each([
@@ -194,7 +195,7 @@ describe.skipIf(!hasGo)("a build", () => {
 
   test("of another version of Go is refused", () => {
     const folder = project({ "main.go": MAIN });
-    const bytes = build(toolchainFor(folder), folder, []);
+    const bytes = build(toolchainFor(folder), folder);
     bytes.write("go1.11", bytes.indexOf("go1.", bytes.lastIndexOf("producers")));
     expect(() => go(path.join(folderWith({ "p.wasm": bytes }), "p.wasm"))).toThrow(/built by go1\.11, and needs/);
   });

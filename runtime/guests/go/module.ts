@@ -6,8 +6,10 @@ import { UsageError } from "../../errors.ts";
 import { runAs } from "../../guards.ts";
 import { GO_PROGRAM } from "../../undecided.ts";
 import { engine } from "../wasm.ts";
+import { type BuildOptions, build } from "./build/build.ts";
+import { GO_PAGE, GO_VARIABLE } from "./build/failures.ts";
 import { compileGlue, type Glue } from "./glue.ts";
-import { build, GO_PAGE, GO_VARIABLE, type Toolchain, toolchainFor } from "./toolchain.ts";
+import { type Toolchain, toolchainFor } from "./toolchain.ts";
 
 export type GoModule = {
   /** The name under which results record `hash`. It has the package's import path, which is the same on every machine. */
@@ -29,22 +31,24 @@ const REBUILD = "Give the folder of its Go package, or build it with GOOS=js GOA
 const modules = new Map<string, GoModule>();
 
 /** `file` is the absolute path of a package's folder, a .go file or a module. Throws UsageError with the next step. */
-export function loadGo(file: string, tags: readonly string[] = []): GoModule {
-  const key = JSON.stringify([file, tags]);
-  const module = modules.get(key) ?? runAs(null, () => load(file, tags));
+export function loadGo(file: string, tags: readonly string[] = [], options: Omit<BuildOptions, "tags"> = {}): GoModule {
+  const key = JSON.stringify([file, tags, options]);
+  const module = modules.get(key) ?? runAs(null, () => load(file, { ...options, tags }));
   modules.set(key, module);
   return module;
 }
 
-function load(file: string, tags: readonly string[]): GoModule {
+function load(file: string, options: BuildOptions): GoModule {
+  const { tags = [], preempt = false } = options;
   if (!fs.existsSync(file)) throw new UsageError(`${file} does not exist. Give the folder of a Go main package.`);
   const status = fs.statSync(file);
   const isSource = status.isDirectory() || file.endsWith(".go");
-  if (!isSource && tags.length > 0) throw new UsageError(`${file} is already built, so tags would have no effect.`);
+  if (!isSource && (tags.length > 0 || preempt))
+    throw new UsageError(`${file} is already built, so ${preempt ? "preempt" : "tags"} would have no effect.`);
   // A file that cannot run needs no toolchain to be refused.
   const given = isSource ? null : compile(file, status.isFile() ? fs.readFileSync(file) : Buffer.alloc(0));
   const toolchain = toolchainFor(status.isDirectory() ? file : path.dirname(file));
-  const { bytes, compiled } = given ?? compile(file, build(toolchain, file, tags));
+  const { bytes, compiled } = given ?? compile(file, build(toolchain, file, options));
   requireVersion(file, compiled, toolchain);
   const importPath = importPathOf(bytes) ?? path.basename(file);
   return {

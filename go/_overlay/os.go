@@ -1,0 +1,4 @@
+package os
+
+func sim_ignoreSIGSYS()  {}
+func sim_restoreSIGSYS() {}

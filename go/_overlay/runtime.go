@@ -1,0 +1,125 @@
+// The files of this folder are added to Go's own packages in a build for the simulation (runtime/guests/go/build/).
+// This one connects the runtime to the host: system calls, their completions, and the seeded yields.
+
+package runtime
+
+import "unsafe"
+
+// GOOS is what every other package reads. The runtime's own files read simGOOS, which is "js".
+const GOOS string = "linux"
+
+// The host's calls besides those of Linux.
+const (
+	simAwait     = 1000
+	simCompleted = 1006
+	simSchedule  = 1020
+)
+
+const (
+	// A result of at most this value is a ticket: the call blocks.
+	simFirstTicket = -4096
+	// Each yield reads the clock, and the host takes many readings in one event for an endless loop.
+	simYieldsPerEventMax = 5000
+)
+
+// The host stores the result at the waiter's address.
+type simWaiter struct {
+	result int64
+	gp     *g
+}
+
+var (
+	// A waiter must be on the heap, because stacks move.
+	simEscape *simWaiter
+	// One in how many chances is taken. Zero is never.
+	simYieldOneIn, simStallOneIn, simPreemptOneIn uint32
+
+	simHasResumed bool
+	simYields     int
+	// Zero until the first draw of an event, so that the draws of one event do not depend on earlier ones.
+	simRandom uint64
+)
+
+func init() {
+	simYieldOneIn = uint32(simKernel(simSchedule, 0, 0, 0, 0, 0, 0))
+	simStallOneIn = uint32(simKernel(simSchedule, 1, 0, 0, 0, 0, 0))
+	simPreemptOneIn = uint32(simKernel(simSchedule, 2, 0, 0, 0, 0, 0))
+}
+
+// SimCall makes a call of the host, and parks the goroutine while it blocks. An error is a negative result.
+func SimCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int64 {
+	result := simKernel(int64(trap), int64(a1), int64(a2), int64(a3), int64(a4), int64(a5), int64(a6))
+	if result > simFirstTicket {
+		return result
+	}
+	waiter := &simWaiter{gp: getg()}
+	simEscape = waiter
+	simKernel(simAwait, simFirstTicket-result, int64(uintptr(unsafe.Pointer(waiter))), 0, 0, 0, 0)
+	gopark(nil, nil, waitReasonIOWait, 0, 1)
+	return waiter.result
+}
+
+// simEvent takes the place of eventHandler when the host resumes Go. It returns false for the runtime's own timeout.
+func simEvent() bool {
+	simHasResumed, simYields, simRandom = true, 0, 0
+	address := simKernel(simCompleted, 0, 0, 0, 0, 0, 0)
+	if address < 0 {
+		// Nothing can wake the program. With this goroutine blocked too, the runtime reports the deadlock.
+		block()
+	}
+	if address > 0 {
+		goready((*simWaiter)(unsafe.Pointer(uintptr(address))).gp, 1)
+		return true
+	}
+	// Only syscall/js sets a handler. It has a result from Go 1.21 on.
+	switch handler := any(eventHandler).(type) {
+	case func() bool:
+		return handler != nil && handler()
+	case func():
+		if handler != nil {
+			handler()
+		}
+	}
+	return false
+}
+
+//go:nosplit
+func simBelow(bound uint32) uint32 {
+	if simRandom == 0 {
+		simRandom = uint64(simKernel(simSchedule, 3, 0, 0, 0, 0, 0))
+	}
+	simRandom = simRandom*6364136223846793005 + 1442695040888963407
+	return uint32((simRandom >> 32) * uint64(bound) >> 32)
+}
+
+//go:nosplit
+func simMayYield(gp *g) bool {
+	return simYields < simYieldsPerEventMax && gp == gp.m.curg && gp.m.locks == 0 && gp.m.mallocing == 0 && gp.m.preemptoff == ""
+}
+
+// SimYield is called before a lock and after an unlock. Gosched lets only runnable goroutines overtake this one, and a
+// sleep also lets I/O and timers do so.
+func SimYield() {
+	if simYieldOneIn|simStallOneIn == 0 || !simMayYield(getg()) {
+		return
+	}
+	// The host recognizes a program that exits as soon as it has started, so nothing sleeps before the first wait.
+	if simStallOneIn != 0 && simHasResumed && simBelow(simStallOneIn) == 0 {
+		timeSleep(int64(1e6) << simBelow(6))
+	} else if simYieldOneIn != 0 && simBelow(simYieldOneIn) == 0 {
+		simYields++
+		Gosched()
+	}
+}
+
+// With the option preempt, the compiler calls this before a function checks its stack. That check then yields.
+//
+//go:nosplit
+//go:linkname simPreempt
+func simPreempt() {
+	gp := getg()
+	if simPreemptOneIn != 0 && simMayYield(gp) && gp.stackguard0 < stackPoisonMin && simBelow(simPreemptOneIn) == 0 {
+		simYields++
+		gp.stackguard0 = stackPreempt
+	}
+}

@@ -1,0 +1,82 @@
+package syscall
+
+import (
+	"runtime"
+	"unsafe"
+)
+
+const (
+	simMappingLimit = 1021
+	// Go's allocator aligns an object of a multiple of this size to it.
+	simPageBytes = 8192
+)
+
+// The memory of each mapping, by its address. The host fills it.
+var simMappings = map[uintptr][]byte{}
+
+// A stack can move while a call waits, so every entry point makes the compiler put what it points to on the heap.
+//
+//go:uintptrescapes
+func Syscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
+	if trap == SYS_MMAP {
+		a1 = simAllocate(a2, a4&MAP_ANON != 0)
+	}
+	result := runtime.SimCall(trap, a1, a2, a3, a4, a5, a6)
+	if trap == SYS_MMAP && result < 0 || trap == SYS_MUNMAP && result == 0 {
+		delete(simMappings, a1)
+	}
+	if result < 0 {
+		return ^uintptr(0), 0, Errno(-result)
+	}
+	return uintptr(result), 0, 0
+}
+
+// Databases map gigabytes of a small file, so only the start of such a range gets memory.
+func simAllocate(length uintptr, isAnonymous bool) uintptr {
+	if limit := uintptr(runtime.SimCall(simMappingLimit, 0, 0, 0, 0, 0, 0)); length > limit && !isAnonymous {
+		length = limit
+	}
+	memory := make([]byte, (length/simPageBytes+1)*simPageBytes)
+	address := uintptr(unsafe.Pointer(&memory[0]))
+	simMappings[address] = memory
+	return address
+}
+
+//go:uintptrescapes
+func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {
+	return Syscall6(trap, a1, a2, a3, 0, 0, 0)
+}
+
+//go:uintptrescapes
+func RawSyscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {
+	return Syscall6(trap, a1, a2, a3, 0, 0, 0)
+}
+
+//go:uintptrescapes
+func RawSyscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
+	return Syscall6(trap, a1, a2, a3, a4, a5, a6)
+}
+
+//go:uintptrescapes
+func sim_rawSyscallNoError(trap, a1, a2, a3 uintptr) (r1, r2 uintptr) {
+	r1, r2, _ = Syscall6(trap, a1, a2, a3, 0, 0, 0)
+	return
+}
+
+// The number of arguments depends on the release.
+func sim_rawVforkSyscall(uintptr, ...uintptr) (uintptr, Errno) {
+	r1, _, err := Syscall6(SYS_CLONE, 0, 0, 0, 0, 0, 0)
+	return r1, err
+}
+
+func sim_runtime_doAllThreadsSyscall(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, err uintptr) {
+	r1, r2, errno := Syscall6(trap, a1, a2, a3, a4, a5, a6)
+	return r1, r2, uintptr(errno)
+}
+
+func sim_cgocaller(unsafe.Pointer, ...uintptr) uintptr { return uintptr(ENOTSUP) }
+func sim_runtime_BeforeFork()                          {}
+func sim_runtime_AfterFork()                           {}
+func sim_runtime_AfterForkInChild()                    {}
+func sim_runtime_BeforeExec()                          {}
+func sim_runtime_AfterExec()                           {}

@@ -1,0 +1,149 @@
+/** Builds a Go program into a WebAssembly module, or takes that from the cache. It writes only to Seedbed's and Go's caches. */
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { UsageError } from "../../../errors.ts";
+import type { Toolchain } from "../toolchain.ts";
+import { type GoCommand, GoFailure, runGo } from "./command.ts";
+import { type Context, explain, LINES_SHOWN_MAX } from "./failures.ts";
+import { type Overlay, overlayFor } from "./overlay.ts";
+import { type GoPackage, inputsOf, JS, LINUX, listPackages } from "./packages.ts";
+import { stage } from "./stage.ts";
+
+export type BuildOptions = {
+  readonly tags?: readonly string[];
+  /** Goroutines may also yield at function calls. */
+  readonly preempt?: boolean;
+  readonly isLinux?: boolean;
+};
+
+type Plan = Context & {
+  readonly go: GoCommand;
+  readonly flags: readonly string[];
+  readonly target: string;
+  /** The same packages, with the files that Go selects before the overlay applies. */
+  readonly forJs: readonly GoPackage[];
+  readonly overlay: Overlay;
+};
+
+/** A program that imports one of these is written for GOOS=js, and is built as it is. */
+const JS_PACKAGES = ["syscall/js", "seedbed/simnet"];
+/** The usual tags with which a package does without its assembly. */
+const PURE_TAGS = ["purego", "noasm"];
+/** The standard library is left out, so that it need not be compiled again. */
+const PREEMPT_FLAGS = ["-gcflags=all=-d=maymorestack=runtime.simPreempt", "-gcflags=std="];
+const KEPT_MS = 7 * 24 * 3_600_000;
+
+/** `source` is a package's folder or one file. The result depends on neither its path nor its commit. Throws UsageError. */
+export function build(toolchain: Toolchain, source: string, options: BuildOptions = {}): Buffer {
+  const isFile = fs.statSync(source).isFile();
+  const cwd = isFile ? path.dirname(source) : source;
+  // With -mod=mod, Go would update go.mod.
+  const env = { ...JS, CGO_ENABLED: "0", GOFLAGS: toolchain.flags.replace("-mod=mod", "-mod=readonly") };
+  let plan: Plan | undefined;
+  try {
+    plan = planFor(toolchain, { command: toolchain.command, cwd, env }, isFile ? source : ".", options);
+    const cached = path.join(cacheFolder(), `${keyOf(plan)}.wasm`);
+    if (fs.existsSync(cached)) fs.utimesSync(cached, new Date(), new Date());
+    else compile(plan, cached);
+    return fs.readFileSync(cached);
+  } catch (error) {
+    throw error instanceof GoFailure ? explain(error, cwd, plan) : error;
+  }
+}
+
+function planFor(toolchain: Toolchain, go: GoCommand, target: string, options: BuildOptions): Plan {
+  const { tags = [], preempt = false } = options;
+  const common = ["-trimpath", "-buildvcs=false"];
+  // The flag replaces that of GOFLAGS.
+  const ownTags = tags.length > 0 ? tags : (/-tags=(\S+)/.exec(toolchain.flags)?.[1]?.split(",") ?? []);
+  const flags = [...common, `-tags=${[...PURE_TAGS, ...ownTags].join()}`];
+  const packages = listPackages({ ...go, env: { ...go.env, ...LINUX } }, flags, [target]);
+  const { Name, IgnoredGoFiles } = packages.at(-1) ?? {};
+  if (Name !== "main" && (Name !== undefined || IgnoredGoFiles === undefined)) throw notMain(go, target);
+
+  // A main package without files for Linux may have some for js.
+  const isLinux =
+    options.isLinux === true && Name === "main" && !packages.some(({ ImportPath }) => JS_PACKAGES.includes(ImportPath));
+  if (!isLinux) {
+    if (preempt && Name === "main")
+      throw new UsageError(`go(): preempt has no effect on a program that imports ${JS_PACKAGES.join(" or ")}.`);
+    const plain = [...common, ...(tags.length === 0 ? [] : [`-tags=${tags.join()}`])];
+    const forJs = listPackages(go, plain, [target]);
+    return { toolchain, go, target, isLinux, flags: plain, packages: forJs, forJs, overlay: new Map() };
+  }
+  if (/-overlay\b/.test(toolchain.flags))
+    throw new UsageError("Remove -overlay from GOFLAGS: Seedbed needs that flag.");
+  // A file cannot be listed together with packages, and has no constraints.
+  const names = packages.slice(0, -1).map(({ ImportPath }) => ImportPath);
+  const forJs = listPackages(go, flags, target === "." ? [...names, target] : names);
+  const overlay = overlayFor(packages, forJs, toolchain);
+  return {
+    toolchain,
+    go,
+    target,
+    isLinux,
+    flags: [...flags, ...(preempt ? PREEMPT_FLAGS : [])],
+    packages,
+    forJs,
+    overlay,
+  };
+}
+
+function notMain(go: GoCommand, target: string): UsageError {
+  const list = ["list", "-e", "-f", '{{if eq .Name "main"}}{{.Dir}}{{end}}', "./..."];
+  const found = runGo({ ...go, env: { ...go.env, ...LINUX } }, list)
+    .split("\n")
+    .filter(Boolean);
+  const next = found.length === 0 ? "." : `:\n  ${found.slice(0, LINES_SHOWN_MAX).join("\n  ")}`;
+  const source = path.resolve(go.cwd, target);
+  return new UsageError(`${source} is not a Go main package. Give the folder that has \`func main\`${next}`);
+}
+
+/** Covers all that the build reads. The toolchain's version stands for the standard library. */
+function keyOf({ toolchain, flags, packages, forJs, overlay }: Plan): string {
+  const hash = createHash("sha256").update(JSON.stringify([toolchain, flags, packages, forJs, [...overlay]]));
+  const own = [...packages, ...forJs].filter(({ Standard }) => !Standard);
+  for (const file of new Set(own.flatMap((each) => inputsOf(each).map((name) => path.join(each.Dir!, name))))) {
+    const content = fs.readFileSync(file);
+    hash.update(`${content.length}:`).update(content);
+  }
+  return hash.digest("hex").slice(0, 32);
+}
+
+function compile({ toolchain, go, flags, target, packages, forJs, overlay }: Plan, cached: string): void {
+  // Other processes may be building the same module.
+  const folder = fs.mkdtempSync(`${cached}.`);
+  try {
+    const staged = overlay.size === 0 ? null : stage(overlay, forJs, toolchain.moduleCache, folder);
+    const output = path.join(folder, "module.wasm");
+    // Listing has downloaded what it could, and has selected the toolchain.
+    const env = { ...go.env, ...staged?.env, GOPROXY: "off", GOTOOLCHAIN: "local" };
+    runGo({ ...go, env }, ["build", "-v", ...flags, ...(staged ? [staged.flag] : []), "-o", output, target], {
+      title: `Building ${path.basename(path.resolve(go.cwd, target))} (Go, ${packages.length} packages)`,
+      log: path.join(folder, "log"),
+    });
+    fs.renameSync(output, cached);
+  } finally {
+    fs.rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Also removes the modules that were not used for a week. */
+function cacheFolder(): string {
+  const folder = path.resolve(process.env["XDG_CACHE_HOME"] || path.join(os.homedir(), ".cache"), "seedbed", "go");
+  try {
+    fs.mkdirSync(folder, { recursive: true });
+    fs.accessSync(folder, fs.constants.W_OK);
+  } catch (error) {
+    throw new UsageError(
+      `Go cannot be built: ${(error as Error).message}. Set XDG_CACHE_HOME to a writable directory.`,
+    );
+  }
+  for (const file of fs.readdirSync(folder).map((name) => path.join(folder, name))) {
+    const changedMs = fs.statSync(file, { throwIfNoEntry: false })?.ctimeMs ?? 0;
+    if (changedMs < Date.now() - KEPT_MS) fs.rmSync(file, { recursive: true, force: true });
+  }
+  return folder;
+}

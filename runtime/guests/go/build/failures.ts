@@ -1,0 +1,87 @@
+/** What to tell the user about a build that has failed. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { UsageError } from "../../../errors.ts";
+import type { Toolchain } from "../toolchain.ts";
+import type { GoFailure } from "./command.ts";
+import type { GoPackage } from "./packages.ts";
+
+export const GO_VARIABLE = "SEEDBED_GO_BIN";
+export const GO_PAGE = "docs/simulation/go.md";
+export const LINES_SHOWN_MAX = 20;
+
+/** What the build was made of. */
+export type Context = {
+  readonly toolchain: Toolchain;
+  readonly packages: readonly GoPackage[];
+  readonly isLinux: boolean;
+};
+
+const REPLACE = `Select a version in pure Go with the option tags, or replace the package in go.mod (${GO_PAGE}).`;
+const IMPORTS_C = /^(?:import)?\s*"C"\s*$/m;
+
+/** By Go's output. The first match applies. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/main redeclared/, "This folder holds several programs. Give the .go file of one of them."],
+  [/go\.mod file not found|cannot find main module/, "Run `go mod init NAME` and `go mod tidy` in the project."],
+  [
+    /\bseedbed(?:\/simnet\b|@| =>)/,
+    "Use the package net instead, or add Seedbed's: go mod edit -require seedbed@v0.0.0 -replace seedbed=./node_modules/seedbed/go",
+  ],
+  [
+    /requires go ?>=|requires Go 1|download go1|invalid go version/,
+    `Install that Go, and set ${GO_VARIABLE} to its bin.`,
+  ],
+  [
+    /no required module|missing go\.sum|updates to go\.mod|module lookup disabled|cannot find (?:module|package)|go: downloading|inconsistent vendoring|replacement directory/,
+    "A dependency is missing. Run `go mod tidy` (and `go mod vendor`, if you use it): Seedbed does not change go.mod.",
+  ],
+];
+
+export function explain({ verb, message }: GoFailure, folder: string, context?: Context): UsageError {
+  const lines = message.split("\n").filter((line) => !line.startsWith("go: downloading"));
+  const system = context?.isLinux === false ? "GOOS=js GOARCH=wasm" : "CGO_ENABLED=0 GOOS=linux GOARCH=riscv64";
+  return new UsageError(
+    [
+      `\`go ${verb}\` failed in ${folder}:`,
+      ...lines.slice(0, LINES_SHOWN_MAX).map((line) => `  ${line.trim()}`),
+      ADVICE.find(([pattern]) => pattern.test(message))?.[1] ??
+        (context && diagnose(message, context)) ??
+        `Fix this, and check it there with: ${system} go vet`,
+    ].join("\n"),
+  );
+}
+
+/** Our edits do not fit this version of a package. */
+export function misfit({ ImportPath, Standard, Module }: GoPackage, { version }: Toolchain, reason: string): string {
+  const next = Standard ? `Set ${GO_VARIABLE} to the bin directory of a tested release` : "Use another version of it";
+  const of = Standard ? ` of ${version}` : Module?.Version ? ` ${Module.Version}` : "";
+  return `Seedbed cannot adapt the package ${ImportPath}${of} to the simulation: ${reason}.\n${next} (${GO_PAGE}), or update Seedbed.`;
+}
+
+function diagnose(output: string, { toolchain, packages, isLinux }: Context): string | undefined {
+  const words = new Set(output.split(/[\s:]+/));
+  // Go names the importers before the package that it cannot load, and packages are listed after their dependencies.
+  const failed = packages.find(({ ImportPath }) => output.includes(`# ${ImportPath}\n`));
+  const unloaded = packages.find((each) => each.GoFiles === undefined && words.has(each.ImportPath));
+  const unlinked = packages.find(({ ImportPath }) => output.includes(`relocation target ${ImportPath}.`));
+  const culprit = unlinked ?? failed ?? unloaded;
+  if (culprit === undefined) return undefined;
+  if (culprit.Standard && isLinux) return misfit(culprit, toolchain, "it does not build with Seedbed's edits");
+
+  const isIncomplete = /build constraints exclude|undefined|missing function body|relocation target/.test(output);
+  if (!isIncomplete) return undefined;
+  // Without its files for cgo or for a processor, a package may still compile, and lack what its importer uses.
+  const used = packages.filter(
+    (each) => culprit.Imports?.includes(each.ImportPath) && output.includes(` ${each.Name}.`),
+  );
+  for (const suspect of [culprit, ...used].filter(({ Standard }) => !Standard)) {
+    const { ImportPath, Dir = "", IgnoredGoFiles = [], IgnoredOtherFiles = [], SFiles = [] } = suspect;
+    if (IgnoredGoFiles.some((file) => IMPORTS_C.test(fs.readFileSync(path.join(Dir, file), "utf8"))))
+      return `The package ${ImportPath} needs cgo, and C code cannot be simulated. ${REPLACE}`;
+    if ([...SFiles, ...IgnoredOtherFiles].some((file) => file.endsWith(".s")))
+      return `The package ${ImportPath} needs assembly, which cannot be simulated. ${REPLACE}`;
+  }
+  if (isLinux) return undefined;
+  return `That code does not support GOOS=js. Remove the imports of seedbed/simnet and syscall/js, so that the program is built as for Linux (${GO_PAGE}).`;
+}
