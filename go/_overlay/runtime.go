@@ -12,7 +12,8 @@ const GOOS string = "linux"
 const (
 	simAwait     = 1000
 	simCompleted = 1006
-	simSchedule  = 1020
+	simRate      = 1007
+	simStall     = 1008
 )
 
 const (
@@ -41,9 +42,8 @@ var (
 )
 
 func init() {
-	simYieldOneIn = uint32(simKernel(simSchedule, 0, 0, 0, 0, 0, 0))
-	simStallOneIn = uint32(simKernel(simSchedule, 1, 0, 0, 0, 0, 0))
-	simPreemptOneIn = uint32(simKernel(simSchedule, 2, 0, 0, 0, 0, 0))
+	simYieldOneIn = uint32(simKernel(simRate, 0, 0, 0, 0, 0, 0))
+	simPreemptOneIn = uint32(simKernel(simRate, 2, 0, 0, 0, 0, 0))
 }
 
 // SimCall makes a call of the host, and parks the goroutine while it blocks. An error is a negative result.
@@ -86,7 +86,9 @@ func simEvent() bool {
 //go:nosplit
 func simBelow(bound uint32) uint32 {
 	if simRandom == 0 {
-		simRandom = uint64(simKernel(simSchedule, 3, 0, 0, 0, 0, 0))
+		simRandom = uint64(simKernel(simRate, 3, 0, 0, 0, 0, 0))
+		// The host suspends stalls when they have taken too much time.
+		simStallOneIn = uint32(simKernel(simRate, 1, 0, 0, 0, 0, 0))
 	}
 	simRandom = simRandom*6364136223846793005 + 1442695040888963407
 	return uint32((simRandom >> 32) * uint64(bound) >> 32)
@@ -98,15 +100,16 @@ func simMayYield(gp *g) bool {
 }
 
 // SimYield is called before a lock and after an unlock. Gosched lets only runnable goroutines overtake this one, and a
-// sleep also lets I/O and timers do so.
+// stall also lets I/O and timers do so.
 func SimYield() {
-	if simYieldOneIn|simStallOneIn == 0 || !simMayYield(getg()) {
+	if simYieldOneIn == 0 || !simMayYield(getg()) {
 		return
 	}
-	// The host recognizes a program that exits as soon as it has started, so nothing sleeps before the first wait.
+	isYielding := simBelow(simYieldOneIn) == 0
+	// The host recognizes a program that exits as soon as it has started, so nothing stalls before the first wait.
 	if simStallOneIn != 0 && simHasResumed && simBelow(simStallOneIn) == 0 {
-		timeSleep(int64(1e6) << simBelow(6))
-	} else if simYieldOneIn != 0 && simBelow(simYieldOneIn) == 0 {
+		SimCall(simStall, 0, 0, 0, 0, 0, 0)
+	} else if isYielding {
 		simYields++
 		Gosched()
 	}

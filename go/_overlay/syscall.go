@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	simMappingLimit = 1021
+	simMappingBytes = 1009
 	// Go's allocator aligns an object of a multiple of this size to it.
 	simPageBytes = 8192
 )
@@ -19,7 +19,14 @@ var simMappings = map[uintptr][]byte{}
 //go:uintptrescapes
 func Syscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
 	if trap == SYS_MMAP {
-		a1 = simAllocate(a2, a4&MAP_ANON != 0)
+		// Databases map gigabytes of a small file, so the host decides how much of the range gets memory.
+		length := runtime.SimCall(simMappingBytes, a2, a3, a4, a5, a6, 0)
+		if length < 0 {
+			return ^uintptr(0), 0, Errno(-length)
+		}
+		memory := make([]byte, (length+simPageBytes-1)/simPageBytes*simPageBytes)
+		a1 = uintptr(unsafe.Pointer(&memory[0]))
+		simMappings[a1] = memory
 	}
 	result := runtime.SimCall(trap, a1, a2, a3, a4, a5, a6)
 	if trap == SYS_MMAP && result < 0 || trap == SYS_MUNMAP && result == 0 {
@@ -29,17 +36,6 @@ func Syscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) 
 		return ^uintptr(0), 0, Errno(-result)
 	}
 	return uintptr(result), 0, 0
-}
-
-// Databases map gigabytes of a small file, so only the start of such a range gets memory.
-func simAllocate(length uintptr, isAnonymous bool) uintptr {
-	if limit := uintptr(runtime.SimCall(simMappingLimit, 0, 0, 0, 0, 0, 0)); length > limit && !isAnonymous {
-		length = limit
-	}
-	memory := make([]byte, (length/simPageBytes+1)*simPageBytes)
-	address := uintptr(unsafe.Pointer(&memory[0]))
-	simMappings[address] = memory
-	return address
 }
 
 //go:uintptrescapes

@@ -8,14 +8,22 @@ import { requireKnown } from "../options.ts";
 import { loadGo } from "./module.ts";
 import { startGo } from "./process.ts";
 
+/** The host that a program is about to start on. The lists are empty outside of a workload. */
+export type GoHost = { readonly name: string; readonly peers: readonly string[]; readonly servers: readonly string[] };
+
+/** A value, or a function that returns it for a host. That is called at every boot. */
+type PerHost<T> = T | ((host: GoHost) => T);
+
 /** Options of `go`. */
 export type GoOptions = {
   /** Command-line arguments, which follow the program's name in `os.Args`. */
-  readonly argv?: readonly string[];
+  readonly argv?: PerHost<readonly string[]>;
   /** Environment variables, besides HOSTNAME and HOME. The real environment is not inherited. */
-  readonly env?: { readonly [name: string]: string };
+  readonly env?: PerHost<{ readonly [name: string]: string }>;
   /** Build tags. */
   readonly tags?: readonly string[];
+  /** If true, goroutines may also switch at function calls, outside of the standard library. */
+  readonly preempt?: boolean;
   /** If true, the run fails the property "guest-runs" whenever the program exits, not only at the start of its first boot. */
   readonly mustRun?: boolean;
   /** If true, the program may exit at any time. */
@@ -37,6 +45,7 @@ const OPTIONS: { readonly [Name in keyof GoOptions]-?: readonly [string, (value:
   argv: ["a list of strings", areTexts],
   env: ["an object of strings", (env) => Object(env) === env && !Array.isArray(env) && areTexts(Object.values(env!))],
   tags: ["a list of build tags", (tags) => areTexts(tags, /^[\w.]+$/)],
+  preempt: FLAG,
   mustRun: FLAG,
   isScript: FLAG,
 };
@@ -49,18 +58,21 @@ const OPTIONS: { readonly [Name in keyof GoOptions]-?: readonly [string, (value:
 export function go(source: string | URL, options: GoOptions = {}): GoProgram {
   requireKnown(options, Object.keys(OPTIONS), "go()");
   for (const [name, value] of Object.entries(options)) {
-    const [expected, isValid] = OPTIONS[name as keyof GoOptions];
-    if (value !== undefined && !isValid(value))
-      throw new UsageError(`go(): options.${name} must be ${expected}, found ${quoted(value)}.`);
+    const isLater = typeof value === "function" && (name === "argv" || name === "env");
+    if (value !== undefined && !isLater) checked(name as keyof GoOptions, value, "be");
   }
-  const { argv = [], env = {}, tags = [], mustRun = false, isScript = false } = options;
+  const { argv = [], env = {}, tags = [], preempt = false, mustRun = false, isScript = false } = options;
   if (mustRun && isScript) throw new UsageError("go(): a program cannot have both mustRun and isScript.");
-  const module = loadGo(absolute(source), tags);
+  const module = loadGo(absolute(source), tags, { preempt });
   return (host, neighbors) => {
+    const place: GoHost = { name: host.name, peers: neighbors?.peers ?? [], servers: neighbors?.servers ?? [] };
     let isStarting = true;
     startGo(host, module, {
-      argv,
-      env: { ...(neighbors && { PEERS: neighbors.peers.join(), SERVERS: neighbors.servers.join() }), ...env },
+      argv: typeof argv === "function" ? checked("argv", argv(place), "return") : argv,
+      env: {
+        ...(neighbors && { PEERS: neighbors.peers.join(), SERVERS: neighbors.servers.join() }),
+        ...(typeof env === "function" ? checked("env", env(place), "return") : env),
+      },
       onExit: (code, lastWords) => {
         const mayEnd = isScript || !(mustRun || (isStarting && host.boot.incarnation === 1));
         const when = isStarting ? "as soon as it had started" : "while it was running";
@@ -70,6 +82,12 @@ export function go(source: string | URL, options: GoOptions = {}): GoProgram {
     });
     isStarting = false;
   };
+}
+
+function checked<T>(name: keyof GoOptions, value: T, verb: "be" | "return"): T {
+  const [expected, isValid] = OPTIONS[name];
+  if (isValid(value)) return value;
+  throw new UsageError(`go(): options.${name} must ${verb} ${expected}, found ${quoted(value)}.`);
 }
 
 function absolute(source: string | URL): string {

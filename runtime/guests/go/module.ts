@@ -19,6 +19,8 @@ export type GoModule = {
   readonly hash: string;
   readonly compiled: object;
   readonly glue: Glue;
+  /** It makes Linux's system calls. Otherwise it is a plain build for GOOS=js. */
+  readonly isLinux: boolean;
 };
 
 const WASM_MAGIC = "\0asm";
@@ -57,6 +59,7 @@ function load(file: string, options: BuildOptions): GoModule {
     hash: createHash("sha256").update(bytes).digest("hex"),
     compiled,
     glue: compileGlue(toolchain.glue),
+    isLinux: engine.Module.imports(compiled).some(({ name }) => name === "runtime.simKernel"),
   };
 }
 

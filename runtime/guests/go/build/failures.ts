@@ -82,6 +82,6 @@ function diagnose(output: string, { toolchain, packages, isLinux }: Context): st
     if ([...SFiles, ...IgnoredOtherFiles].some((file) => file.endsWith(".s")))
       return `The package ${ImportPath} needs assembly, which cannot be simulated. ${REPLACE}`;
   }
-  if (isLinux) return undefined;
+  if (isLinux || !/build constraints exclude|undefined: (?:syscall|unix)\./.test(output)) return undefined;
   return `That code does not support GOOS=js. Remove the imports of seedbed/simnet and syscall/js, so that the program is built as for Linux (${GO_PAGE}).`;
 }
