@@ -4,7 +4,7 @@ import type { FaultCounts } from "../run/result.ts";
 import { type AimedReport, PairCoverage } from "./search/aimed.ts";
 import type { Account } from "../run/service.ts";
 import { episodesOf, type EpisodesReport } from "./episodes.ts";
-import { type FailureKindReport, FailureKinds, isKindOf, isKnown } from "./kinds.ts";
+import { type FailureKindReport, FailureKinds, isKindOf, isKnown, kindsOfLine, knownReason } from "./kinds.ts";
 import { Novelty, type NoveltyReport, perRun } from "./novelty.ts";
 import { Reachability } from "./reachability.ts";
 import type { RunLine } from "./run-line.ts";
@@ -274,12 +274,15 @@ export class Aggregate {
   }
 
   failureKinds(): FailureKindReport[] {
-    return this.kinds.list().map(({ kind, first, runs, corpusRuns, known }) => {
+    const all = this.kinds.list();
+    return all.map(({ kind, first, runs, corpusRuns, known }) => {
       const { scenario, seed, repro, properties } = first;
       const found = properties.find(({ name, verdict }) => verdict === "invalid" && isKindOf(kind, name));
       const { property, reason } = failureOf(found === undefined ? first : { ...first, properties: [found] });
       const counts = { count: runs, corpusCount: corpusRuns, share: runs / this.done(scenario) };
-      return { scenario, kind, property, ...counts, seed, reason, repro, ...(known === undefined ? {} : { known }) };
+      const isAlsoKnown = all.some((each) => each.known && each.kind === kind && each.first.scenario === scenario);
+      const state = known === undefined ? isAlsoKnown && { isRegression: true as const } : { known };
+      return { scenario, kind, property, ...counts, seed, reason, repro, ...state };
     });
   }
 
@@ -361,7 +364,9 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
 /** The property that decided, and all that is not valid as the reason. */
 function failureOf(line: RunLine): FailureReport {
   const deciding = line.verdict === "failed" ? "invalid" : "unknown";
-  const property = line.properties.find(({ verdict }) => verdict === deciding)?.name ?? "unknown";
+  const decided = line.properties.filter(({ verdict }) => verdict === deciding).map(({ name }) => name);
+  const open = kindsOfLine(line).filter((kind) => knownReason(line, kind) === undefined);
+  const property = decided.find((name) => open.some((kind) => isKindOf(kind, name))) ?? decided[0] ?? "unknown";
   const reason = line.properties.map(({ name, reason: why }) => `${name}: ${why}`).join("\n") || (line.reason ?? "");
   return {
     seed: line.seed,

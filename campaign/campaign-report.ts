@@ -12,7 +12,7 @@ import { type FailureKindReport, isKnown } from "./kinds.ts";
 import type { Unreached } from "./reachability.ts";
 import { idleMonitors } from "./never.ts";
 import { mostlyUntested } from "./untested.ts";
-import type { RunPlan } from "./run-plan.ts";
+import type { PlannedRun, RunPlan } from "./run-plan.ts";
 
 /** The result of a campaign, as stored in report.json. */
 export type CampaignReport = {
@@ -84,6 +84,8 @@ export type Conclusion = {
   readonly isPlanGiven?: boolean | undefined;
   readonly earlierEpisodes?: EpisodesReport | undefined;
   readonly leftOut?: LeftOut | undefined;
+  /** The entries of the corpus in all shards. */
+  readonly corpus?: readonly PlannedRun[];
   readonly timeLimitMs?: number | undefined;
   readonly plan: RunPlan;
   readonly aggregate: Aggregate;
@@ -116,7 +118,8 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const thin = [mostlyUntested, idleMonitors].flatMap((reasonsOf) => scenarios.flatMap(reasonsOf));
   const vacuous = [...idle, ...thin, ...scenarios.flatMap((each) => mostlyKnown(each, aggregate)), ...objections];
   const { corpus: skipped, aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
-  const corpus = corpusReport(aggregate.corpusLines, skipped);
+  const inOtherShards = (conclusion.corpus?.length ?? 0) - plan.corpusLength;
+  const corpus = { ...corpusReport(aggregate.corpusLines, skipped), ...(inOtherShards > 0 && { inOtherShards }) };
   const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
   const isUnsound = determinism.differed > 0 || conclusion.hasBug;
   const isUnknown =

@@ -25,6 +25,6 @@ export function controlText({ scenario, seed, properties, disk }: ControlFinding
   return [
     `a failure of ${scenario} needs the strict disk model ${what}`,
     `  The same run holds if ${assumptions.join(", and if ")}.`,
-    `  If your system may assume that, give the scenario disk: { ${options.join(", ")} }.`,
+    `  If your system may assume that, give the scenario disk: () => ({ ${options.join(", ")} }).`,
   ].join("\n");
 }

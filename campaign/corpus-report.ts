@@ -27,6 +27,8 @@ export type CorpusReport = {
   readonly refused: readonly (EntryName & { readonly reason: string })[];
   /** The entries that were left out, and the flag that left them out. */
   readonly skipped?: { readonly entries: number; readonly by: string };
+  /** How many entries other shards report; absent if none. */
+  readonly inOtherShards?: number;
 };
 
 export function refusalOf({ properties }: RunLine): string | undefined {

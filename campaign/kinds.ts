@@ -34,6 +34,8 @@ export type FailureKindReport = {
   readonly replay?: string;
   /** The reason given to `keep --known`; absent if these failures are not known. */
   readonly known?: string;
+  /** The kind is also known, but these runs are ordinary entries of the corpus that were kept for it. */
+  readonly isRegression?: true;
   /** Only with a baseline: whether that campaign had the kind too. */
   readonly status?: "new" | "persisting";
 };

@@ -252,7 +252,7 @@ export function optionsOf(args: CampaignArguments): RunningOptions {
   };
 }
 
-export function reporterNames(args: CampaignArguments): readonly ReporterName[] {
+export function reporterNames(args: Pick<CampaignArguments, "json" | "reporter">): readonly ReporterName[] {
   if (args.json) return ["json"];
   const names = args.reporter === undefined ? ["progress"] : words("--reporter", args.reporter, REPORTERS);
   if (isOnGithub() && !names.includes("github")) names.push("github");

@@ -50,7 +50,11 @@ export async function main(words: readonly string[]): Promise<number> {
       if (error && error.name !== "YError") throw error;
       throw new UsageError(explained(message ?? error.message, words));
     });
-  if (isOverview) parser.usage(overview()).epilogue(EPILOGUE).wrap(null);
+  if (isOverview)
+    parser
+      .usage(overview())
+      .epilogue(`${EPILOGUE}\n\n${manualLine("README.md")}`)
+      .wrap(null);
   for (const command of DEFINITIONS)
     if (command !== COMPLETION) addCommand(parser, { ...command, help: HELP[command.name] }, listed(command), finish);
   await parser.parseAsync();
@@ -101,9 +105,13 @@ function addHelp(parser: Argv, command: Command, { examples, page, groups = {} }
   parser.usage([`seedbed ${usageOf(command)}`, command.summary, ["Examples:", ...lines].join("\n")].join("\n\n"));
   if (command.positionals !== undefined) parser.group(Object.keys(command.positionals), "Positionals:");
   for (const [heading, names] of Object.entries(groups)) parser.group(names.split(" "), `${heading}:`);
+  parser.epilogue(manualLine(page));
+}
+
+function manualLine(page: string): string {
   const file = path.join(packageRoot(), "docs", page);
   const relative = path.relative(process.cwd(), file);
-  parser.epilogue(`Manual: ${relative.startsWith("..") ? file : relative}`);
+  return `Manual: ${relative.startsWith("..") ? file : relative}`;
 }
 
 /** For example "check <files..>". */

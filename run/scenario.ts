@@ -249,12 +249,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
 type Optional = "client" | "operations" | "checks";
 
 /** The argument of `scenario()`. A cluster whose `watch` gives a property needs no client, operations or checks. */
-export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<
-  Scenario<S>,
-  Optional | "faults" | "disk"
-> & {
+export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, Optional | "faults"> & {
   readonly faults: FaultsDefinition<S>;
-  readonly disk?: NonNullable<Scenario<S>["disk"]> | HostDiskOptions;
   readonly client?: (
     host: Host,
     context: ScenarioContext<S>,

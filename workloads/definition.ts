@@ -4,7 +4,7 @@ import { describeIssue, formatPath, suggestion, valueAt } from "../nemesis/issue
 import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import type { Spared } from "../nemesis/reach.ts";
 import { LATENCIES, type LatencyPreset } from "../run/latencies.ts";
-import type { Scenario, ScenarioDefinition } from "../run/scenario.ts";
+import type { Scenario } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";
 import type { Host } from "../sim/host.ts";
@@ -46,7 +46,7 @@ export type Survived = {
 const PASSED = ["name", "title", "settings", "limits", "network", "disk", "clocks", "uncaughtIsFailure"] as const;
 
 /** `Functions` are what a participant supplies. */
-export type Definition<Functions> = Partial<Pick<ScenarioDefinition, (typeof PASSED)[number]>> & {
+export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[number]>> & {
   /** The program of the servers n1, n2, …. Without any server, the participants are the cluster. */
   readonly server?: Server;
   /** How many run `server` (default 1), or a program for each host name. */

@@ -132,16 +132,18 @@ export async function campaignWithShrinking(
         terminal,
         isBesideJson: names.includes("json"),
       });
-    if (names.includes("html")) {
-      const { file } = await (await import("../library/report.ts")).writeReport(stored.folder);
-      terminal.err(`report: ${path.relative(process.cwd(), file)}\n`);
-    }
+    if (names.includes("html")) await writeHtml(stored.folder, terminal);
     return result;
   } finally {
     phases.stop();
     await dashboard?.close();
     releaseSignals();
   }
+}
+
+export async function writeHtml(folder: string, terminal: Terminal): Promise<void> {
+  const { file } = await (await import("../library/report.ts")).writeReport(folder);
+  terminal.err(`report: ${path.relative(process.cwd(), file)}\n`);
 }
 
 function printStep(step: CampaignStep, { json, quiet }: CampaignArguments, { err }: Terminal): void {

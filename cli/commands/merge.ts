@@ -1,17 +1,21 @@
 /** `seedbed merge`: the shards of a campaign as one store, one report and one exit code. */
 import * as path from "node:path";
 import { campaignIn, writeWhole, written } from "../../campaign/store.ts";
-import { isOnGithub, writeGithub } from "../github-report.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { reporterNames } from "../campaign-arguments.ts";
+import { writeGithub } from "../github-report.ts";
 import { mergeShards } from "../library/merge.ts";
 import { noticePrinter } from "../print-notice.ts";
 import { type CampaignFlags, campaignTerminal } from "../repeat-run.ts";
 import { makeReporters } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
+import { writeHtml } from "./campaign.ts";
 
 export type MergeArguments = {
   readonly folders: readonly string[];
   readonly out?: string | undefined;
   readonly baseline?: string | undefined;
+  readonly reporter?: string | undefined;
   readonly partial: boolean;
   readonly json: boolean;
   readonly quiet: boolean;
@@ -21,11 +25,16 @@ export type MergeArguments = {
 
 export async function mergeCommand(args: MergeArguments): Promise<number> {
   const plain = makeTerminal(args);
+  if (args.json && args.reporter !== undefined)
+    throw new UsageError("--json prints one document and nothing else: it cannot be given with --reporter.");
+  const names = reporterNames(args);
   const options = { out: args.out, baseline: args.baseline, isPartial: args.partial, onNotice: noticePrinter(plain) };
   const { folder, report, exitCode, scenarios } = await mergeShards(args.folders, options);
   const terminal = campaignTerminal(plain, flagsIn(folder));
-  for (const reporter of makeReporters([args.json ? "json" : "progress"], terminal)) reporter.onEnd(report);
-  if (isOnGithub() && !args.json) writeGithub(report, { scenarios, shrunk: [], terminal, isBesideJson: false });
+  for (const reporter of makeReporters(names, terminal)) reporter.onEnd(report);
+  if (names.includes("github"))
+    writeGithub(report, { scenarios, shrunk: [], terminal, isBesideJson: names.includes("json") });
+  if (names.includes("html")) await writeHtml(folder, terminal);
   if (!args.json && !args.quiet) terminal.err(`results are in ${path.relative(process.cwd(), folder) || "."}\n`);
   return exitCode;
 }

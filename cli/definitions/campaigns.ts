@@ -27,6 +27,7 @@ import {
 import { MAELSTROM } from "./maelstrom.ts";
 import { MUTATE } from "./mutation.ts";
 
+const REPORTER = text("output formats: progress (default), dot, json, junit, github, html");
 const BASELINE = text("the directory of an earlier campaign: report which kinds of failure are new or gone");
 
 const CAMPAIGN_INPUT = {
@@ -56,7 +57,7 @@ const CAMPAIGN_INPUT = {
     queue: queue("distribute the runs to `seedbed work` processes through Redis"),
     until: text("stop when a run is expected to find less new behaviour than this: new<0.001"),
     shard: text("run one part of the campaign: 1/4 to 4/4, or 0/4 to 3/4; see merge"),
-    reporter: text("output formats: progress (default), dot, json, junit, github, html"),
+    reporter: REPORTER,
     dashboard: toggle("show the dashboard while the campaign runs"),
     coverage: toggle("report which lines and branches of the code under test were executed"),
     "coverage-files": list("measure the coverage of the files that match this glob; !glob excludes"),
@@ -155,6 +156,7 @@ export const MORE_CAMPAIGNS: CommandGroup = {
       flags: {
         out: RESULTS_FOLDER,
         baseline: BASELINE,
+        reporter: REPORTER,
         partial: toggle("accept missing or interrupted shards"),
         ...OUTPUT,
       },

@@ -100,6 +100,10 @@ export const HELP: { readonly [command: string]: Help } = {
     },
     page: "campaigns/ci.md",
   },
+  corpus: {
+    examples: { "corpus list": "print each entry with its id", "corpus fixed 9c41e377": "end a known failure" },
+    page: "campaigns/ci.md",
+  },
   mutate: {
     examples: { "mutate my.scenario.ts --files src": "see which bugs the scenario would miss" },
     page: "campaigns/mutation.md",

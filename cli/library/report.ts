@@ -90,7 +90,16 @@ async function writeCampaignReport(folder: string, options: ReportOptions): Prom
   if (stray !== undefined)
     throw new UsageError(`writeReport: ${stray} applies to a repro, and ${folder} is a campaign.`);
   const report = new StoredCampaign(folder).report();
-  return { verdict: report.verdict, file: await writePages(folder, report, replayCommand) };
+  return {
+    verdict: report.verdict,
+    file: await writePages(folder, report, (repro) => replayCommand(portablePath(repro))),
+  };
+}
+
+/** Relative if it is below the working folder: the page of a campaign is often read on another machine. */
+function portablePath(file: string): string {
+  const relative = path.relative(process.cwd(), file);
+  return relative.startsWith("..") ? file : relative;
 }
 
 function replayCommand(repro: string): string {

@@ -6,7 +6,7 @@ import { counted, grouped } from "./style.ts";
 
 /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
 type Command = (words: string) => string;
-type Report = Pick<CampaignReport, "corpus">;
+type Report = Pick<CampaignReport, "corpus" | "stopped">;
 
 const OUTCOMES = { added: "added to", updated: "updated in", unchanged: "already in" };
 const ENTRIES_SHOWN_MAX = 10;
@@ -45,9 +45,9 @@ export function entryLines(entry: ListedEntry): string[] {
 }
 
 /** How many entries ran, or why they did not. Nothing for the report of an earlier release. */
-export function corpusLine({ corpus }: Report): string[] {
+export function corpusLine({ corpus, stopped }: Report): string[] {
   if (corpus === undefined) return [];
-  const { entries, known, nearRuns, unknownRuns, skipped, refused } = corpus;
+  const { entries, known, nearRuns, unknownRuns, skipped, refused, inOtherShards } = corpus;
   const near = `, with ${counted(nearRuns, "run")} near ${entries === 1 ? "it" : "them"}`;
   const unknown = unknownRuns === 0 ? "" : ` (${grouped(unknownRuns)} without a verdict)`;
   const ran = `${countedEntries(entries)} ran${known === 0 ? "" : ` (${grouped(known)} known)`}`;
@@ -55,8 +55,10 @@ export function corpusLine({ corpus }: Report): string[] {
     ...(entries === 0 ? [] : [`${ran}${nearRuns === 0 ? "" : near}${unknown}`]),
     ...(refused.length === 0 ? [] : [`${countedEntries(refused.length)} cannot run`]),
     ...(skipped === undefined ? [] : [`${countedEntries(skipped.entries)} skipped because of ${skipped.by}`]),
+    ...(inOtherShards === undefined ? [] : [`${countedEntries(inOtherShards)} in other shards`]),
   ];
-  return [`corpus: ${parts.length === 0 ? "no entries ran" : parts.join("; ")}`];
+  const none = stopped === undefined ? "no entries for this campaign in corpus/" : "no entries ran";
+  return [`corpus: ${parts.length === 0 ? none : parts.join("; ")}`];
 }
 
 /** The entries that need the reader's attention, each with what to do. */

@@ -38,10 +38,11 @@ export function shareText(share: number): string {
 }
 
 /** Whether the kind is known, and whether the baseline had it. */
-export function remarksOf({ known, status }: FailureKindReport): string[] {
+export function remarksOf({ known, status, isRegression }: FailureKindReport): string[] {
   return [
     ...(status === undefined ? [] : [status]),
     ...(known === undefined ? [] : [`known: ${JSON.stringify(known)}`]),
+    ...(isRegression ? ["not excused: an ordinary entry of the corpus fails with its own kind"] : []),
   ];
 }
 

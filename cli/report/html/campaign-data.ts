@@ -106,6 +106,7 @@ function rowOf(scenario: StoredScenario): CampaignPageScenario {
     runs: runs + corpusRuns,
     held,
     failed,
+    ...(scenario.known === undefined ? {} : { known: scenario.known }),
     unknown,
     operations: ok + fail + info,
     events,
@@ -133,7 +134,7 @@ function failuresOf(report: StoredReport, scenario: StoredScenario, stored: Stor
       runs: count,
       remarks: [`${shareText(share)} of all`, ...remarksOf(each)],
       seeds: runs.slice(0, SEEDS_MAX).map((run) => ({ seed: run.seed, page: stored.pageOf(run.repro) })),
-      replay: repro === null ? null : (stored.replayOf?.(repro) ?? null),
+      replay: each.replay ?? (repro === null ? null : (stored.replayOf?.(repro) ?? null)),
       smallest: runs.map((run) => stored.smallestOf(run.repro)).find((found) => found !== null) ?? null,
     };
   });

@@ -186,6 +186,7 @@ export type CampaignPageScenario = {
   readonly runs: number;
   readonly held: number;
   readonly failed: number;
+  readonly known?: number;
   readonly unknown: number;
   readonly operations: number;
   readonly events: number;

@@ -46,7 +46,7 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
 function Finding({ finding }: { readonly finding: CampaignPageFinding }): JSX.Element {
   const { scenario, property, kind = property, verdict, reason, runs, remarks = [], replay, seeds, smallest } = finding;
   return (
-    <section class={`broken ${verdict === "known" ? "unknown" : verdict}`}>
+    <section class={`broken ${verdict}`}>
       <h2>
         {scenario}: {kind} <small>{[counted(runs, "run"), ...remarks].join(", ")}</small>
       </h2>
@@ -73,10 +73,12 @@ function Finding({ finding }: { readonly finding: CampaignPageFinding }): JSX.El
 }
 
 function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
+  const hasKnown = page.scenarios.some(({ known }) => known !== undefined);
   const heads = [
     "runs",
     "held",
     "failed",
+    ...(hasKnown ? ["known"] : []),
     "unknown",
     "operations",
     "events",
@@ -103,7 +105,7 @@ function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
           {page.scenarios.map((row) => (
             <tr key={row.name} class={row.failed > 0 ? "failed" : row.unknown > 0 ? "unknown" : ""}>
               <td>{row.name}</td>
-              {cellsOf(row).map((text, i) => (
+              {cellsOf(row, hasKnown).map((text, i) => (
                 <td key={heads[i]} class="number">
                   {text}
                 </td>
@@ -117,19 +119,21 @@ function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
 }
 
 /** Of several runs: the sum, or the median where it says so. */
-function cellsOf({
-  runs,
-  held,
-  failed,
-  unknown,
-  operations,
-  events,
-  wallMsMedian,
-  floors,
-}: CampaignPageScenario): string[] {
+function cellsOf(row: CampaignPageScenario, hasKnown: boolean): string[] {
+  const { runs, held, failed, known = 0, unknown, operations, events, wallMsMedian, floors } = row;
   const { completedMedian, invokedInFaultWindowPerCent, infoPerCent, effectiveFaultsMedian } = floors;
   return [
-    ...[runs, held, failed, unknown, operations, events, wallMsMedian, completedMedian].map(grouped),
+    ...[
+      runs,
+      held,
+      failed,
+      ...(hasKnown ? [known] : []),
+      unknown,
+      operations,
+      events,
+      wallMsMedian,
+      completedMedian,
+    ].map(grouped),
     `${Math.round(invokedInFaultWindowPerCent)} %`,
     `${Math.round(infoPerCent)} %`,
     grouped(effectiveFaultsMedian),
