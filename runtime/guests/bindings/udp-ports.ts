@@ -39,7 +39,7 @@ export class UdpPorts {
   readonly #host: Boot["host"];
   readonly #ports: Map<number, Port> = new Map();
 
-  constructor({ host }: Boot) {
+  constructor({ host }: Pick<Boot, "host">) {
     this.#host = host;
   }
 

@@ -1,6 +1,6 @@
 /** What Go's package `syscall` expects of Node's `fs`, `path` and `process`, over the disk operations of guests. */
 import { constants } from "node:fs";
-import { type SystemFiles, systemCallsOf } from "../../../sim/disk/system-calls.ts";
+import { type SystemCalls, type SystemFiles, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { foldersOf } from "../files/binding.ts";
 import { Descriptors } from "../files/descriptors.ts";
@@ -54,15 +54,12 @@ const PID_MAX = 4_194_303;
 const STATUS_FIELDS = "dev mode nlink uid gid rdev blksize ino size blocks".split(" ");
 const PIPE_STATUS = Float64Array.from({ length: 16 }, (_, i) => (i === 1 ? constants.S_IFIFO | 0o600 : 0));
 
-export function makeFiles(
-  host: Host,
-  scheduler: Scheduler,
-  streams: StandardStreams,
-  onMissing: (path: string) => void,
-): { readonly fs: object; readonly path: object; readonly process: object } {
+export const FIRST_DIRECTORY = "/app";
+
+/** The disk of a host, with the folders that a program expects, and no open files. */
+export function mountDisk(host: Host): { readonly calls: SystemCalls; readonly boot: FilesOfBoot } {
   const calls = systemCallsOf(host.disk);
-  let cwd = "/app";
-  calls.install(foldersOf([], cwd));
+  calls.install(foldersOf([], FIRST_DIRECTORY));
   const boot: FilesOfBoot = {
     descriptors: new Descriptors(),
     assets: NO_ASSETS,
@@ -71,6 +68,17 @@ export function makeFiles(
     // Go calls none of the operations that use these.
     ...{ soon: () => {}, letter: () => "", statfsFieldCount: 0 },
   };
+  return { calls, boot };
+}
+
+export function makeFiles(
+  host: Host,
+  scheduler: Scheduler,
+  streams: StandardStreams,
+  onMissing: (path: string) => void,
+): { readonly fs: object; readonly path: object; readonly process: object } {
+  const { calls, boot } = mountDisk(host);
+  let cwd = FIRST_DIRECTORY;
 
   const onStream = (name: string, descriptor: number, bytes: Uint8Array, callback: Callback): void => {
     if (name === "read" && descriptor === 0) streams.stdin.read(bytes, (count) => callback(null, count));

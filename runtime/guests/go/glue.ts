@@ -24,11 +24,15 @@ export type Surroundings = {
   uint32(): number;
   setTimeout(callback: () => void, delayMs: number): () => void;
   onExit(code: number): void;
+  /** The import of a module that makes the system calls of Linux. */
+  systemCall(stackPointer: number): void;
 };
 
 /** Each call runs Go until all goroutines wait. */
 export type GoRuntime = {
+  readonly memory: { readonly buffer: ArrayBuffer };
   start(): void;
+  resume(): void;
   /** Tells Go that nothing can wake it, so that it prints its goroutines and exits. */
   reportDeadlock(): void;
 };
@@ -54,6 +58,8 @@ const SCOPE = "globalThis fs crypto performance Date console TextDecoder setTime
 const UPTIME_NS = 1_000_000_000;
 const WORD = 0x1_0000_0000;
 const RECENT_NAMES = 1021;
+/** Of 64 kB. Each growth can cost V8 a full collection, and a page costs nothing until Go touches it. */
+const RESERVED_PAGES = 1536;
 
 export function compileGlue(source: string): Glue {
   return compileFunction(source, SCOPE, { filename: "wasm_exec.js" }) as Glue;
@@ -76,8 +82,12 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
   glue(...SCOPE.map((name) => hidden[name] ?? scope[name]));
   const go = new (scope["Go"] as new () => Go)();
   Object.assign(go, { argv: around.argv, env: around.env, exit: around.onExit });
-  Object.assign((go.importObject.gojs ?? go.importObject.go)!, clockImports(go, around));
+  Object.assign((go.importObject.gojs ?? go.importObject.go)!, clockImports(go, around), {
+    "runtime.simKernel": around.systemCall,
+  });
   const { exports } = new engine.Instance(compiled, go.importObject);
+  const memory = exports["mem"] as GoRuntime["memory"] & { grow(pages: number): void };
+  memory.grow(RESERVED_PAGES);
   // `run` is async, and would turn an error of Go's first slice into a rejection. So it only prepares the arguments.
   let start = (): void => {
     throw new RangeError("The arguments and the environment of a Go program must fit into 8 kB.");
@@ -87,7 +97,9 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
   };
   go.run({ exports: { ...exports, run } }).catch(() => {});
   return {
+    memory,
     start,
+    resume: () => go._resume(),
     reportDeadlock: () => {
       // Without the package syscall/js, which nearly every other one imports, Go cannot take an event.
       if (!engine.Module.imports(compiled).some(({ name }) => name.startsWith("syscall/js.")))

@@ -3,49 +3,20 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
-import { Control } from "../../../sim/control.ts";
 import type { Program } from "../../../sim/host.ts";
-import { withNodeEngine } from "../../engine.ts";
-import { UsageError } from "../../errors.ts";
-import { UNDECIDED } from "../../undecided.ts";
 import { hasGo } from "./go.fixture.ts";
 import { type GoOptions, go } from "./go.ts";
 import { loadGo } from "./module.ts";
+import { HOUR_US, play } from "./play.fixture.ts";
 import { startGo } from "./process.ts";
-import { build } from "./build/build.ts";
 import { toolchainFor } from "./toolchain.ts";
 
 const PROBE = path.join(import.meta.dirname, "fixtures", "probe");
-const HOUR_US = 3_600_000_000;
-const MAIN = "package main\nfunc main() {}\n";
 const root = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-go-")));
 afterAll(() => fs.rmSync(root, { recursive: true, force: true }));
 
 const probe = (command: string, options: GoOptions = { isScript: true }): Program =>
   go("./fixtures/probe", { argv: [command], ...options });
-
-type Script = (control: Control) => Promise<unknown>;
-
-/** Runs the programs on n1, n2, …, each until it exits. */
-function play(programs: Program[], seed = "go", script: Script = (control) => control.run(2 * HOUR_US)) {
-  return withNodeEngine({}, async (engine) => {
-    const control = new Control({ seed, engine });
-    const undecided: unknown[] = [];
-    control.world.onObservation(UNDECIDED, (_host, _boot, record) => undecided.push(record));
-    for (const [i, program] of programs.entries()) {
-      control.addHost({
-        name: `n${i + 1}`,
-        program: (host) => (host.boot.incarnation > 1 ? undefined : program(host)),
-      });
-      control.boot(`n${i + 1}`, true);
-    }
-    await script(control);
-    const { prints, properties, digest } = control.world;
-    const errors = [...properties.uncaught.map(({ error }) => error), ...properties.violations.map((v) => v.details)];
-    const notes = [...properties.denials.values()].map(({ what }) => what);
-    return { lines: prints.map(({ text }) => text), errors, notes, undecided, digest: digest.hex() };
-  });
-}
 
 function folderWith(files: { readonly [name: string]: string | Uint8Array }): string {
   const folder = fs.mkdtempSync(path.join(root, "p"));
@@ -159,44 +130,5 @@ describe.skipIf(!hasGo)("a Go program", () => {
         }
       });
     expect(process.memoryUsage.rss() - before).toBeLessThan(650_000_000);
-  });
-});
-
-describe.skipIf(!hasGo)("a build", () => {
-  test("is the same in any folder, writes nothing there, and follows the sources and the tags", () => {
-    const files = { "main.go": MAIN, "more.go": "//go:build more\npackage main\nfunc init() { println() }\n" };
-    const [first, second] = [project(files), project(files)];
-    expect(loadGo(second)).toMatchObject({ name: "Go package example.test/p", hash: loadGo(first).hash });
-    expect(fs.readdirSync(first)).toEqual(["go.mod", "main.go", "more.go"]);
-    expect(loadGo(first, ["more"]).hash).not.toBe(loadGo(first).hash);
-    const bytes = build(toolchainFor(first), first);
-    expect(loadGo(path.join(folderWith({ "p.wasm": bytes }), "p.wasm")).hash).toBe(loadGo(first).hash);
-    fs.appendFileSync(path.join(first, "main.go"), "func init() { println() }\n");
-    expect(build(toolchainFor(first), first).equals(bytes)).toBe(false);
-  });
-
-  test.each([
-    [{ "main.go": "package main\nfunc main() { x() }\n" }, /main\.go:2:15: undefined: x\n.*GOOS=js/],
-    [{ "main.go": 'package main\nimport _ "example.test/other"\n' }, /example\.test\/other.*go mod tidy/s],
-    [{ "main.go": 'package main\nimport _ "seedbed/simnet"\n' }, /go mod edit -require seedbed/],
-    [{ "main.go": 'package main\nimport "syscall"\nvar _ = syscall.Flock\n' }, /does not support GOOS=js/],
-    [{ "p.go": "package p\n" }, /is not a Go main package\. Give the folder that has `func main`\.$/],
-    [{ "cmd/x/main.go": MAIN }, /is not a Go main package.*\n {2}.*cmd\/x$/],
-  ])("of %j fails with the next step", (files, message) => {
-    expect(() => go(project(files))).toThrow(UsageError);
-    expect(() => go(project(files))).toThrow(message);
-  });
-
-  test("needs a go.mod, except for a single file", () => {
-    const folder = folderWith({ "main.go": MAIN });
-    expect(() => go(folder)).toThrow(/go mod init/);
-    expect(loadGo(path.join(folder, "main.go")).name).toBe("Go package main.go");
-  });
-
-  test("of another version of Go is refused", () => {
-    const folder = project({ "main.go": MAIN });
-    const bytes = build(toolchainFor(folder), folder);
-    bytes.write("go1.11", bytes.indexOf("go1.", bytes.lastIndexOf("producers")));
-    expect(() => go(path.join(folderWith({ "p.wasm": bytes }), "p.wasm"))).toThrow(/built by go1\.11, and needs/);
   });
 });

@@ -7,6 +7,7 @@ import { collectIfLarge } from "../garbage.ts";
 import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
 import { instantiate } from "./glue.ts";
+import { makeKernel } from "./linux/kernel.ts";
 import type { GoModule } from "./module.ts";
 import { Scheduler } from "./scheduler.ts";
 import { makeSockets } from "./sockets.ts";
@@ -20,7 +21,7 @@ export type GoProcessOptions = {
   /** They get chunks, not lines, and are never called from inside Go. By default the output goes to the host's prints. */
   readonly onStdout?: Sink;
   readonly onStderr?: Sink;
-  /** Called before the host exits, if `main` has returned or called `os.Exit`, with its last write to stderr. */
+  /** Called before the host exits, if `main` has returned or called `os.Exit` unasked, with its last write to stderr. */
   readonly onExit?: (code: number, lastWords: string) => void;
 };
 
@@ -35,6 +36,7 @@ const READINGS_MAX = 2_000_000;
 const RUNTIME_WRITES_MAX = 50_000;
 const CRASH_CODE = 2;
 const EMPTY_DISK = "The disk is simulated and starts empty: create folders with os.MkdirAll, and embed files.";
+const EXITED = new Error("The Go program has exited.");
 const SPINNING = new Error("The Go program does not wait.");
 
 /** Runs the program until all goroutines wait. A panic, a fatal error or a deadlock is an uncaught error of the host. */
@@ -47,6 +49,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   noteGoProgram();
   host.identify(module.name, module.hash);
   let exitCode: number | null = null;
+  let isStopping = false;
   let missing: { readonly path: string; readonly atUs: number } | null = null;
   // These three belong to the present slice.
   let output: (readonly [Sink, Uint8Array])[] = [];
@@ -84,22 +87,35 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     if (exitCode !== 0 && host.boot.incarnation === 1 && missing?.atUs === host.clock.monotonicUs())
       deny?.("refused", `${missing.path} was not found. ${EMPTY_DISK}`);
     if (exitCode === CRASH_CODE && crash !== null) uncaught(crashError(Buffer.from(crash, "latin1").toString()));
-    else options.onExit?.(exitCode, Buffer.from(lastWords).toString().trim());
+    else if (!isStopping) options.onExit?.(exitCode, Buffer.from(lastWords).toString().trim());
     host.exit(`exit status ${exitCode}`);
     return false;
   };
 
-  const scheduler: Scheduler = new Scheduler(host, { slice, onStuck: () => scheduler.post(runtime.reportDeadlock) });
-  const stdin = new Stdin(scheduler, options.isStdinOpen === true);
-  const files = makeFiles(host, scheduler, { stdin, write, writeSync }, (path) => {
+  const onStuck = (): void => scheduler.post((kernel ?? runtime).reportDeadlock);
+  const scheduler: Scheduler = new Scheduler(host, { slice, onStuck });
+  const { isLinux } = module;
+  const isStdinOpen = options.isStdinOpen === true;
+  const stdin = new Stdin(scheduler, isStdinOpen);
+  const onMissing = (path: string): void => {
     missing = { path, atUs: host.clock.monotonicUs() };
-  });
+  };
+  const onReading = (): void => {
+    if (++readings > READINGS_MAX) throw SPINNING;
+  };
   const runtime = instantiate(module.glue, module.compiled, {
     argv: [module.command, ...(options.argv ?? [])],
     env: { HOSTNAME: host.name, HOME: "/root", ...options.env },
-    globals: { ...files, seedbed: makeSockets(host, scheduler) },
-    onReading: () => {
-      if (++readings > READINGS_MAX) throw SPINNING;
+    globals: isLinux
+      ? { fs: { writeSync } }
+      : {
+          ...makeFiles(host, scheduler, { stdin, write, writeSync }, onMissing),
+          seedbed: makeSockets(host, scheduler),
+        },
+    onReading,
+    systemCall: (stackPointer) => {
+      onReading();
+      kernel!.call(stackPointer); // only a module for Linux has this import
     },
     monotonicUs: host.clock.monotonicUs,
     wallUs: host.clock.wallUs,
@@ -110,14 +126,23 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
       exitCode = code;
     },
   });
+  const onStop = (): void => {
+    isStopping = true;
+  };
+  const exit = (code: number): never => {
+    exitCode = code;
+    throw EXITED;
+  };
+  const hooks = { ...runtime, scheduler, command: module.command, isStdinOpen, write, onMissing, onStop, exit };
+  const kernel = isLinux ? makeKernel(host, hooks) : null;
   scheduler.post(runtime.start);
-  return stdin;
+  return kernel?.stdin ?? stdin;
 }
 
 function spinning(host: Host, { command }: GoModule): Undecided {
   return {
     property: ENDLESS_LOOP,
-    cause: `${command} on ${host.name} seems to be in an endless loop: it read the clock or switched goroutines ${READINGS_MAX} times without waiting`,
+    cause: `${command} on ${host.name} seems to be in an endless loop: it read the clock, made a system call or switched goroutines ${READINGS_MAX} times without waiting`,
     remedy: "Virtual time passes only while all goroutines wait. Use time.Sleep, a timer or a channel in that loop.",
   };
 }

@@ -5,8 +5,8 @@
 import type { Host } from "../../../sim/host.ts";
 
 /** After this many completions in one event, virtual time passes: a loop that only prints must not stop the clock. */
-const COMPLETIONS_MAX = 1000;
-const COMPLETIONS_US = 10_000;
+export const COMPLETIONS_MAX = 1000;
+export const COMPLETIONS_US = 10_000;
 
 export type SchedulerHooks = {
   /** Runs one slice of Go. Returns false if the program has ended. */

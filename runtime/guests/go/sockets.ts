@@ -1,9 +1,10 @@
 /**
- * The JavaScript half of the Go package seedbed/simnet: non-blocking sockets over the host's connections. A call returns
+ * Non-blocking sockets over the host's connections, for the system calls and for the package seedbed/simnet. A call returns
  * its result or the name of an errno. After "EAGAIN", the socket calls its `wake` once, when another try may succeed.
  * Users may vendor the Go half, so this interface only grows.
  */
-import type { Address, Connection, ConnectionHandlers, Host, Listener, NetError } from "../../../sim/host.ts";
+import type { Address, Connection, ConnectionHandlers, Host, KeepAliveOptions } from "../../../sim/host.ts";
+import type { Listener, NetError } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
 import { addressOf, hostAt, isLoopback, isOwnAddress } from "../addresses.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -17,8 +18,8 @@ const KEEP_ALIVE = { idleUs: 15_000_000, intervalUs: 15_000_000, probesMax: 9 };
 /** From here on the connection's own receive buffer fills, and then the peer blocks. */
 const UNREAD_BYTES_MAX = 4096;
 /** What `Listen` gets for port 0, in turn. */
-const ANY_PORT_FIRST = 33_000;
-const ANY_PORT_COUNT = 7000;
+export const ANY_PORT_FIRST = 33_000;
+export const ANY_PORT_COUNT = 7000;
 const IP_ADDRESS = /^[\d.]+$|:/;
 
 export function makeSockets(host: Host, scheduler: Scheduler): object {
@@ -42,12 +43,16 @@ export function makeSockets(host: Host, scheduler: Scheduler): object {
   };
 }
 
-class Socket {
+/** Counts a socket that waits, and calls its `wake`. */
+export type Waits = Pick<Scheduler, "expect">;
+
+export class Socket {
   /** Go sets it. */
   wake: () => void = () => {};
   local: Endpoint = { ip: "", port: 0 };
   remote: Endpoint = { ip: "", port: 0 };
-  readonly #scheduler: Scheduler;
+  readonly #scheduler: Waits;
+  readonly #keepAlive: KeepAliveOptions | null;
   #complete: ((enter?: () => void) => void) | null = null;
   #isClosed = false;
   #listener: Listener | null = null;
@@ -61,13 +66,34 @@ class Socket {
   #isFull = false;
   #error: string | null = null;
 
-  constructor(scheduler: Scheduler) {
+  constructor(scheduler: Waits, keepAlive: KeepAliveOptions | null = KEEP_ALIVE) {
     this.#scheduler = scheduler;
+    this.#keepAlive = keepAlive;
+  }
+
+  get connection(): Connection | null {
+    return this.#connection;
+  }
+
+  /** Why the connection has ended or failed. */
+  get error(): string | null {
+    return this.#error;
+  }
+
+  /** Whether `read` or `accept` would not return "EAGAIN". After false, the socket calls `wake` as it does then. */
+  canRead(): boolean {
+    const isReady = this.#unreadBytes > 0 || this.#accepted.length > 0 || this.#hasPeerEnded || this.#error !== null;
+    return isReady || !this.#again();
+  }
+
+  /** The same for `write` and `connected`. */
+  canWrite(): boolean {
+    return this.#hasEnded || this.#error !== null || (this.#connection !== null && !this.#isFull) || !this.#again();
   }
 
   listen(host: Host, ip: string, port: number): Socket | string {
     const accept = (connection: Connection): ConnectionHandlers => {
-      const socket = new Socket(this.#scheduler);
+      const socket = new Socket(this.#scheduler, this.#keepAlive);
       const handlers = socket.#attach(connection);
       const isForeign = isLoopback(ip) && connection.remote.host !== host.name;
       if (isForeign || this.#accepted.length >= BACKLOG_MAX) connection.reset();
@@ -150,7 +176,7 @@ class Socket {
     this.local = { ip: ipOf(local.host), port: local.port };
     this.remote = { ip: ipOf(remote.host), port: remote.port };
     this.#connection = connection;
-    connection.setKeepAlive(KEEP_ALIVE);
+    connection.setKeepAlive(this.#keepAlive);
     return {
       onData: (bytes) => {
         this.#unread.push(bytes);

@@ -1,0 +1,106 @@
+/**
+ * The system calls of Linux for one boot of a Go program. They all arrive through one import, with a number and six
+ * arguments on Go's stack. A call that must wait returns a ticket, and only its goroutine waits.
+ */
+import { DiskError, type Host } from "../../../../sim/host.ts";
+import { Interleaving } from "../interleaving.ts";
+import type { Scheduler } from "../scheduler.ts";
+import { CALL_NAMES, ERRNO } from "./abi.ts";
+import { descriptorCalls } from "./descriptor-calls.ts";
+import { errnoOfDisk, Volume } from "./volume.ts";
+import { fileCalls } from "./file-calls.ts";
+import { Memory } from "./memory.ts";
+import { pathCalls } from "./path-calls.ts";
+import { openStandardStreams, type StandardInput } from "./pipes.ts";
+import { pollCalls } from "./poll-calls.ts";
+import { processCalls } from "./process-calls.ts";
+import { socketCalls } from "./socket-calls.ts";
+import { type Calls, Task } from "./task.ts";
+
+/** What the kernel needs of the process around it. */
+export type KernelHooks = {
+  readonly scheduler: Scheduler;
+  readonly command: string;
+  readonly isStdinOpen: boolean;
+  readonly memory: { readonly buffer: ArrayBuffer };
+  /** Runs Go until all goroutines wait. */
+  resume(): void;
+  /** The bytes are not used again. */
+  write(descriptor: number, bytes: Uint8Array): void;
+  onMissing(path: string): void;
+  /** A `stop` fault has sent SIGTERM. */
+  onStop(): void;
+  exit(code: number): never;
+};
+
+export type Kernel = {
+  /** The import. */
+  call(stackPointer: number): void;
+  /** Tells Go that nothing can wake it, so that it prints its goroutines and exits. */
+  reportDeadlock(): void;
+  readonly stdin: StandardInput;
+};
+
+/** Go's library tries these first, and uses other calls if the kernel lacks them. */
+const OPTIONAL = "sendfile copy_file_range statx faccessat2 fchmodat2 openat2 pidfd_open riscv_hwprobe".split(" ");
+const CHILDREN = ["clone", "clone3", "execve", "execveat"];
+const DEADLOCK = -1;
+
+export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
+  const memory = new Memory(hooks.memory);
+  const task = new Task(host, { ...hooks, memory });
+  const stdin = openStandardStreams(task, hooks);
+  const volume = new Volume(task, hooks.onMissing);
+  const interleaving = new Interleaving(host);
+  const calls: Calls = {
+    ...Object.fromEntries(OPTIONAL.map((name) => [name, () => ERRNO.ENOSYS])),
+    // Go copies by itself only after this error.
+    splice: () => ERRNO.EINVAL,
+    ...descriptorCalls(task, volume),
+    ...fileCalls(task, volume),
+    ...pathCalls(task, volume),
+    ...volume.mappings.calls(volume),
+    ...socketCalls(task, volume),
+    ...pollCalls(task),
+    ...processCalls(task, hooks),
+    interleavingRate: (which) => interleaving.rate(which),
+    stall: () => task.sleep(interleaving.stallUs()),
+    await: (_ticket, waiter) => {
+      task.setWaiter(waiter);
+      return 0;
+    },
+    completed: () => task.takeCompleted(),
+  };
+  const handlers: (Calls[string] | undefined)[] = [];
+  for (const [number, name] of CALL_NAMES) handlers[number] = calls[name];
+
+  const dispatch = (at: number): number => {
+    const handler = handlers[memory.int32(at)];
+    if (handler === undefined) return refuseCall(task, memory.int64(at));
+    try {
+      return handler(
+        memory.int64(at + 8),
+        memory.int64(at + 16),
+        memory.int64(at + 24),
+        memory.int64(at + 32),
+        memory.int64(at + 40),
+        memory.int64(at + 48),
+      );
+    } catch (error) {
+      if (error instanceof DiskError) return errnoOfDisk(error);
+      throw error;
+    }
+  };
+  return {
+    call: (stackPointer) => memory.setInt64((stackPointer >>> 0) + 64, dispatch((stackPointer >>> 0) + 8)),
+    reportDeadlock: () => task.wake(DEADLOCK),
+    stdin,
+  };
+}
+
+function refuseCall(task: Task, number: number): number {
+  const name = CALL_NAMES.get(number);
+  const what = `made the system call ${name ?? `number ${number} of linux/riscv64`}, which is not simulated`;
+  if (!CHILDREN.includes(name ?? "")) return task.refuse(what);
+  return task.refuse(what, "A program cannot start another one. Run each on its own host.");
+}

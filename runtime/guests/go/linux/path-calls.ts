@@ -1,0 +1,130 @@
+/** The calls that take a path. */
+import { constants } from "node:fs";
+import type { SystemFiles } from "../../../../sim/disk/system-calls.ts";
+import { FILE_OPERATIONS } from "../../files/operations.ts";
+import { ERRNO, OPEN, WORKING_DIRECTORY } from "./abi.ts";
+import { resize } from "./file-calls.ts";
+import { storeSpace, storeStatus, storeType } from "./status.ts";
+import { systemFile } from "./system-files.ts";
+import type { Calls, Task } from "./task.ts";
+import { DiskFile, type Place, type Volume } from "./volume.ts";
+
+const REMOVE_DIRECTORY = 0x200;
+const NO_REPLACE = 1;
+/** Values of `tv_nsec` for `utimensat`. */
+const [TIME_NOW, TIME_OMITTED] = [0x3fff_ffff, 0x3fff_fffe];
+/** The file operations of guests take the flags of the machine that runs Seedbed. */
+const NODE_FLAGS = [
+  [OPEN.create, constants.O_CREAT],
+  [OPEN.exclusive, constants.O_EXCL],
+  [OPEN.truncate, constants.O_TRUNC],
+  [OPEN.append, constants.O_APPEND],
+  [OPEN.dataSync, constants.O_DSYNC],
+  [OPEN.directory, constants.O_DIRECTORY],
+] as const;
+
+export function pathCalls(task: Task, volume: Volume): Calls {
+  const { memory } = task;
+  const at = (folder: number, address: number): Place => volume.place(folder, memory.text(address));
+  const operate = (name: string, place: Place, ...args: unknown[]): number =>
+    volume.atPlaces(FILE_OPERATIONS[name]!.name, [place], (files) => volume.operate(files, name, place.path, ...args));
+  const exists: Calls[string] = (folder, path) => {
+    const place = at(folder, path);
+    return systemFile(task, volume, place.path) === undefined ? operate("access", place) : 0;
+  };
+  return {
+    openat: (folder, path, flags) => open(volume, at(folder, path), flags),
+    mkdirat: (folder, path) => operate("mkdir", at(folder, path), 0, false),
+    unlinkat: (folder, path, flags) => operate((flags & REMOVE_DIRECTORY) === 0 ? "unlink" : "rmdir", at(folder, path)),
+    renameat2: (fromFolder, fromPath, toFolder, toPath, flags) => {
+      if ((flags & ~NO_REPLACE) !== 0) return task.decline(`renameat2 with the flags ${flags}`, ERRNO.EINVAL);
+      const [from, to] = [at(fromFolder, fromPath), at(toFolder, toPath)];
+      return volume.atPlaces("rename", [from, to], (files) =>
+        flags === NO_REPLACE && volume.nodeAt(to.path) !== null
+          ? ERRNO.EEXIST
+          : volume.operate(files, "rename", from.path, to.path),
+      );
+    },
+    fstatat: (folder, path, address) => {
+      const place = at(folder, path);
+      const system = systemFile(task, volume, place.path);
+      if (system !== undefined) return storeType(memory, address, system.type);
+      return volume.atPlaces("size", [place], (files) => {
+        const numbers = volume.operate(files, "stat", place.path);
+        return storeStatus(volume, address, volume.nodeAt(place.path)!, numbers); // `stat` has found it
+      });
+    },
+    statfs: (path, address) => {
+      const place = at(WORKING_DIRECTORY, path);
+      return volume.atPlaces(
+        "size",
+        [place],
+        (files) => files.status(place.path) && storeSpace(memory, address, files),
+      );
+    },
+    truncate: (path, size) => {
+      const place = at(WORKING_DIRECTORY, path);
+      return volume.atPlaces("truncate", [place], (files) => {
+        const file = openFile(volume, files, place.path, OPEN.writeOnly);
+        try {
+          resize(volume, files, file, size);
+        } finally {
+          volume.operate(files, "close", file.handle);
+        }
+      });
+    },
+    utimensat: (folder, path, times) => {
+      const place = path === 0 ? volume.place(WORKING_DIRECTORY, volume.fileOf(folder).open.path) : at(folder, path);
+      const timeOf = (key: string, address: number): object => {
+        const nanoseconds = times === 0 ? TIME_NOW : memory.int64(address + 8);
+        if (nanoseconds === TIME_OMITTED) return {};
+        return {
+          [key]: nanoseconds === TIME_NOW ? volume.boot.nowMs() : memory.int64(address) * 1000 + nanoseconds / 1e6,
+        };
+      };
+      const given = { ...timeOf("accessedMs", times), ...timeOf("modifiedMs", times + 16) };
+      return volume.atPlaces("size", [place], (files) => files.touch(place.path, given));
+    },
+    chdir: (path) => {
+      const place = at(WORKING_DIRECTORY, path);
+      return volume.atPlaces("size", [place], (files) => {
+        volume.directory = files.openDirectory(place.path).path;
+      });
+    },
+    getcwd: (address, length) => {
+      const bytes = Buffer.from(`${volume.directory}\0`);
+      return bytes.length > length ? ERRNO.ERANGE : memory.scatter([[address, length]], bytes);
+    },
+    readlinkat: (folder, path, address, length) => {
+      const place = at(folder, path);
+      if (place.path !== "/proc/self/exe") return operate("readlink", place);
+      return memory.scatter([[address, length]], Buffer.from(`/usr/local/bin/${task.command}`));
+    },
+    // Modes and owners are not simulated.
+    ...{ faccessat: exists, fchmodat: exists, fchownat: exists },
+    // As on a file system without links.
+    linkat: () => task.decline("linkat (a hard link)", ERRNO.EPERM),
+    symlinkat: () => task.decline("symlinkat (a symbolic link)", ERRNO.EPERM),
+  };
+}
+
+function open(volume: Volume, place: Place, flags: number): number {
+  const { task } = volume;
+  const standard = ["/dev/stdin", "/dev/stdout", "/dev/stderr"].indexOf(place.path);
+  if (standard >= 0) return task.duplicate(task.get(standard), 0);
+  const system = systemFile(task, volume, place.path);
+  if (system !== undefined) return task.open(system, flags);
+  if ((flags & OPEN.temporary) !== 0) return task.decline("openat with O_TMPFILE", ERRNO.ENOTSUP);
+  if ((flags & OPEN.create) !== 0 && place.given.endsWith("/")) return ERRNO.EISDIR;
+  return volume.atPlaces("open", [place], (files) => {
+    const file = openFile(volume, files, place.path, flags);
+    if ((flags & OPEN.truncate) !== 0) volume.mappings.refresh(file.node, 0, Infinity);
+    return task.open(file, flags);
+  });
+}
+
+/** Throws DiskError. */
+export function openFile(volume: Volume, files: SystemFiles, path: string, flags: number): DiskFile {
+  const translated = NODE_FLAGS.reduce((all, [ours, nodes]) => ((flags & ours) === 0 ? all : all | nodes), 0);
+  return new DiskFile(volume, volume.operate(files, "open", path, translated | (flags & OPEN.access)) as number);
+}

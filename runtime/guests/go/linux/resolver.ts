@@ -1,0 +1,61 @@
+/** What Go's package net asks about the network: names through DNS, and interfaces through netlink. */
+import { current } from "../../../guards/kit.ts";
+import { addressOf, hostAt } from "../../addresses.ts";
+import type { Task } from "./task.ts";
+
+/** As under Docker, which leaves port 53 of 127.0.0.1 to the program. */
+export const NAME_SERVER = "127.0.0.11";
+export const DNS_PORT = 53;
+
+const HEADER_BYTES = 12;
+const [A, PTR, AAAA] = [1, 12, 28];
+const TTL_SECONDS = 60;
+const REVERSE = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/;
+const NETLINK = { done: 3, link: 16, getLinks: 18, address: 20, getAddresses: 22, multipart: 2 } as const;
+
+const octets = (ip: string): number[] => ip.split(".").map(Number);
+
+/** Each host has an A record and a PTR record (RFC 1035, section 4.1). Returns null for a malformed query. */
+export function answerDns(task: Task, query: Uint8Array): Uint8Array | null {
+  const labels: string[] = [];
+  let at = HEADER_BYTES;
+  for (; (query[at] ?? 0) > 0; at += query[at]! + 1)
+    labels.push(Buffer.from(query.subarray(at + 1, at + 1 + query[at]!)).toString());
+  if (at + 5 > query.length) return null;
+  const [name, type] = [labels.join(".").toLowerCase(), query[at + 1]! * 256 + query[at + 2]!];
+  const isReverse = REVERSE.test(name);
+  const target = isReverse ? hostAt(name.replace(REVERSE, "$4.$3.$2.$1")) : name;
+  const isKnown = target !== null && current()?.hasHost?.(target) === true;
+  if (!isKnown && !isReverse) task.noteUnresolved(name);
+  let data: number[] | null = null;
+  if (isKnown && type === A && !isReverse) data = octets(addressOf(target));
+  else if (isKnown && type === PTR && isReverse) data = [target.length, ...Buffer.from(target), 0];
+  else if (isKnown && type !== AAAA) task.decline(`a DNS query of type ${type}`, 0);
+  const record =
+    data === null ? [] : [0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, TTL_SECONDS, 0, data.length, ...data];
+  // An authoritative response, with the code of success or of a missing name.
+  const header = [query[0]!, query[1]!, 0x85, isKnown ? 0x80 : 0x83, 0, 1, 0, Number(data !== null), 0, 0, 0, 0];
+  return Uint8Array.from([...header, ...query.subarray(HEADER_BYTES, at + 5), ...record]);
+}
+
+/** A host has the interfaces lo and eth0 (rtnetlink(7)). Returns null for any other request. */
+export function answerNetlink(hostName: string, query: Uint8Array): Uint8Array | null {
+  if (query[4] !== NETLINK.getLinks && query[4] !== NETLINK.getAddresses) return null;
+  const word = (value: number): number[] => [0, 8, 16, 24].map((shift) => (value >>> shift) & 255);
+  const attribute = (type: number, bytes: number[]): number[] =>
+    [bytes.length + 4, 0, type, 0].concat(bytes, new Array(-bytes.length & 3).fill(0));
+  const message = (type: number, ...body: number[][]): number[] =>
+    word(16 + body.flat().length).concat([type, 0, NETLINK.multipart, 0, ...query.subarray(8, 12)], word(0), ...body);
+  const own = octets(addressOf(hostName));
+  // The flags are up and running, with loopback, or with broadcast and multicast.
+  const interfaces = [
+    { name: "lo", ip: [127, 0, 0, 1], flags: 0x49, mtu: 65_536, hardware: [0, 0, 0, 0, 0, 0] },
+    { name: "eth0", ip: own, flags: 0x1043, mtu: 1500, hardware: [2, 0x42, ...own] },
+  ];
+  const messages = interfaces.flatMap(({ name, ip, flags, mtu, hardware }, i) => {
+    if (query[4] === NETLINK.getAddresses) return message(NETLINK.address, [2, 8, 0, 0], word(i + 1), attribute(1, ip));
+    const attributes = [attribute(3, [...Buffer.from(name), 0]), attribute(4, word(mtu)), attribute(1, hardware)];
+    return message(NETLINK.link, [0, 0, 1, 0], word(i + 1), word(flags), word(0), ...attributes);
+  });
+  return Uint8Array.from([...messages, ...message(NETLINK.done, word(0))]);
+}

@@ -1,0 +1,46 @@
+/** The files that every Linux machine has, and that are not on the simulated disk. */
+import { addressOf } from "../../addresses.ts";
+import { ERRNO, FILE_TYPE } from "./abi.ts";
+import { lengthOf } from "./memory.ts";
+import { NAME_SERVER } from "./resolver.ts";
+import type { Resource, Task } from "./task.ts";
+import type { Volume } from "./volume.ts";
+
+const TEXTS: { readonly [path: string]: (hostName: string) => string } = {
+  "/etc/hosts": (name) => `127.0.0.1 localhost\n${addressOf(name)} ${name}\n`,
+  "/etc/hostname": (name) => `${name}\n`,
+  "/etc/resolv.conf": () => `nameserver ${NAME_SERVER}\n`,
+  "/etc/nsswitch.conf": () => "hosts: files dns\n",
+  "/etc/passwd": () => "root:x:0:0:root:/root:/bin/sh\n",
+  "/etc/group": () => "root:x:0:\n",
+};
+
+/** What a read of each device gives. */
+const DEVICES: { readonly [path: string]: (task: Task, length: number) => Uint8Array } = {
+  "/dev/null": () => new Uint8Array(),
+  "/dev/zero": (_task, length) => new Uint8Array(length),
+  "/dev/random": randomBytes,
+  "/dev/urandom": randomBytes,
+};
+
+/** Opens one of them. Undefined for another path, and if the disk has a file of that name. */
+export function systemFile(task: Task, volume: Volume, path: string): Resource | undefined {
+  const [device, text] = [DEVICES[path], TEXTS[path]];
+  const close = (): number => 0;
+  if (device !== undefined) {
+    const read: Resource["read"] = (into) => task.memory.scatter(into, device(task, lengthOf(into)));
+    return { type: FILE_TYPE.device, read, write: (bytes) => bytes.length, close };
+  }
+  if (text === undefined || volume.nodeAt(path) !== null) return undefined;
+  let unread = Buffer.from(text(task.host.name));
+  const read: Resource["read"] = (into) => {
+    const count = task.memory.scatter(into, unread);
+    unread = unread.subarray(count);
+    return count;
+  };
+  return { type: FILE_TYPE.regular, read, write: () => task.decline(`a write to ${path}`, ERRNO.EPERM), close };
+}
+
+export function randomBytes({ host }: Task, length: number): Uint8Array {
+  return new Uint8Array(length).map(host.random.uint32);
+}
