@@ -15,7 +15,6 @@ export type BuildOptions = {
   readonly tags?: readonly string[];
   /** Goroutines may also yield at function calls. */
   readonly preempt?: boolean;
-  readonly isLinux?: boolean;
 };
 
 type Plan = Context & {
@@ -64,8 +63,7 @@ function planFor(toolchain: Toolchain, go: GoCommand, target: string, options: B
   if (Name !== "main" && (Name !== undefined || IgnoredGoFiles === undefined)) throw notMain(go, target);
 
   // A main package without files for Linux may have some for js.
-  const isLinux =
-    options.isLinux === true && Name === "main" && !packages.some(({ ImportPath }) => JS_PACKAGES.includes(ImportPath));
+  const isLinux = Name === "main" && !packages.some(({ ImportPath }) => JS_PACKAGES.includes(ImportPath));
   if (!isLinux) {
     if (preempt && Name === "main")
       throw new UsageError(`go(): preempt has no effect on a program that imports ${JS_PACKAGES.join(" or ")}.`);
