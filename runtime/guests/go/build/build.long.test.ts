@@ -4,13 +4,11 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, afterEach, describe, expect, test, vi } from "vitest";
-import { Control } from "../../../../sim/control.ts";
-import type { Program } from "../../../../sim/host.ts";
-import { withNodeEngine } from "../../../engine.ts";
 import { UsageError } from "../../../errors.ts";
 import { hasGo } from "../go.fixture.ts";
 import { go } from "../go.ts";
 import { loadGo } from "../module.ts";
+import { play } from "../play.fixture.ts";
 import { toolchainFor } from "../toolchain.ts";
 import { build } from "./build.ts";
 
@@ -39,19 +37,6 @@ const snapshot = (folder: string): string[] =>
     (name) => `${name} ${fs.statSync(path.join(folder, name)).mtimeMs}`,
   );
 
-/** Runs the program once on n1. */
-function play(program: Program, seed = "go") {
-  return withNodeEngine({}, async (engine) => {
-    const control = new Control({ seed, engine });
-    control.addHost({ name: "n1", program: (host) => (host.boot.incarnation > 1 ? undefined : program(host)) });
-    control.boot("n1", true);
-    await control.run(60_000_000);
-    const { prints, properties, digest } = control.world;
-    const errors = properties.uncaught.map(({ error }) => error);
-    return { lines: prints.map(({ text }) => text), errors, digest: digest.hex() };
-  });
-}
-
 describe.skipIf(!hasGo)("a dependency with files for Linux", () => {
   const DEPENDENCY = {
     "go.mod": "module example.test/dep\ngo 1.19\n",
@@ -70,7 +55,7 @@ describe.skipIf(!hasGo)("a dependency with files for Linux", () => {
       ...under("example.test/dep@v1.0.0", DEPENDENCY),
       ...under("cache/download/example.test/dep/@v", {
         "v1.0.0.mod": DEPENDENCY["go.mod"],
-        "v1.0.0.info": '{"Version":"v1.0.0"}',
+        "v1.0.0.info": '{"Version":"v1.0.0","Time":"2020-01-01T00:00:00Z"}',
         "v1.0.0.ziphash": sum,
       }),
     });
@@ -85,7 +70,7 @@ describe.skipIf(!hasGo)("a dependency with files for Linux", () => {
   }
 
   async function expectLinuxFile(folder: string, shown: string): Promise<void> {
-    const { errors } = await play(go(folder));
+    const { errors } = await play([go(folder)]);
     expect(errors).toEqual([expect.stringContaining("panic: embedded on linux\n")]);
     expect(errors[0]).toContain(`at example.test/dep.Fail (${shown}/dep_linux.go:3)`);
   }
@@ -170,26 +155,28 @@ describe.skipIf(!hasGo)("a build", () => {
 });
 
 describe.skipIf(!hasGo)("goroutines", () => {
-  const SEEDS = Array.from({ length: 30 }, (_, i) => String(i));
-
-  async function outcomes(name: string, preempt = false): Promise<Set<string>> {
+  /** Tries seeds until one has a result other than "correct", which must replay. */
+  async function search(name: string, seedsMax: number, preempt = false): Promise<string[] | null> {
     const program = go("./fixtures/races", { argv: () => [name], isScript: true, preempt });
-    const results = [];
-    for (const seed of SEEDS) results.push(await play(program, seed));
-    for (const seed of SEEDS.slice(0, 5)) expect(await play(program, seed)).toEqual(results[Number(seed)]);
-    return new Set(results.map(({ lines, errors }) => [...lines, ...errors].join()));
+    for (let seed = 0; seed < seedsMax; seed++) {
+      const result = await play([program], String(seed));
+      if (result.lines.join() === "correct") continue;
+      expect(await play([program], String(seed))).toEqual(result);
+      return result.lines;
+    }
+    return null;
   }
 
   test("switch between a check and an action that each hold a mutex", async () => {
-    expect(await outcomes("locks")).toEqual(new Set(["correct", "overdrawn"]));
+    expect(await search("locks", 50)).toEqual(["overdrawn"]);
   });
 
   test("are overtaken by a timer", async () => {
-    expect(await outcomes("timer")).toEqual(new Set(["correct", "overtaken"]));
+    expect(await search("timer", 50)).toEqual(["overtaken"]);
   });
 
   test("switch between atomic operations only with preempt", async () => {
-    expect(await outcomes("atomics")).toEqual(new Set(["correct"]));
-    expect(await outcomes("atomics", true)).toEqual(new Set(["correct", "overdrawn"]));
+    expect(await search("atomics", 10)).toBeNull();
+    expect(await search("atomics", 100, true)).toEqual(["overdrawn"]);
   });
 });

@@ -6,7 +6,7 @@ import * as path from "node:path";
 import { UsageError } from "../../../errors.ts";
 import type { Toolchain } from "../toolchain.ts";
 import { type GoCommand, GoFailure, runGo } from "./command.ts";
-import { type Context, explain, LINES_SHOWN_MAX } from "./failures.ts";
+import { type Context, explain, LINES_SHOWN_MAX, requireBodies } from "./failures.ts";
 import { type Overlay, overlayFor } from "./overlay.ts";
 import { type GoPackage, inputsOf, JS, LINUX, listPackages } from "./packages.ts";
 import { stage } from "./stage.ts";
@@ -122,6 +122,7 @@ function compile({ toolchain, go, flags, target, packages, forJs, overlay }: Pla
       title: `Building ${path.basename(path.resolve(go.cwd, target))} (Go, ${packages.length} packages)`,
       log: path.join(folder, "log"),
     });
+    requireBodies(fs.readFileSync(output), forJs);
     fs.renameSync(output, cached);
   } finally {
     fs.rmSync(folder, { recursive: true, force: true });

@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../../errors.ts";
+import { engine } from "../../wasm.ts";
 import type { Toolchain } from "../toolchain.ts";
 import type { GoFailure } from "./command.ts";
 import type { GoPackage } from "./packages.ts";
@@ -19,6 +20,9 @@ export type Context = {
 
 const REPLACE = `Select a version in pure Go with the option tags, or replace the package in go.mod (${GO_PAGE}).`;
 const IMPORTS_C = /^(?:import)?\s*"C"\s*$/m;
+/** `i32.const 0; call N` with a negative N, which is what the linker writes for a function without a body. */
+const UNDEFINED_CALL = new RegExp(`${String.fromCharCode(0x41, 0, 0x10)}[\\x80-\\xff]\\x60`);
+const INVALID_OPCODE = 0xff;
 
 /** By Go's output. The first match applies. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
@@ -59,6 +63,34 @@ export function misfit({ ImportPath, Standard, Module }: GoPackage, { version }:
   return `Seedbed cannot adapt the package ${ImportPath}${of} to the simulation: ${reason}.\n${next} (${GO_PAGE}), or update Seedbed.`;
 }
 
+/**
+ * Go's linker for WebAssembly accepts a call of a function that has no body. In a large module, the call would even
+ * reach another function. Throws UsageError if there is one.
+ */
+export function requireBodies(module: Buffer, packages: readonly GoPackage[]): void {
+  const at = module.toString("latin1").search(UNDEFINED_CALL);
+  if (at < 0) return;
+  let caller = "The program";
+  try {
+    // The engine's message names the function that has the invalid instruction.
+    new engine.Module(Buffer.from(module).fill(INVALID_OPCODE, at, at + 1));
+    return; // The bytes are data.
+  } catch (error) {
+    caller = /"(.+?)"/.exec((error as Error).message)?.[1] ?? caller;
+  }
+  const suspects = packages.filter(({ Standard, SFiles }) => !Standard && SFiles !== undefined);
+  const causes = suspects.filter(hasOtherAssembly).map(({ ImportPath }) => ImportPath);
+  const cause =
+    causes.length > 0
+      ? `The package ${causes.join(" or ")} needs assembly, which cannot be simulated.`
+      : "It is in assembly, or go:linkname takes it from a runtime that lacks it.";
+  throw new UsageError(`${caller} calls a function that has no body for WebAssembly.\n${cause} ${REPLACE}`);
+}
+
+function hasOtherAssembly({ IgnoredOtherFiles = [] }: GoPackage): boolean {
+  return IgnoredOtherFiles.some((file) => file.endsWith(".s"));
+}
+
 function diagnose(output: string, { toolchain, packages, isLinux }: Context): string | undefined {
   const words = new Set(output.split(/[\s:]+/));
   // Go names the importers before the package that it cannot load, and packages are listed after their dependencies.
@@ -76,10 +108,10 @@ function diagnose(output: string, { toolchain, packages, isLinux }: Context): st
     (each) => culprit.Imports?.includes(each.ImportPath) && output.includes(` ${each.Name}.`),
   );
   for (const suspect of [culprit, ...used].filter(({ Standard }) => !Standard)) {
-    const { ImportPath, Dir = "", IgnoredGoFiles = [], IgnoredOtherFiles = [], SFiles = [] } = suspect;
+    const { ImportPath, Dir = "", IgnoredGoFiles = [], SFiles } = suspect;
     if (IgnoredGoFiles.some((file) => IMPORTS_C.test(fs.readFileSync(path.join(Dir, file), "utf8"))))
       return `The package ${ImportPath} needs cgo, and C code cannot be simulated. ${REPLACE}`;
-    if ([...SFiles, ...IgnoredOtherFiles].some((file) => file.endsWith(".s")))
+    if (SFiles !== undefined || hasOtherAssembly(suspect))
       return `The package ${ImportPath} needs assembly, which cannot be simulated. ${REPLACE}`;
   }
   if (isLinux || !/build constraints exclude|undefined: (?:syscall|unix)\./.test(output)) return undefined;
