@@ -101,7 +101,9 @@ describe.skipIf(!hasGo)("a Go program", () => {
 
   test("fails at a deadlock even if it imports nothing", async () => {
     const { errors } = await play([go(project({ "main.go": "package main\nfunc main() { select {} }\n" }))]);
-    expect(errors).toEqual(["fatal error: all goroutines are asleep - deadlock!"]);
+    expect(errors).toEqual([
+      "fatal error: all goroutines are asleep - deadlock!\n    at main.main (example.test/p/main.go:2)",
+    ]);
   });
 
   test("may exit after it has started, unless it must run", async () => {

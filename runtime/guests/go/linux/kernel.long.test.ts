@@ -17,7 +17,7 @@ afterAll(() => fs.rmSync(root, { recursive: true, force: true }));
 
 /** Its exit is an error, unless it is a script. */
 function probe(command: string, isScript = true): Program {
-  const module = loadGo(PROBE, [], { isLinux: true });
+  const module = loadGo(PROBE);
   return (host) =>
     void startGo(host, module, { argv: [command], onExit: (code) => host.always(isScript, "runs", () => code) });
 }
@@ -66,7 +66,7 @@ describe.skipIf(!hasGo)("a Go program for Linux", () => {
   });
 
   test("reads standard input as it arrives, and exits at its end", async () => {
-    const module = loadGo(PROBE, [], { isLinux: true });
+    const module = loadGo(PROBE);
     const program: Program = async (host) => {
       const stdin = startGo(host, module, {
         argv: ["cat"],
