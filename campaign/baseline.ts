@@ -11,8 +11,8 @@ export type AbsentKind = {
   readonly kind: string;
   /** In how many runs of the baseline it occurred. */
   readonly count: number;
-  /** "not seen": its absence may be chance. */
-  readonly status: "gone" | "not seen";
+  /** "not seen": its absence may be chance. "not run": this campaign does not have its scenario. */
+  readonly status: "gone" | "not seen" | "not run";
   /** How many runs without it make it gone. Absent if no number would: only the corpus had it, or the flags differ. */
   readonly runsNeeded?: number;
 };
@@ -54,11 +54,18 @@ export function withBaseline(report: CampaignReport, flags: StoredFlags, baselin
     .filter((each, i) => !has(now, each) && !has(earlier.slice(0, i), each))
     .map(({ scenario, kind, count, corpusCount }): AbsentKind => {
       const { runs } = baseline.report.scenarios.find(({ name }) => name === scenario)!;
+      const own = report.scenarios.find(({ name }) => name === scenario);
+      if (own === undefined) return { scenario, kind, count, status: "not run" };
       if (otherFlags.length > 0 || count === corpusCount) return { scenario, kind, count, status: "not seen" };
       const needed = runsNeeded({ count: count - corpusCount, runs });
       // A run that another failure ended, or that has no verdict, may not have come to this one.
-      const { held = 0, corpusRuns = 0 } = report.scenarios.find(({ name }) => name === scenario) ?? {};
-      return { scenario, kind, count, status: held - corpusRuns >= needed ? "gone" : "not seen", runsNeeded: needed };
+      return {
+        scenario,
+        kind,
+        count,
+        status: own.held - own.corpusRuns >= needed ? "gone" : "not seen",
+        runsNeeded: needed,
+      };
     });
   const lostMarks = baseline.report.scenarios.flatMap(({ name, marks }) => {
     const own = report.scenarios.find((each) => each.name === name && each.runs > 0);

@@ -21,8 +21,8 @@ export type CorpusReport = {
   readonly cut: number;
   /** The entries that fail the campaign. `isNear`: a neighbour failed, and the recorded runs did not. */
   readonly failed: readonly (EntryName & { readonly isNear: boolean })[];
-  /** The known entries that no longer reproduce, and so excuse nothing. */
-  readonly gone: readonly EntryName[];
+  /** The known entries that no longer reproduce, and so excuse nothing. With `kinds`, that is true only of those. */
+  readonly gone: readonly (EntryName & { readonly kinds?: readonly string[] })[];
   /** The entries that their scenario cannot run. */
   readonly refused: readonly (EntryName & { readonly reason: string })[];
   /** The entries that were left out, and the flag that left them out. */
@@ -52,7 +52,10 @@ export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["ski
     failed: lines
       .filter((line) => line.verdict === "failed" && !isKnown(line))
       .map((line) => ({ ...nameOf(line), isNear: line.entry?.shows === "neighbour" })),
-    gone: lines.filter(({ entry }) => entry?.known === "gone").map(nameOf),
+    gone: lines.flatMap((line) => {
+      const { known, goneKinds: kinds } = line.entry ?? {};
+      return known === "gone" || kinds !== undefined ? { ...nameOf(line), ...(kinds && { kinds }) } : [];
+    }),
     refused: lines.flatMap((line) => {
       const reason = refusalOf(line);
       return reason === undefined ? [] : { ...nameOf(line), reason };

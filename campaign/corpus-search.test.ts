@@ -68,7 +68,7 @@ test("the other recorded run comes before the neighbours", () => {
 test("the result of each entry is the same with any number of workers", () => {
   const fails = fc.dictionary(fc.nat(24).map(String), fc.subarray(["p: own", "p: open", "p: new"]), { maxKeys: 4 });
   const property = fc.property(fails, fails, fails, fc.integer({ min: 2, max: 9 }), (a, b, c, workers) => {
-    const runs = [kept("a", a), kept("b", b, { known: "why", kinds: ["p: open"] }), kept("c", c)];
+    const runs = [kept("a", a), kept("b", b, { known: "why", kinds: ["p: open", "p: own"] }), kept("c", c)];
     expect(search(runs, { workers }).entries).toEqual(search(runs).entries);
   });
   fc.assert(property, { seed: 76, numRuns: 60 });
@@ -82,6 +82,12 @@ test("a known entry excuses its kind while a neighbour reproduces it, whatever t
   const gone = search([kept("k", {}, known)]);
   expect(gone.entries.k).toMatchObject({ known: "gone", nearRuns: NEIGHBOURS_DEFAULT });
   expect(gone.excuses("p: open")).toBe(false);
+});
+
+test("a known entry stops excusing a kind that it no longer shows", () => {
+  const { entries, excuses } = search([kept("k", { 0: ["p: own"] }, { known: "why", kinds: ["p: own", "p: open"] })]);
+  expect(entries.k).toMatchObject({ known: "open", goneKinds: ["p: open"] });
+  expect([excuses("p: own"), excuses("p: open")]).toEqual([true, false]);
 });
 
 test("a new failure near a known entry is its result, and the entry still excuses its own kind", () => {

@@ -165,32 +165,47 @@ export class CorpusSearch {
 
   /** The number of the run that ends the search. A run that was killed ends it, since the next may take as long. */
   #endOf(search: Search): number | undefined {
-    return firstOf(search, (attempt) => {
-      if (attempt.result.type !== "done") return true;
-      return isKnownEntry(search) ? reproduces(search, attempt) : this.#isNew(attempt);
-    });
+    const isBroken = ({ result }: Attempt): boolean => result.type !== "done";
+    if (!isKnownEntry(search)) return firstOf(search, (attempt) => isBroken(attempt) || this.#isNew(attempt));
+    // A known entry must show each of its kinds.
+    const shown = (search.run.kept.kinds ?? []).map((kind) => firstWith(search, kind) ?? Infinity);
+    const end = Math.min(firstOf(search, isBroken) ?? Infinity, Math.max(0, ...shown));
+    return end === Infinity ? undefined : end;
   }
 
   #isNew({ task, kinds }: Attempt): boolean {
     return Object.keys(this.known(task.run, kinds).known ?? {}).length < kinds.length;
   }
 
-  /** Only a search that has used its whole budget shows that a known failure is gone. */
-  #isGone(search: Search): boolean {
+  #isExhausted(search: Search): boolean {
     return this.#endOf(search) === undefined && search.results >= this.#runsMax(search);
+  }
+
+  /** Only a search that has used its whole budget shows that a kind is gone. */
+  #goneKinds(search: Search): string[] {
+    const { kinds = [] } = search.run.kept;
+    return this.#isExhausted(search) ? kinds.filter((kind) => firstWith(search, kind) === undefined) : [];
   }
 
   #learnKnown(search: Search): void {
     const { scenario, kinds = [], kept } = search.run.kept;
-    if (this.#isGone(search)) return;
-    for (const kind of kinds) this.#reasons.set(JSON.stringify([scenario, kind]), kept!.known!);
+    const gone = this.#goneKinds(search);
+    for (const kind of kinds)
+      if (!gone.includes(kind)) this.#reasons.set(JSON.stringify([scenario, kind]), kept!.known!);
+  }
+
+  #knownResult(search: Search): Pick<EntryResult, "known" | "goneKinds"> {
+    const goneKinds = this.#goneKinds(search);
+    if (goneKinds.length === search.run.kept.kinds?.length) return { known: "gone" };
+    return { known: "open", ...(goneKinds.length > 0 && { goneKinds }) };
   }
 
   #finish(search: Search): void {
     const end = this.#endOf(search);
     // Only the time limit may cut a search. After any other stop the entry counts as not run, and `--resume` runs it.
     const mayBeCut = [null, "time"].includes(this.#options.stopReason());
-    if (search.index < 0 || !search.attempts.has(0) || !(mayBeCut || this.#isGone(search) || end !== undefined)) return;
+    if (search.index < 0 || !search.attempts.has(0) || !(mayBeCut || this.#isExhausted(search) || end !== undefined))
+      return;
     const failure = firstOf(search, (attempt) => this.#isNew(attempt));
     const number = failure !== undefined && failure <= (end ?? failure) ? failure : (end ?? 0);
     const runs = end === undefined ? search.results : end + 1;
@@ -200,8 +215,8 @@ export class CorpusSearch {
       nearRuns: Math.max(0, runs - search.recorded.length),
       ...(unknown > 0 && { unknownRuns: unknown }),
       ...(number > 0 && { shows: number < search.recorded.length ? "other" : "neighbour" }),
-      ...(end === undefined && !this.#isGone(search) && { isCut: true }),
-      ...(isKnownEntry(search) && { known: this.#isGone(search) ? "gone" : "open" }),
+      ...(end === undefined && !this.#isExhausted(search) && { isCut: true }),
+      ...(isKnownEntry(search) && this.#knownResult(search)),
     };
     const { task, result } = search.attempts.get(number)!;
     this.#options.onEntry({ ...task, run: { ...task.run, entryResult: entry } }, result);
@@ -230,8 +245,8 @@ function isKnownEntry({ run }: PlacedEntry): boolean {
   return run.kept.kept?.known !== undefined;
 }
 
-function reproduces({ run }: Search, { kinds }: Attempt): boolean {
-  return kinds.some((kind) => isOwnKind(run.kept, kind));
+function firstWith(search: Search, kind: string): number | undefined {
+  return firstOf(search, ({ kinds }) => kinds.includes(kind));
 }
 
 /** A repro of an earlier release has only its property. */

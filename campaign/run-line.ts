@@ -80,6 +80,8 @@ export type EntryResult = {
   readonly isCut?: true;
   /** For a known failure: "gone" if the whole search did not reproduce it. */
   readonly known?: "open" | "gone";
+  /** The kinds of an open one that the search did not reproduce. */
+  readonly goneKinds?: readonly string[];
 };
 
 const count = z.number().nonnegative();
@@ -141,7 +143,9 @@ const lineSchema = z.looseObject({
   signature: z.string().optional(),
   kinds: z.array(z.string()).optional(),
   known: z.record(z.string(), z.string()).optional(),
-  entry: z.looseObject({ nearRuns: count, unknownRuns: count.optional() }).optional(),
+  entry: z
+    .looseObject({ nearRuns: count, unknownRuns: count.optional(), goneKinds: z.array(z.string()).optional() })
+    .optional(),
   reason: z.string().optional(),
 });
 

@@ -69,9 +69,10 @@ export function corpusConcerns({ corpus }: Report, command: Command): string[] {
       ({ scenario, id, reason }) =>
         `corpus: ${scenario} cannot run entry ${id}: ${reason}\n  To remove it: ${command(`corpus remove ${id}`)}`,
     ),
-    ...gone.map(
-      ({ scenario, id }) =>
-        `corpus: known entry ${id} of ${scenario} no longer reproduces, and excuses nothing.\n  If it is fixed, make it an ordinary entry: ${command(`corpus fixed ${id}`)}\n  If not, remove it, and keep a new repro with --known.`,
+    ...gone.map(({ scenario, id, kinds }) =>
+      kinds !== undefined
+        ? `corpus: known entry ${id} of ${scenario} no longer reproduces, and so does not excuse: ${kinds.join("; ")}`
+        : `corpus: known entry ${id} of ${scenario} no longer reproduces, and excuses nothing.\n  If it is fixed, make it an ordinary entry: ${command(`corpus fixed ${id}`)}\n  If not, remove it, and keep a new repro with --known.`,
     ),
     ...failed.map(
       ({ scenario, id, isNear }) =>
