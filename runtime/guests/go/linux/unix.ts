@@ -28,7 +28,7 @@ export class UnixSocket implements Transport {
   #backlog: UnixSocket[] | null = null;
   #link: { readonly incoming: Pipe; readonly outgoing: Pipe; readonly peer: UnixSocket } | null = null;
 
-  /** A socket of another type can only fail to connect, as a client of syslog does where there is none. */
+  /** A socket of another type can only fail to reach a server, as a client of syslog or systemd does without one. */
   constructor(volume: Volume, names: UnixNames, isStream = true) {
     this.#volume = volume;
     this.#names = names;
@@ -55,6 +55,8 @@ export class UnixSocket implements Transport {
 
   bind(to: Endpoint): number {
     const volume = this.#volume;
+    // A client asks for any name, so that a server could reply.
+    if (to.name === "") return 0;
     if (!this.#isStream) return volume.task.refuse("made the system call bind for a Unix socket that is not a stream");
     if (this.#key !== null) return ERRNO.EINVAL;
     const take = (key: Node | string): number => {
@@ -101,7 +103,8 @@ export class UnixSocket implements Transport {
     return this.#link?.incoming.read(into) ?? ERRNO.ENOTCONN;
   }
 
-  send(bytes: Uint8Array): number {
+  send(bytes: Uint8Array, to: Endpoint | null): number {
+    if (to !== null && !this.#isStream) return this.connect(to);
     return this.#link?.outgoing.write(bytes) ?? ERRNO.ENOTCONN;
   }
 
