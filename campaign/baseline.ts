@@ -21,6 +21,8 @@ export type BaselineReport = {
   readonly folder: string;
   /** The flags that change the runs, and that the two campaigns do not share. */
   readonly otherFlags: readonly string[];
+  /** An earlier release wrote the baseline, which has only signatures. They separate fewer causes than kinds. */
+  readonly isBySignature: boolean;
   readonly absentKinds: readonly AbsentKind[];
   /** The marks that the baseline reached `count` times, and that no run of this campaign reached. */
   readonly lostMarks: readonly { readonly scenario: string; readonly mark: string; readonly count: number }[];
@@ -75,7 +77,13 @@ export function withBaseline(report: CampaignReport, flags: StoredFlags, baselin
   return {
     ...report,
     failureKinds: now.map((each) => ({ ...each, status: has(earlier, each) ? "persisting" : "new" })),
-    baseline: { folder: baseline.folder, otherFlags, absentKinds, lostMarks },
+    baseline: {
+      folder: baseline.folder,
+      isBySignature: baseline.report.failureKinds === undefined,
+      otherFlags,
+      absentKinds,
+      lostMarks,
+    },
   };
 }
 

@@ -37,6 +37,8 @@ export type CampaignReport = {
   /** Why some planned runs were not executed; absent if all were. */
   readonly stopped?: StopReason;
   readonly interrupted?: true;
+  /** The shards that `merge --partial` did not have, such as "2/4"; absent if it had all. */
+  readonly missingShards?: readonly string[];
   /** The failures by scenario and kind, known ones included. Absent in reports of earlier releases. */
   readonly failureKinds?: readonly FailureKindReport[];
   /** The failures that need no fault, or that need the strict disk model; absent if none was found. */

@@ -16,7 +16,8 @@ import {
 } from "./corpus-file.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import { hashJson, type Kept, type Repro, readRepro } from "./repro.ts";
-import { FAILURE_FILES } from "./store-files.ts";
+import { FAILURE_FILES, FAILURES_FOLDER } from "./store-files.ts";
+import { StoredCampaign } from "./stored-campaign.ts";
 import { StoredFailure } from "./stored-failure.ts";
 
 /** What `keep` did with one failure. */
@@ -33,6 +34,10 @@ export type KeptFailure = {
  */
 export function entryOf(given: string): { readonly file: string; readonly repro: Repro } {
   const isFolder = fs.statSync(given, { throwIfNoEntry: false })?.isDirectory() === true;
+  if (isFolder && StoredCampaign.isIn(given))
+    throw new UsageError(
+      `${given} is a whole campaign. Name one of the folders in ${path.join(given, FAILURES_FOLDER)}.`,
+    );
   const failure = new StoredFailure(isFolder ? given : path.dirname(given));
   const { repro: _repro, shrunk: _shrunk, ...evidence } = FAILURE_FILES;
   const isEvidence = Object.values<string>(evidence).includes(path.basename(given)) && fs.existsSync(given);

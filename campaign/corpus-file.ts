@@ -28,7 +28,7 @@ export function shortId(corpusId: string): string {
 export function linesIn(file: string): string[] {
   const text = fs.existsSync(file) ? readTextFile(file) : "";
   // What `cp repro.json corpus/x.jsonl` gives.
-  if (/^\{[^\S\n]*\n/.test(text.trimStart()))
+  if (/^\{[^\S\n]*\n/.test(text.trim()))
     throw new UsageError(
       `${file}: this is one repro over many lines; a corpus has one repro a line. Put it there with: keep REPRO.json`,
     );

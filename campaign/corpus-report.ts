@@ -23,6 +23,8 @@ export type CorpusReport = {
   readonly failed: readonly (EntryName & { readonly isNear: boolean })[];
   /** The known entries that no longer reproduce, and so excuse nothing. With `kinds`, that is true only of those. */
   readonly gone: readonly (EntryName & { readonly kinds?: readonly string[] })[];
+  /** The known entries whose search was cut before it reproduced them; absent if none. They still excuse their kinds. */
+  readonly unconfirmed?: readonly EntryName[];
   /** The entries that their scenario cannot run. */
   readonly refused: readonly (EntryName & { readonly reason: string })[];
   /** The entries that were left out, and the flag that left them out. */
@@ -43,6 +45,7 @@ export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["ski
   );
   const sum = (count: (line: RunLine) => number | boolean | undefined): number =>
     lines.reduce((total, line) => total + Number(count(line) ?? 0), 0);
+  const unconfirmed = lines.filter(({ entry }) => entry?.known !== undefined && entry.isCut).map(nameOf);
   return {
     entries: sum((line) => refusalOf(line) === undefined),
     known: sum(({ entry }) => entry?.known !== undefined),
@@ -56,6 +59,7 @@ export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["ski
       const { known, goneKinds: kinds } = line.entry ?? {};
       return known === "gone" || kinds !== undefined ? { ...nameOf(line), ...(kinds && { kinds }) } : [];
     }),
+    ...(unconfirmed.length > 0 && { unconfirmed }),
     refused: lines.flatMap((line) => {
       const reason = refusalOf(line);
       return reason === undefined ? [] : { ...nameOf(line), reason };

@@ -63,22 +63,26 @@ export function knownRuns(selected: readonly Cataloged[]): { readonly runs: Plan
 
 function runsOf(entry: Cataloged, entries: readonly CorpusEntry[], notice: Notice): PlannedRun[] {
   const lines = new Map<string, number>();
-  return entries.flatMap(({ repro, corpusId, line, where }) => {
-    demandNoBug(repro, where);
-    if (repro.scenario !== entry.scenario.name) {
-      throw new UsageError(
-        `${where}: this is a repro of ${quoted(repro.scenario)}, and the file belongs to ${quoted(entry.scenario.name)}. Move it to ${repro.scenario}.jsonl.`,
-      );
-    }
-    const before = lines.get(corpusId);
-    if (before !== undefined) {
-      notice(`${where} is the same repro as line ${before}; it runs once.`);
-      return [];
-    }
-    lines.set(corpusId, line);
-    const run = { entry, input: repro.input, isCorpus: true, corpusId, kept: repro, ...soleOf(repro) };
-    return { ...run, ...refusalOf(entry, repro, where) };
-  });
+  // A merge of two branches can leave a repro both known and ordinary. The stricter line counts.
+  const isKnown = ({ repro }: CorpusEntry): number => Number(repro.kept?.known !== undefined);
+  return entries
+    .toSorted((x, y) => isKnown(x) - isKnown(y))
+    .flatMap(({ repro, corpusId, line, where }) => {
+      demandNoBug(repro, where);
+      if (repro.scenario !== entry.scenario.name) {
+        throw new UsageError(
+          `${where}: this is a repro of ${quoted(repro.scenario)}, and the file belongs to ${quoted(entry.scenario.name)}. Move it to ${repro.scenario}.jsonl.`,
+        );
+      }
+      const before = lines.get(corpusId);
+      if (before !== undefined) {
+        notice(`${where} is the same repro as line ${before}; it runs once.`);
+        return [];
+      }
+      lines.set(corpusId, line);
+      const run = { entry, input: repro.input, isCorpus: true, corpusId, kept: repro, ...soleOf(repro) };
+      return { ...run, ...refusalOf(entry, repro, where) };
+    });
 }
 
 function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<PlannedRun, "refusal"> {

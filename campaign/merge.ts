@@ -151,11 +151,17 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
   };
 }
 
-/** What the control runs of the shards found, each thing once. */
-export function controlFindingsOf(parts: readonly Part[]): Pick<CampaignReport, "controlFindings"> {
+/** What the results of the shards do not show: which shards are missing, and what control runs found. */
+export function remarksOf(parts: readonly Part[]): Pick<CampaignReport, "missingShards" | "controlFindings"> {
+  const { count } = parts[0]!.shard;
+  const present = new Set(parts.map(({ shard }) => shard.index));
+  const missing = Array.from({ length: count }, (_, index) => index).filter((index) => !present.has(index));
   const all = parts.flatMap((part) => endOf(part).controlFindings ?? []);
   const distinct = new Map(all.map((each) => [JSON.stringify([each.scenario, each.disk]), each]));
-  return all.length === 0 ? {} : { controlFindings: [...distinct.values()] };
+  return {
+    ...(missing.length > 0 && { missingShards: missing.map((index) => formatShard({ index, count })) }),
+    ...(all.length > 0 && { controlFindings: [...distinct.values()] }),
+  };
 }
 
 /** What the report of a shard says of how it went; the rest is added up from its lines. */

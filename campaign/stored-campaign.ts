@@ -45,7 +45,13 @@ export type StoredReport = Pick<
 > &
   Pick<
     CampaignReport,
-    "failureKinds" | "controlFindings" | "corpus" | "aimedSkipped" | "endedByDefaultSeeds" | "baseline"
+    | "failureKinds"
+    | "controlFindings"
+    | "corpus"
+    | "aimedSkipped"
+    | "missingShards"
+    | "endedByDefaultSeeds"
+    | "baseline"
   > & {
     readonly scenarios: readonly StoredScenario[];
     readonly totals: Omit<CampaignReport["totals"], "notRun">;

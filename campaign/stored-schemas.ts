@@ -121,6 +121,7 @@ export const reportSchema: z.ZodType = z.looseObject({
   controlFindings: z.array(z.looseObject({ scenario: z.string(), seed: z.string(), properties: texts })).optional(),
   corpus: z.looseObject({ entries: count, failed: entries, gone: entries, refused: entries }).optional(),
   aimedSkipped: texts.optional(),
+  missingShards: texts.optional(),
   baseline: z
     .looseObject({
       folder: z.string(),

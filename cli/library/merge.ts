@@ -5,7 +5,7 @@ import { z } from "zod";
 import { type CampaignReport, conclude } from "../../campaign/campaign-report.ts";
 import type { ScenarioRef } from "../../campaign/catalog.ts";
 import { chooseRuns } from "../../campaign/choose.ts";
-import { controlFindingsOf, demandWhole, mergeInto, type Part, partsOf } from "../../campaign/merge.ts";
+import { demandWhole, mergeInto, type Part, partsOf, remarksOf } from "../../campaign/merge.ts";
 import { configOf, demandSameConfig } from "../../campaign/resume.ts";
 import { outputFolder, Store } from "../../campaign/store.ts";
 import { COVERAGE_FOLDER } from "../../campaign/store-files.ts";
@@ -64,7 +64,7 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
   const store = Store.create(outputFolder(out), config, "Choose another --out.");
   try {
     const { report: merged, exitCode } = conclude(mergeInto(store, merging));
-    const report = complete({ ...merged, ...controlFindingsOf(parts) });
+    const report = complete({ ...merged, ...remarksOf(parts) });
     storeReport(store, report, REPORT_FILES);
     return { folder: store.folder, report, exitCode, scenarios: whole.selected.map(({ ref }) => ref) };
   } finally {

@@ -63,7 +63,7 @@ export function corpusLine({ corpus, stopped }: Report): string[] {
 
 /** The entries that need the reader's attention, each with what to do. */
 export function corpusConcerns({ corpus }: Report, command: Command): string[] {
-  const { cut = 0, failed = [], gone = [], refused = [] } = corpus ?? {};
+  const { cut = 0, failed = [], gone = [], unconfirmed = [], refused = [] } = corpus ?? {};
   const lines = [
     ...refused.map(
       ({ scenario, id, reason }) =>
@@ -73,6 +73,10 @@ export function corpusConcerns({ corpus }: Report, command: Command): string[] {
       kinds !== undefined
         ? `corpus: known entry ${id} of ${scenario} no longer reproduces, and so does not excuse: ${kinds.join("; ")}`
         : `corpus: known entry ${id} of ${scenario} no longer reproduces, and excuses nothing.\n  If it is fixed, make it an ordinary entry: ${command(`corpus fixed ${id}`)}\n  If not, remove it, and keep a new repro with --known.`,
+    ),
+    ...unconfirmed.map(
+      ({ scenario, id }) =>
+        `corpus: known entry ${id} of ${scenario} did not reproduce in the time it had, and still excuses its kinds`,
     ),
     ...failed.map(
       ({ scenario, id, isNear }) =>

@@ -11,6 +11,7 @@ import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { printable } from "../../runtime/printable.ts";
 import { remarkLines } from "./account.ts";
 import { failureKinds, kindTable } from "./kinds.ts";
+import { skippedLines } from "./not-run.ts";
 import { counted } from "./style.ts";
 
 type Counts = { readonly tests: number; readonly failures: number; readonly errors: number; readonly skipped: number };
@@ -83,7 +84,7 @@ function suite(scenario: ScenarioReport, counts: Counts, report: CampaignReport)
     const message = escapeAttribute([...new Set(kinds.flatMap((kind) => kind.known ?? []))].join("; "));
     cases.push(plain(`${counted(known, "run")} with known failures`, `<skipped message="${message}"/>`, 0));
   }
-  const output = kindTable(kinds, ({ replay = "" }) => replay).join("\n");
+  const output = [...kindTable(kinds, ({ replay = "" }) => replay), ...skippedLines(report)].join("\n");
   if (output !== "") cases.push(`    <system-out>${escapeText(output)}</system-out>\n`);
   return (
     `  <testsuite name="${escapeAttribute(name)}" ${attributes(counts)} time="${seconds(wallMs)}">\n` +

@@ -73,7 +73,7 @@ export function kindTable(
 /** What the baseline had, and this campaign does not. */
 export function baselineLines({ baseline, failureKinds: kinds = [] }: Report): string[] {
   if (baseline === undefined) return [];
-  const { folder, otherFlags, absentKinds, lostMarks } = baseline;
+  const { folder, isBySignature, otherFlags, absentKinds, lostMarks } = baseline;
   const counts = ["new", "persisting", "gone", "not seen"].map(
     (name) => `${[...kinds, ...absentKinds].filter(({ status }) => status === name).length} ${name}`,
   );
@@ -81,6 +81,9 @@ export function baselineLines({ baseline, failureKinds: kinds = [] }: Report): s
     ({ scenario, mark, count }) => `mark no longer reached: ${scenario}: ${mark} (${counted(count, "time")} before)`,
   );
   const details = [
+    ...(isBySignature
+      ? ["an earlier release wrote the baseline, without kinds: a persisting failure may have a new cause"]
+      : []),
     ...(otherFlags.length === 0 ? [] : [`no kind counts as gone, because the flags differ: ${otherFlags.join(", ")}`]),
     ...absentKinds.slice(0, KINDS_SHOWN_MAX).map(absentText),
     ...marks.slice(0, MARKS_SHOWN_MAX),

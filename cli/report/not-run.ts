@@ -3,6 +3,7 @@ import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { REPEATED_ERRORS_MIN } from "../../campaign/repeated-error.ts";
 import { counted, grouped } from "./style.ts";
 
+const SHARDS_SHOWN_MAX = 10;
 const STOPPED_BY = {
   time: "stopped by --time-limit",
   failures: "stopped by --bail or --max-failures",
@@ -31,11 +32,15 @@ export function notRunLines({ stopped, scenarios, totals, verdict, seeds }: Camp
   return [`${why}: ${grouped(totals.notRun)} of ${counted(planned, "run")} were not run (${parts.join(", ")})`];
 }
 
-/** What the choice of seeds left out, with the flag that includes it. */
-export function skippedLines(report: Pick<CampaignReport, "aimedSkipped" | "endedByDefaultSeeds">): string[] {
-  const { aimedSkipped: names = [], endedByDefaultSeeds: seeds } = report;
+/** The shards that a merge lacks, and what the choice of seeds left out, with the flag that includes it. */
+export function skippedLines(
+  report: Pick<CampaignReport, "aimedSkipped" | "endedByDefaultSeeds" | "missingShards">,
+): string[] {
+  const { aimedSkipped: names = [], endedByDefaultSeeds: seeds, missingShards: shards = [] } = report;
   const of = names.length > 2 ? counted(names.length, "scenario") : names.join(" and ");
+  const some = `${shards.slice(0, SHARDS_SHOWN_MAX).join(", ")}${shards.length > SHARDS_SHOWN_MAX ? ", …" : ""}`;
   return [
+    ...(shards.length === 0 ? [] : [`merged without ${counted(shards.length, "shard")}: ${some}`]),
     ...(names.length === 0 ? [] : [`a range of seeds has no aimed runs (${of}); --seeds N includes them`]),
     ...(seeds === undefined
       ? []

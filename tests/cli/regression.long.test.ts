@@ -76,6 +76,7 @@ test("a known kind neither stops --bail nor sets the exit code, in shards, range
     expect((await campaign(`--seeds 60 --base b --shard ${shard}/2 --out part-${shard}`, only)).code).toBe(0);
   const merged = await tool("merge part-0 part-1 --out whole --json", only);
   expect([merged.code, JSON.parse(merged.stdout).failureKinds]).toMatchObject([0, [{ known: "open", corpusCount: 1 }]]);
+  expect((await tool("merge part-1 --partial --out part", only)).stdout).toContain("merged without 1 shard: 0/2");
   expect(fs.readFileSync(path.join(cwd, "whole/junit.xml"), "utf8")).toMatch(
     /<skipped message="open"\/>.*sound: often/s,
   );
