@@ -11,15 +11,12 @@ import { startGo } from "./process.ts";
 /** The host that a program is about to start on. The lists are empty outside of a workload. */
 export type GoHost = { readonly name: string; readonly peers: readonly string[]; readonly servers: readonly string[] };
 
-/** A value, or a function that returns it for a host. That is called at every boot. */
-type PerHost<T> = T | ((host: GoHost) => T);
-
 /** Options of `go`. */
 export type GoOptions = {
   /** Command-line arguments, which follow the program's name in `os.Args`. */
-  readonly argv?: PerHost<readonly string[]>;
+  readonly argv?: readonly string[];
   /** Environment variables, besides HOSTNAME and HOME. The real environment is not inherited. */
-  readonly env?: PerHost<{ readonly [name: string]: string }>;
+  readonly env?: { readonly [name: string]: string };
   /** Build tags. */
   readonly tags?: readonly string[];
   /** If true, goroutines may also switch at function calls, outside of the standard library. */
@@ -28,6 +25,12 @@ export type GoOptions = {
   readonly mustRun?: boolean;
   /** If true, the program may exit at any time. */
   readonly isScript?: boolean;
+};
+
+/** The same, but `argv` and `env` may be functions of the host, which are called at every boot. */
+export type GoHostOptions = Omit<GoOptions, "argv" | "env"> & {
+  readonly argv?: readonly string[] | ((host: GoHost) => readonly string[]);
+  readonly env?: NonNullable<GoOptions["env"]> | ((host: GoHost) => NonNullable<GoOptions["env"]>);
 };
 
 /** A `Program`. As the server of a workload it gets its neighbors, and passes them on in PEERS and SERVERS. */
@@ -55,7 +58,7 @@ const OPTIONS: { readonly [Name in keyof GoOptions]-?: readonly [string, (value:
  * module built for GOOS=js; a relative path is resolved from the calling file. It builds the package now, with the
  * installed toolchain, and throws UsageError if that fails.
  */
-export function go(source: string | URL, options: GoOptions = {}): GoProgram {
+export function go(source: string | URL, options: GoHostOptions = {}): GoProgram {
   requireKnown(options, Object.keys(OPTIONS), "go()");
   for (const [name, value] of Object.entries(options)) {
     const isLater = typeof value === "function" && (name === "argv" || name === "env");

@@ -1,4 +1,4 @@
-/** What to tell the user about a build that has failed. */
+/** The messages for a build that has failed. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../../errors.ts";
