@@ -81,7 +81,7 @@ export class Campaign {
       if (this.#stopReason === null) await this.#someRuns(this.#search.rounds());
       while (this.#stopReason === null && this.#next < this.#plan.length) await this.#someRuns([]);
       await this.#secondChance();
-      await this.#repeats.writeTraces(this.#records);
+      await this.#repeats.writeTraces(this.#records, this.#stopReason === "time");
       await this.#repeats.verify();
     } finally {
       this.#timeLimit.close();

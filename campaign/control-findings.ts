@@ -15,6 +15,7 @@ export function controlText({ scenario, seed, properties, disk }: ControlFinding
     return [
       `${scenario} fails without any fault ${what}`,
       "  Check the set-up and the stated guarantee first. Otherwise this is a bug that needs no fault.",
+      "  Latency, clock offsets and the workload's own steps, such as a final kill, are not faults.",
       "  --set hasFaults=false runs the campaign without faults.",
     ].join("\n");
   const assumptions = [

@@ -49,8 +49,9 @@ export class Repeats {
     });
   }
 
-  writeTraces(records: Records): Promise<void> {
-    return this.#crew.run(1, this.traces.tasks, (task, result) => {
+  /** `isLate`: the time limit has passed, and each trace takes as long as a run. */
+  writeTraces(records: Records, isLate: boolean): Promise<void> {
+    return this.#crew.run(1, this.traces.tasks.slice(0, isLate ? 1 : undefined), (task, result) => {
       if (result.type !== "done" || result.details === null) return;
       records.writeTrace(task, result.details);
       if (result.summary.digest !== task.digest) this.diverged(task, null);

@@ -23,6 +23,10 @@ export function linesIn(folder: string): readonly string[] {
 const TIMES = new Set(["wallMs", "wallMsMedian", "eventsPerSecond", "virtualSecondsPerSecond", "workers"]);
 
 export function reportIn(folder: string): unknown {
-  const text = fs.readFileSync(path.join(folder, "report.json"), "utf8").replaceAll(folder, "");
+  const text = fs
+    .readFileSync(path.join(folder, "report.json"), "utf8")
+    .replaceAll(folder, "")
+    // A command names the folder from where the campaign ran.
+    .replace(/(?<= replay )\S*(?=\/failures\/)/g, "");
   return JSON.parse(text, (name, value: unknown) => (TIMES.has(name) || name === "residentMbPeak" ? 0 : value));
 }
