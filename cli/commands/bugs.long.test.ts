@@ -78,7 +78,7 @@ test("a bug that the museum does not have, and a setting that the scenario does 
   await expect(replayed({ input })).rejects.toThrow(/changed\.json: input\.settings: /);
 });
 
-test("a corpus takes no repro that needs a bug", () => {
-  expect(() => corpusAddCommand({ repros: [FILE] })).toThrow(/a corpus runs without patches/);
+test("a corpus takes no repro that needs a bug", async () => {
+  await expect(corpusAddCommand({ repros: [FILE] })).rejects.toThrow(/a corpus runs without patches/);
   expect(fs.existsSync("corpus")).toBe(false);
 });

@@ -22,11 +22,12 @@ test("the tutorial's campaign finds the bug, its repro replays, and the fixed re
   expect(await project.expect("seedbed replay list/failures/*/repro.json", 1)).toContain("= recorded");
   await project.expect(`${NPM_INSTALL} --ignore-scripts ${fixed}`);
   expect(await project.expect("seedbed replay list/failures/*/repro.json")).toContain("the run no longer fails");
+  await project.expect("seedbed keep list/failures/*/repro.json");
+  const again = `seedbed campaign list.scenario.mjs --seeds 1 --base demo --corpus-runs 2 ${FLAGS}`;
+  expect(await project.expect(again)).toContain("corpus: 1 entry ran, with 2 runs near it");
 }, 600_000);
 
-test("the README's mutex is contended under faults, and gets a verdict", async () => {
-  const { stdout } = await project.run(`seedbed campaign mutex.scenario.mjs --seeds 1..3 ${FLAGS} --json`);
-  const { totals, scenarios } = JSON.parse(stdout);
-  expect(totals).toMatchObject({ runs: 3, unknown: 0 });
-  expect(scenarios[0].operations.ok).toBeGreaterThan(10);
+test("the README's mutex fails at the seed, and with the words, that it shows", async () => {
+  const [, seed, sentence] = /FAIL {2}lock {2}seed "(.*)"\n.*\n +(.*) …/.exec(readPage("README.md"));
+  expect(await project.expect(`seedbed replay mutex.scenario.mjs --seed ${seed}`, 1)).toContain(sentence);
 }, 600_000);
