@@ -21,6 +21,9 @@ const (
 	simFirstTicket = -4096
 	// Each yield reads the clock, and the host takes many readings in one event for an endless loop.
 	simYieldsPerEventMax = 5000
+	// The frames of Callers, SimYield, simLock and Lock.
+	simLockerDepth      = 4
+	simOtherLocksRarity = 16
 )
 
 // The host stores the result at the waiter's address.
@@ -29,14 +32,22 @@ type simWaiter struct {
 	gp     *g
 }
 
+type simUnlock struct {
+	mutex            uintptr
+	goroutine, event uint64
+}
+
 var (
 	// A waiter must be on the heap, because stacks move.
 	simEscape *simWaiter
 	// One in how many chances is taken. Zero is never.
 	simYieldOneIn, simStallOneIn, simPreemptOneIn uint32
 
-	simHasResumed bool
-	simYields     int
+	// The latest unlocks, by a hash of the mutex.
+	simUnlocks [61]simUnlock
+	// How often the host has resumed Go, and the yields since then.
+	simEvents uint64
+	simYields int
 	// Zero until the first draw of an event, so that the draws of one event do not depend on earlier ones.
 	simRandom uint64
 )
@@ -61,7 +72,7 @@ func SimCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int64 {
 
 // simEvent takes the place of eventHandler when the host resumes Go. It returns false for the runtime's own timeout.
 func simEvent() bool {
-	simHasResumed, simYields, simRandom = true, 0, 0
+	simEvents, simYields, simRandom = simEvents+1, 0, 0
 	address := simKernel(simCompleted, 0, 0, 0, 0, 0, 0)
 	if address < 0 {
 		// Nothing can wake the program. With this goroutine blocked too, the runtime reports the deadlock.
@@ -87,7 +98,7 @@ func simEvent() bool {
 func simBelow(bound uint32) uint32 {
 	if simRandom == 0 {
 		simRandom = uint64(simKernel(simRate, 3, 0, 0, 0, 0, 0))
-		// The host suspends stalls when they have taken too much time.
+		// The host adapts this rate to the program.
 		simStallOneIn = uint32(simKernel(simRate, 1, 0, 0, 0, 0, 0))
 	}
 	simRandom = simRandom*6364136223846793005 + 1442695040888963407
@@ -101,17 +112,31 @@ func simMayYield(gp *g) bool {
 
 // SimYield is called before a lock and after an unlock. Gosched lets only runnable goroutines overtake this one, and a
 // stall also lets I/O and timers do so.
-func SimYield() {
-	if simYieldOneIn == 0 || !simMayYield(getg()) {
+func SimYield(mutex uintptr, isUnlock bool) {
+	gp := getg()
+	if simYieldOneIn == 0 || !simMayYield(gp) {
 		return
 	}
-	isYielding := simBelow(simYieldOneIn) == 0
-	// The host recognizes a program that exits as soon as it has started, so nothing stalls before the first wait.
-	if simStallOneIn != 0 && simHasResumed && simBelow(simStallOneIn) == 0 {
-		SimCall(simStall, 0, 0, 0, 0, 0, 0)
-	} else if isYielding {
+	// A goroutine that locks again what it has just unlocked may act on a stale check. Most stalls go there.
+	slot, mark := &simUnlocks[mutex/8%uintptr(len(simUnlocks))], simUnlock{mutex, uint64(gp.goid), simEvents}
+	rarity := uint32(simOtherLocksRarity)
+	if isUnlock {
+		*slot = mark
+	} else if *slot == mark {
+		rarity = 1
+	}
+	if simBelow(simYieldOneIn) == 0 {
 		simYields++
 		Gosched()
+	}
+	// The host recognizes a program that exits as soon as it has started, so nothing stalls before the first wait.
+	if simStallOneIn != 0 && simEvents > 0 && simBelow(simStallOneIn*rarity) == 0 {
+		// The host decides by the name of the function that locks, which ends with NUL in the symbol table.
+		var caller [1]uintptr
+		Callers(simLockerDepth, caller[:])
+		if name := funcname(findfunc(caller[0])); name != "" {
+			SimCall(simStall, uintptr(stringStructOf(&name).str), 0, 0, 0, 0, 0)
+		}
 	}
 }
 

@@ -84,7 +84,8 @@ function scriptLauncher(file: string, options: Arguments): Launch {
 function goLauncher(file: string, options: Arguments): Launch {
   const module = loadGo(file);
   return (host, _index, outputs) => {
-    const stdin = startGo(host, module, { ...options, ...outputs, isStdinOpen: true });
+    // Longer stalls would distort the latencies that a test reports.
+    const stdin = startGo(host, module, { ...options, ...outputs, isStdinOpen: true, stallUsMax: 1000 });
     return (text) => stdin.write(text);
   };
 }

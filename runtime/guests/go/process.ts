@@ -18,6 +18,8 @@ export type GoProcessOptions = {
   readonly env?: { readonly [name: string]: string };
   /** By default, standard input is at its end. */
   readonly isStdinOpen?: boolean;
+  /** The longest stall of a goroutine at a lock (interleaving.ts). */
+  readonly stallUsMax?: number;
   /** They get chunks, not lines, and are never called from inside Go. By default the output goes to the host's prints. */
   readonly onStdout?: Sink;
   readonly onStderr?: Sink;
@@ -134,7 +136,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     throw EXITED;
   };
   const hooks = { ...runtime, scheduler, command: module.command, isStdinOpen, write, onMissing, onStop, exit };
-  const kernel = isLinux ? makeKernel(host, hooks) : null;
+  const kernel = isLinux ? makeKernel(host, { ...hooks, stallUsMax: options.stallUsMax }) : null;
   scheduler.post(runtime.start);
   return kernel?.stdin ?? stdin;
 }

@@ -40,8 +40,8 @@ const PORTS: { readonly [importPath: string]: Port } = {
   sync: {
     shim: "sync.go",
     edits: [
-      replace("Lock", /^func \(\w+ \*(?:RW)?Mutex\) R?Lock\(\) \{/gm, "$& simYield();"),
-      replace("Unlock", /^func \(\w+ \*(?:RW)?Mutex\) R?Unlock\(\) \{/gm, "$& defer simYield();"),
+      replace("Lock", /^func \((\w+) \*(?:RW)?Mutex\) R?Lock\(\) \{/gm, "$& $1.simLock();"),
+      replace("Unlock", /^func \((\w+) \*(?:RW)?Mutex\) R?Unlock\(\) \{/gm, "$& defer $1.simUnlock();"),
     ],
   },
   syscall: {

@@ -22,6 +22,7 @@ export type KernelHooks = {
   readonly scheduler: Scheduler;
   readonly command: string;
   readonly isStdinOpen: boolean;
+  readonly stallUsMax: number | undefined;
   readonly memory: { readonly buffer: ArrayBuffer };
   /** Runs Go until all goroutines wait. */
   resume(): void;
@@ -51,7 +52,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
   const task = new Task(host, { ...hooks, memory });
   const stdin = openStandardStreams(task, hooks);
   const volume = new Volume(task, hooks.onMissing);
-  const interleaving = new Interleaving(host);
+  const interleaving = new Interleaving(host, hooks.stallUsMax);
   const calls: Calls = {
     ...Object.fromEntries(OPTIONAL.map((name) => [name, () => ERRNO.ENOSYS])),
     // Go copies by itself only after this error.
@@ -64,7 +65,10 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
     ...pollCalls(task),
     ...processCalls(task, hooks),
     interleavingRate: (which) => interleaving.rate(which),
-    stall: () => task.sleep(interleaving.stallUs()),
+    stall: (caller) => {
+      const delayUs = interleaving.stallUs(memory.text(caller));
+      return delayUs === 0 ? 0 : task.sleep(delayUs);
+    },
     await: (_ticket, waiter) => {
       task.setWaiter(waiter);
       return 0;
