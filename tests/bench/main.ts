@@ -1,6 +1,6 @@
 /**
  * `npm run bench [-- part …]`: what is fast and how fast, on this machine. Figures, never verdicts. With
- * `--against <checkout>` those of `campaign`, `kv` or `sql-bulk` stand next to those of another commit. `--write` puts the
+ * `--against <checkout>` those of `campaign`, `kv`, `go` or `sql-bulk` stand next to those of another commit. `--write` puts the
  * headline figures into docs/reference/benchmarks.md.
  */
 import { parseArgs } from "node:util";
@@ -11,6 +11,7 @@ import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
 import { benchEngines } from "./engines.ts";
 import { benchGateway } from "./gateway.ts";
+import { benchGo } from "./go.ts";
 import { benchGuests } from "./guests.ts";
 import { benchKv } from "./kv.ts";
 import { benchMaelstrom } from "./maelstrom.ts";
@@ -51,6 +52,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["crash-bugs", benchCrashBugs],
   ["guests", benchGuests],
   ["maelstrom", benchMaelstrom],
+  ["go", () => benchGo(values.against)],
   ["try", benchTry],
   ["mongodb", benchMongodb],
   ["dependencies", benchDependencies],
@@ -63,7 +65,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["sql-bulk", () => benchSqlBulk(values.against)],
   ["sql-size", benchSqlSize],
 ];
-const COMPARING: readonly string[] = ["campaign", "kv", "sql-bulk"];
+const COMPARING: readonly string[] = ["campaign", "kv", "go", "sql-bulk"];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
 if (unknown.length > 0) {
