@@ -13,7 +13,12 @@ import { installedGo } from "../../runtime/guests/go/toolchain.ts";
 import { builtPackage } from "./built.ts";
 import { headline, row } from "./measure.ts";
 
-type Run = { readonly verdict: string; readonly virtualUs: number; readonly processorUs: number; readonly messages: number };
+type Run = {
+  readonly verdict: string;
+  readonly virtualUs: number;
+  readonly processorUs: number;
+  readonly messages: number;
+};
 
 const WARM_UP_RUNS = 3;
 const RUNS = 10;
@@ -27,18 +32,27 @@ export async function benchGo(against?: string): Promise<void> {
   if (source === null) row("etcd", "skipped", "install golang-etcd-server-dev, or set SEEDBED_GOPATH");
   else measureEtcd(source);
   const [ours] = runsOf(builtPackage(), "broadcast", 1);
-  headline("25 broadcast nodes: processor s", seconds(ours!.processorUs), `${ours!.messages} messages, in a new process`);
+  headline(
+    "25 broadcast nodes: processor s",
+    seconds(ours!.processorUs),
+    `${ours!.messages} messages, in a new process`,
+  );
   if (against === undefined) return;
   const [theirs] = runsOf(path.resolve(against), "broadcast", 1);
   const note = `which takes ${seconds(theirs!.processorUs)} s for ${theirs!.messages} messages; at most 0.4, aim 0.15`;
-  headline("25 broadcast nodes: share of the other checkout", (ours!.processorUs / theirs!.processorUs).toFixed(2), note);
+  headline(
+    "25 broadcast nodes: share of the other checkout",
+    (ours!.processorUs / theirs!.processorUs).toFixed(2),
+    note,
+  );
 }
 
 const seconds = (us: number): string => (us / 1e6).toFixed(1);
 
 function measureEtcd(source: string): void {
   const runs = runsOf(builtPackage(), "etcd", WARM_UP_RUNS + RUNS, { ...GOPATH_ENV, ETCD_SOURCE: source });
-  const sum = (key: "virtualUs" | "processorUs"): number => runs.slice(WARM_UP_RUNS).reduce((all, run) => all + run[key], 0);
+  const sum = (key: "virtualUs" | "processorUs"): number =>
+    runs.slice(WARM_UP_RUNS).reduce((all, run) => all + run[key], 0);
   headline(
     "etcd: virtual seconds a processor second, warm",
     (sum("virtualUs") / sum("processorUs")).toFixed(1),
@@ -55,7 +69,10 @@ function runsOf(built: string, name: string, count: number, env: object = {}): R
     fs.symlinkSync(built, path.join(cwd, "node_modules/seedbed"));
     const args = ["measure.mjs", `${name}.scenario.mjs`, String(count)];
     const output = execFileSync(process.execPath, args, { cwd, env: { ...process.env, ...env }, encoding: "utf8" });
-    const runs = output.trim().split("\n").map((line) => JSON.parse(line) as Run);
+    const runs = output
+      .trim()
+      .split("\n")
+      .map((line) => JSON.parse(line) as Run);
     const failed = runs.findIndex(({ verdict }) => verdict !== "held");
     if (failed >= 0) throw new Error(`${name}, seed ${failed + 1}: the run is ${runs[failed]!.verdict}.`);
     return runs;

@@ -3,7 +3,10 @@ const servers = process.env.SERVERS.split(",");
 const server = servers[process.env.HOSTNAME.slice(1) % servers.length];
 
 async function call(method, request) {
-  const response = await fetch(`http://${server}:2379/v3/kv/${method}`, { method: "POST", body: JSON.stringify(request) });
+  const response = await fetch(`http://${server}:2379/v3/kv/${method}`, {
+    method: "POST",
+    body: JSON.stringify(request),
+  });
   if (!response.ok) throw new Error(await response.text());
   return response.json();
 }
