@@ -59,7 +59,7 @@ const UPTIME_NS = 1_000_000_000;
 const WORD = 0x1_0000_0000;
 const RECENT_NAMES = 1021;
 /** Of 64 kB. Each growth can cost V8 a full collection, and a page costs nothing until Go touches it. */
-const RESERVED_PAGES = 1536;
+const RESERVED_PAGES = 2560;
 
 export function compileGlue(source: string): Glue {
   return compileFunction(source, SCOPE, { filename: "wasm_exec.js" }) as Glue;

@@ -1,14 +1,24 @@
 // Each participant uses one member.
+import http from "node:http";
+
 const servers = process.env.SERVERS.split(",");
 const server = servers[process.env.HOSTNAME.slice(1) % servers.length];
+const agent = new http.Agent({ keepAlive: true });
 
-async function call(method, request) {
-  const response = await fetch(`http://${server}:2379/v3/kv/${method}`, {
-    method: "POST",
-    body: JSON.stringify(request),
-  });
-  if (!response.ok) throw new Error(await response.text());
-  return response.json();
+async function call(method, body) {
+  const request = http.request({ host: server, port: 2379, path: `/v3/kv/${method}`, method: "POST", agent });
+  const response = await new Promise((resolve, reject) =>
+    request.on("response", resolve).on("error", reject).end(JSON.stringify(body)),
+  );
+  let text = "";
+  await new Promise((resolve, reject) =>
+    response
+      .on("data", (chunk) => (text += chunk))
+      .on("end", resolve)
+      .on("error", reject),
+  );
+  if (response.statusCode !== 200) throw new Error(text);
+  return JSON.parse(text);
 }
 
 export async function read(key) {

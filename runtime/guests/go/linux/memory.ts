@@ -1,4 +1,5 @@
 /** The memory of a Go program. A view is valid only until Go runs again, because growing the memory detaches it. */
+import { Slab } from "../../../../sim/disk/slab.ts";
 
 const WORD = 0x1_0000_0000;
 const VECTOR_BYTES = 16;
@@ -10,6 +11,8 @@ export class Memory {
   readonly #source: { readonly buffer: ArrayBuffer };
   #bytes: Uint8Array;
   #view: DataView;
+  /** To allocate an array costs more than a short write does. */
+  readonly #slab = new Slab();
 
   constructor(source: { readonly buffer: ArrayBuffer }) {
     this.#source = source;
@@ -18,15 +21,13 @@ export class Memory {
   }
 
   get view(): DataView {
-    if (this.#bytes.length === 0) {
-      this.#bytes = new Uint8Array(this.#source.buffer);
-      this.#view = new DataView(this.#source.buffer);
-    }
+    if (this.#bytes.length === 0) this.#attach();
     return this.#view;
   }
 
   bytes(address: number, length: number): Uint8Array {
-    return new Uint8Array(this.view.buffer, address, length);
+    if (this.#bytes.length === 0) this.#attach();
+    return this.#bytes.subarray(address, address + length);
   }
 
   int32(address: number): number {
@@ -69,7 +70,7 @@ export class Memory {
 
   /** Returns a copy. */
   gather(spans: readonly Span[]): Uint8Array {
-    const all = new Uint8Array(lengthOf(spans));
+    const all = this.#slab.take(lengthOf(spans));
     let done = 0;
     for (const [address, length] of spans) {
       all.set(this.bytes(address, length), done);
@@ -87,6 +88,11 @@ export class Memory {
       done += part.length;
     }
     return done;
+  }
+
+  #attach(): void {
+    this.#bytes = new Uint8Array(this.#source.buffer);
+    this.#view = new DataView(this.#source.buffer);
   }
 }
 
