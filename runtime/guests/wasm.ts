@@ -4,6 +4,8 @@
  */
 import { createHash } from "node:crypto";
 
+export type WasmMemory = { readonly buffer: ArrayBuffer };
+
 /** Part of the global that the compiler's library does not know here. */
 type Engine = {
   readonly Module: {
@@ -11,6 +13,7 @@ type Engine = {
     imports(module: object): readonly { readonly module: string; readonly name: string }[];
     customSections(module: object, name: string): readonly ArrayBuffer[];
   };
+  readonly Memory: new (limits: { readonly initial: number }) => WasmMemory;
   readonly Instance: new (module: object, imports?: object) => { readonly exports: { [name: string]: unknown } };
 };
 

@@ -4,7 +4,7 @@
  */
 import { compileFunction } from "node:vm";
 import { FineClock } from "../../guards/fine-clock.ts";
-import { engine } from "../wasm.ts";
+import { engine, type WasmMemory } from "../wasm.ts";
 import { crashError } from "./crash.ts";
 
 export type Glue = (...scope: unknown[]) => void;
@@ -13,6 +13,8 @@ export type Glue = (...scope: unknown[]) => void;
 export type Surroundings = {
   readonly argv: readonly string[];
   readonly env: { readonly [name: string]: string };
+  /** Null for a module that defines its own. */
+  readonly memory: WasmMemory | null;
   /** For `js.Global()`. */
   readonly globals: { readonly fs: object; readonly [name: string]: object };
   /** Called whenever Go reads the monotonic clock. */
@@ -30,7 +32,7 @@ export type Surroundings = {
 
 /** Each call runs Go until all goroutines wait. */
 export type GoRuntime = {
-  readonly memory: { readonly buffer: ArrayBuffer };
+  readonly memory: WasmMemory;
   start(): void;
   resume(): void;
   /** Tells Go that nothing can wake it, so that it prints its goroutines and exits. */
@@ -58,8 +60,6 @@ const SCOPE = "globalThis fs crypto performance Date console TextDecoder setTime
 const UPTIME_NS = 1_000_000_000;
 const WORD = 0x1_0000_0000;
 const RECENT_NAMES = 1021;
-/** Of 64 kB. Each growth can cost V8 a full collection, and a page costs nothing until Go touches it. */
-const RESERVED_PAGES = 2560;
 
 export function compileGlue(source: string): Glue {
   return compileFunction(source, SCOPE, { filename: "wasm_exec.js" }) as Glue;
@@ -85,9 +85,8 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
   Object.assign((go.importObject.gojs ?? go.importObject.go)!, clockImports(go, around), {
     "runtime.simKernel": around.systemCall,
   });
-  const { exports } = new engine.Instance(compiled, go.importObject);
-  const memory = exports["mem"] as GoRuntime["memory"] & { grow(pages: number): void };
-  memory.grow(RESERVED_PAGES);
+  const imports = { ...go.importObject, gojs: { ...go.importObject.gojs, memory: around.memory } };
+  const { exports } = new engine.Instance(compiled, imports);
   // `run` is async, and would turn an error of Go's first slice into a rejection. So it only prepares the arguments.
   let start = (): void => {
     throw new RangeError("The arguments and the environment of a Go program must fit into 8 kB.");
@@ -97,7 +96,7 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
   };
   go.run({ exports: { ...exports, run } }).catch(() => {});
   return {
-    memory,
+    memory: exports["mem"] as WasmMemory,
     start,
     resume: () => go._resume(),
     reportDeadlock: () => {

@@ -9,6 +9,7 @@ import { engine } from "../wasm.ts";
 import { type BuildOptions, build } from "./build/build.ts";
 import { GO_PAGE, GO_VARIABLE } from "./build/failures.ts";
 import { compileGlue, type Glue } from "./glue.ts";
+import { importingMemory } from "./memories.ts";
 import { type Toolchain, toolchainFor } from "./toolchain.ts";
 
 export type GoModule = {
@@ -18,6 +19,8 @@ export type GoModule = {
   readonly command: string;
   readonly hash: string;
   readonly compiled: object;
+  /** The size of the memory that `compiled` imports, if it does. */
+  readonly memoryPages: number | null;
   readonly glue: Glue;
   /** It makes Linux's system calls. Otherwise it is a plain build for GOOS=js. */
   readonly isLinux: boolean;
@@ -50,7 +53,7 @@ function load(file: string, options: BuildOptions): GoModule {
   // A file that cannot run needs no toolchain to be refused.
   const given = isSource ? null : compile(file, status.isFile() ? fs.readFileSync(file) : Buffer.alloc(0));
   const toolchain = toolchainFor(status.isDirectory() ? file : path.dirname(file));
-  const { bytes, compiled } = given ?? compile(file, build(toolchain, file, options));
+  const { bytes, compiled, memoryPages } = given ?? compile(file, build(toolchain, file, options));
   requireVersion(file, compiled, toolchain);
   const importPath = importPathOf(bytes) ?? path.basename(file);
   return {
@@ -58,17 +61,19 @@ function load(file: string, options: BuildOptions): GoModule {
     command: path.posix.basename(importPath),
     hash: createHash("sha256").update(bytes).digest("hex"),
     compiled,
+    memoryPages,
     glue: compileGlue(toolchain.glue),
     isLinux: engine.Module.imports(compiled).some(({ name }) => name === "runtime.simKernel"),
   };
 }
 
-function compile(file: string, bytes: Buffer): { readonly bytes: Buffer; readonly compiled: object } {
+function compile(file: string, bytes: Buffer): { readonly bytes: Buffer } & Pick<GoModule, "compiled" | "memoryPages"> {
   if (bytes.toString("latin1", 0, WASM_MAGIC.length) !== WASM_MAGIC)
     throw new UsageError(`${file} is not a WebAssembly module, and native programs cannot be simulated. ${REBUILD}`);
+  const importing = importingMemory(bytes);
   let compiled: object;
   try {
-    compiled = new engine.Module(bytes);
+    compiled = new engine.Module(importing?.bytes ?? bytes);
   } catch (error) {
     throw new UsageError(`${file} is not a valid WebAssembly module (${(error as Error).message}). ${REBUILD}`);
   }
@@ -83,7 +88,7 @@ function compile(file: string, bytes: Buffer): { readonly bytes: Buffer; readonl
     throw new UsageError(
       `${file} imports ${foreign.module}.${foreign.name}, which Seedbed does not provide. Remove that go:wasmimport (${GO_PAGE}).`,
     );
-  return { bytes, compiled };
+  return { bytes, compiled, memoryPages: importing?.pages ?? null };
 }
 
 /** The glue file may change with each minor version. */

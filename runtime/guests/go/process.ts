@@ -8,6 +8,7 @@ import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
 import { instantiate } from "./glue.ts";
 import { makeKernel } from "./linux/kernel.ts";
+import { takeMemory } from "./memories.ts";
 import type { GoModule } from "./module.ts";
 import { Scheduler } from "./scheduler.ts";
 import { makeSockets } from "./sockets.ts";
@@ -108,6 +109,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   const runtime = instantiate(module.glue, module.compiled, {
     argv: [module.command, ...(options.argv ?? [])],
     env: { HOSTNAME: host.name, HOME: "/root", ...options.env },
+    memory: module.memoryPages === null ? null : takeMemory(module.compiled, module.memoryPages),
     globals: isLinux
       ? { fs: { writeSync } }
       : {
