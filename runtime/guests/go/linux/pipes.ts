@@ -7,7 +7,7 @@ import { Readiness, type Resource, type Task } from "./task.ts";
 
 export type StandardInput = { write(data: string | Uint8Array): void; end(): void };
 
-const CAPACITY_BYTES = 65_536;
+export const PIPE_BYTES = 65_536;
 /** A write up to this size is never split (PIPE_BUF). */
 const ATOMIC_BYTES = 4096;
 
@@ -21,7 +21,7 @@ export class Pipe {
   hasReader = true;
   hasWriter = true;
 
-  constructor(task: Task, capacityBytes: number = CAPACITY_BYTES) {
+  constructor(task: Task, capacityBytes: number = PIPE_BYTES) {
     this.#task = task;
     this.#room = capacityBytes;
   }
