@@ -121,6 +121,7 @@ describe.skipIf(!hasGo)("a build", () => {
     [{ "main.go": "package main\nfunc main() { x() }\n" }, /main\.go:2:15: undefined: x\n.*GOOS=linux/],
     [{ "main.go": 'package main\nimport _ "example.test/other"\n' }, /example\.test\/other.*go mod tidy/s],
     [{ "main.go": 'package main\nimport _ "seedbed/simnet"\n' }, /go mod edit -require seedbed/],
+    [{ "main.go": "oops\n" }, /main\.go:1:1: expected 'package'/],
     [{ "p.go": "package p\n" }, /is not a Go main package\. Give the folder that has `func main`\.$/],
     [{ "cmd/x/main.go": MAIN }, /is not a Go main package.*\n {2}.*cmd\/x$/],
     [{ "main.go": 'package main\nimport "C"\nfunc main() {}\n' }, /package example\.test\/p needs cgo/],
@@ -146,6 +147,15 @@ describe.skipIf(!hasGo)("a build", () => {
     const folder = project({ "main.go": 'package main\nimport _ "syscall/js"\nfunc main() {}\n' });
     expect(loadGo(folder).isLinux).toBe(false);
     expect(() => go(folder, { preempt: true })).toThrow(/preempt has no effect/);
+  });
+
+  test("serves hosts with arguments and variables of their own", async () => {
+    const main = 'package main\nimport "os"\nfunc main() { println(os.Args[1], os.Getenv("ID")) }\n';
+    const folder = project({ "main.go": main });
+    const program = go(folder, { argv: ({ name }) => [name], env: ({ name }) => ({ ID: name[1]! }), isScript: true });
+    expect((await play([program, program])).lines).toEqual(["n1 1", "n2 2"]);
+    const { errors } = await play([go(folder, { argv: () => [80] as never })]);
+    expect(errors).toEqual([expect.stringContaining("options.argv must return a list of strings")]);
   });
 
   test("has a time limit", () => {

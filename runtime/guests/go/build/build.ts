@@ -59,10 +59,11 @@ function planFor(toolchain: Toolchain, go: GoCommand, target: string, options: B
   const ownTags = tags.length > 0 ? tags : (/-tags=(\S+)/.exec(toolchain.flags)?.[1]?.split(",") ?? []);
   const flags = [...common, `-tags=${[...PURE_TAGS, ...ownTags].join()}`];
   const packages = listPackages({ ...go, env: { ...go.env, ...LINUX } }, flags, [target]);
-  const { Name, IgnoredGoFiles } = packages.at(-1) ?? {};
-  if (Name !== "main" && (Name !== undefined || IgnoredGoFiles === undefined)) throw notMain(go, target);
+  const { Name } = packages.at(-1) ?? {};
+  const hasSources = fs.readdirSync(go.cwd).some((name) => name.endsWith(".go"));
+  if (!hasSources || (Name !== undefined && Name !== "main")) throw notMain(go, target);
 
-  // A main package without files for Linux may have some for js.
+  // A package has no name if Go could not read it for Linux. It may have files for js, or else the build says why.
   const isLinux = Name === "main" && !packages.some(({ ImportPath }) => JS_PACKAGES.includes(ImportPath));
   if (!isLinux) {
     if (preempt && Name === "main")

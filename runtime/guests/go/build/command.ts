@@ -36,7 +36,7 @@ const REPORTER = `
   const [title, log] = process.argv.slice(1);
   const report = () => {
     const count = require("node:fs").readFileSync(log, "utf8").match(${PACKAGE_LINE})?.length ?? 0;
-    console.error(title + ": " + count + " packages compiled in " + Math.round(process.uptime()) + " s");
+    console.error(title + ": " + count + " compiled in " + Math.round(process.uptime()) + " s");
     setTimeout(report, 15_000);
   };
   setTimeout(report, 5000);
