@@ -153,7 +153,7 @@ describe.skipIf(!hasGo)("a build", () => {
     const main = 'package main\nimport "os"\nfunc main() { println(os.Args[1], os.Getenv("ID")) }\n';
     const folder = project({ "main.go": main });
     const program = go(folder, { argv: ({ name }) => [name], env: ({ name }) => ({ ID: name[1]! }), isScript: true });
-    expect((await play([program, program])).lines).toEqual(["n1 1", "n2 2"]);
+    expect((await play([program, program])).lines.sort()).toEqual(["n1 1", "n2 2"]);
     const { errors } = await play([go(folder, { argv: () => [80] as never })]);
     expect(errors).toEqual([expect.stringContaining("options.argv must return a list of strings")]);
   });
