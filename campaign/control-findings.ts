@@ -10,7 +10,7 @@ export type ControlFinding = {
 };
 
 export function controlText({ scenario, seed, properties, disk }: ControlFinding): string {
-  const what = `(seed ${JSON.stringify(seed)}): ${properties.join(", ")}`;
+  const what = `(seed ${JSON.stringify(seed)}): ${properties.join(", ")}.`;
   if (disk === undefined)
     return [
       `${scenario} fails without any fault ${what}`,

@@ -48,9 +48,14 @@ export async function failureText(document: CampaignDocument, context: ToolConte
   // The example of a kind is the run that was shrunk.
   const failure = kinds[0] ?? failures[0];
   if (failure !== undefined) {
-    const head = [...(document.controlFindings ?? []).map(controlText), `${failed} of ${runs + corpusRuns} runs fail`];
-    const table = kinds.length < 2 ? [] : ["", ...kindTable(kinds, ({ replay = "" }) => replay)];
-    return [...head, "", ...(await detailsOf(failure, context)), ...table].join("\n");
+    // One line each, so that the explanation stays on the screen.
+    const controls = (document.controlFindings ?? [])
+      .slice(0, 1)
+      .map((each) => controlText(each).replace(/\n +/g, " "));
+    const others = kinds.slice(1).map(({ kind, count, replay }) => `${kind} (${count} of them; ${replay})`);
+    const rest = others.length === 0 ? [] : [`other kinds: ${others.join("; ")}`];
+    const head = `${failed} of ${runs + corpusRuns} runs fail`;
+    return [head, ...controls, "", ...(await detailsOf(failure, context)), ...rest].join("\n");
   }
   if (document.determinism.differed > 0)
     return "two executions of one seed differ: the system depends on something outside the simulation (docs/simulation/determinism.md)";

@@ -122,7 +122,7 @@ test("a failure that needs a name to be lost after a sync names the disk option,
   fs.writeFileSync(path.join(cwd, "two.mjs"), source(""));
   const { stdout } = await campaign("--seeds 1..10");
   expect(stdout).toMatch(
-    /needs the strict disk model.*file-survives\n.*\n.*disk: \(\) => \(\{ syncCommitsNames: true /,
+    /needs the strict disk model.*file-survives\.\n.*\n.*disk: \(\) => \(\{ syncCommitsNames: true /,
   );
   fs.writeFileSync(path.join(cwd, "two.mjs"), source("disk: { syncCommitsNames: true },"));
   expect((await campaign("--seeds 1..10")).code).toBe(0);
