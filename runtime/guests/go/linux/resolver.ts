@@ -11,7 +11,15 @@ const HEADER_BYTES = 12;
 const [A, PTR, AAAA] = [1, 12, 28];
 const TTL_SECONDS = 60;
 const REVERSE = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/;
-const NETLINK = { done: 3, link: 16, getLinks: 18, address: 20, getAddresses: 22, multipart: 2 } as const;
+const NETLINK = {
+  done: 3,
+  link: 16,
+  getLinks: 18,
+  address: 20,
+  getAddresses: 22,
+  getRoutes: 26,
+  multipart: 2,
+} as const;
 
 const octets = (ip: string): number[] => ip.split(".").map(Number);
 
@@ -38,9 +46,9 @@ export function answerDns(task: Task, query: Uint8Array): Uint8Array | null {
   return Uint8Array.from([...header, ...query.subarray(HEADER_BYTES, at + 5), ...record]);
 }
 
-/** A host has the interfaces lo and eth0 (rtnetlink(7)). Returns null for any other request. */
+/** A host has the interfaces lo and eth0, and no gateway (rtnetlink(7)). Returns null for any other request. */
 export function answerNetlink(hostName: string, query: Uint8Array): Uint8Array | null {
-  if (query[4] !== NETLINK.getLinks && query[4] !== NETLINK.getAddresses) return null;
+  if (![NETLINK.getLinks, NETLINK.getAddresses, NETLINK.getRoutes].some((type) => type === query[4])) return null;
   const word = (value: number): number[] => [0, 8, 16, 24].map((shift) => (value >>> shift) & 255);
   const attribute = (type: number, bytes: number[]): number[] =>
     [bytes.length + 4, 0, type, 0].concat(bytes, new Array(-bytes.length & 3).fill(0));
@@ -53,6 +61,7 @@ export function answerNetlink(hostName: string, query: Uint8Array): Uint8Array |
     { name: "eth0", ip: own, flags: 0x1043, mtu: 1500, hardware: [2, 0x42, ...own] },
   ];
   const messages = interfaces.flatMap(({ name, ip, flags, mtu, hardware }, i) => {
+    if (query[4] === NETLINK.getRoutes) return [];
     if (query[4] === NETLINK.getAddresses) return message(NETLINK.address, [2, 8, 0, 0], word(i + 1), attribute(1, ip));
     const attributes = [attribute(3, [...Buffer.from(name), 0]), attribute(4, word(mtu)), attribute(1, hardware)];
     return message(NETLINK.link, [0, 0, 1, 0], word(i + 1), word(flags), word(0), ...attributes);
