@@ -10,6 +10,7 @@ import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
 import { GOPATH_ENV, sourceInGopath } from "../../runtime/guests/go/go.fixture.ts";
 import { installedGo } from "../../runtime/guests/go/toolchain.ts";
+import { engineFlags } from "../../runtime/spawn.ts";
 import { builtPackage } from "./built.ts";
 import { headline, row } from "./measure.ts";
 
@@ -22,6 +23,7 @@ type Run = {
 
 const WARM_UP_RUNS = 3;
 const RUNS = 10;
+const HEAP_MB = 2048;
 
 /** `against`: another checkout, installed and built, which runs the broadcast nodes too. */
 export async function benchGo(against?: string): Promise<void> {
@@ -60,14 +62,19 @@ function measureEtcd(source: string): void {
   );
 }
 
-/** In a new process, in a project that has `built` as its package. The build of the Go program is not counted. */
+/** In a new process like a runner of a campaign, in a project that has `built` as its package. The build of the Go program is not counted. */
 function runsOf(built: string, name: string, count: number, env: object = {}): Run[] {
   const cwd = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   try {
     fs.cpSync(path.join(import.meta.dirname, "go"), cwd, { recursive: true });
     fs.mkdirSync(path.join(cwd, "node_modules"));
     fs.symlinkSync(built, path.join(cwd, "node_modules/seedbed"));
-    const args = ["measure.mjs", `${name}.scenario.mjs`, String(count)];
+    const args = [
+      ...engineFlags({ heapMbMax: HEAP_MB, isMemoryWatched: true }),
+      "measure.mjs",
+      `${name}.scenario.mjs`,
+      String(count),
+    ];
     const output = execFileSync(process.execPath, args, { cwd, env: { ...process.env, ...env }, encoding: "utf8" });
     const runs = output
       .trim()
