@@ -279,6 +279,7 @@ export class HostDisk {
   #endService(isPowerLoss: boolean): void {
     const operation = this.#queue.drop();
     if (operation === null) return;
+    this.#traceInterrupted(operation);
     if (isPowerLoss && isSync(operation.kind)) return; // Its sectors and names are judged one by one.
     if (!this.#kernel.chance(IN_SERVICE_PER_MILLION, this.#consumer, operation.ordinal, PURPOSE.diskInService)) return;
     this.#kernel.mark("disk.done-unseen");
@@ -335,7 +336,11 @@ export class HostDisk {
     const kernel = this.#kernel;
     const { kind, incarnation, linkedSync, resolve, reject } = operation;
     kernel.point("disk", kind.name, incarnation);
-    if (!incarnation.isAlive) return; // A trigger crashed the host: the operation has not happened.
+    if (!incarnation.isAlive) {
+      // A trigger crashed the host: the operation has not happened.
+      this.#traceInterrupted(operation);
+      return;
+    }
     let value: unknown;
     let failure: DiskError | null = null;
     try {
@@ -352,6 +357,10 @@ export class HostDisk {
       reject(failure);
     } else if (linkedSync === null) resolve(value as never);
     else this.#enqueue(this.#operation(incarnation, KINDS.sync, operation, 0, linkedSync), resolve, reject);
+  }
+
+  #traceInterrupted({ kind, path }: Operation): void {
+    if (this.#kernel.isTracing) this.#kernel.trace("disk.interrupted", this.hostName, { operation: kind.name, path });
   }
 
   #record(operation: Operation, failure: DiskError | null): void {

@@ -12,8 +12,13 @@ export function isTelling(value: string): boolean {
   return !/^\d{1,3}$/.test(value);
 }
 
+/** JSON carries bytes in base64, so a string that decodes to a word also counts as that word. */
 export function wordsIn(text: string): Set<string> {
-  return new Set(text.match(/[\p{L}\d]+(?:[-_.@][\p{L}\d]+)*/gu));
+  const encoded = text.match(/(?<=":")(?:[\w+/]{4})*[\w+/]{2}[\w+/=]{2}(?=")/g) ?? [];
+  const decoded = encoded.map((each) => Buffer.from(each, "base64").toString("latin1"));
+  return new Set(
+    [text, ...decoded.filter((word) => /^[\w.@-]+$/.test(word))].join(" ").match(/[\p{L}\d]+(?:[-_.@][\p{L}\d]+)*/gu),
+  );
 }
 
 /**

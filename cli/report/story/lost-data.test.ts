@@ -25,3 +25,8 @@ test("the last power loss that destroyed data is found without reruns", () => {
   const loss = (timeUs, namesLost) => ({ timeUs, action: "disk.power-loss", data: { sectorsKept: 1, namesLost } });
   expect(lastLossIn([strike(1), loss(1, 2), strike(5), loss(5, 0)])).toEqual([strike(1)]);
 });
+
+test("a power loss that destroyed nothing blames no change", () => {
+  const data = { sectorsKept: 1, sectorsLost: 0, sectorsTorn: 0, lengthsLost: 0, namesLost: 0 };
+  expect(lostDataLines([WRITE, { ...disk("power-loss"), data }], 1)).toEqual([]);
+});

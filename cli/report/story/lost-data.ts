@@ -5,11 +5,14 @@ import { unsyncedAt, unsyncedBefore } from "../trace/unsynced.ts";
 /** The mark of a change to a file that no sync followed. */
 export const NOT_SYNCED = "not synced";
 
+const LOSSES = ["sectorsLost", "sectorsTorn", "lengthsLost", "namesLost"];
+
 type Line = { readonly at: number; readonly text: string; readonly mark: string };
 
 /** `at`: a `disk.power-loss`. A database server leaves files unsynced by design, so its changes are only listed. */
 export function lostDataLines(trace: readonly TraceRecord[], at: number): Line[] {
-  const { host } = trace[at]!;
+  const { host, data: fate } = trace[at]!;
+  if (LOSSES.every((name) => fate?.[name] === 0)) return [];
   const changes = unsyncedBefore(trace, at);
   if (changes.length === 0) return [];
   const loss = `${host} loses data that no fsync had covered`;

@@ -22,7 +22,7 @@ import { type Exchange, exchangesOf, exchangeText, idOf, isWrite, withCode } fro
 import { type Unfinished, unfinishedIn } from "./unfinished.ts";
 import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
 import { lockWaitMarks } from "./lock-waits.ts";
-import { lastLossIn, lostDataLines } from "./lost-data.ts";
+import { lastLossIn, lostDataLines, NOT_SYNCED } from "./lost-data.ts";
 import { cut } from "./words.ts";
 
 export type ServiceFailure = {
@@ -186,6 +186,8 @@ function faultLines({ trace, strikes: known, end }: ServiceFailure, near: readon
     // Postgres restores its tables from the log, and Seedbed's SQL engine acknowledges only what it has synced.
     const isLoss = ({ text }: Line): boolean => !/\/(?:pgdata|sqldata)\//.test(text) || text.includes("/pg_wal/");
     if (action === "disk.power-loss" && struck.has(host)) return lostDataLines(trace, at).filter(isLoss);
+    if (action === "disk.interrupted" && struck.has(host) && /^(?:write|append|sync)$/.test(`${data["operation"]}`))
+      return [{ at, text: sentenceOf(record), mark: NOT_SYNCED }].filter(isLoss);
     if (action !== "nemesis.strike" || !needed.has(data["fault"])) return [];
     const heal = trace.find((other) => other.action === "nemesis.heal" && other.data!["fault"] === data["fault"]);
     const where = [data["hosts"], data["links"]].flat().join(", ");

@@ -42,6 +42,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "net.hold": ({ to }) => `has a packet to ${to} queued`,
   "disk.write": (data) => `writes ${data["length"]} bytes to ${fileIn(data)}`,
   "disk.sync": (data) => `syncs ${fileIn(data)}`,
+  "disk.interrupted": ({ operation, path }) => `crashes before its ${operation} of ${path} has completed`,
   "disk.harm": ({ kind, what }) => `has disk fault ${kind}: ${what}`,
   "client.invoke": (data) => `invokes ${operation(data)}`,
   "client.ok": (data) =>
