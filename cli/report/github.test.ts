@@ -82,7 +82,11 @@ test("the summary is a table and a block for each kind of failure, whatever thei
     | mine | 1 | 1 | 0 | 10 |
     | kv | 1 | 0 | 0 | 10 |
 
-    ### mine: own (1 run)
+    | scenario | kind of failure | runs | share | status | replay |
+    | --- | --- | --: | --: | --- | --- |
+    | mine | x | 1 | 100% |  | npx seedbed replay results/1.json |
+
+    ### mine: x (1 run, 100%)
 
     \`\`\`\`text
     seed "1"
