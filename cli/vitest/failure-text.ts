@@ -55,7 +55,13 @@ export async function failureText(document: CampaignDocument, context: ToolConte
     const others = kinds.slice(1).map(({ kind, count, replay }) => `${kind} (${count} of them; ${replay})`);
     const rest = others.length === 0 ? [] : [`other kinds: ${others.join("; ")}`];
     const head = `${failed} of ${runs + corpusRuns} runs fail`;
-    return [head, ...controls, "", ...(await detailsOf(failure, context)), ...rest].join("\n");
+    return [
+      head,
+      ...controls,
+      "",
+      ...(await detailsOf(failure, context, LINES_MAX - controls.length - rest.length)),
+      ...rest,
+    ].join("\n");
   }
   if (document.determinism.differed > 0)
     return "two executions of one seed differ: the system depends on something outside the simulation (docs/simulation/determinism.md)";
@@ -69,6 +75,7 @@ export async function failureText(document: CampaignDocument, context: ToolConte
 async function detailsOf(
   { seed, reason, repro }: CampaignDocument["scenarios"][0]["failures"][0],
   context: ToolContext,
+  linesMax: number,
 ): Promise<readonly string[]> {
   if (repro === null) return [`seed ${JSON.stringify(seed)}: ${reason}`];
   const stored = new StoredFailure(path.dirname(repro));
@@ -76,7 +83,7 @@ async function detailsOf(
   const { code, stdout } = await runTool(["explain", path.resolve(smallest)], context);
   // A finding of an episode is short, and needs all its lines.
   const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
-  const explanation = episodeNumber(seed) === null ? withinOneScreen(text, smallest) : text;
+  const explanation = episodeNumber(seed) === null ? withinOneScreen(text, smallest, linesMax) : text;
   const told = code === 1 ? explanation : `seed ${JSON.stringify(seed)}: ${reason}`;
   return [
     told,
@@ -87,12 +94,12 @@ async function detailsOf(
 }
 
 /** Keeps the violation, the faults that it needs and the last steps of an explanation. */
-export function withinOneScreen(explanation: string, repro: string): string {
+export function withinOneScreen(explanation: string, repro: string, linesMax: number = LINES_MAX): string {
   const lines = explanation.split("\n");
-  if (lines.length <= LINES_MAX) return explanation;
+  if (lines.length <= linesMax) return explanation;
   const steps = lines.findIndex((line) => STEP.test(line));
   const head = lines.slice(0, steps < 0 ? HEAD_LINES_MAX : Math.min(steps, HEAD_LINES_MAX));
-  const last = lines.slice(head.length + 1 - LINES_MAX);
+  const last = lines.slice(head.length + 1 - linesMax);
   const tail = last.slice(
     Math.max(
       0,
