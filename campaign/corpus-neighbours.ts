@@ -19,7 +19,7 @@ export type Origin = { readonly input: RunInput; readonly isShrunk: boolean; rea
 export const NEIGHBOURS_DEFAULT: number = 100;
 
 type Move = {
-  /** Where the faults strike: at the recorded event, at the first one from about its time on, or as first planned. */
+  /** When the faults are injected: at the recorded event, at the first one from about its time on, or as first planned. */
   readonly aim: "recorded" | "anchored" | "anew";
   /** Which faults move: each by itself, or all from one of them on, which keeps their distances. */
   readonly shift: "none" | "each" | "together";

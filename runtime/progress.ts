@@ -1,4 +1,4 @@
-/** What a run tells the process that limits its real time. None of it has an effect on the run. */
+/** What a run reports to the process that limits its real time. None of it has an effect on the run. */
 import { runAs } from "./guards.ts";
 
 /**
