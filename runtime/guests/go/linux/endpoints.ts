@@ -43,6 +43,8 @@ export const OPTION = {
 
 export const UNBOUND: Endpoint = { name: "0.0.0.0", port: 0 };
 
+export const octets = (ip: string): number[] => ip.split(".").map(Number);
+
 const IPV4_IN_IPV6 = "00000000000000000000ffff";
 const IPV6_NAMES = { "::": "0".repeat(32), "::1": `${"0".repeat(31)}1` };
 
@@ -74,10 +76,10 @@ function encode(family: number, { name, port }: Endpoint): Buffer {
   const bytes = Buffer.alloc(family === FAMILY.ipv4 ? 16 : 28);
   bytes.writeUInt16BE(port, 2);
   if (isWildcard(name)) return bytes;
-  const octets = (name === "::1" ? "127.0.0.1" : name).split(".").map(Number);
-  if (family === FAMILY.ipv4) bytes.set(octets, 4);
+  const ipv4 = octets(name === "::1" ? "127.0.0.1" : name);
+  if (family === FAMILY.ipv4) bytes.set(ipv4, 4);
   else if (name === "::1") bytes[23] = 1;
-  else bytes.set([0xff, 0xff, ...octets], 18);
+  else bytes.set([0xff, 0xff, ...ipv4], 18);
   return bytes;
 }
 

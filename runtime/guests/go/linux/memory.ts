@@ -1,7 +1,7 @@
 /** The memory of a Go program. A view is valid only until Go runs again, because growing the memory detaches it. */
 import { Slab } from "../../../../sim/disk/slab.ts";
 
-const WORD = 0x1_0000_0000;
+export const WORD = 0x1_0000_0000;
 const VECTOR_BYTES = 16;
 
 /** The address and the length of a buffer. */

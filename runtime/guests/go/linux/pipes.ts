@@ -17,7 +17,6 @@ export class Pipe {
   readonly #task: Task;
   readonly #chunks: Uint8Array[] = [];
   #room: number;
-  #isEmpty = true;
   hasReader = true;
   hasWriter = true;
 
@@ -26,7 +25,7 @@ export class Pipe {
     this.#room = capacityBytes;
   }
 
-  readonly canRead = (): boolean => !this.#isEmpty || !this.hasWriter || !this.hasReader;
+  readonly canRead = (): boolean => this.#chunks.length > 0 || !this.hasWriter || !this.hasReader;
   readonly canWrite = (): boolean => this.#room >= ATOMIC_BYTES || !this.hasWriter || !this.hasReader;
 
   read(into: readonly Span[]): number {
@@ -65,7 +64,6 @@ export class Pipe {
   }
 
   #changed(): void {
-    this.#isEmpty = this.#chunks.length === 0;
     for (const readiness of this.watchers) readiness.changed();
   }
 }

@@ -26,14 +26,11 @@ export function processCalls(task: Task, hooks: KernelHooks): Calls {
   let mask = 0o22;
   const storeTime = (address: number, us: number, unitsPerUs: number): number =>
     memory.setFields(address, 16, [Math.floor(us / 1_000_000), (us % 1_000_000) * unitsPerUs]);
-  const storeLimit = (resource: number, address: number): number => {
-    const limit = resource === OPEN_FILES_LIMIT ? DESCRIPTORS_MAX : UNLIMITED;
-    return address === 0 ? 0 : memory.setFields(address, 16, [limit, limit]);
-  };
-  const setLimit = (resource: number, address: number): number => {
-    const limit = resource === OPEN_FILES_LIMIT ? DESCRIPTORS_MAX : UNLIMITED;
-    return address === 0 || memory.int64(address) === limit ? 0 : task.decline("setrlimit", ERRNO.EPERM);
-  };
+  const limitOf = (resource: number): number => (resource === OPEN_FILES_LIMIT ? DESCRIPTORS_MAX : UNLIMITED);
+  const storeLimit = (resource: number, address: number): number =>
+    address === 0 ? 0 : memory.setFields(address, 16, [limitOf(resource), limitOf(resource)]);
+  const setLimit = (resource: number, address: number): number =>
+    address === 0 || memory.int64(address) === limitOf(resource) ? 0 : task.decline("setrlimit", ERRNO.EPERM);
   return {
     ...{ getpid: () => pid, gettid: () => pid, getpgid: () => pid, getsid: () => pid, getppid: () => 1 },
     ...{ getuid: root, geteuid: root, getgid: root, getegid: root, getgroups: root },

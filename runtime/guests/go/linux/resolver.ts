@@ -1,6 +1,7 @@
 /** What Go's package net asks about the network: names through DNS, and interfaces through netlink. */
 import { current } from "../../../guards/kit.ts";
 import { addressOf, hostAt } from "../../addresses.ts";
+import { octets } from "./endpoints.ts";
 import type { Task } from "./task.ts";
 
 /** As under Docker, which leaves port 53 of 127.0.0.1 to the program. */
@@ -20,8 +21,6 @@ const NETLINK = {
   getRoutes: 26,
   multipart: 2,
 } as const;
-
-const octets = (ip: string): number[] => ip.split(".").map(Number);
 
 /** Each host has an A record and a PTR record (RFC 1035, section 4.1). Returns null for a malformed query. */
 export function answerDns(task: Task, query: Uint8Array): Uint8Array | null {

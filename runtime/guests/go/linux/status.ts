@@ -4,13 +4,12 @@ import type { Node } from "../../../../sim/disk/names.ts";
 import type { SystemFiles } from "../../../../sim/disk/system-calls.ts";
 import { spaceNumbers } from "../../files/status.ts";
 import { FILE_TYPE } from "./abi.ts";
-import type { Memory } from "./memory.ts";
+import { type Memory, WORD } from "./memory.ts";
 import type { Volume } from "./volume.ts";
 
 const STATUS_BYTES = 128;
 const SPACE_BYTES = 120;
 const NAME_BYTES_MAX = 255;
-const WORD = 0x1_0000_0000;
 
 /** The files that `bind` has created for Unix sockets. They outlast a boot. */
 export const socketNodes: WeakSet<Node> = new WeakSet();
