@@ -42,6 +42,7 @@ export class Keeper {
   readonly #commands: Channel;
   readonly #replies: Channel;
   readonly #log: number;
+  readonly #frozen: Set<number> = new Set();
   #logRead = 0;
 
   /** `signal` ends the server at once, with its child processes. */
@@ -88,13 +89,20 @@ export class Keeper {
 
   /** Returns when the server has exited. */
   stop(signal: "QUIT" | "INT" | "TERM" | "KILL"): void {
+    this.#frozen.clear();
     this.#ask(`stop ${signal}`);
   }
 
-  /** Stops one of the server's processes until it gets SIGCONT. */
+  /** Stops one of the server's processes until `thaw`. */
   freeze(pid: number): void {
     this.#commands.write(Buffer.from(`stopped ${pid}\n`));
     process.kill(pid, "SIGSTOP");
+    this.#frozen.add(pid);
+  }
+
+  /** Does nothing to a process that is not frozen: it may exit at any moment, and a signal would then fail. */
+  thaw(pid: number): void {
+    if (this.#frozen.delete(pid)) process.kill(pid, "SIGCONT");
   }
 
   /** The complete lines that were logged since the last call. */

@@ -157,7 +157,7 @@ export class Cluster {
     this.#newLines();
     if (signal !== null) process.kill(pid, signal);
     else fs.writeFileSync(path.join(this.data.path, WAKE_FILE), padded(turn), { flag: "r+" });
-    if (isAlive(pid)) process.kill(pid, "SIGCONT");
+    this.#keeper.thaw(pid);
   }
 
   /** The calls of pg_cancel_backend and pg_terminate_backend since the last time. */

@@ -1,5 +1,7 @@
 /** The installed Postgres behind the simulated network. SEEDBED_POSTGRES_BIN chooses the version. */
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { poll } from "../../kit/channel.ts";
+import { isAlive } from "../../kit/image.ts";
 import { postgres } from "../guest.ts";
 import { requirePostgres } from "./program.ts";
 import { extended, play, replayed, type Stage } from "./sessions.fixture.ts";
@@ -323,6 +325,25 @@ describe("faults and refusals", () => {
       expect(lines).toEqual(["0 | 1", fault === "stop" ? "57P01" : ""]);
     },
   );
+
+  test("the host boots again if a sleeping backend exits as soon as it is told to", async () => {
+    // As on a busy machine, this process loses the processor just before it continues another.
+    const kill = process.kill.bind(process);
+    const delayed = vi.spyOn(process, "kill").mockImplementation((pid, signal) => {
+      if (signal === "SIGCONT") poll((elapsedMs) => (elapsedMs > 1_000 || !isAlive(pid) ? true : undefined));
+      return kill(pid, signal);
+    });
+    onTestFinished(() => delayed.mockRestore());
+    const { result } = await play(async ({ connect, sleep, strike }) => {
+      for (let i = 0; i < 3; i++) (await connect()).send(message("Q", "SELECT pg_sleep(5)"));
+      await sleep(10);
+      await strike((control) => control.powerLoss("db"));
+      await strike((control) => control.boot("db"));
+      return (await connect()).query("SELECT 1");
+    });
+    expect(delayed).toHaveBeenCalledWith(expect.any(Number), "SIGTERM");
+    expect(result).toBe("1");
+  });
 
   test.each([
     ["COPY t TO PROGRAM 'true'", "refuses COPY with a file or a program"],

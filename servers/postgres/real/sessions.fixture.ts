@@ -123,7 +123,9 @@ export function play<T>(
     for (const name of ["db", "app"]) control.boot(name, true);
     await control.run(3_600_000_000);
     expect(control.world.properties.uncaught).toEqual([]);
-    if (outcome?.status === "rejected") throw outcome.reason;
+    // A server that has given up refuses connections, which says nothing about the cause.
+    if (outcome?.status === "rejected")
+      throw refusal === null ? outcome.reason : new Error(refusal, { cause: outcome.reason });
     if (outcome === undefined && refusal === null) throw new Error("The script has not ended.");
     return { result: outcome?.value as T, digest: control.world.digest.hex(), refusal };
   });
