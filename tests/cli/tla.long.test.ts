@@ -30,7 +30,7 @@ beforeAll(() => {
 });
 afterAll(() => process.chdir(home));
 
-/** Runs one command line in this process; times and speeds are taken out of what it prints. */
+/** Runs one command line in this process, without what depends on the machine: progress, times and speeds. */
 async function run(...words: string[]): Promise<string> {
   let said = "";
   const out = vi.spyOn(process.stdout, "write").mockImplementation((text) => {
@@ -42,7 +42,7 @@ async function run(...words: string[]): Promise<string> {
     return true;
   });
   try {
-    const code = await main(["tla", ...words]);
+    const code = await main(["tla", ...words, "--quiet"]);
     return `${said.replace(/; [\d.]+ s, [^\n]*\/s\n/g, "\n").replace(/"wallMs": \d+/g, '"wallMs": 0')}exit ${code}`;
   } finally {
     out.mockRestore();
