@@ -1,12 +1,13 @@
 /** Stores see all the data of a real server, and restore it exactly. */
 import { expect, test } from "vitest";
 import { changeOf } from "../checkers/states/change.ts";
-import { hasMongodb, play as playMongodb } from "./mongodb/real/commands.fixture.ts";
+import { play as playMongodb } from "./mongodb/real/commands.fixture.ts";
 import { MongodbStore } from "./mongodb/store.ts";
-import { hasMysql, play as playMysql } from "./mysql/real/sessions.fixture.ts";
+import { play as playMysql } from "./mysql/real/sessions.fixture.ts";
 import { MysqlStore } from "./mysql/store.ts";
 import { play as playPostgres } from "./postgres/real/sessions.fixture.ts";
 import { PostgresStore } from "./postgres/store.ts";
+import { has } from "../tests/setup/programs.ts";
 
 const contextOf = (host) => ({ host, hasOpenTransaction: () => true, onGap: expect.unreachable, onLeftOut: () => {} });
 const postgresStore = (host) =>
@@ -78,7 +79,7 @@ test("Postgres: other databases, also those that appear later", () =>
     expect(await store.read()).toBeNull();
   }));
 
-test.runIf(hasMysql).each([
+test.runIf(has("any-mysql")).each([
   ["a system-versioned table", "UPDATE t SET n = 2", "t"],
   ["a table that appears later", "CREATE TABLE u (n int); INSERT INTO u VALUES (1)", "u"],
   ["a database that appears later", "CREATE DATABASE d; CREATE TABLE d.u (n int); INSERT INTO d.u VALUES (1)", "d.u"],
@@ -91,7 +92,7 @@ test.runIf(hasMysql).each([
   }),
 );
 
-test.runIf(hasMongodb)("MongoDB: only a document with a date in a TTL index can expire", () =>
+test.runIf(has("mongodb"))("MongoDB: only a document with a date in a TTL index can expire", () =>
   playMongodb(async ({ host, send }) => {
     const time = "2099-01-01T00:00:00Z";
     await send({ createIndexes: "t", indexes: [{ name: "ttl", key: { "a.at": 1 }, expireAfterSeconds: 60 }] });

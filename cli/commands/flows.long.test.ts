@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { execute } from "../../run/execute.ts";
 import { application } from "../../services/application.ts";
 import { seedbed, temporaryFolder } from "../../tests/cli/seedbed.ts";
-import { hasMysql } from "../../servers/mysql/real/sessions.fixture.ts";
+import { has } from "../../tests/setup/programs.ts";
 
 const fixture = (name) => path.join(import.meta.dirname, "../../services/fixtures", name);
 const fileOf = (...steps) => JSON.stringify({ format: 1, flows: [{ name: "mine", steps }] });
@@ -37,7 +37,7 @@ test("a flow is written, corrected and then tested, and its file stays as it is"
 
 test.each([
   [{ server: "postgres", engine: "seedbed" }, "$1, $2, $3"],
-  ...(hasMysql ? [[{ server: "mysql", argv: ["--database=app"] }, "?, ?, ?"]] : []),
+  ...(has("any-mysql") ? [[{ server: "mysql", argv: ["--database=app"] }, "?, ?, ?"]] : []),
 ])("SQL steps pass their values as data to %j, in random runs too", async (db, marks) => {
   const [flows, text] = [path.join(temporaryFolder(), "flows.json"), "é'); \\' ? $1 -- 🙂"];
   const steps = [

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { installedPostgres } from "../../runtime/installed.ts";
 import { extended, play, replayed } from "./real/sessions.fixture.ts";
 import { runScript } from "./script.ts";
 import { SYNC } from "./wire.ts";
@@ -43,7 +42,7 @@ const load = (host, sql) =>
     read: (file) => FILES[file],
   });
 
-describe.skipIf(installedPostgres() === null)("an installed Postgres", () => {
+describe("an installed Postgres", () => {
   test.each(["\n", "\r\n"])("loads a script with %j as psql does", async (end) => {
     const script = async ({ host, connect }) => [
       await load(host, SCRIPT.replaceAll("\n", end)),

@@ -1,13 +1,13 @@
 /** Go programs, with the installed package: examples/quorum, and how the command ends on programs that cannot run. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { hasGo } from "../../runtime/guests/go/go.fixture.ts";
 import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
+import { has } from "../setup/programs.ts";
 
 const project = Project.create();
 afterAll(() => project.remove(), 120_000);
 
-describe.skipIf(!hasGo)("the installed package", () => {
+describe.runIf(has("go"))("the installed package", () => {
   beforeAll(async () => {
     await project.addSeedbed();
     project.write(exampleFiles("quorum"));

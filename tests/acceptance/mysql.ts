@@ -1,11 +1,11 @@
 /** The examples of docs/systems/mysql-cli.md, with free ports in place of its own. */
 import { expect, onTestFinished } from "vitest";
-import { FLAVOURS } from "../mysql/flavours.ts";
 import { blockOf, Servers } from "../mysql/servers.ts";
 import type { Project } from "./project.ts";
+import { has } from "../setup/programs.ts";
 
 export async function mysqlExample(project: Project): Promise<void> {
-  if (FLAVOURS.length === 0) return;
+  if (!has("mariadb") && !has("mysql")) return;
   const servers = new Servers();
   onTestFinished(() => servers.remove(), 120_000);
   const started = await servers.start(3);

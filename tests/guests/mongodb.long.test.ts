@@ -6,10 +6,10 @@ import * as path from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { folderWith } from "../../services/project/project.fixture.ts";
 import { EXIT } from "../../runtime/errors.ts";
-import { hasMongodb } from "../../servers/mongodb/real/commands.fixture.ts";
 import { readPage, repository } from "../docs/pages.ts";
 import { plainEnv } from "../package/pack.ts";
 import { install } from "./install.fixture.ts";
+import { has } from "../setup/programs.ts";
 
 const FOLDER = "tests/guests/mongodb";
 const SIGNUP = /```js signup\/server.js\n(.*?)```/s.exec(readPage("docs/servers/mongodb.md"))![1]!;
@@ -61,7 +61,7 @@ test("without mongod, try says how to install it", () => {
   });
 });
 
-describe.skipIf(!hasMongodb)("with mongod", () => {
+describe.runIf(has("mongodb"))("with mongod", () => {
   test("try finds the duplicate users of the example, and none with a unique index", () => {
     const { code, output } = seedbed(projectWith({ "server.js": SIGNUP }), "try --base a --seeds 1 -j 1");
     expect(output).toMatch(

@@ -6,7 +6,8 @@ import { execute, run } from "../../run/execute.ts";
 import { application } from "../../services/application.ts";
 import { runScript } from "../../servers/mysql/query.ts";
 import { MysqlStore } from "../../servers/mysql/store.ts";
-import { hasMysql, play } from "../../servers/mysql/real/sessions.fixture.ts";
+import { play } from "../../servers/mysql/real/sessions.fixture.ts";
+import { has } from "../setup/programs.ts";
 
 const file = (name: string) => path.join(import.meta.dirname, "mysql", name);
 const DATABASE_URL = 'mysql://shop:shop@db/shop?ssl={"rejectUnauthorized":true}';
@@ -25,7 +26,7 @@ function shop(env: object, more: object) {
   });
 }
 
-describe.runIf(hasMysql)("an application", () => {
+describe.runIf(has("any-mysql"))("an application", () => {
   test("keeps its invariant under faults, over TLS, with the same digest when it is traced", async () => {
     const scenario = shop(
       { FIXED: "1" },

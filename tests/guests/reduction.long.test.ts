@@ -8,8 +8,6 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { episodeSeed, findingLines, scenarioFor } from "../../run/episodes.ts";
 import { run } from "../../run/execute.ts";
-import { hasMongodb } from "../../servers/mongodb/real/commands.fixture.ts";
-import { hasMysql } from "../../servers/mysql/real/sessions.fixture.ts";
 import { application } from "../../services/application.ts";
 import { planEpisodes } from "../../services/episodes/plan.ts";
 import { folderWith } from "../../services/project/project.fixture.ts";
@@ -17,6 +15,7 @@ import { readPage, repository } from "../docs/pages.ts";
 import { install } from "./install.fixture.ts";
 import { SPELLINGS } from "./spellings.fixture.ts";
 import { sweep } from "../sweep.ts";
+import { has } from "../setup/programs.ts";
 
 const SEEDS = Array.from({ length: Number(process.env["SEEDBED_REDUCTION_SEEDS"] ?? sweep(1, 10)) }, (_, i) => i + 1);
 const NAMES = ["claims", "time_logs", "audit", "sessions", "select", "plätze"];
@@ -56,9 +55,9 @@ function programOf(kind: string, seed: number) {
 describe.each([
   ["postgres", { server: "postgres", engine: "installed" }, true],
   ["seedbed", { server: "postgres", engine: "seedbed" }, !IS_SHORT],
-  ["mysql", { server: "mysql" }, hasMysql],
+  ["mysql", { server: "mysql" }, has("any-mysql")],
   ["sqlite", undefined, true],
-  ["mongodb", { server: "mongodb" }, hasMongodb],
+  ["mongodb", { server: "mongodb" }, has("mongodb")],
   ["redis", { server: "redis" }, true],
 ])("%s", (kind, db, isTested) => {
   test.runIf(isTested).each(SEEDS)("each race is found, and no twin fails (seed %i)", async (seed) => {

@@ -2,9 +2,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { installedGo } from "../../runtime/guests/go/toolchain.ts";
 import { repository } from "../docs/pages.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
+import { has } from "../setup/programs.ts";
 
 const cwd = temporaryFolder();
 fs.cpSync(path.join(repository, "examples/maelstrom"), cwd, { recursive: true });
@@ -60,7 +60,7 @@ test.each([
   expect([code, stderr]).toEqual([64, expect.stringContaining(message)]);
 });
 
-test.skipIf(installedGo() === null)("a Go package is built and tested", async () => {
+test.runIf(has("go"))("a Go package is built and tested", async () => {
   const { code, stdout } = await maelstrom(`${BROADCAST} --bin broadcast-go`);
   expect([code, stdout]).toEqual([0, expect.stringContaining("stable latency in ms: median")]);
 });

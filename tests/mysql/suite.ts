@@ -2,6 +2,7 @@
 import { afterAll, afterEach, describe, test } from "vitest";
 import { FLAVOURS, type Flavour, runsEverything } from "./flavours.ts";
 import { Servers } from "./servers.ts";
+import { has } from "../setup/programs.ts";
 
 type Declare = (name: string, body: () => Promise<void>, timeoutMs?: number) => void;
 
@@ -14,8 +15,7 @@ export type Suite = {
 };
 
 export function onEachFlavour(declare: (suite: Suite) => void): void {
-  for (const kind of ["mariadb", "mysql"])
-    if (!FLAVOURS.some((flavour) => flavour.kind === kind)) test.skip(`${kind} is not installed`);
+  for (const kind of ["mariadb", "mysql"] as const) if (!has(kind)) test.skip(`${kind} is not installed`);
   for (const flavour of FLAVOURS)
     describe(flavour.name, () => {
       const servers = new Servers(flavour);

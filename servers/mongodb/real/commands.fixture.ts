@@ -22,9 +22,6 @@ export type Stage = {
   readonly crash: () => Promise<void>;
 };
 
-export const hasMongodb: boolean = installedMongodb() !== null;
-if (!hasMongodb) console.warn("The tests of MongoDB are skipped: there is no mongod (docs/servers/mongodb.md).");
-
 /** The fields of a retryable write. */
 export function session(id: number, txnNumber = 1): Fields {
   return { lsid: new Map([["id", binary(Buffer.alloc(16, id), 4)]]), txnNumber: long(txnNumber) };

@@ -6,7 +6,8 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { at } from "../bson.ts";
 import { bsonOf } from "../json.ts";
 import { FAIL_NEXT, message, parse } from "../wire.ts";
-import { ending, hasMongodb, play, replayed, session, starting, within } from "./commands.fixture.ts";
+import { ending, play, replayed, session, starting, within } from "./commands.fixture.ts";
+import { has } from "../../../tests/setup/programs.ts";
 
 const insert = (...documents) => ({ insert: "c", documents });
 const update = (q, u, more = {}) => ({ update: "c", updates: [{ q, u, ...more }] });
@@ -35,7 +36,7 @@ test("a mongod that does not start makes the run unknown, with its output", asyn
   expect((await play(({ sleep }) => sleep(1))).refusal).toMatch(/^MongoDB did not start: .*(?:no such library|denied)/);
 });
 
-describe.skipIf(!hasMongodb)("the installed MongoDB", () => {
+describe.runIf(has("mongodb"))("the installed MongoDB", () => {
   test("ids and times come from the simulation, and text that looks like them stays", async () => {
     const { rows, nowMs } = await replayed(async ({ json, text, sleep, host }) => {
       await sleep(5_000);

@@ -1,6 +1,7 @@
 /** The installed MySQL behind the simulated network. SEEDBED_MYSQL_BIN chooses the server. */
 import { describe, expect, test } from "vitest";
-import { hasMysql, play, replayed, type Stage } from "./sessions.fixture.ts";
+import { play, replayed, type Stage } from "./sessions.fixture.ts";
+import { has } from "../../../tests/setup/programs.ts";
 
 const TABLE = `CREATE TABLE t (id int PRIMARY KEY AUTO_INCREMENT, n int, u int UNIQUE);
   INSERT INTO t (n) VALUES (0), (0), (0), (0)`;
@@ -13,7 +14,7 @@ async function contended({ connect }: Stage) {
   return [holder, await connect(), await connect()] as const;
 }
 
-describe.runIf(hasMysql)("time and randomness", () => {
+describe.runIf(has("any-mysql"))("time and randomness", () => {
   test("clocks are virtual, and the catalogue has no real times", async () => {
     const readings = [
       "NOW()",
@@ -65,7 +66,7 @@ describe.runIf(hasMysql)("time and randomness", () => {
   });
 });
 
-describe.runIf(hasMysql)("locks", () => {
+describe.runIf(has("any-mysql"))("locks", () => {
   test("waiters go on after the commit, in an order that the seed decides", async () => {
     const script = async (stage: Stage) => {
       const [holder, ...others] = await contended(stage);
@@ -208,7 +209,7 @@ describe.runIf(hasMysql)("locks", () => {
   );
 });
 
-describe.runIf(hasMysql)("connections", () => {
+describe.runIf(has("any-mysql"))("connections", () => {
   test("a crash keeps exactly what was committed", async () => {
     const replies = await replayed(async (stage) => {
       const [, waiter, other] = await contended(stage);

@@ -6,11 +6,7 @@ import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { withNodeEngine } from "../../../runtime/engine.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
-import { installedMysql } from "./installed.ts";
 import { mysqlServer } from "./program.ts";
-
-export const hasMysql: boolean = installedMysql() !== null;
-if (!hasMysql) console.warn("The tests of the server mysql are skipped: neither MariaDB nor MySQL is installed.");
 
 /** `ask` gives the values of the rows, the number of changed rows, or the number of an error. */
 export type Client = Connection & { ask(sql: string, values?: (string | number)[]): Promise<string> };

@@ -1,0 +1,53 @@
+# Sourced by .ci/run: runs steps under time limits, and prints their times when the script ends, however it ends.
+steps_report=
+steps_name=
+steps_pid=
+# The whole run should take less. A slow machine only gets a warning.
+steps_budget_minutes=55
+
+# step NAME LIMIT COMMAND...: LIMIT is a duration of `timeout`, such as 10m. A failed step ends the script.
+step() {
+  local limit=$2 code=0
+  steps_name=$1 steps_start=$SECONDS
+  shift 2
+  echo "==> $steps_name (limit $limit)"
+  # `timeout` ends the command's whole process group. Ctrl-C does not reach that group, so steps_end passes it on.
+  timeout --kill-after 30s "$limit" "$@" &
+  steps_pid=$!
+  wait "$steps_pid" || code=$?
+  steps_pid=
+  case $code in
+    0) steps_record ;;
+    124) steps_record "exceeded its limit of $limit, and was stopped" ;;
+    137) steps_record "was killed: by the system, or for not stopping at its limit of $limit" ;;
+    *) steps_record "failed with exit code $code" ;;
+  esac
+  [ "$code" = 0 ] || exit "$code"
+}
+
+steps_record() {
+  local line
+  line=$(steps_line $((SECONDS - steps_start)) "$steps_name${1:+ $1}")
+  echo "<== $line"
+  steps_report+=$line$'\n'
+}
+
+steps_line() {
+  printf '%3d min %02d s  %s\n' $(($1 / 60)) $(($1 % 60)) "$2"
+}
+
+steps_end() {
+  if [ -n "$steps_pid" ]; then
+    kill "$steps_pid" 2>/dev/null || true
+    wait "$steps_pid" || true
+    steps_record "was interrupted"
+  fi
+  printf '\n%s' "$steps_report"
+  steps_line "$SECONDS" "in all"
+  [ "$SECONDS" -le $((steps_budget_minutes * 60)) ] || echo "Warning: the run should take less than $steps_budget_minutes minutes."
+}
+
+trap steps_end EXIT
+trap 'exit 129' HUP
+trap 'exit 130' INT
+trap 'exit 143' TERM
