@@ -27,7 +27,7 @@ export type HolderViolation = {
   readonly kinds: readonly string[];
 };
 
-const ms = (us: number): string => `${Math.round(us / 100) / 10} ms`;
+export const ms = (us: number): string => `${Math.round(us / 100) / 10} ms`;
 
 /** The first overlap that is too long, or else the first replaced holder. `tenures` are in the order of their grants. */
 export function firstOverlap(tenures: readonly Tenure[], rules: HolderRules): HolderViolation | null {
@@ -79,7 +79,7 @@ export function firstBadToken(tenures: readonly Tenure[]): HolderViolation | nul
   return firstOf(found);
 }
 
-function firstOf(found: readonly HolderViolation[]): HolderViolation | null {
+export function firstOf(found: readonly HolderViolation[]): HolderViolation | null {
   return found[0] === undefined ? null : { ...found[0], kinds: [...new Set(found.flatMap(({ kinds }) => kinds))] };
 }
 

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { firstBadToken, firstOverlap, type HolderViolation, type Interval, type Tenure } from "../checkers/holders.ts";
 import type { Moment } from "../checkers/monitor.ts";
 import { type Verdict, withMismatch } from "../checkers/verdict.ts";
-import { injectedFaults } from "../nemesis/injected.ts";
+import { type InjectedFault, injectedFaults } from "../nemesis/injected.ts";
 import { familyOf } from "../nemesis/kinds/registry.ts";
 import { unknownVerdict, validVerdict } from "../run/checks.ts";
 import { listenTo } from "../run/monitors.ts";
@@ -104,7 +104,7 @@ export function watchHolders(
   return { monitors, targets: { holder: holders }, counts: () => ({ grants: tenures.length }) };
 }
 
-function violated(
+export function violated(
   property: string,
   operations: number,
   { sentence, timeUs, tenures, kinds }: HolderViolation,
@@ -121,6 +121,17 @@ function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, 
     if (kind === "pause" && isOwn) return { startUs, endUs };
     if (rules.guarantee === "lease" || familyOf(kind) === "clock") return [];
     if (!isOwn && hosts.length > 0 && !hosts.some((each) => nodes.includes(each))) return [];
-    return { startUs, endUs: kind === "pause" ? endUs : 2 * endUs - startUs + RETRY_US };
+    return kind === "pause" ? { startUs, endUs } : withGrace({ startUs, endUs });
   });
+}
+
+/** When a fault or its aftermath may have affected one of these hosts, or any host. A wrong clock can affect all. */
+export function faultTimes(control: Control, affected?: readonly string[]): Interval[] {
+  const isInTheWay = ({ kind, hosts }: InjectedFault): boolean =>
+    hosts.length === 0 || familyOf(kind) === "clock" || hosts.some((host) => affected?.includes(host) ?? true);
+  return injectedFaults(control).filter(isInTheWay).map(withGrace);
+}
+
+function withGrace({ startUs, endUs }: Interval): Interval {
+  return { startUs, endUs: 2 * endUs - startUs + RETRY_US };
 }

@@ -26,5 +26,7 @@ export {
   type UniqueIdsDefinition,
   uniqueIds,
 } from "./models.ts";
+export { type PubSubDefinition, type PubSubFunctions, pubSub } from "./pub-sub.ts";
 export { type QueueDefinition, type QueueFunctions, queue } from "./queue.ts";
+export { type RateLimitDefinition, type RateLimitFunctions, rateLimit } from "./rate-limit.ts";
 export { type ReplicaFunctions, type ReplicasDefinition, replicas } from "./replicas.ts";

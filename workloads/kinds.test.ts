@@ -1,9 +1,9 @@
 /** The kinds of anomaly that the workloads report. Users store them, so their words are pinned. */
 import { expect, test } from "vitest";
-import { execute } from "../run/execute.ts";
+import { execute, run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import type { Host } from "../sim/host.ts";
-import { election, membership, queue, replicas } from "./index.ts";
+import { election, keyValue, membership, type PubSubDefinition, pubSub, queue, rateLimit, replicas } from "./index.ts";
 
 async function kindsOf(scenario: Scenario): Promise<readonly string[]> {
   const { verdicts } = await execute(scenario, { seed: "1", plan: { format: 1, faults: [] } });
@@ -66,4 +66,86 @@ test("the number of leaders is not part of a kind", async () => {
     "too many holders at once",
     "two holders got the same token",
   ]);
+});
+
+test("followers must name the leader", async () => {
+  const participant = ({ name }: Host) => ({
+    isLeader: () => name === "n1",
+    leader: () => (name === "n3" ? null : name),
+  });
+  expect(await kindsOf(election({ participant, withinUs, overlapUs: 800_000 }))).toEqual([
+    "a participant knows no leader",
+    "a participant names the wrong leader",
+  ]);
+});
+
+/** `route` returns what a subscriber hears when a message is published. */
+function topic(
+  route: (message: string, from: string, to: string) => string[],
+  options = {},
+): Promise<readonly string[]> {
+  const subscribers = new Map<string, (message: string, from: string) => void>();
+  const participant: PubSubDefinition["participant"] = (host) => {
+    const inbox: string[] = [];
+    return {
+      publish: (message) => subscribers.forEach((deliver) => void deliver(message, host.name)),
+      subscribe: async (hear) => {
+        subscribers.set(host.name, (message, from) => inbox.push(...route(message, from, host.name)));
+        for (; ; await host.timers.sleep(200_000)) inbox.splice(0).forEach(hear);
+      },
+    };
+  };
+  return kindsOf(pubSub({ participant, withinUs, ...options }));
+}
+
+test("a topic is held to what it promises", async () => {
+  const strict = { guarantee: "exactly-once", isOrdered: true };
+  const lossy = (message: string) => (message.endsWith("5") ? [] : [message]);
+  expect(await topic((message, from, to) => (from === to ? [] : [message]), strict)).toEqual([]);
+  expect(await topic((message) => [...lossy(message), ...lossy(message)])).toEqual([]);
+  expect(await topic(lossy, strict)).toEqual(["a subscriber missed a message"]);
+  expect(await topic((message) => [message, message], strict)).toEqual(["a message was heard twice"]);
+  expect(await topic(() => ["stray"])).toEqual(["a message was never published"]);
+  expect(await topic((message, from, to) => (from === "n1" || to === "n2" ? [] : [message]))).toEqual([
+    "a subscriber hears nothing",
+    "a subscriber misses one publisher",
+  ]);
+});
+
+/** Each participant caches one shared store, for `ttlUs`. */
+function cache(ttlUs: number, stored: (value: string) => string | null = (value) => value): Promise<readonly string[]> {
+  const store = new Map<string, string | null>();
+  const participant = (host: Host) => {
+    const cached = new Map<string, string | null | undefined>();
+    return {
+      start: () => store.clear(),
+      write: (key: string, value: string) => store.set(key, stored(value)),
+      read: (key: string) => {
+        if (!cached.has(key)) host.timers.after(ttlUs, () => void cached.delete(key));
+        return cached.set(key, cached.has(key) ? cached.get(key) : store.get(key)).get(key);
+      },
+    };
+  };
+  return kindsOf(keyValue({ participant, withinUs, guarantee: "eventual", limits: { overtimeUs: 0 } }));
+}
+
+test("a cache may be stale, but not for good", async () => {
+  expect(await cache(1_000_000)).toEqual([]);
+  expect(await cache(1_000_000_000)).toContain("a stale value stays");
+  expect(await cache(1_000_000, () => null)).toEqual(["a write is on no participant"]);
+  expect(await cache(1_000_000, () => "stray")).toEqual(["a value was never written"]);
+});
+
+test("a limiter must limit, admit, and be asked often enough", async () => {
+  const limiter = (admit: (host: Host) => boolean | Promise<boolean>) =>
+    rateLimit({ participant: (host) => ({ admit: () => admit(host) }), limit: 4, windowUs: 100_000, withinUs });
+  expect(await kindsOf(limiter(() => true))).toEqual(["too many calls were admitted"]);
+  expect(await kindsOf(limiter(() => false))).toEqual(["no call is admitted again"]);
+  const slow = limiter((host) => host.timers.sleep(200_000).then(() => true));
+  const { verdict, properties } = await run(slow, { seed: "1", settings: { hasFaults: false } });
+  expect([verdict, properties.map(({ reason }) => reason).join()]).toEqual([
+    "unknown",
+    expect.stringContaining("never exceeded"),
+  ]);
+  await expect(kindsOf(limiter(() => 1 as never))).rejects.toThrow("admit() must return true or false");
 });

@@ -1,5 +1,6 @@
 /** `lock`: participants take turns with a lock or lease. `election`: they choose a leader by themselves. */
 import { z } from "zod";
+import type { PlainJson } from "../checkers/history.ts";
 import type { Client, Scenario } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { assemble, chaosFor, spread } from "./assemble.ts";
@@ -13,10 +14,12 @@ import {
   tokenOf,
   watchHolders,
 } from "./holder-watch.ts";
-import type { Participant } from "./participant.ts";
-import { type Problem, polled } from "./polling.ts";
+import { type Participant, toJson } from "./participant.ts";
+import { type Poll, type Problem, polled } from "./polling.ts";
+import { TURN_SENTENCES, type TurnBounds, type TurnStep, watchTurns } from "./turn-watch.ts";
 
 const ATTEMPTS = 10;
+const positive = z.int().min(1).optional();
 
 export type Token = number | bigint | string;
 
@@ -33,7 +36,8 @@ export type LockFunctions<Grant = unknown> = {
 };
 
 export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
-  HolderGuarantee & {
+  HolderGuarantee &
+  TurnBounds & {
     /** The longest time for which a participant keeps the lock. Default: six times `overlapUs`, at least 100 ms. */
     readonly holdUs?: number;
     /** How many may hold at once, for a semaphore. Default: 1. */
@@ -44,6 +48,7 @@ export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
 export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
   const { overlapUs, permits = 1, participants = permits + 2, withinUs = WITHIN_US } = definition ?? {};
   const { holdUs = Math.max(100_000, 6 * overlapUs) } = definition ?? {};
+  const hasBounds = (definition?.keptUs ?? definition?.grantedWithinUs) !== undefined;
   const refuse = (what: string, why: string): never => {
     throw new UsageError(`lock(): ${what}. Otherwise ${why}, and nothing can be checked.`);
   };
@@ -55,10 +60,17 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
     { ...definition, participants },
     {
       workload: "lock",
-      fields: { ...HOLDER_FIELDS, holdUs: z.int().optional(), permits: z.int().min(1).optional() },
+      fields: {
+        ...HOLDER_FIELDS,
+        holdUs: z.int().optional(),
+        permits: positive,
+        keptUs: positive,
+        grantedWithinUs: positive,
+      },
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
       killsParticipants: true,
-      invoker: (participant) => turnTaker(participant, tickUsOf(overlapUs), 2 * holdUs),
+      invoker: (participant) =>
+        turnTaker(participant, { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds }),
       scenario: {
         title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
         settings: chaosFor(holdUs / 3),
@@ -75,9 +87,13 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
         livenessOperations: (process) => [{ process, afterUs: 100_000, f: "hold", value: 10_000 }],
         targets: ["holder"],
         optionalMonitors: ["fencing-tokens"],
-        watch: (control, context, options) =>
-          watchHolders(control, context, { ...definition, ...options, permits, name: "one-holder" }),
-        sentences: () => HOLDER_SENTENCES,
+        watch: (control, context, options) => {
+          const rules = { ...definition, ...options, permits, name: "one-holder" };
+          const watch = watchHolders(control, context, rules);
+          const timely = hasBounds ? watchTurns(control, context, rules) : [];
+          return options.hasMonitors ? { ...watch, monitors: [...watch.monitors!, ...timely] } : watch;
+        },
+        sentences: () => ({ ...HOLDER_SENTENCES, ...TURN_SENTENCES }),
       },
     },
   );
@@ -86,11 +102,17 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
 /** An operation is one turn. A participant has one turn at a time: after a timeout, its next operation waits for it. */
 function turnTaker<Grant>(
   participant: Participant<LockFunctions<Grant>>,
-  tickUs: number,
-  patienceUs: number,
+  {
+    tickUs,
+    patienceUs,
+    hasBounds,
+  }: { readonly tickUs: number; readonly patienceUs: number; readonly hasBounds: boolean },
 ): Client["invoke"] {
   let turn: Promise<boolean> | null = null;
   let step = "acquire";
+  const note = (what: TurnStep): void => {
+    if (hasBounds) participant.host.observe("turn", () => what);
+  };
   const take = async (functions: LockFunctions<Grant>, forUs: number): Promise<boolean> => {
     let state: "asks" | "holds" | "over" = "asks";
     const end = (how: "lost" | "released"): void => {
@@ -106,10 +128,16 @@ function turnTaker<Grant>(
     step = "acquire";
     report(participant, { state });
     const grant = await functions.acquire(() => end("lost"));
-    if (grant === false || grant === null || grant === "refused") return false;
+    if (grant === false || grant === null || grant === "refused") {
+      note("rejected");
+      return false;
+    }
     try {
       const token = functions.token && tokenOf(participant, await functions.token(grant));
-      if (!holds(grant)) return false;
+      if (!holds(grant)) {
+        note("expired");
+        return false;
+      }
       state = "holds";
       report(participant, { state, ...token });
       // Counted in ticks, so that a holder continues its work after a pause.
@@ -120,15 +148,21 @@ function turnTaker<Grant>(
       end("released");
       step = "release";
       await functions.release(grant);
+      note("freed");
     }
   };
   // Asking again keeps the lock contended, so that it is taken soon after it expires.
   const takeSoon = async (functions: LockFunctions<Grant>, forUs: number): Promise<boolean> => {
-    for (let attempt = 1; !(await take(functions, forUs)); attempt++) {
-      if (attempt === ATTEMPTS) return false;
-      await participant.host.timers.sleep(participant.host.random.between(tickUs, 5 * tickUs));
+    try {
+      for (let attempt = 1; !(await take(functions, forUs)); attempt++) {
+        if (attempt === ATTEMPTS) return false;
+        await participant.host.timers.sleep(participant.host.random.between(tickUs, 5 * tickUs));
+      }
+      return true;
+    } catch (error) {
+      note("threw");
+      throw error;
     }
-    return true;
   };
   return async ({ value }) => {
     const answer = await participant.call((functions) => {
@@ -146,14 +180,14 @@ export type ElectionFunctions = {
   readonly isLeader: () => Awaitable<boolean>;
   /** The leader's term or fencing token, an integer. */
   readonly token?: () => Token;
+  /** The host name of the participant that this one takes for the leader, or null. It is asked after healing. */
+  readonly leader?: () => Awaitable<string | null | undefined>;
 };
 
 export type ElectionDefinition = Definition<ElectionFunctions> & HolderGuarantee;
 
 /** One leader at a time, within `overlapUs`; no term with two leaders; and exactly one leader after healing. */
 export function election(definition: ElectionDefinition): Scenario {
-  const isLeader = (participant: Participant<ElectionFunctions>) =>
-    participant.read((each) => each.isLeader(), Boolean);
   return assemble(definition, {
     workload: "election",
     fields: HOLDER_FIELDS,
@@ -171,14 +205,7 @@ export function election(definition: ElectionDefinition): Scenario {
       optionalMonitors: ["fencing-tokens"],
       watch: (control, context, options) => {
         const watch = watchHolders(control, context, { ...definition, ...options, permits: 1, name: "one-leader" });
-        const problemWith = (answers: ReadonlyMap<string, unknown>): Problem | null => {
-          const leaders = [...answers.keys()].filter((host) => answers.get(host));
-          if (leaders.length === 1) return null;
-          const text =
-            leaders.length === 0 ? "no participant leads." : `${leaders.join(" and ")} lead at the same time.`;
-          return { text, about: leaders, kinds: [leaders.length === 0 ? "no leader" : "several leaders"] };
-        };
-        const poll = { name: "leader-elected", ask: isLeader, problemWith };
+        const poll = { name: "leader-elected", ask: opinionOf, problemWith };
         return { ...watch, silently: [polled({ control, context, definition }, poll)] };
       },
       sentences: () => HOLDER_SENTENCES,
@@ -186,12 +213,42 @@ export function election(definition: ElectionDefinition): Scenario {
   });
 }
 
+const isLeader: Poll<ElectionFunctions>["ask"] = (participant) => participant.read((each) => each.isLeader(), Boolean);
+
+/** `leader` is absent for a participant without that function. */
+type Opinion = { readonly leads: boolean; readonly leader?: PlainJson };
+
+const opinionOf: Poll<ElectionFunctions>["ask"] = (participant) =>
+  participant.read(async (functions) => {
+    const leads: unknown = await functions.isLeader();
+    if (leads === "refused") return leads;
+    return {
+      leads: Boolean(leads),
+      ...(typeof functions.leader === "function" && { leader: toJson(await functions.leader()) }),
+    };
+  });
+
+function problemWith(answers: ReadonlyMap<string, PlainJson>): Problem | null {
+  const opinions = [...answers].map(([host, opinion]) => ({ host, ...(opinion as Opinion) }));
+  const leaders = opinions.filter(({ leads }) => leads).map(({ host }) => host);
+  if (leaders.length !== 1) {
+    const text = leaders.length === 0 ? "no participant leads." : `${leaders.join(" and ")} lead at the same time.`;
+    return { text, about: leaders, kinds: [leaders.length === 0 ? "no leader" : "several leaders"] };
+  }
+  const wrong = opinions.filter(({ leader }) => leader !== undefined && leader !== leaders[0]);
+  if (wrong[0] === undefined) return null;
+  const { host, leader } = wrong[0];
+  const belief = leader === null ? "knows no leader" : `takes ${JSON.stringify(leader).slice(0, 80)} for the leader`;
+  const kinds = wrong.map((each) => `a participant ${each.leader === null ? "knows no" : "names the wrong"} leader`);
+  return { text: `${host} ${belief}, but ${leaders[0]} leads.`, about: [host, ...leaders], kinds };
+}
+
 async function follow(participant: Participant<ElectionFunctions>, tickUs: number): Promise<void> {
   const functions = await participant.ready;
   let last = "lost";
-  const note = (isLeader: unknown): void => {
-    const token = isLeader && functions.token ? tokenOf(participant, functions.token()) : undefined;
-    const state = isLeader ? "holds" : "lost";
+  const note = (leads: unknown): void => {
+    const token = leads && functions.token ? tokenOf(participant, functions.token()) : undefined;
+    const state = leads ? "holds" : "lost";
     if (last !== state + (token?.token ?? "")) report(participant, { state, ...token });
     last = state + (token?.token ?? "");
   };

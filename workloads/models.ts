@@ -4,8 +4,10 @@ import type { PlainJson } from "../checkers/history.ts";
 import { linearizable, satisfies } from "../run/checks.ts";
 import type { Outcome, Scenario } from "../run/scenario.ts";
 import type { Random } from "../sim/random.ts";
+import { UsageError } from "../runtime/errors.ts";
 import { assemble, byEach, type Step, spread, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
+import { eventualKeys } from "./eventual-keys.ts";
 import { toJson } from "./participant.ts";
 
 /** For each participant. */
@@ -29,19 +31,24 @@ export type KeyValueFunctions = {
 };
 
 export type KeyValueDefinition = Definition<KeyValueFunctions> & {
-  /** With "sequential", a read may be stale. Default: "linearizable". */
-  readonly guarantee?: "linearizable" | "sequential";
+  /** With "sequential", a read may be stale. With "eventual", only reads after healing count. Default: "linearizable". */
+  readonly guarantee?: "linearizable" | "sequential" | "eventual";
   /** Whether the participant has `cas`. Default: false. */
   readonly hasCas?: boolean;
 };
 
-/** Reads and writes of a few keys are linearizable, or sequentially consistent. */
+/** Reads and writes of a few keys are linearizable, or sequentially or eventually consistent. */
 export function keyValue(definition: KeyValueDefinition): Scenario {
   const { guarantee = "linearizable", hasCas = false } = definition ?? {};
   const options = guarantee === "sequential" ? { "consistency-models": guarantee } : {};
+  if (guarantee === "eventual" && hasCas)
+    throw new UsageError('keyValue(): hasCas: the guarantee "eventual" does not check cas(). Remove one of the two.');
   return assemble(definition, {
     workload: "keyValue",
-    fields: { guarantee: z.enum(["linearizable", "sequential"]).optional(), hasCas: z.boolean().optional() },
+    fields: {
+      guarantee: z.enum(["linearizable", "sequential", "eventual"]).optional(),
+      hasCas: z.boolean().optional(),
+    },
     signatures: { read: "key", write: "key, value", [hasCas ? "cas" : "cas?"]: "key, from, to" },
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
@@ -76,6 +83,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
       checks: [{ ...linearizable("kv", options), name: guarantee }],
       floors: floorsOf("write"),
     },
+    ...(guarantee === "eventual" && eventualKeys(definition, floorsOf("write"))),
   });
 }
 

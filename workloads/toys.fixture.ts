@@ -56,6 +56,18 @@ export const FAULTY: readonly (readonly [workload: string, bug: string, Edit, Re
   ],
   ["lock", "reports no loss", ["|| lost()", ""], /invalid one-holder: c\d/],
   ["lock", "repeats tokens", ["=> grant.token;", "=> grant.token >> 1;"], /invalid fencing-tokens/],
+  ["lock", "has a short lease", ["LEASE_MS = 600", "LEASE_MS = 150"], /invalid lock-kept: c\d got the lock/],
+  ["lock", "ignores a release", ["endMs = 0;", "endMs += 0;"], /invalid lock-granted: The lock was free/],
+  ["election", "names itself", ["=> promise.to;", "=> me;"], /leader-elected: .*n\d takes "n\d" for the leader/],
+  ["pub-sub", "subscribes once", ["await sleep(2000)", "return"], /subscribers-hear: .*c\d hears nothing/],
+  [
+    "pub-sub",
+    "claims an order",
+    ["isOrdered: false", "isOrdered: true"],
+    /invalid best-effort: .*c\d heard "m\d+" after/,
+  ],
+  ["rate-limit", "is off by one", ["<= 5", "<= 6"], /invalid within-limit: .*6 calls were admitted/],
+  ["rate-limit", "never ends a window", ["WINDOW_MS = 1000", "WINDOW_MS = Infinity"], /admitted-again: .*c1 is not/],
   [
     "election",
     "leads beyond its lease",

@@ -1,4 +1,4 @@
-/** The toy that `init --workload` writes holds, and two faulty copies of it fail the right property. */
+/** The toy that `init --workload` writes holds, and its faulty copies fail the right property. */
 import { expect, test } from "vitest";
 import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";

@@ -16,6 +16,7 @@ function vote(candidate) {
 serve({ vote });
 
 export const isLeader = () => now() < leadsUntilMs;
+export const leader = () => promise.to;
 
 function campaign() {
   const startMs = now();

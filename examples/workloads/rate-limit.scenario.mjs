@@ -1,0 +1,10 @@
+import { rateLimit } from "seedbed/workloads";
+
+export const toy = rateLimit({
+  server: "./rate-limit.server.mjs",
+  participant: "./rate-limit.participant.mjs",
+  limit: 5,
+  windowUs: 1_000_000,
+  guarantee: "fixed-window", // or "sliding-window", "token-bucket", or "any" if you do not know
+  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+});

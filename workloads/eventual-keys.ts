@@ -1,0 +1,127 @@
+/** `keyValue` with `guarantee: "eventual"`: reads may be stale, but not for good. */
+import type { PlainJson } from "../checkers/history.ts";
+import type { Moment } from "../checkers/monitor.ts";
+import { listenTo } from "../run/monitors.ts";
+import type { Client, Floors, Scenario } from "../run/scenario.ts";
+import { type Parts, stepsOf } from "./assemble.ts";
+import { type Definition, TIMEOUT_US } from "./definition.ts";
+import type { KeyValueFunctions } from "./models.ts";
+import { type Participant, uniqueAttempts } from "./participant.ts";
+import { type Poll, type Problem, polled, some } from "./polling.ts";
+
+type Event = { readonly key: string; readonly value: string; readonly stage: "begun" | "done" | "refused" };
+type Write = { readonly value: string; readonly host: string; readonly startUs: number; endUs: number };
+
+/** Each key that retires is one chance for a stale value to stay. */
+const KEYS = 30;
+const OPERATIONS_PER_KEY = 8;
+
+const WORDS = { begun: "begins to write", done: "has written", refused: "is refused to write" };
+
+export function eventualKeys(
+  definition: Definition<KeyValueFunctions>,
+  floors: Floors,
+): Pick<Parts<KeyValueFunctions>, "invoker" | "scenario"> {
+  const watch: Scenario["watch"] = (control, context) => {
+    const writes = new Map<string, Write[]>();
+    const note = ({ key, value, stage }: Event, { host, timeUs }: Moment): void => {
+      const all = writes.get(key) ?? [];
+      const own = all.findLastIndex((each) => each.value === value);
+      if (stage === "begun") all.push({ value, host, startUs: timeUs, endUs: Number.POSITIVE_INFINITY });
+      if (stage === "done") all[own]!.endUs = timeUs;
+      if (stage === "refused") all.splice(own, 1);
+      writes.set(key, all);
+    };
+    listenTo(control, { "key.write": note });
+    const ask: Poll<KeyValueFunctions>["ask"] = async (participant) => {
+      const values: { [key: string]: PlainJson } = {};
+      for (const key of writes.keys()) {
+        const answer = await participant.read((functions) => functions.read(key));
+        if (answer.type !== "ok") return answer;
+        values[key] = answer.value;
+      }
+      return { type: "ok", value: values };
+    };
+    const poll = { name: "keys-converge", ask, problemWith: problemWith.bind(null, writes) };
+    // A round reads every key, each with its own timeout.
+    const timeoutUs = KEYS * (definition.timeoutUs ?? TIMEOUT_US);
+    const stage = { control, context, definition: { ...definition, timeoutUs } };
+    return { silently: [polled(stage, poll)], eventually: [polled(stage, poll)] };
+  };
+  return {
+    invoker,
+    scenario: {
+      title: "all participants eventually read the latest value of each key",
+      operations,
+      // Every participant has read these keys by then, so a cache that gets no invalidations any more shows.
+      livenessOperations: (process) =>
+        stepsOf(process, { f: "write", key: `k${process}`, value: `last${process + 1}` }),
+      watch,
+      floors,
+      sentences: () => ({
+        "key.write": ({ key, value, stage }: Event) => ({
+          text: `${WORDS[stage]} "${value}" to "${key}"`,
+          about: [`"${key}"`, `"${value}"`],
+        }),
+      }),
+    },
+  };
+}
+
+/** One schedule for all participants, so that their calls on a key overlap. No later write repairs a retired key. */
+const operations: Scenario["operations"] = (random, { clients, settings }) => {
+  const count = KEYS * OPERATIONS_PER_KEY;
+  return Array.from({ length: count }, (_, i) => {
+    const isWrite = random.chance(400_000);
+    // A key is read ahead of its turn, so that caches hold it when a fault begins.
+    const ahead = !isWrite && random.chance(250_000) ? random.between(1, 3) : 0;
+    const afterUs = random.chance(750_000)
+      ? random.below(2 * settings.latencyUs + 1)
+      : random.below(Math.ceil((8 * settings.chaosUs) / count));
+    const key = `k${Math.min(KEYS - 1, Math.floor(i / OPERATIONS_PER_KEY) + ahead)}`;
+    const step = isWrite ? { f: "write", key, value: `v${i + 1}` } : { f: "read", key, value: null };
+    return { process: random.below(clients.length), afterUs, isShared: true, ...step };
+  });
+};
+
+function invoker(participant: Participant<KeyValueFunctions>): Client["invoke"] {
+  const unique = uniqueAttempts();
+  return ({ f, key = "", value: planned }) => {
+    if (f === "read") return participant.read((functions) => functions.read(key));
+    const value = unique(planned);
+    const report = (stage: Event["stage"]): void =>
+      participant.host.observe("key.write", () => ({ key, value, stage }));
+    return participant.write(async (functions) => {
+      report("begun");
+      const isRefused = (await functions.write(key, value)) === "refused";
+      report(isRefused ? "refused" : "done");
+      return isRefused ? "refused" : null;
+    });
+  };
+}
+
+function problemWith(writes: ReadonlyMap<string, Write[]>, answers: ReadonlyMap<string, PlainJson>): Problem | null {
+  const problems = [...writes].flatMap(([key, all]) => {
+    const reads = [...answers].flatMap(([host, values]) => {
+      const value = (values as { readonly [key: string]: PlainJson })[key];
+      return value === undefined ? [] : { host, value, text: `${host} reads ${JSON.stringify(value).slice(0, 80)}` };
+    });
+    const problem = (text: string, kind: string) => ({ key: `"${key}"`, text: `For "${key}", ${text}.`, kind });
+    for (const { value, text } of reads) {
+      const write = all.findLast((each) => each.value === value);
+      if (value !== null && write === undefined)
+        return problem(`${text}, which no write wrote`, "a value was never written");
+      const later = all.findLast(({ startUs, endUs }) => Number.isFinite(endUs) && startUs > (write?.endUs ?? -1));
+      if (later === undefined) continue;
+      const what = `${text}, but ${later.host} replaced that with "${later.value}" at ${Math.round(later.endUs / 1000)} ms`;
+      const isEverywhere = reads.every((each) => each.value === value);
+      return problem(what, isEverywhere ? "a write is on no participant" : "a stale value stays");
+    }
+    const other = reads.find(({ value }) => value !== reads[0]!.value);
+    return other === undefined ? [] : problem(`${reads[0]!.text}, and ${other.text}`, "a stale value stays");
+  });
+  const [first, ...rest] = problems;
+  if (first === undefined) return null;
+  const more = rest.length === 0 ? "" : ` Also wrong: ${some(rest.map(({ key }) => key))}.`;
+  return { text: first.text + more, about: [first.key], kinds: problems.map(({ kind }) => kind) };
+}

@@ -1,0 +1,211 @@
+/** `pubSub`: each participant publishes to one topic, and subscribes to it. */
+import { z } from "zod";
+import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
+import { watchMonitors } from "../run/monitors.ts";
+import type { Client, Outcome, Scenario } from "../run/scenario.ts";
+import { assemble, spread, stepsOf } from "./assemble.ts";
+import { type Definition, WITHIN_US } from "./definition.ts";
+import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
+import { type Poll, type Problem, polled } from "./polling.ts";
+
+export type PubSubFunctions = {
+  /** Publishes a new message, such as "m7". It is acknowledged when the function returns. */
+  readonly publish: (message: string) => unknown;
+  /** Called once at each boot. The subscriber calls `hear` for each message that it gets. It need not return. */
+  readonly subscribe: (hear: (message: string | Uint8Array) => void) => unknown;
+};
+
+const GUARANTEES = ["best-effort", "at-most-once", "at-least-once", "exactly-once"] as const;
+
+export type PubSubDefinition = Definition<PubSubFunctions> & {
+  /** How often a subscriber hears a message. With "best-effort", the default, it may miss or repeat some. */
+  readonly guarantee?: (typeof GUARANTEES)[number];
+  /** Whether a subscriber hears the messages of one publisher in their order. Default: false. */
+  readonly isOrdered?: boolean;
+};
+
+type Event = { readonly message: string; readonly stage: "offered" | "refused" | "published" | "heard" };
+
+/** `offered` and `acknowledged` are positions among all events, because several can have the same time. */
+type Message = { readonly name: string; readonly by: Moment; readonly offered: number; acknowledged?: number };
+
+/** One boot of a subscriber. */
+type Subscriber = {
+  /** The position at which it first heard a message, and so was certainly subscribed. */
+  readonly since: number;
+  readonly heard: Set<Message>;
+  /** For each boot of a publisher, the latest of its messages that were heard. */
+  readonly latest: Map<string, Message>;
+};
+
+/** The prefix of the messages that are published after healing. */
+const PROBE = "last";
+
+const WORDS = { offered: "publishes", refused: "is refused", published: null, heard: "hears" };
+
+/** Subscribers hear only what was published, as often as the guarantee says, and each hears again after healing. */
+export function pubSub(definition: PubSubDefinition): Scenario {
+  const { guarantee = "best-effort", isOrdered = false, withinUs = WITHIN_US } = definition ?? {};
+  const mayLose = guarantee === "best-effort" || guarantee === "at-most-once";
+  return assemble(definition, {
+    workload: "pubSub",
+    fields: { guarantee: z.enum(GUARANTEES).optional(), isOrdered: z.boolean().optional() },
+    signatures: { publish: "message", subscribe: "hear" },
+    killsParticipants: mayLose,
+    needsNoStorage: mayLose,
+    invoker,
+    scenario: {
+      title: `each subscriber hears again after healing, and delivery is ${guarantee}${isOrdered ? " and ordered" : ""}`,
+      operations: spread(20, (_, id) => ({ f: "publish", value: `m${id}` })),
+      livenessOperations: (process) => stepsOf(process, { f: "publish", value: PROBE }),
+      watch: (control, context, options) => {
+        const topic = new Topic(guarantee, isOrdered);
+        const { monitors } = watchMonitors(control, context.clients, options, [topic]);
+        // A subscriber may still be reconnecting, and miss a message, so each round publishes new ones.
+        const ask: Poll<PubSubFunctions>["ask"] = (participant) =>
+          publish(participant, PROBE).then(() => ({ type: "ok", value: null }));
+        const poll = { name: "subscribers-hear", ask, problemWith: () => topic.deafness(context.clients) };
+        const eventually = [polled({ control, context, definition }, poll)];
+        const allArrive = {
+          name: "messages-arrive",
+          withinUs,
+          pending: () => topic.loss()?.text ?? null,
+          mismatch: () => topic.loss() ?? {},
+        };
+        return { monitors, eventually, silently: mayLose ? [] : [allArrive] };
+      },
+      sentences: () => ({
+        message: ({ message, stage }: Event, host) =>
+          WORDS[stage] && { text: `${WORDS[stage]} "${message}"`, about: [`"${message}"`, host] },
+      }),
+    },
+  });
+}
+
+function invoker(participant: Participant<PubSubFunctions>): Client["invoke"] {
+  const hear = (given: unknown): void => {
+    const json = toJson(given);
+    report(participant, typeof json === "string" ? json : JSON.stringify(json).slice(0, 80), "heard");
+  };
+  void participant.ready.then((functions) => participant.orRestart("subscribe", () => functions.subscribe(hear)));
+  return ({ value }) => publish(participant, `${value}`);
+}
+
+const namers: WeakMap<object, ReturnType<typeof uniqueAttempts>> = new WeakMap();
+
+function publish(participant: Participant<PubSubFunctions>, value: string): Promise<Outcome> {
+  const { name, boot } = participant.host;
+  if (!namers.has(participant)) namers.set(participant, uniqueAttempts());
+  const message = namers.get(participant)!(value === PROBE ? `${PROBE}-${name}.${boot.incarnation}` : value);
+  return participant.write(async (functions) => {
+    report(participant, message, "offered");
+    const isRefused = (await functions.publish(message)) === "refused";
+    report(participant, message, isRefused ? "refused" : "published");
+    return isRefused ? "refused" : null;
+  });
+}
+
+function report({ host }: Participant<PubSubFunctions>, message: string, stage: Event["stage"]): void {
+  host.observe("message", () => ({ message, stage }));
+}
+
+class Topic implements Monitor<{ message: Event }> {
+  readonly name: string;
+  readonly violations: Violation[] = [];
+  readonly listens: Listeners<{ message: Event } & HostRecords> = {
+    message: (event, moment) => this.#note(event, moment),
+    "host.down": (host) => void this.#subscribers.delete(host),
+  };
+  readonly #messages: Map<string, Message> = new Map();
+  readonly #subscribers: Map<string, Subscriber> = new Map();
+  readonly #mayRepeat: boolean;
+  readonly #isOrdered: boolean;
+  #position = 0;
+  #heard = 0;
+
+  constructor(guarantee: (typeof GUARANTEES)[number], isOrdered: boolean) {
+    this.name = guarantee;
+    this.#mayRepeat = guarantee === "best-effort" || guarantee === "at-least-once";
+    this.#isOrdered = isOrdered;
+  }
+
+  judged(): number {
+    return this.#heard;
+  }
+
+  idle(): string | null {
+    return this.#heard === 0 ? "no subscriber heard a message" : null;
+  }
+
+  /** Each subscriber must hear each other publisher after healing. Not every system echoes to the publisher. */
+  deafness(hosts: readonly string[]): Problem | null {
+    const probes = this.#acknowledged().filter(({ name }) => name.startsWith(PROBE));
+    if (probes.length === 0) return { text: "no publish() has succeeded.", kinds: ["no message is published"] };
+    const problems = hosts.flatMap((host): Problem[] => {
+      const owed = probes.filter(({ by }) => by.host !== host || hosts.length === 1);
+      const heard = owed.filter((probe) => this.#subscribers.get(host)?.heard.has(probe));
+      const missed = owed.find(({ by }) => !heard.some((each) => each.by.host === by.host));
+      if (missed === undefined) return [];
+      const [what, kind] =
+        heard.length === 0 ? ["nothing", "hears nothing"] : [`nothing from ${missed.by.host}`, "misses one publisher"];
+      const text = `${host} hears ${what} after healing: it did not get "${missed.name}", ${origin(missed)}, or any later message.`;
+      return [{ text, about: [host, `"${missed.name}"`], kinds: [`a subscriber ${kind}`] }];
+    });
+    return problems[0] === undefined ? null : { ...problems[0], kinds: problems.flatMap(({ kinds }) => kinds) };
+  }
+
+  loss(): Problem | null {
+    const messages = this.#acknowledged();
+    for (const [host, { since, heard }] of this.#subscribers) {
+      const isOwed = ({ by }: Message): boolean => by.host !== host || [...heard].some((each) => each.by.host === host);
+      const lost = messages.find((each) => each.offered > since && !heard.has(each) && isOwed(each));
+      if (lost === undefined) continue;
+      const text = `${host} was subscribed, and has not heard "${lost.name}", ${origin(lost)}.`;
+      return { text, about: [`"${lost.name}"`, host], kinds: ["a subscriber missed a message"] };
+    }
+    return null;
+  }
+
+  #acknowledged(): Message[] {
+    return [...this.#messages.values()].filter(({ acknowledged }) => acknowledged !== undefined);
+  }
+
+  #note({ message: name, stage }: Event, moment: Moment): void {
+    const position = ++this.#position;
+    if (stage === "offered") this.#messages.set(name, { name, by: moment, offered: position });
+    if (stage === "refused") this.#messages.delete(name);
+    if (stage === "published") this.#messages.get(name)!.acknowledged = position;
+    if (stage === "heard") this.#hear(name, moment);
+  }
+
+  #hear(name: string, { host, timeUs }: Moment): void {
+    const violate = (what: string, kind: string, ...others: string[]): void => {
+      const about = [name, ...others].map((each) => `"${each}"`);
+      this.violations.push({ message: `${host} heard "${name}"${what}.`, timeUs, about, kinds: [kind] });
+    };
+    this.#heard++;
+    const message = this.#messages.get(name);
+    if (message === undefined) {
+      violate(", which was never published", "a message was never published");
+      return;
+    }
+    const subscriber = this.#subscribers.get(host) ?? { since: this.#position, heard: new Set(), latest: new Map() };
+    this.#subscribers.set(host, subscriber);
+    const publisher = `${message.by.host} ${message.by.incarnation}`;
+    const latest: Message = subscriber.latest.get(publisher) ?? message;
+    if (subscriber.heard.has(message)) {
+      if (!this.#mayRepeat) violate(" twice", "a message was heard twice");
+    } else if (this.#isOrdered && (message.acknowledged ?? Number.POSITIVE_INFINITY) < latest.offered)
+      violate(
+        ` after "${latest.name}", which ${latest.by.host} had published later`,
+        "messages were heard out of order",
+        latest.name,
+      );
+    subscriber.heard.add(message);
+    if (message.offered >= latest.offered) subscriber.latest.set(publisher, message);
+  }
+}
+
+function origin({ by }: Message): string {
+  return `which ${by.host} published at ${Math.round(by.timeUs / 1000)} ms`;
+}

@@ -1,0 +1,195 @@
+/** `rateLimit`: all participants call one limiter, with one key, in bursts that exceed its limit. */
+import { z } from "zod";
+import { type Interval, ms } from "../checkers/holders.ts";
+import type { HostRecords, Listeners, Monitor, Violation } from "../checkers/monitor.ts";
+import { ALGORITHMS, firstExcess, QUIET_WINDOWS, type RateRules } from "../checkers/rates.ts";
+import { watchMonitors } from "../run/monitors.ts";
+import type { Eventually, PlannedOperation, Scenario } from "../run/scenario.ts";
+import { REFUSED } from "../run/workload.ts";
+import type { Control } from "../sim/control.ts";
+import { assemble, chaosFor } from "./assemble.ts";
+import { type Awaitable, type Definition, hasServers, WITHIN_US } from "./definition.ts";
+import { faultTimes } from "./holder-watch.ts";
+import type { Answer, Participant } from "./participant.ts";
+import { type Poll, polled, type Stage } from "./polling.ts";
+
+export type RateLimitFunctions = {
+  /** Whether the limiter admits one call. It must not wait for a free slot. */
+  readonly admit: () => Awaitable<boolean>;
+};
+
+export type RateLimitDefinition = Definition<RateLimitFunctions> & {
+  /** How many calls of all participants together the limiter admits in `windowUs`. At most 1,000. */
+  readonly limit: number;
+  readonly windowUs: number;
+  /** The limiter's algorithm. With "any", the default, the admitted calls must fit at least one of them. */
+  readonly guarantee?: RateRules["guarantee"];
+};
+
+type Stages = "asks" | "admitted" | "rejected" | "unknown";
+type Event = { readonly call: number; readonly stage: Stages };
+type Call = { readonly host: string; readonly startUs: number; endUs: number; stage: Stages };
+
+const LIMIT_MAX = 1_000;
+/** About so many calls in a run, unless the limit needs more. */
+const CALLS = 300;
+const ADMIT = { f: "admit", value: null };
+
+const WORDS = { asks: null, admitted: "is admitted", rejected: "is rejected", unknown: "gets an error from admit()" };
+
+/** The limiter admits no more calls than its limit allows, and admits each participant again after healing. */
+export function rateLimit(definition: RateLimitDefinition): Scenario {
+  const { limit, windowUs, guarantee = "any" } = definition ?? {};
+  return assemble(definition, {
+    workload: "rateLimit",
+    fields: {
+      limit: z.int().min(1).max(LIMIT_MAX),
+      windowUs: z.int().min(10_000),
+      guarantee: z.enum(ALGORITHMS).optional(),
+    },
+    signatures: { admit: "" },
+    // Without a server, the participants keep the count.
+    killsParticipants: hasServers(definition ?? {}),
+    invoker: (participant) => () => admit(participant),
+    scenario: {
+      title: `at most ${limit} calls are admitted in ${ms(windowUs)}`,
+      settings: chaosFor(windowUs || 0),
+      operations: bursts(limit, windowUs),
+      // More than any algorithm admits, so that a count that never expires is used up.
+      livenessOperations: (process, { clients }) =>
+        Array.from({ length: Math.ceil((2 * limit + 1) / clients.length) }, () => ({ process, afterUs: 0, ...ADMIT })),
+      watch: (control, context, options) => {
+        const calls = new Calls(control, { limit, windowUs, guarantee });
+        const { monitors } = watchMonitors(control, context.clients, options, [calls]);
+        return { monitors, eventually: [admittedAgain({ control, context, definition }, QUIET_WINDOWS * windowUs)] };
+      },
+      sentences: () => ({
+        admission: ({ stage }: Event, host) => WORDS[stage] && { text: WORDS[stage], about: [host] },
+      }),
+    },
+  });
+}
+
+/** Most bursts follow a quiet period, after which the limiter's state is known. The others meet a window's end. */
+function bursts(limit: number, windowUs: number): Scenario["operations"] {
+  return (random, { clients, settings }) => {
+    const spacingUs = Math.ceil(settings.chaosUs / Math.max(3, CALLS / (2 * limit + clients.length)));
+    const operations: PlannedOperation[] = [];
+    for (let [atUs, pauseUs] = [0, 0]; atUs + pauseUs < settings.chaosUs; ) {
+      const gapUs = random.chance(600_000) ? 1 : random.logarithmic(1, Math.ceil(windowUs / limit));
+      const count = random.between(limit + 1, 3 * limit) + clients.length;
+      for (let i = 0; i < count; i++) {
+        const afterUs = i === 0 ? pauseUs : random.below(gapUs);
+        operations.push({ process: random.below(clients.length), afterUs, isShared: true, ...ADMIT });
+        atUs += afterUs;
+      }
+      const quietUs = Math.max(spacingUs, QUIET_WINDOWS * windowUs) + Math.ceil(windowUs / 4);
+      pauseUs = random.below(windowUs) + (random.chance(700_000) ? quietUs : 0);
+    }
+    return operations;
+  };
+}
+
+const callCounts: WeakMap<object, number> = new WeakMap();
+
+function admit(participant: Participant<RateLimitFunctions>): Promise<Answer<boolean>> {
+  const call = (callCounts.get(participant) ?? 0) + 1;
+  callCounts.set(participant, call);
+  const report = (stage: Stages): void => participant.host.observe("admission", () => ({ call, stage }));
+  return participant.call(async (functions) => {
+    let answer: unknown;
+    report("asks");
+    try {
+      answer = await functions.admit();
+    } finally {
+      report(typeof answer !== "boolean" ? "unknown" : answer ? "admitted" : "rejected");
+    }
+    if (typeof answer === "boolean" || answer === "refused") return answer as boolean;
+    throw participant.mistake(`admit() must return true or false, and returned a value of type ${typeof answer}.`);
+  });
+}
+
+/** Some limiters count rejected calls too, so participants ask one at a time, with a quiet period after a rejection. */
+function admittedAgain(stage: Stage, quietUs: number): Eventually {
+  const { control, context, definition } = stage;
+  const waiting = new Set(context.clients);
+  let [dueUs, outcome] = [-1, "it has not asked yet"];
+  const ask: Poll<RateLimitFunctions>["ask"] = async (participant) => {
+    const { name } = participant.host;
+    if (dueUs < 0) dueUs = control.nowUs + quietUs;
+    if (name === [...waiting][0] && control.nowUs >= dueUs) {
+      dueUs = control.nowUs + quietUs;
+      const answer = await admit(participant);
+      const isAdmitted = answer.type === "ok" && answer.value;
+      if (isAdmitted || (answer.type === "fail" && answer.error === REFUSED)) waiting.delete(name);
+      dueUs = control.nowUs + (waiting.has(name) ? quietUs : 0);
+      outcome = answer.type === "ok" ? `its call was rejected after ${ms(quietUs)} without any call` : answer.error;
+    }
+    return { type: "ok", value: null };
+  };
+  const problemWith: Poll<RateLimitFunctions>["problemWith"] = () => {
+    const [host] = waiting;
+    if (host === undefined) return null;
+    return { text: `${host} is not admitted again: ${outcome}.`, about: [host], kinds: ["no call is admitted again"] };
+  };
+  const withinUs = (definition.withinUs ?? WITHIN_US) + waiting.size * quietUs;
+  return polled({ ...stage, definition: { ...definition, withinUs } }, { name: "admitted-again", ask, problemWith });
+}
+
+class Calls implements Monitor<{ admission: Event }> {
+  readonly name = "within-limit";
+  readonly listens: Listeners<{ admission: Event } & HostRecords> = {
+    admission: ({ call, stage }, { host, incarnation, timeUs }) => {
+      const id = `${host} ${incarnation} ${call}`;
+      if (stage === "asks") this.#calls.set(id, { host, startUs: timeUs, endUs: Number.POSITIVE_INFINITY, stage });
+      else Object.assign(this.#calls.get(id)!, { endUs: timeUs, stage });
+    },
+    "host.down": (host, { timeUs }) => {
+      for (const call of this.#calls.values()) if (call.host === host) call.endUs = Math.min(call.endUs, timeUs);
+    },
+  };
+  violations: Violation[] = [];
+  readonly #calls: Map<string, Call> = new Map();
+  readonly #control: Control;
+  readonly #rules: RateRules;
+
+  constructor(control: Control, rules: RateRules) {
+    this.#control = control;
+    this.#rules = rules;
+  }
+
+  finish(): void {
+    const admitted = this.#in("admitted");
+    const excess = firstExcess(admitted, this.#effects(), this.#rules);
+    if (excess === null) return;
+    const { startUs, endUs, count } = excess;
+    const { limit, windowUs, guarantee } = this.#rules;
+    const hosts = admitted.flatMap((call) => (call.startUs >= startUs && call.endUs <= endUs ? call.host : []));
+    const algorithm = guarantee === "any" ? "any usual algorithm" : `a ${guarantee.replace("-", " ")}`;
+    const message = `${count} calls were admitted within ${ms(endUs - startUs)}, from ${ms(startUs)}. This run does not fit ${algorithm} with a limit of ${limit} in ${ms(windowUs)}.`;
+    this.violations = [{ message, timeUs: endUs, about: [...new Set(hosts)], kinds: ["too many calls were admitted"] }];
+  }
+
+  judged(): number {
+    return this.#in("admitted", "rejected").length;
+  }
+
+  /** The run is evidence only if a limiter that admits everything would have failed it. */
+  idle(): string | null {
+    if (firstExcess(this.#in("admitted", "rejected"), this.#effects(), this.#rules) !== null) return null;
+    return "the calls never exceeded the limit. Configure a lower limit or a longer window, or add participants";
+  }
+
+  #in(...stages: Stages[]): Call[] {
+    return [...this.#calls.values()].filter(({ stage }) => stages.includes(stage));
+  }
+
+  /** A call without an answer can reach the limiter for as long as a fault may keep it on its way. */
+  #effects(): Interval[] {
+    const faults = faultTimes(this.#control);
+    return [...this.#calls.values()].map(({ startUs, endUs, stage }) => {
+      const delays = stage === "admitted" || stage === "rejected" ? [] : faults.filter((each) => each.startUs <= endUs);
+      return { startUs, endUs: Math.max(endUs, ...delays.map((each) => each.endUs)) };
+    });
+  }
+}

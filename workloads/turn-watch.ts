@@ -1,0 +1,76 @@
+/** Follows the calls for a lock, and checks them with the rules of checkers/turns.ts. */
+import type { Moment } from "../checkers/monitor.ts";
+import { earlyLoss, type Finding, lateGrant, type Turn } from "../checkers/turns.ts";
+import { validVerdict } from "../run/checks.ts";
+import { listenTo } from "../run/monitors.ts";
+import type { ScenarioContext, Watch } from "../run/scenario.ts";
+import type { Sentences } from "../run/sentences.ts";
+import type { Control } from "../sim/control.ts";
+import { type Change, faultTimes, violated } from "./holder-watch.ts";
+
+export type TurnBounds = {
+  /** How long a holder that no fault affects keeps the lock at least, from its grant. Default: not checked. */
+  readonly keptUs?: number;
+  /** How soon a free lock is granted to a waiting participant, without faults. Default: not checked. */
+  readonly grantedWithinUs?: number;
+};
+
+/** The steps of a turn that a `Change` does not show. They are observed only if there is a bound. */
+export type TurnStep = "rejected" | "expired" | "freed" | "threw";
+
+const WORDS = {
+  rejected: "does not get the lock",
+  expired: "gets a grant that is already lost",
+  freed: "has released",
+  threw: "gets an error from the lock",
+};
+
+export const TURN_SENTENCES: Sentences = { turn: (step: TurnStep, host) => ({ text: WORDS[step], about: [host] }) };
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+export function watchTurns(
+  control: Control,
+  { clients, nodes }: ScenarioContext,
+  { keptUs, grantedWithinUs, permits }: TurnBounds & { readonly permits: number },
+): NonNullable<Watch["monitors"]> {
+  const turns: Turn[] = [];
+  const open = new Map<string, Turn>();
+  const note = (step: TurnStep | Change["state"], { host, timeUs }: Moment): void => {
+    if (step === "asks") {
+      const times = { askedUs: timeUs, answeredUs: NEVER, endUs: NEVER, freedUs: NEVER };
+      turns.push({ holder: host, ...times, isGranted: false, isLost: false, isInDoubt: false });
+      open.set(host, turns.at(-1)!);
+    }
+    const turn = open.get(host);
+    if (turn === undefined || step === "asks") return;
+    turn.answeredUs = Math.min(turn.answeredUs, timeUs);
+    turn.isGranted ||= step === "holds" || step === "expired";
+    turn.isLost ||= step === "lost" || step === "expired";
+    turn.isInDoubt = step === "threw";
+    if (step !== "holds") turn.endUs = Math.min(turn.endUs, timeUs);
+    if (step !== "rejected" && step !== "freed" && step !== "threw") return;
+    turn.freedUs = timeUs;
+    open.delete(host);
+  };
+  const listeners = {
+    holder: ({ state }: Change, moment: Moment): void => note(state, moment),
+    turn: (step: TurnStep, moment: Moment): void => note(step, moment),
+    "host.down": (_: string, moment: Moment): void => note("threw", moment),
+  };
+  listenTo(control, listeners, clients);
+  const monitor = (name: string, boundUs: number | undefined, find: (boundUs: number) => Finding) => {
+    const verdict = () => {
+      const { judged, violation } = find(boundUs!);
+      return violation === null ? validVerdict(name, judged) : violated(name, judged, violation);
+    };
+    return boundUs === undefined ? [] : [{ name, verdict }];
+  };
+  const faultTimesOf = (host: string) => faultTimes(control, [host, ...nodes]);
+  return [
+    ...monitor("lock-kept", keptUs, (keptUs) => earlyLoss(turns, { keptUs, permits, faultTimesOf })),
+    ...monitor("lock-granted", grantedWithinUs, (withinUs) =>
+      lateGrant(turns, { withinUs, faultTimes: faultTimes(control), nowUs: control.nowUs }),
+    ),
+  ];
+}
