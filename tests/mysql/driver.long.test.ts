@@ -260,7 +260,7 @@ onEachFlavour(({ servers, kind, test, selected }) => {
 
   const other = FLAVOURS.find((flavour) => flavour.kind === "mariadb");
   if (kind === "mysql" && other !== undefined)
-    test("a MariaDB server next to it and a long replication password are refused", async () => {
+    selected("a MariaDB server next to it and a long replication password are refused", async () => {
       const others = new Servers(other);
       onTestFinished(() => others.remove(), 120_000);
       const [[a], [b]] = await Promise.all([servers.start(1), others.start(1)]);
