@@ -22,6 +22,7 @@ const guests = runsGuests(process.versions.node)
       "scenarios/guests/**",
       ...DECLARATIONS.filter(({ scenarios }) => scenarios?.areAllGuests).map(({ name }) => `scenarios/${name}/**`),
       "tests/guests/*.long.test.ts",
+      "tests/explanations/**",
     ];
 
 /**
@@ -39,7 +40,7 @@ const isolated = [
 /** These share processes of their own: guests set promise hooks and engine flags, which slow down other code. */
 const hosting = [
   "{runtime,servers,services}/**/*.test.ts",
-  "{campaign/{load-file,mutation/*},cli/report/story/service,scenarios/guests/*,tests/guests/*}.test.ts",
+  "{campaign/{load-file,mutation/*},cli/report/story/service,scenarios/guests/*,tests/{guests,explanations}/*}.test.ts",
 ];
 const sharing = { testTimeout: 120_000, isolate: false, execArgv: [...engineFlags({ heapMbMax: HEAP_MB })] };
 

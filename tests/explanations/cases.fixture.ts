@@ -1,0 +1,95 @@
+/** The failures that have golden explanations. Each has a shrunk input in inputs/, and its text in <name>.txt. */
+import * as subjects from "./subjects.fixture.ts";
+
+export type Case = {
+  readonly subject: subjects.Subject;
+  /** The steps that are the cause, in their order. The explanation must have them, however it is rewritten. */
+  readonly cause: readonly (string | RegExp)[];
+};
+
+const { catalogued, faultyToy, lesson, maelstromExample } = subjects;
+
+export const CASES: { readonly [name: string]: Case } = {
+  "kv-retry-applied-twice": {
+    subject: catalogued("PUB-09"),
+    cause: [
+      /applies entry 4, .*request 2 of session 2.*takes effect/,
+      /applies entry 6, .*request 2 of session 2.*takes effect/,
+    ],
+  },
+  "raft-repeated-append": {
+    subject: catalogued("RAFT-2"),
+    cause: [/n1 .*appends entry 9/, /n1 gets append of entry 8 .*truncates entry 9.*<- violation/],
+  },
+  "raft-transfer-ignored": {
+    subject: catalogued("RAFT-6"),
+    cause: ["n1 agrees to hand over to n2", /n2 gets timeout-now.*candidate in term 2/, /n2 reaches a timeout.*term 3/],
+  },
+  "crdt-inserts-by-arrival": {
+    subject: catalogued("PUB-25"),
+    cause: [/n1 merges .*\[0, 6, 7, 8\]/, /n3 merges .*\[6, 7, 8, 0\]/],
+  },
+  "crdt-set-remove-not-deferred": {
+    subject: catalogued("RCRDT-4"),
+    cause: [/n1 .*add.*m0/, /n3 merges .*shows \["m2"\]/, /n3 merges .*shows \["m0", "m2"\]/],
+  },
+  "crdt-state-refused": { subject: subjects.onPatched("crdt-counters"), cause: [/n3 .*transfer.* 9/, "n1 refuses"] },
+  "crdt-identifier-order": {
+    subject: catalogued("RCRDT-7"),
+    cause: [/n1 .*insert.*33, 34, 35/, "[24, 33, 34, 35, 25, 26]"],
+  },
+  "crdt-tree-remove": {
+    subject: catalogued("DECL-1"),
+    cause: [/n1 merges .*"t2", "t0"/, /n1 .*remove.*t2.*unknown-member/],
+  },
+  "membership-silent-eviction": {
+    subject: catalogued("PUB-27"),
+    cause: ["n1 adds neighbour n2", "n1 gets join from n3", /n1 sends join-success to n3 .*passive \[n2\]/],
+  },
+  "balancer-draining-backend": {
+    subject: catalogued("L4LB-8"),
+    cause: [/n2 runs task .*TASK_KILLING/, /n1 chooses n2\/n2:9004 .*weight 0.*<- violation/],
+  },
+  "lesson-stale-read": {
+    subject: lesson("lesson-stale-read"),
+    cause: ["n1 loses its copy message to n2", "n1 sends written", "n2 gets read from c1"],
+  },
+  "toy-counter-repeats": {
+    subject: faultyToy("counter", "repeats requests"),
+    cause: [/c1 sends .*add.*343/, /n1 .*343.* to c1 \((never arrives|lost)/, /c1 sends .*add.*343/, /n1 .*686/],
+  },
+  "toy-election-long-lease": {
+    subject: faultyToy("election", "leads beyond its lease"),
+    cause: ["n2 begins to hold", /partition of n2 .*<- fault/, /n1 .*true.* to n3/, "n3 begins to hold"],
+  },
+  "toy-queue-no-redelivery": {
+    subject: faultyToy("queue", "does not deliver again"),
+    cause: ['c1 starts "j27"', /kill of c1 .*<- fault/, /n1 .*null.* to c1/],
+  },
+  "toy-replicas-removal": {
+    subject: faultyToy("replicas", "keeps removals to itself"),
+    cause: ['c1 removes "e27"', /c1 sends .*merge.*\[\["?e27"?\], ?\[\]\]/],
+  },
+  "redis-watch-after-reconnect": { subject: subjects.tickets, cause: [/c2 .*WATCH ticket/, /kill of db .*<- fault/] },
+  "redis-release-of-another": {
+    subject: subjects.mutex,
+    cause: [/c1 .*DEL mutex.*arrives at 1400/, /c2 .*SET mutex .*-> OK/, /c1 .*SET mutex .*-> OK/],
+  },
+  "redis-stale-cache": { subject: subjects.cache, cause: ["Needs the hold on db>c1"] },
+  "redis-unhandled-rejection": {
+    subject: subjects.sweeper,
+    cause: [/c2 .*SCRIPT LOAD/, /kill of db .*<- fault/, /c2 .*EVALSHA .*NOSCRIPT/],
+  },
+  "websocket-edit-not-resent": {
+    subject: subjects.relay,
+    cause: ['c1 adds "e17"', /c1 sends .*\((never arrives|lost)/, "c1 loses its connection", /c1 connects/],
+  },
+  "maelstrom-gossip-once": {
+    subject: maelstromExample("broadcast", "broadcast.mjs", "once"),
+    cause: [/n0 .*gossip.* to n1 \((never arrives|lost)/, /n1 .*read_ok.*\[\]/],
+  },
+  "maelstrom-stale-counter": {
+    subject: maelstromExample("g-counter", "counter.mjs", "stale"),
+    cause: ["cas_ok", /n0 .*read.* to seq-kv/, /seq-kv .*key does not exist.* to n0/],
+  },
+};
