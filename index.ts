@@ -29,7 +29,7 @@ export type {
   RunVerdict,
   Thrown,
 } from "./run/result.ts";
-export type { Explanation } from "./campaign/explain/explain.ts";
+export type { Explanation } from "./explain/reruns/explain.ts";
 export { type RunLine, Store } from "./campaign/store.ts";
 export {
   VALIDATED_ONE_IN,

@@ -40,7 +40,7 @@ const isolated = [
 /** These share processes of their own: guests set promise hooks and engine flags, which slow down other code. */
 const hosting = [
   "{runtime,servers,services}/**/*.test.ts",
-  "{campaign/{load-file,mutation/*},cli/report/story/service,scenarios/guests/*,tests/{guests,explanations}/*}.test.ts",
+  "{campaign/{load-file,mutation/*},explain/story/service,scenarios/guests/*,tests/{guests,explanations}/*}.test.ts",
 ];
 const sharing = { testTimeout: 120_000, isolate: false, execArgv: [...engineFlags({ heapMbMax: HEAP_MB })] };
 

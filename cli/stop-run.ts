@@ -1,5 +1,5 @@
 /** `replay --until`: runs up to a virtual time, and prints where each node stands then. */
-import { record } from "../campaign/explain/recording.ts";
+import { record } from "../explain/reruns/recording.ts";
 import { learnTiming } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { nodeLines, nodeReports } from "./report/node-states.ts";

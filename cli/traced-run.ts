@@ -4,7 +4,7 @@ import { execute } from "../run/execute.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import type { ExplainableRun } from "./explain-run.ts";
+import type { ExplainableRun } from "../explain/explain-run.ts";
 import { commandFor, type InputFlags, inputOf, isReproFile, oneScenario, timed } from "./input.ts";
 import { interruptible } from "./interruptible.ts";
 import { openRepro, recordedOptions } from "./open-repro.ts";

@@ -33,7 +33,7 @@ const TOOL: Traits = { usesNode: true, changesRuns: false, carries: true };
 const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime"];
 const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
 const GUEST_IMPORTS = [...RUN_IMPORTS, "servers", "run", "runtime/guests"];
-const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "servers", "campaign", "tla/runner", "campaign/bugs"];
+const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "servers", "campaign", "explain", "tla/runner", "campaign/bugs"];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
 
 /** What every system's node/ folder may import. A server therefore loads nothing of the simulator. */
@@ -117,6 +117,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "campaign", path: "campaign", imports: CAMPAIGN_IMPORTS, ...DRIVER },
   { name: "tla-runner", path: "tla/runner", imports: ["tla", "runtime"], ...TOOL },
   { name: "bugs", path: "campaign/bugs", imports: [...CAMPAIGN_IMPORTS, "campaign"], ...TOOL, carries: false },
+  { name: "explain", path: "explain", imports: [...RUN_IMPORTS, "run", "servers", "campaign"], ...TOOL },
   { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
   // The process in which `crash-check` runs its scripts.
   { name: "crash", path: "cli/crash", imports: ["sim", "runtime", "runtime/guests", "run"], ...TOOL },

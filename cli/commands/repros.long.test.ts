@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { STALE_READ } from "../../campaign/explain/stale-read.fixture.ts";
+import { STALE_READ } from "../../explain/reruns/stale-read.fixture.ts";
 import { makeRepro, Provenance } from "../../campaign/repro.ts";
 import { execute } from "../../run/execute.ts";
 import { UsageError } from "../../runtime/errors.ts";

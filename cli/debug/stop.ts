@@ -8,8 +8,8 @@ import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { layerOf } from "../../runtime/layers.ts";
-import { leadsTo, wrongRecord } from "../report/story/leads.ts";
-import { causalTrace } from "../report/trace/chain.ts";
+import { leadsTo, wrongRecord } from "../../explain/story/leads.ts";
+import { causalTrace } from "../../explain/trace/chain.ts";
 import type { Moment } from "./events.ts";
 import type { IsWanted, Probe } from "./probe.ts";
 

@@ -1,14 +1,14 @@
 /** Explains a recorded failure: `explainRepro` of the package, and the work of `seedbed explain`. */
 import { z } from "zod";
-import type { Explanation } from "../../campaign/explain/explain.ts";
+import type { Explanation } from "../../explain/reruns/explain.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
 import { episodeNumber, type Finding, findingLines } from "../../run/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
-import { explainRun, failingIn } from "../explain-run.ts";
+import { explainRun, failingIn } from "../../explain/explain-run.ts";
 import { recordedOptions } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
-import { failedIn } from "../report/story/story.ts";
+import { failedIn } from "../../explain/story/story.ts";
 import { toolCommand } from "../tool-command.ts";
 import { demandOptions, demandPath, openReproFile, REPRO_OPTIONS, type ReproOptions, workersOf } from "./options.ts";
 

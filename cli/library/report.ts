@@ -8,7 +8,7 @@ import { episodeNumber } from "../../run/episodes.ts";
 import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
-import { explainRun, failingIn } from "../explain-run.ts";
+import { explainRun, failingIn } from "../../explain/explain-run.ts";
 import { recordedOptions } from "../open-repro.ts";
 import { nearestHolding } from "../report/comparison.ts";
 import { episodesPage } from "../report/html/campaign-data.ts";

@@ -1,20 +1,20 @@
 import * as fs from "node:fs";
 import { expect, test } from "vitest";
-import type { Explanation } from "../../campaign/explain/explain.ts";
-import { STALE_READ } from "../../campaign/explain/stale-read.fixture.ts";
+import type { Explanation } from "../../explain/reruns/explain.ts";
+import { STALE_READ } from "../../explain/reruns/stale-read.fixture.ts";
 import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
-import { explainIn, failingIn } from "../explain-run.ts";
+import { explainIn, failingIn } from "../../explain/explain-run.ts";
 import { debugLine, explanationLines } from "./explanation.ts";
 import { explanationPart } from "./html/explanation-data.ts";
 import { runPage } from "./html/run-data.ts";
 import { warningsOf } from "./run.ts";
-import { counterScenario, judgedLate } from "./story/counter.fixture.ts";
-import { noticeOf } from "./story/steps.ts";
+import { counterScenario, judgedLate } from "../../explain/story/counter.fixture.ts";
+import { noticeOf } from "../../explain/story/steps.ts";
 
 type Explained = { outcome: RunOutcome; explanation: Explanation; lines: readonly string[]; progress: string[] };
 

@@ -1,11 +1,11 @@
 /** An explanation as the terminal shows it: the violated property with its proof, and the story below it. */
-import type { Explanation, StoryLine } from "../../campaign/explain/explain.ts";
+import type { Explanation, StoryLine } from "../../explain/reruns/explain.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { clientsOf, withClientNames } from "./client-names.ts";
 import { noteLines, operationLines } from "./failure.ts";
-import { failedIn } from "./story/story.ts";
-import { cut, ms } from "./story/words.ts";
+import { failedIn } from "../../explain/story/story.ts";
+import { cut, ms } from "../../explain/story/words.ts";
 import { wrapped } from "./style.ts";
 
 const WIDTH_MAX = 100;

@@ -9,8 +9,8 @@ import type { FailureDetails } from "../../campaign/protocol.ts";
 import { NOTE } from "../../run/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { withClientNames } from "./client-names.ts";
-import { describeFates } from "./fates.ts";
-import { listed } from "./story/words.ts";
+import { describeFates } from "../../explain/trace/fates.ts";
+import { listed } from "../../explain/story/words.ts";
 import { wrapped } from "./style.ts";
 
 const LINES_MAX = 15;

@@ -1,10 +1,10 @@
 /** Where each node of a stopped run stands: what it last observed and logged, and what of its disk is durable. */
-import type { Recording, Report } from "../../campaign/explain/recording.ts";
+import type { Recording, Report } from "../../explain/reruns/recording.ts";
 import type { NodeState } from "../../run/result.ts";
 import type { PlainData } from "../../sim/host.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { grouped, table } from "./style.ts";
-import { describeRecord } from "./trace/describe.ts";
+import { describeRecord } from "../../explain/trace/describe.ts";
 import { withCommas, wrapped } from "./style.ts";
 
 export type NodeReport = NodeState & {

@@ -5,13 +5,13 @@
 import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isSame } from "./comparison.ts";
-import { wrongRecord } from "./story/leads.ts";
-import { isNamedIn } from "./story/objects.ts";
-import { failedIn } from "./story/story.ts";
-import { focusOf } from "./story/traffic-focus.ts";
+import { wrongRecord } from "../../explain/story/leads.ts";
+import { isNamedIn } from "../../explain/story/objects.ts";
+import { failedIn } from "../../explain/story/story.ts";
+import { focusOf } from "../../explain/story/traffic-focus.ts";
 import { counted } from "./style.ts";
-import { causesOf, chainOf } from "./trace/causes.ts";
-import { formatRecord } from "./trace/describe.ts";
+import { causesOf, chainOf } from "../../explain/trace/causes.ts";
+import { formatRecord } from "../../explain/trace/describe.ts";
 
 export type ShowFilter = {
   /** The number of an event: what led to it, and what happened just before and after. */

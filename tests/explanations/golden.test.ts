@@ -5,9 +5,9 @@
 import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
-import { explainIn } from "../../cli/explain-run.ts";
+import { explainIn } from "../../explain/explain-run.ts";
 import { debugLine, explanationLines } from "../../cli/report/explanation.ts";
-import { failedIn } from "../../cli/report/story/story.ts";
+import { failedIn } from "../../explain/story/story.ts";
 import { CASES } from "./cases.fixture.ts";
 
 test.each(Object.keys(CASES))("the explanation of %s shows its cause, and is unchanged", async (name) => {

@@ -5,7 +5,7 @@
  */
 import type { RunOutcome } from "../../../run/result.ts";
 import { runPage } from "../html/run-data.ts";
-import { causesOf } from "../trace/causes.ts";
+import { causesOf } from "../../../explain/trace/causes.ts";
 
 type TraceEvent = {
   readonly ph: "X" | "M" | "s" | "f";

@@ -6,7 +6,7 @@
 import type { RunOutcome } from "../../../run/result.ts";
 import { escapeControls } from "../../../runtime/printable.ts";
 import { formatTraceData } from "../../../sim/trace.ts";
-import { causesOf } from "../trace/causes.ts";
+import { causesOf } from "../../../explain/trace/causes.ts";
 
 const EXPRESSION = "(?<event>.*)\\n(?<host>\\S*) (?<clock>{.*})";
 const DATA_MAX = 120;

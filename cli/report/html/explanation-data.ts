@@ -1,17 +1,17 @@
 /** Why a run failed, as its page shows it. */
-import type { Explanation } from "../../../campaign/explain/explain.ts";
+import type { Explanation } from "../../../explain/reruns/explain.ts";
 import { firstWrong } from "../../../run/first-wrong.ts";
 import { contextOf } from "../../../run/resolve.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import type { Scenario } from "../../../run/scenario.ts";
 import type { Settings } from "../../../run/settings.ts";
 import { HEADINGS } from "../explanation.ts";
-import { hasEffect } from "../story/faults.ts";
-import { wrongRecord } from "../story/leads.ts";
-import { lostUpdateSteps } from "../story/lost-update.ts";
-import { serviceSteps } from "../story/service.ts";
-import { failedIn } from "../story/story.ts";
-import { DECISIVE } from "../story/words.ts";
+import { hasEffect } from "../../../explain/story/faults.ts";
+import { wrongRecord } from "../../../explain/story/leads.ts";
+import { lostUpdateSteps } from "../../../explain/story/lost-update.ts";
+import { serviceSteps } from "../../../explain/story/service.ts";
+import { failedIn } from "../../../explain/story/story.ts";
+import { DECISIVE } from "../../../explain/story/words.ts";
 import type { PageExplanation } from "./page-data.ts";
 
 /** The faults that `stepsPart` names. */

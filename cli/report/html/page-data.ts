@@ -87,7 +87,7 @@ export type PageProperty = {
   readonly timeUs?: number;
 };
 
-/** Why the run failed (campaign/explain). */
+/** Why the run failed (explain/). */
 export type PageExplanation = {
   /** `step`: where a line of the story is in the trace; null for what is said of the run as a whole. */
   readonly lines: readonly {

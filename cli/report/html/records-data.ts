@@ -1,6 +1,6 @@
 /** The records of a trace as the page has them: columns, texts, and of a long run a part. */
 import { formatTraceData, type TraceRecord } from "../../../sim/trace.ts";
-import { causesOf } from "../trace/causes.ts";
+import { causesOf } from "../../../explain/trace/causes.ts";
 import { HostStates } from "./host-states.ts";
 import type { PageWindow, RecordColumns } from "./page-data.ts";
 import { type SlicedRecord, sliceTexts } from "./texts.ts";

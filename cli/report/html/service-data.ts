@@ -2,12 +2,12 @@
 import { ACCESS } from "../../../checkers/lost-updates/lost-updates.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { type Exchange, exchangesOf } from "../story/exchanges.ts";
-import { NOT_SYNCED } from "../story/lost-data.ts";
-import { OVERWRITES, TRANSACTION_NAME } from "../story/lost-update.ts";
-import { UNANSWERED, UNFINISHED, WRONG_WRITE } from "../story/service.ts";
-import { cut } from "../story/words.ts";
-import { describeRecord } from "../trace/describe.ts";
+import { type Exchange, exchangesOf } from "../../../explain/story/exchanges.ts";
+import { NOT_SYNCED } from "../../../explain/story/lost-data.ts";
+import { OVERWRITES, TRANSACTION_NAME } from "../../../explain/story/lost-update.ts";
+import { UNANSWERED, UNFINISHED, WRONG_WRITE } from "../../../explain/story/service.ts";
+import { cut } from "../../../explain/story/words.ts";
+import { describeRecord } from "../../../explain/trace/describe.ts";
 import type { PageActivity, PageExplanation, PageService } from "./page-data.ts";
 import { noiseOf, pollingIn } from "./polling.ts";
 

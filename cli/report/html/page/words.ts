@@ -1,5 +1,5 @@
 /** Records in words, as the terminal prints them. */
-import { describeRecord } from "../../trace/describe.ts";
+import { describeRecord } from "../../../../explain/trace/describe.ts";
 import type { RunModel } from "./model.ts";
 
 const WORDS_MAX = 140;

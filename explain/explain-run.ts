@@ -1,0 +1,95 @@
+/** Explains a failing run: reruns it under other schedules in worker processes, and records it and its contrasts here. */
+import { explain, type Explanation } from "./reruns/explain.ts";
+import { kindsIn, type Recording, record } from "./reruns/recording.ts";
+import { inputWithout, suspectsOf } from "./reruns/without.ts";
+import { type Failing, failingOf } from "../campaign/shrink/failing.ts";
+import { type Laboratory, RunnerLaboratory, type RunsAs } from "../campaign/shrink/laboratory.ts";
+import type { execute } from "../run/execute.ts";
+import type { RunOptions } from "../run/phases.ts";
+import type { RunInput, RunOutcome } from "../run/result.ts";
+import type { Scenario } from "../run/scenario.ts";
+import { counted } from "../runtime/numbers.ts";
+import { withSources } from "./story/sources.ts";
+import { type Contrast, storyOf } from "./story/story.ts";
+
+/** A run with its trace, and how others are run like it. */
+export type ExplainableRun = {
+  readonly outcome: RunOutcome;
+  readonly scenario: Scenario;
+  readonly as: RunsAs;
+  /** The tool's, or that of a mutant. */
+  readonly execute: typeof execute;
+  /** The runner of a mutant; absent: the tool's. */
+  readonly runnerEntry?: URL | undefined;
+};
+
+export type AskOptions = {
+  readonly workers: number;
+  readonly signal: AbortSignal;
+  readonly onProgress?: ((text: string) => void) | undefined;
+  /** The story has every step, instead of a selection. */
+  readonly hasAllSteps?: boolean | undefined;
+};
+
+/** Message contents make a run several times slower, so longer runs are explained without them, and have source lines only for their end. */
+const CONTENTS_EVENTS_MAX = 20_000;
+const CONTRASTS_MAX = 6;
+/** No further run without a fault begins once they have had this many events. */
+const CONTRAST_EVENTS_MAX = 80_000;
+
+/** Null: it did not fail, or has no plan and no operations that could be changed. */
+export function failingIn({ result, history, verdicts, faultWindows }: RunOutcome): Failing | null {
+  return result.verdict === "failed" ? failingOf({ result, history, verdicts, faultWindows, trace: [] }) : null;
+}
+
+/** `run` is one for which `failingIn` is not null. Null when it was stopped before the end. */
+export async function explainRun(run: ExplainableRun, options: AskOptions): Promise<Explanation | null> {
+  const laboratory = new RunnerLaboratory(options, run.runnerEntry);
+  try {
+    return await explainIn(laboratory, run, options);
+  } finally {
+    laboratory.close();
+  }
+}
+
+export async function explainIn(
+  laboratory: Laboratory,
+  { outcome, scenario, execute, as: recordedAs }: ExplainableRun,
+  { signal, onProgress, hasAllSteps }: Omit<AskOptions, "workers">,
+): Promise<Explanation | null> {
+  // Only the first violation is explained, so a run that was recorded past it ends there.
+  const { goesOnAfterMonitors: _, ...as } = recordedAs;
+  const { scenario: __, ...how } = as;
+  const { events, input } = outcome.result;
+  const recorded = (each: RunInput, more: RunOptions, sitesFrom?: number): Promise<Recording> =>
+    record(
+      (variant) => execute(variant, each, { ...how, isTracing: true, ...more }),
+      scenario,
+      kindsIn(outcome),
+      sitesFrom,
+    );
+  onProgress?.(`explaining: recording the state changes in ${counted(events, "event")}`);
+  const recording = await recorded(
+    input,
+    { isTracingContents: events <= CONTENTS_EVENTS_MAX },
+    events - CONTENTS_EVENTS_MAX,
+  );
+  const failing = failingIn(recording.outcome);
+  if (failing === null) throw new Error(`${scenario.name} did not fail when it was run again: it is not deterministic`);
+  const onRerun = (reruns: number, spent: number): void =>
+    onProgress?.(`explaining: ${counted(reruns, "rerun")}, ${Math.round(spent * 100)}% of the budget`);
+  const explanation = await explain(laboratory, { scenario, as, failing, trace: recording.outcome.trace }, { onRerun });
+  if (explanation === null) return null;
+  const contrasts: Contrast[] = [];
+  let spent = 0;
+  for (const suspect of suspectsOf(explanation, recording.outcome).slice(0, CONTRASTS_MAX)) {
+    if (signal.aborted) return null;
+    if (spent > CONTRAST_EVENTS_MAX) break;
+    onProgress?.(`explaining: comparing with the run without fault ${contrasts.length + 1}`);
+    const without = await recorded(inputWithout(failing, suspect), { eventsMax: events + CONTRAST_EVENTS_MAX });
+    contrasts.push({ suspect, recording: without });
+    spent += without.outcome.result.events;
+  }
+  const story = storyOf(explanation, recording, contrasts, scenario, hasAllSteps);
+  return { ...explanation, story: withSources(story, recording) };
+}

@@ -1,0 +1,162 @@
+/**
+ * Futures of a failing run: from an event on, all random outcomes are drawn from another seed (`reseeds`). The share of
+ * them that breaks the same property at about the same time says how likely the failure was when that event came.
+ */
+import type { RunInput } from "../../run/result.ts";
+import { seeking } from "../../campaign/shrink/candidates.ts";
+import type { Failing } from "../../campaign/shrink/failing.ts";
+import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
+import type { PoolResult } from "../../campaign/pool.ts";
+
+/** How many schedules failed, out of how many. */
+export type Share = { readonly failed: number; readonly of: number };
+
+export type Effort = {
+  readonly reruns: number;
+  /** The simulator's events in all of them. */
+  readonly events: number;
+  /** The budget left a question unasked, or allowed fewer reruns for each. */
+  readonly isCutShort: boolean;
+};
+
+export type RerunOptions = {
+  /** The budget, in events. */
+  readonly costMax?: number;
+  /** `spent`: the share of the budget, from 0 to 1. */
+  readonly onRerun?: (reruns: number, spent: number) => void;
+};
+
+/** Each question is asked of this many, or of fewer where that would leave less than QUESTIONS_MIN questions. */
+const FUTURES = 20;
+const FUTURES_MIN = 5;
+const QUESTIONS_MIN = 5;
+/** A count and not a time, so that the explanation is the same on every machine and with any number of workers. */
+const COST_MAX = 250_000;
+/** For each question about a failure that all of the first futures have. Few of them show a difference. */
+const CERTAIN_COST_MAX = 12_000;
+/** To set up and judge a run takes as long as this many events. */
+const COST_OF_RUN = 400;
+/** Guests load their program at every boot, and run each event through Node's own library. */
+const GUEST_FACTOR = 10;
+/** By the name of a guest: an application boots several large programs, and Postgres takes over a second to start. */
+const PROGRAM_FACTORS: readonly (readonly [RegExp, number])[] = [
+  [/postgres\/emulator\//, 83],
+  [/redis\/emulator\/|default-client\/http-client\.|sql\/node\/guest\./, 13],
+];
+
+export const UNMEASURED: Share = { failed: 0, of: 0 };
+
+/** The laboratory was stopped. */
+export class Interrupted extends Error {}
+
+type Changes = Pick<RunInput, "plan" | "choices">;
+type Asking = { readonly round?: number; readonly countMax?: number };
+
+/** Asks questions of the futures of one run, within a budget. Its methods throw Interrupted. */
+export class Futures {
+  readonly #laboratory: Laboratory;
+  readonly #as: ReturnType<typeof seeking>;
+  readonly #property: string;
+  readonly #failing: Failing;
+  readonly #costMax: number;
+  readonly #onRerun: RerunOptions["onRerun"];
+  #count = 0;
+  #reruns = 0;
+  #events = 0;
+  #isCutShort = false;
+
+  constructor(laboratory: Laboratory, as: RunsAs, failing: Failing, { costMax = COST_MAX, onRerun }: RerunOptions) {
+    this.#laboratory = laboratory;
+    this.#failing = failing;
+    this.#costMax = costMax / factorOf(Object.keys(failing.details.result.programs ?? {}));
+    // A rerun that never ends must not take the whole budget.
+    const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
+    const bounded = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
+    this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!.name; // it failed
+    this.#as = seeking(bounded, this.#property, failing);
+    this.#onRerun = onRerun;
+  }
+
+  get effort(): Effort {
+    return { reruns: this.#reruns, events: this.#events, isCutShort: this.#isCutShort };
+  }
+
+  /** The share with nothing kept. It is the first question, and its first runs show how many each question can afford. */
+  async whole(): Promise<Share> {
+    if (costOf(1, this.#failing.details.result.events) * FUTURES_MIN * 2 > this.#costMax) return this.#unmeasured();
+    const first = await this.#failed({}, () => 1, 0, FUTURES_MIN);
+    const affordable = Math.floor(this.#costMax / QUESTIONS_MIN / this.#costOfOne);
+    const wanted = first < FUTURES_MIN ? FUTURES : Math.min(FUTURES, Math.floor(CERTAIN_COST_MAX / this.#costOfOne));
+    this.#count = Math.max(FUTURES_MIN, Math.min(wanted, affordable));
+    this.#isCutShort = this.#count < wanted;
+    return { failed: first + (await this.#failed({}, () => 1, FUTURES_MIN, this.#count)), of: this.#count };
+  }
+
+  /**
+   * How many futures fail with these changes of the input. `begin`: from which event on the outcomes of each are its
+   * own. Each `round` asks other futures. 0 of 0 if they would exceed the budget.
+   */
+  async ask(
+    changes: Changes,
+    begin: (future: number) => number,
+    { round = 0, countMax = FUTURES }: Asking = {},
+  ): Promise<Share> {
+    const count = Math.min(this.#count, countMax);
+    if (!this.affords(count)) return this.#unmeasured();
+    return { failed: await this.#failed(changes, begin, 0, count, round), of: count };
+  }
+
+  /** Whether this many more reruns fit in this share of the budget. */
+  affords(reruns: number, share = 1): boolean {
+    return this.#count > 0 && this.#cost + reruns * this.#costOfOne <= this.#costMax * share;
+  }
+
+  get #costOfOne(): number {
+    return this.#cost / this.#reruns;
+  }
+
+  get #cost(): number {
+    return costOf(this.#reruns, this.#events);
+  }
+
+  #unmeasured(): Share {
+    this.#isCutShort = true;
+    return UNMEASURED;
+  }
+
+  async #failed(changes: Changes, begin: (i: number) => number, from: number, to: number, round = 0): Promise<number> {
+    const { input } = this.#failing;
+    const inputs = Array.from({ length: to - from }, (_, i): RunInput => {
+      const own = { atEvent: begin(from + i), seed: `future/${round * FUTURES + from + i}` };
+      return { ...input, ...changes, reseeds: [...input.reseeds.filter(({ atEvent }) => atEvent < own.atEvent), own] };
+    });
+    let failed = 0;
+    for (const result of await this.#laboratory.run(this.#as, inputs)) {
+      if (result === undefined) throw new Interrupted();
+      this.#reruns++;
+      // A run that was killed has taken at least its share.
+      this.#events += result.type === "done" ? result.summary.events : Math.ceil(this.#costMax / FUTURES_MIN);
+      if (breaks(result, this.#property, this.#as.untilUs)) failed++;
+    }
+    this.#onRerun?.(this.#reruns, Math.min(1, this.#cost / this.#costMax));
+    return failed;
+  }
+}
+
+function factorOf(programs: readonly string[]): number {
+  const found = PROGRAM_FACTORS.find(([pattern]) => programs.some((name) => pattern.test(name)));
+  return found?.[1] ?? (programs.length === 0 ? 1 : GUEST_FACTOR);
+}
+
+function costOf(runs: number, events: number): number {
+  return runs * COST_OF_RUN + events;
+}
+
+/**
+ * The property alone counts, not how a checker words it: one stale read is told in another way when a later read sees
+ * the new value.
+ */
+function breaks(result: PoolResult, property: string, untilUs: number): boolean {
+  if (result.type !== "done" || result.summary.virtualUs >= untilUs) return false;
+  return result.summary.properties.some(({ name, verdict }) => name === property && verdict === "invalid");
+}

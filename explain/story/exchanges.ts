@@ -1,0 +1,124 @@
+/** The decoded requests of a trace, each with its response. */
+import { mayWrite, type Statement } from "../../servers/kit/statement.ts";
+import { UNACKNOWLEDGED } from "../../servers/mongodb/decoder.ts";
+import { CONNECT } from "../../servers/postgres/decoder.ts";
+import { PUSHED } from "../../servers/redis/decoder.ts";
+import { SQLITE } from "../../runtime/undecided.ts";
+import { shownOf } from "../../servers/decoders.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { cut } from "./words.ts";
+
+export type Exchange = {
+  /** The `net.write` of the request, and its index in the trace. */
+  readonly record: TraceRecord;
+  readonly at: number;
+  readonly protocol: string;
+  readonly request: string;
+  readonly statement: Statement;
+  /** Null if the server never sent one. */
+  response: string | null;
+  /** Infinite if the server never responded. */
+  respondedUs: number;
+  /** The requests from its BEGIN to its COMMIT or ROLLBACK; empty outside of a transaction. */
+  readonly transaction: readonly Exchange[];
+  /** It belongs to a transaction for which no COMMIT was sent. */
+  isUncommitted: boolean;
+};
+
+/** Without those that only set up a connection or a transaction. */
+export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
+  return allExchangesOf(trace).filter(({ request, response, statement: { role, reads, writes } }) => {
+    const isCeremony = role !== "data" && role !== "rollback" && reads.length + writes.length === 0;
+    const isFailed = /^ERROR|^ROLLBACK/.test(response ?? "");
+    return request !== CONNECT && response !== "101" && (isFailed || !isCeremony);
+  });
+}
+
+export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
+  const exchanges: Exchange[] = [];
+  const waiting = new Map<unknown, Exchange[]>();
+  const transactions = new Map<unknown, Exchange[]>();
+  for (const [at, record] of trace.entries()) {
+    const { protocol, connection, requests, responses } = isTraffic(record) ? record.data! : {};
+    if (typeof protocol !== "string") continue;
+    const queue = waiting.get(connection) ?? [];
+    waiting.set(connection, queue);
+    for (const request of (requests ?? []) as string[]) {
+      const statement = shownOf(protocol).statement(request);
+      const own = shownOf(protocol).session?.(request);
+      const key = own?.id ?? connection;
+      const open = transactions.get(key);
+      const isBegin = own?.step === "starts" || statement.role === "begin";
+      const transaction = isBegin ? [] : open;
+      const exchange = {
+        ...{ record, at, protocol, request, statement, response: null, respondedUs: Number.POSITIVE_INFINITY },
+        ...{ transaction: transaction ?? [], isUncommitted: open !== undefined || own !== undefined },
+      };
+      for (const list of [exchanges, transaction]) list?.push(exchange);
+      if (request.endsWith(UNACKNOWLEDGED)) Object.assign(exchange, { response: "sent", respondedUs: record.timeUs });
+      else queue.push(exchange);
+      const isCommit = statement.role === "commit";
+      if (isCommit) for (const each of transaction ?? []) each.isUncommitted = false;
+      if (isCommit || statement.role === "rollback") transactions.delete(key);
+      else if (isBegin) transactions.set(key, exchange.transaction);
+    }
+    for (const response of (responses ?? []) as string[])
+      if (!response.startsWith(PUSHED) && queue.length > 0)
+        Object.assign(queue.shift()!, { response, respondedUs: record.timeUs });
+  }
+  return exchanges;
+}
+
+/** SQLite has no connection to decode, and logs its statements with the same fields. */
+function isTraffic({ action, data }: TraceRecord): boolean {
+  return action === "net.write" || (action === "host.log" && data!["protocol"] === SQLITE);
+}
+
+export function isWrite({ statement }: Exchange): boolean {
+  return mayWrite(statement);
+}
+
+/** Whether it changed data, or may have. */
+export function hasEffect(exchange: Exchange): boolean {
+  const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$)/.test(exchange.response ?? "");
+  if (shownOf(exchange.protocol).unchanged?.test(exchange.response ?? "")) return false;
+  return isWrite(exchange) && !exchange.isUncommitted && !isIdle;
+}
+
+/** The default client gives each request a word such as w12w. */
+export function idOf({ request }: Exchange): string | undefined {
+  return /\bw\d+w\b/.exec(request)?.[0];
+}
+
+/** A long text is cut so that the first of `values` in it stays visible. */
+export function exchangeText({ record, request, response }: Exchange, values: readonly string[] = []): string {
+  const { to, code } = record.data!;
+  const from = code === undefined ? record.host : `${record.host} (${code})`;
+  return `${from} to ${to}: ${cutAround(request, 190, values)} -> ${response === null ? "no response" : cutAround(response, 90, values)}`;
+}
+
+export function cutAround(text: string, length: number, values: readonly string[]): string {
+  const ends = values.flatMap((value) => (text.includes(value) ? [text.indexOf(value) + value.length] : []));
+  const end = Math.min(...ends);
+  if (ends.length === 0 || end < length) return cut(text, length);
+  const third = Math.floor(length / 3);
+  return cut(`${text.slice(0, third)}…${text.slice(end - third)}`, length);
+}
+
+/** The request without its values. */
+export function shapeOf({ record, protocol, request }: Exchange): string {
+  const { values } = shownOf(protocol);
+  const text = values === undefined ? request.split(" ", 2).join(" ") : request.replace(values, "");
+  return `${record.host} ${record.data!["to"]} ${text.replace(/\w*\d\w*/g, "")}`;
+}
+
+/** A driver that queues or resends a request loses its source line. Others of its shape have it, if they all agree. */
+export function withCode(exchange: Exchange, all: readonly Exchange[]): Exchange {
+  const { record } = exchange;
+  if (record.data!["code"] !== undefined || /^EVAL/.test(exchange.request)) return exchange;
+  const shape = shapeOf(exchange);
+  const codes = new Set(all.flatMap((each) => (shapeOf(each) === shape ? (each.record.data!["code"] ?? []) : [])));
+  return codes.size === 1
+    ? { ...exchange, record: { ...record, data: { ...record.data, code: [...codes][0] } } }
+    : exchange;
+}

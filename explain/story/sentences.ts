@@ -1,0 +1,194 @@
+/** The steps of a failure in the system's own sentences, and how much of the run they leave out. */
+import type { StoryLine } from "../reruns/explain.ts";
+import type { Recording, Report } from "../reruns/recording.ts";
+import type { Evidence } from "../../checkers/verdict.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { counted, grouped } from "../../runtime/numbers.ts";
+import { type ChainLine, inWords } from "../trace/chain.ts";
+import { groupedBy } from "./habits.ts";
+import { type Line, linesOf, merged, textOf } from "./lines.ts";
+import { IMPLIED, type Naming, namingOf, OF_ASSERTION } from "./naming.ts";
+import { isNamedIn, MAIN_MAX, ranked, type Weights } from "./objects.ts";
+import { finalLines, type Track, tracksAbout, tracksOf } from "./values.ts";
+import { cut, DECISIVE, listed, unquoted } from "./words.ts";
+
+export type Failure = {
+  readonly evidence: Evidence;
+  /** The record with which the run became wrong; null in a liveness failure. */
+  readonly end: number | null;
+  /** The effects of the faults that it needs. */
+  readonly deeds: readonly ChainLine[];
+  /** The event at which the share of failing reruns rises. */
+  readonly decisiveEvent: number | undefined;
+  /** By event, how directly it led to the failure. */
+  readonly leads: ReadonlyMap<number, number>;
+  /** The run failed because something never happened. */
+  readonly isStalled: boolean;
+};
+
+/** After these, a host has only what was on its disk. */
+const LOSS = /^(host\.(boot|wipe)|disk\.(power-loss|harm))$/;
+const STEPS_MAX = 14;
+const TEXT_MAX = 340;
+const LAYERS_MAX = 5;
+/** The weight of the host on which the violation showed, for sentences that are about it. */
+const CULPRIT = 0.45;
+/** The weight of a host that the violation does not name: if it lists its objects, and if not. */
+const BYSTANDER = { listed: 0.4, guessed: 0.85 } as const;
+/** The sentences of the violation's own event, and the last changes of its objects, that are always shown. */
+const OWN_MAX = 4;
+const CHANGES_MAX = 7;
+/** The fewest lines that are left for other sentences. */
+const RANKED_MIN = 7;
+
+/** Null if the run has no sentences, or if a monitor rejected a record of a layer that has none. */
+export function sentenceSteps(
+  { outcome: { trace }, reports }: Recording,
+  failure: Failure,
+): readonly StoryLine[] | null {
+  const { evidence, end, deeds, decisiveEvent } = failure;
+  const late = trace.findIndex(({ timeUs }) => timeUs > (evidence.timeUs ?? Infinity));
+  const until = end ?? (late < 0 ? trace.length : late);
+  const record = end === null ? undefined : trace[end]!;
+  // The simulator's own marks describe the effects of faults, which have their own lines.
+  const ofSystem = reports.filter(({ kind }) => !/^(net|disk)\./.test(kind));
+  const last = ofSystem.findLast(({ at }) => at <= until);
+  const isAssertion = OF_ASSERTION.test(evidence.lines[0]!);
+  const isOfMonitor = record?.action === "property.violated" && !isAssertion;
+  const rejected = isOfMonitor && last?.at === until && last.event === record.event ? last : null;
+  const isOwn = ({ event, host }: Report | Line): boolean => event === record?.event && host === record.host;
+  // A system may sum up an event in a record that follows the violation.
+  const isSummedUp = !ofSystem.some((each) => each.at <= until && isOwn(each) && each.sentences.length > 0);
+  const before = ofSystem.filter((each) => each.at <= until || (isSummedUp && isOwn(each)));
+  const isWorded = (each: Report): boolean =>
+    each.sentences.length > 0 && (rejected === null || layerOf(each) === layerOf(rejected));
+  if (!before.some(isWorded)) return null;
+
+  const all = linesOf(trace.slice(0, until), before, evidence, failure.leads, rejected);
+  const naming = namingOf(evidence);
+  const isNamed = (name: string): boolean => naming.weightOf(name) > 0;
+  const own = all.filter((line) => isOwn(line) && line.report !== null);
+  const ofRejected = own.filter(({ report }) => report === rejected);
+  // A missed deadline is noticed at any record, which then has nothing to do with it.
+  const wrong = isOfMonitor
+    ? ((ofRejected.length > 0 ? ofRejected : own).findLast(({ about }) => about.some(isNamed)) ??
+      (evidence.about === undefined ? (ofRejected[0] ?? own.at(-1)) : undefined))
+    : undefined;
+  const culprit = record?.host ?? null;
+  const named = new Map([[culprit ?? "", CULPRIT], ...namedBy(naming, evidence, all, wrong)]);
+  const hosts = new Set(all.map(({ host }) => host));
+  const ofProof = all.filter(({ isOfProof }) => isOfProof).map(({ host }) => host);
+  const involved = new Set(
+    [...hosts].filter((host) => host === culprit || naming.hasHost(host) || ofProof.includes(host)),
+  );
+  const bystander = evidence.about === undefined ? BYSTANDER.guessed : BYSTANDER.listed;
+  const weightOf = (host: string): number => (involved.size === 0 || involved.has(host) ? 1 : bystander);
+
+  const names = [...(evidence.about ?? []), ...[...named].sort(([, x], [, y]) => y - x).map(([name]) => name)];
+  const tracks = tracksAbout(
+    tracksOf(all).filter(({ host }) => failure.isStalled || weightOf(host) === 1),
+    names.filter((name) => !hosts.has(name)),
+    evidence.about !== undefined && evidence.proof.length === 0,
+  );
+  const trigger = triggerOf(trace, record, wrong !== undefined || (!isOfMonitor && own.length > 0));
+  const required = new Set([
+    ...(wrong === undefined && isOfMonitor
+      ? []
+      : [...own.slice(0, 1), ...own.filter(({ about }) => about.some((name) => named.has(name))).slice(-OWN_MAX)]),
+    ...all.filter(({ host, label }) => involved.has(host) && LOSS.test(label)).slice(-2),
+    ...all.filter((line) => line.isOfProof && line.report !== rejected).slice(-OWN_MAX),
+    ...all.filter(({ event }) => event === trace[trigger]?.event).slice(-1),
+    ...lastChanges(
+      tracks
+        .filter(({ host }) => weightOf(host) === 1)
+        .toSorted((x, y) => Number(y.host === culprit) - Number(x.host === culprit)),
+      all,
+    ),
+  ]);
+  const others = all.filter((line) => line !== wrong && !deeds.some(({ at }) => at === line.at));
+  const candidates = merged(others, required);
+  const decisive = candidates.findLast(({ event }) => event === decisiveEvent);
+  const room = Math.max(STEPS_MAX - 1 - deeds.length - required.size, RANKED_MIN);
+  const best = ranked(candidates, named, weightOf).filter((line) => !required.has(line));
+  const chosen = [decisive, ...required, ...best.slice(0, room)];
+
+  const stepAt = ({ event, timeUs }: Line | TraceRecord, text: string, mark: string): StoryLine => ({
+    part: "step",
+    text: cut(text, TEXT_MAX),
+    step: { event, timeUs, mark },
+  });
+  const isTriggerSilent =
+    trigger >= 0 && !all.some(({ event, text }) => event === trace[trigger]!.event && /\bsends\b/.test(text));
+  const steps = [
+    ...candidates
+      .filter((line) => chosen.includes(line))
+      .map((line) => ({ at: line.at, step: stepAt(line, textOf(line), line === decisive ? DECISIVE : "") })),
+    ...deeds.map(({ at, text }) => ({ at, step: stepAt(trace[at]!, text, "fault") })),
+    ...(isTriggerSilent ? [{ at: trigger, step: stepAt(trace[trigger]!, inWords(trace[trigger]!), "") }] : []),
+  ].sort((x, y) => x.at - y.at);
+  const details = isAssertion && evidence.lines.length > 1 ? `: ${evidence.lines[1]}` : "";
+  const wordsOf = (each: TraceRecord): string =>
+    isOfMonitor && typeof each.data!["details"] === "string"
+      ? `${each.host} violates ${each.data!["property"]}: ${each.data!["details"]}`
+      : unquoted(inWords(each)) + details;
+  const violation =
+    record === undefined ? [] : [stepAt(record, wrong === undefined ? wordsOf(record) : textOf(wrong), "violation")];
+  const shown = new Set([...chosen, wrong].map((line) => line?.report));
+  const note = leftOut(
+    before.filter((report) => !shown.has(report)),
+    trace.slice(0, until),
+  );
+  return [
+    ...steps.map(({ step }) => step),
+    ...violation,
+    ...finalLines(tracks).map((text): StoryLine => ({ part: "end", text, step: null })),
+    { part: "note", text: note, step: null },
+  ];
+}
+
+/** Where the datagram was sent that began the violation's event; -1 if none did, or if that event is not shown. */
+function triggerOf(trace: readonly TraceRecord[], violation: TraceRecord | undefined, isShown: boolean): number {
+  const arrival = trace.find(({ event, action }) => event === violation?.event && action === "net.deliver");
+  if (arrival === undefined || !isShown) return -1;
+  return trace.findLastIndex(
+    ({ event, action, data }) => event === arrival.cause && action === "net.send" && data!["to"] === arrival.host,
+  );
+}
+
+/** The last change of every track, then the one before it, and so on. Each comes with what began its event. */
+function lastChanges(tracks: readonly Track<Line>[], all: readonly Line[]): readonly Line[] {
+  const changes = [1, 2, 3].flatMap((back) => tracks.flatMap((track) => track.changes.at(-back) ?? []));
+  const firstOf = (line: Line): Line => all.find(({ event, host }) => event === line.event && host === line.host)!;
+  return [...new Set(changes.flatMap((line) => [line, firstOf(line)]))].slice(0, CHANGES_MAX);
+}
+
+function namedBy({ weightOf }: Naming, { proof }: Evidence, lines: readonly Line[], wrong: Line | undefined): Weights {
+  const ofProof = JSON.stringify(proof.map(({ key, input }) => [key, input]));
+  const implied = new Set(
+    lines.flatMap((line) => (line === wrong || line.isOfProof ? line.about.slice(0, MAIN_MAX) : [])),
+  );
+  const named = new Map<string, number>();
+  for (const name of new Set(lines.flatMap(({ about }) => about))) {
+    const weight = weightOf(name) || (implied.has(name) || isNamedIn(ofProof, name) ? IMPLIED : 0);
+    if (weight > 0) named.set(name, weight);
+  }
+  return named;
+}
+
+/** The first word of a kind names its layer: "raft" in "nested/raft.state". */
+function layerOf({ kind }: Report): string {
+  return kind.replace(/^nested\//, "").split(/[.-]/)[0]!;
+}
+
+function leftOut(reports: readonly Report[], trace: readonly TraceRecord[]): string {
+  const layers = [...groupedBy(reports, layerOf)]
+    .sort(([, x], [, y]) => y.length - x.length)
+    .map(([layer, { length }]) => `${layer} ${grouped(length)}`);
+  const count = (actions: RegExp, noun: string): string =>
+    counted(trace.filter(({ action }) => actions.test(action)).length, noun);
+  return (
+    `Left out: ${counted(reports.length, "observation")}${layers.length === 0 ? "" : ` (${listed(layers, LAYERS_MAX)})`}, ` +
+    `${count(/^net\.(send|write)$/, "message")} and ${count(/^disk\./, "disk operation")}. ` +
+    "`explain --all` lists the steps of all layers, and `show` prints the trace."
+  );
+}

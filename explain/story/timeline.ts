@@ -1,0 +1,145 @@
+/** The lines of a story that have a time: those that must be told, and then the best others while there is room. */
+import type { StoryLine } from "../reruns/explain.ts";
+import type { Suspect } from "../reruns/without.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { inWords } from "../trace/chain.ts";
+import type { Near } from "../trace/deeds.ts";
+import type { Ranking } from "./choose.ts";
+import { type Detail, detailText } from "./facts.ts";
+import { deedsOf } from "./faults.ts";
+import type { Step } from "./steps.ts";
+import type { Terms } from "./terms.ts";
+import { cut, listed, stepText, unquoted } from "./words.ts";
+
+type Entry = {
+  readonly event: number;
+  readonly timeUs: number;
+  readonly step: Step | null;
+  /** The hosts that took this same step at about this time; empty if the text names its host. */
+  readonly hosts: string[];
+  readonly text: string;
+  readonly marks: string[];
+};
+
+const STEPS_MAX = 12;
+const TEXT_MAX = 150;
+const BRIEF_MAX = 110;
+const STATE_MAX = 70;
+/** Hosts that do the same within this time share a line. */
+const TOGETHER_US = 20_000;
+
+export class Timeline {
+  readonly #steps: readonly Step[];
+  readonly #ranking: Ranking;
+  readonly #terms: Terms;
+  readonly #notes: ReadonlyMap<number, string>;
+  readonly #entries: Entry[] = [];
+
+  /** `notes`: by event, what to add to its line. */
+  constructor(steps: readonly Step[], ranking: Ranking, terms: Terms, notes: ReadonlyMap<number, string>) {
+    this.#steps = steps;
+    this.#ranking = ranking;
+    this.#terms = terms;
+    this.#notes = notes;
+  }
+
+  /** `state`: what the host held when it took the step. */
+  add(step: Step, mark = "", state: readonly Detail[] = []): void {
+    const marks = mark === "" ? [] : [mark];
+    const told = this.#entries.find((entry) => entry.step === step);
+    if (told !== undefined) {
+      told.marks.push(...marks);
+      return;
+    }
+    const { event, timeUs, host } = step;
+    const note = this.#notes.get(event);
+    const text = `${this.#text(step, TEXT_MAX)}${note === undefined ? "" : ` (${note})`}${stateText(state)}`;
+    this.#entries.push({ event, timeUs, step, hosts: [host], text, marks });
+  }
+
+  addViolation(record: TraceRecord, step: Step | undefined, state: readonly Detail[]): void {
+    const { event, timeUs, action, data } = record;
+    const details = data?.["details"];
+    // A monitor's sentence is the first line of the explanation; an assertion's details are nowhere else.
+    const asserted = typeof details === "object" && details !== null ? unquoted(JSON.stringify(details)) : null;
+    const did = step === undefined || action.startsWith("client.") ? "" : this.#text(step, TEXT_MAX + 60, true);
+    const own = did === "" ? cut(unquoted(inWords(record)), TEXT_MAX) : `${record.host}${did}`;
+    const note = this.#notes.get(event);
+    const more = [
+      asserted === null ? "" : `; fails an assertion with ${cut(asserted, TEXT_MAX)}`,
+      note === undefined ? "" : ` (${note})`,
+    ];
+    this.#entries.push({
+      event,
+      timeUs,
+      step: step ?? null,
+      hosts: [],
+      text: own + more.join("") + stateText(state),
+      marks: ["violation"],
+    });
+  }
+
+  /** The effect of each of these faults that is nearest to the failure. */
+  addFault(trace: readonly TraceRecord[], suspect: Suspect, near: Near): void {
+    for (const { at, text } of deedsOf(trace, suspect, near)) {
+      const { event, timeUs, action, host } = trace[at]!;
+      const step = /^host\.|^disk\.harm/.test(action)
+        ? this.#steps.find((each) => each.event === event && each.host === host)
+        : undefined;
+      if (step === undefined) this.#entries.push({ event, timeUs, step: null, hosts: [], text, marks: ["fault"] });
+      else this.add(step, "fault");
+    }
+  }
+
+  fill(): void {
+    // When the lines are used up, some more steps may still share one.
+    let spare = 3 * STEPS_MAX;
+    for (const step of this.#ranking.best(this.#entries.flatMap(({ step }) => step ?? []))) {
+      if (this.#entries.length >= STEPS_MAX && spare-- === 0) return;
+      const text = this.#text(step, TEXT_MAX);
+      const same = this.#entries.find(
+        (entry) =>
+          entry.text === text &&
+          entry.marks.length === 0 &&
+          Math.abs(entry.timeUs - step.timeUs) <= TOGETHER_US &&
+          !entry.hosts.includes(step.host),
+      );
+      if (same !== undefined) same.hosts.push(step.host);
+      else if (this.#entries.length < STEPS_MAX) this.add(step);
+    }
+  }
+
+  /** For a sentence about a step of this run or of another. */
+  brief(step: Step): string {
+    return `${step.host}${this.#text(step, BRIEF_MAX)}`;
+  }
+
+  lines(): readonly StoryLine[] {
+    const isLast = ({ marks }: Entry): number => Number(marks.includes("violation"));
+    const isEffect = ({ step }: Entry): number => Number(step === null);
+    return this.#entries
+      .toSorted(
+        (x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.event - y.event || isEffect(x) - isEffect(y),
+      )
+      .map(({ event, timeUs, hosts: [host, ...others], text, marks }) => ({
+        part: "step",
+        text: `${host ?? ""}${text}${others.length === 0 ? "" : ` (likewise ${listed(others)})`}`,
+        step: { event, timeUs, mark: marks.join(", ") },
+      }));
+  }
+
+  #text(step: Step, lengthMax: number, isViolation = false): string {
+    // A monitor objects to the last report of the step.
+    const objected = isViolation ? step.facts.at(-1) : undefined;
+    return stepText(step, {
+      lengthMax,
+      isWhole: isViolation,
+      worthOf: (fact) => this.#ranking.worthOf(step.host, fact) * (fact === objected ? 2.5 : 1),
+      isNamed: (detail) => this.#terms.names(detail),
+    });
+  }
+}
+
+function stateText(state: readonly Detail[]): string {
+  return state.length === 0 ? "" : ` [state: ${cut(state.map(detailText).join(", "), STATE_MAX)}]`;
+}

@@ -1,0 +1,116 @@
+/** What a failure of guests is about, and the lines of its faults. */
+import type { Suspect } from "../reruns/without.ts";
+import type { Evidence } from "../../checkers/verdict.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { type ChainLine, inWords } from "../trace/chain.ts";
+import { wordsIn } from "./carriers.ts";
+import { strikesOf } from "./faults.ts";
+import type { Line } from "./traffic-lines.ts";
+import { listed, ms } from "./words.ts";
+
+export type Focus = {
+  /** Ids and values that messages may carry. */
+  readonly values: readonly string[];
+  readonly hosts: ReadonlySet<string>;
+  /** Two values differ only in the order of their parts. */
+  readonly isOfOrder: boolean;
+  /** The indexes of the records of the operations that prove it. */
+  readonly proof: readonly number[];
+  /** Records from this index on came after the violation. */
+  readonly until: number;
+};
+
+const VALUES_MAX = 6;
+const OPERATIONS_MAX = 3;
+const FAULTS_MAX = 5;
+const RECEIPTS_MAX = 8;
+
+export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: number | null): Focus {
+  const { about = [], differences = [], proof, lines, timeUs } = evidence;
+  const names = new Set(trace.map(({ host }) => host));
+  const isValue = (word: string): boolean =>
+    (/\d/.test(word) || lines[0]!.includes(`"${word}"`)) && !/^[\d.]+$/.test(word) && !names.has(word);
+  const [actual, expected] = [differences.map((each) => each.actual), differences.map((each) => each.expected)].map(
+    (texts) => wordsIn(texts.join(" ")),
+  );
+  const partsOf = (text: string): string => text.split(/\W+/).sort().join();
+  const inProof = proof.map(({ input, output }) => JSON.stringify([input, output])).join(" ");
+  // The values come from the first of these sources that has one, so the most exact is first.
+  const sources = [
+    wordsIn(about.join(" ")),
+    [...actual!, ...expected!].filter((word) => actual!.has(word) !== expected!.has(word)),
+    wordsIn(lines[0]!),
+    wordsIn(
+      lines
+        .slice(1, 3)
+        .filter((line) => !/^\s*at /.test(line))
+        .join(" "),
+    ),
+    wordsIn(inProof),
+  ];
+  const values = sources.map((words) => [...words].filter(isValue)).find(({ length }) => length > 0) ?? [];
+  const ofProof = proof
+    .slice(-OPERATIONS_MAX)
+    .flatMap(({ process, callUs, returnUs }) =>
+      trace.flatMap(({ action, timeUs, data }, at) =>
+        action.startsWith("client.") &&
+        data!["process"] === process &&
+        timeUs === (action === "client.invoke" ? callUs : returnUs)
+          ? at
+          : [],
+      ),
+    );
+  const clients = ofProof.map((at) => trace[at]!.host!);
+  const named = [...wordsIn([...about, lines[0], ...differences.map(({ text }) => text)].join(" ")), ...clients];
+  const after = timeUs === undefined ? -1 : trace.findIndex((record) => record.timeUs > timeUs);
+  return {
+    values: values.slice(0, VALUES_MAX),
+    hosts: new Set(named.filter((word) => names.has(word))),
+    isOfOrder: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)),
+    proof: ofProof,
+    until: end ?? (after < 0 ? trace.length : after),
+  };
+}
+
+/** Where the violation's hosts received the messages of these lines. */
+export function receiptsOf(
+  lines: readonly Line[],
+  trace: readonly TraceRecord[],
+  { hosts, until }: Focus,
+): readonly ChainLine[] {
+  return trace
+    .slice(0, until)
+    .flatMap(({ action, event, host }, at) =>
+      /^net\.(deliver|data)$/.test(action) && hosts.has(host!)
+        ? lines
+            .filter((line) => line.request?.events.includes(event) && line.hosts.indexOf(host!) > 0)
+            .map((line) => ({ at, text: `${host} receives the message of #${line.event} from ${line.hosts[0]}` }))
+        : [],
+    )
+    .slice(0, RECEIPTS_MAX);
+}
+
+/** `places`: the indexes of the records with which a fault begins and ends. */
+export function faultLinesOf(
+  trace: readonly TraceRecord[],
+  suspects: readonly Suspect[],
+  until: number,
+): { readonly places: readonly number[]; readonly text: string }[] {
+  const strikes = suspects.flatMap((suspect) => strikesOf(suspect, trace));
+  return strikes
+    .map((strike) => {
+      const at = trace.indexOf(strike);
+      if (strike.action !== "nemesis.strike") return { places: [at], text: inWords(strike) };
+      const { fault, kind, hosts, links } = strike.data!;
+      const find = (action: string): number =>
+        trace.findIndex((each) => each.action === action && each.data!["fault"] === fault);
+      // A reset may wait for data, but has no duration.
+      const [effect, heal] = [find("nemesis.effect"), find("nemesis.heal")];
+      const where = listed([hosts ?? [], links ?? []].flat().map(String), 6);
+      const text = `${kind}${where === "" ? "" : ` of ${where}`}`;
+      if (kind === "reset" || heal < 0) return { places: [kind === "reset" && effect >= 0 ? effect : at], text };
+      return { places: [at, heal], text: `${text} until ${ms(trace[heal]!.timeUs)}` };
+    })
+    .filter(({ places }) => places[0]! < until)
+    .slice(-FAULTS_MAX);
+}

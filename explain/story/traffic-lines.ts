@@ -1,0 +1,212 @@
+/** Everything that guests did, as lines: messages with their fates, connections, records and operations. */
+import type { Recording } from "../reruns/recording.ts";
+import { shownOf } from "../../servers/decoders.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { describeRecord } from "../trace/describe.ts";
+import { type Message, messagesOf } from "../trace/messages.ts";
+import { cutAround } from "./exchanges.ts";
+import { groupedBy, type Habit } from "./habits.ts";
+import { stepsOf } from "./steps.ts";
+import { listed, ms, stepText, unquoted } from "./words.ts";
+
+export type Line = {
+  /** Its place in the trace. A report comes before the record at its `at`. */
+  readonly at: number;
+  readonly event: number;
+  readonly timeUs: number;
+  /** The host that acts, and then its peers. */
+  readonly hosts: readonly string[];
+  readonly sort: "message" | "connection" | "machine" | "log" | "sentence" | "record" | "operation";
+  readonly text: string;
+  /** The text before it was cut. */
+  readonly whole: string;
+  /** Lines with one shape differ only in their hosts, numbers and ids. */
+  readonly shape: string;
+  /** For a message: its beginning, its shape without its reply and its fate, and the events in which it or its reply arrived. */
+  readonly request?: { readonly head: string; readonly shape: string; readonly events: readonly number[] };
+  /** An error, or a message that was lost or late. */
+  readonly isTrouble: boolean;
+};
+
+const REQUEST_MAX = 200;
+const HEAD_MAX = 60;
+const QUOTED_MAX = 64;
+const REPLY_MAX = 110;
+const RECORD_MAX = 200;
+/** A message is late if it took this much longer than is usual between its hosts. */
+const LATE_US = 100_000;
+const WORDING = { lengthMax: RECORD_MAX, isWhole: true, worthOf: () => 1, isNamed: () => false };
+
+/** `values` stay visible in a text that is cut. */
+export function trafficLines(
+  recording: Recording,
+  habits: ReadonlyMap<string, Habit>,
+  values: readonly string[],
+): Line[] {
+  const { outcome, reports } = recording;
+  const { trace } = outcome;
+  const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
+  const line = (
+    place: Pick<Line, "at" | "event" | "timeUs">,
+    hosts: string[],
+    sort: Line["sort"],
+    words: string,
+  ): Line => {
+    const { at, event, timeUs } = place;
+    const whole = `${hosts[0]}${words}`;
+    const isTrouble = sort !== "sentence" && /\bE[A-Z]{5,}\b|[Ee]rror|no known outcome/.test(words);
+    return {
+      at,
+      event,
+      timeUs,
+      hosts,
+      sort,
+      text: brief(whole, RECORD_MAX, values),
+      whole,
+      shape: shapeOf(words),
+      isTrouble,
+    };
+  };
+  const sentences = reports.flatMap((report) =>
+    report.sentences.map(({ text }) => line({ ...report, at: report.at - 0.5 }, [report.host], "sentence", ` ${text}`)),
+  );
+  const firsts = new Map(trace.map(({ event }, at) => [event, at] as const).reverse());
+  const steps = stepsOf({ outcome, reports: reports.filter(({ kind }) => !worded.has(kind)) }, habits).steps;
+  const records = steps.flatMap((step) => {
+    const facts = step.facts.filter(({ label }) => !label.startsWith("net."));
+    // What a program prints at its first start is the same in every run.
+    if (facts.length === 0 || (step.timeUs === 0 && facts.every(({ sort }) => sort === "notice"))) return [];
+    const words = stepText({ ...step, facts, received: null, operation: null, sent: [] }, WORDING).replace(
+      /^:(?= (?:prints|logs))/,
+      "",
+    );
+    const at = (firsts.get(step.event) ?? trace.findLastIndex(({ event }) => event < step.event) + 1) - 0.25;
+    return line(
+      { ...step, at },
+      [step.host],
+      facts[0]!.label.startsWith("host.")
+        ? "machine"
+        : facts.every(({ label }) => label.startsWith("says"))
+          ? "log"
+          : "record",
+      words,
+    );
+  });
+  const closed = new Set<string>();
+  const others = trace.flatMap((record, at) => {
+    const { action, host, data = {} } = record;
+    // Sentences say what an operation did, but not that it failed.
+    const isOperation = action.startsWith("client.") && (worded.size === 0 || "error" in data);
+    if (!isOperation && !isConnectionNews(record)) return [];
+    // A reset shows at both ends at once.
+    const { port, peer, peerPort } = data;
+    if (action === "net.close" && closed.has(`${record.timeUs} ${peer}:${peerPort} ${host}:${port}`)) return [];
+    if (action === "net.close") closed.add(`${record.timeUs} ${host}:${port} ${peer}:${peerPort}`);
+    const hosts = isOperation ? [host!] : [host!, String(peer)];
+    return line({ ...record, at }, hosts, isOperation ? "operation" : "connection", ` ${describeRecord(record)}`);
+  });
+  return [...sentences, ...records, ...others, ...messageLines(trace, values)].sort((x, y) => x.at - y.at);
+}
+
+function isConnectionNews({ action, data = {} }: TraceRecord): boolean {
+  if (action === "net.open") return data["isAccepted"] !== true;
+  return action === "net.end" || action === "net.refused" || (action === "net.close" && "error" in data);
+}
+
+/** A request shares its line with its reply, and a message with its copies for other hosts. */
+function messageLines(trace: readonly TraceRecord[], values: readonly string[]): Line[] {
+  const all = messagesOf(trace).flatMap((message) => {
+    // A `Host` program's datagram is an object, of which a long run has only the type.
+    const { content, type } = trace[message.at]!.data!;
+    const text = message.text ?? content ?? type;
+    return typeof text === "string" ? { ...message, text } : [];
+  });
+  const tookUs = ({ at, arrivals }: Message): number => trace[arrivals[0] ?? at]!.timeUs - trace[at]!.timeUs;
+  const usualUs = new Map(
+    [...groupedBy(all, ({ from, to }) => `${from} ${to}`)].map(([link, own]) => [link, medianOf(own.map(tookUs))]),
+  );
+  const fateOf = (message: Message): string => {
+    const { at, arrivals, from, to } = message;
+    const lateUs = LATE_US + 2 * usualUs.get(`${from} ${to}`)!;
+    // At the end of the run, it may only be on its way.
+    if (arrivals.length === 0) return trace.at(-1)!.timeUs - trace[at]!.timeUs > lateUs ? " (never arrives)" : "";
+    const times = arrivals.map((each) => ms(trace[each]!.timeUs));
+    return arrivals.length > 1 || tookUs(message) > lateUs ? ` (arrives at ${listed(times)})` : "";
+  };
+  const shown = all.filter((message) => !message.isReply && !isCeremony(trace, message, fateOf(message)));
+  let requests = 0;
+  const copies = groupedBy(shown, ({ at, from, text, isRequest }) =>
+    isRequest ? `${requests++}` : `${trace[at]!.timeUs} ${from} ${text}`,
+  );
+  return [...copies.values()].map((group): Line => {
+    const { at, from, text, isRequest, reply } = group[0]!;
+    const { event, timeUs, data } = trace[at]!;
+    const sender = data!["code"] === undefined ? from : `${from} (${data!["code"]})`;
+    const fates = [...group, ...(reply === null ? [] : [reply])].map(fateOf).join("");
+    const receivers = listed(group.map((each) => `${each.to}${group.length > 1 ? fateOf(each) : ""}`));
+    const said = brief(text!, REQUEST_MAX, values);
+    const answer = reply?.text?.replace(/^\S+ reply /, "");
+    const waitedUs = reply === null ? 0 : trace[reply.at]!.timeUs - trace[group[0]!.arrivals[0] ?? at]!.timeUs;
+    const replied =
+      reply === null
+        ? `${fates === "" ? " -> no reply" : ""}`
+        : ` -> ${brief(answer!, REPLY_MAX, values)}${waitedUs > LATE_US ? ` (the reply is sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateOf(reply).replace("(", "(the reply ")}`;
+    const words = isRequest
+      ? `${sender} to ${receivers}: ${said}${fateOf(group[0]!)}${replied}`
+      : `${sender} sends ${said} to ${receivers}${group.length > 1 ? "" : fates}`;
+    const whole = `${text} ${answer ?? ""}`;
+    const arrivals = [...group, reply].flatMap((each) => each?.arrivals ?? []);
+    // Scripts and commands report success and failure as 1 and 0.
+    const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
+    // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
+    const sizes = text!.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
+    const shape = `${shapeOf(text!)}${sizes}${outcome} ${shapeOf(fates)}`;
+    const isTrouble = fates !== "" || (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text!));
+    return {
+      at,
+      event,
+      timeUs,
+      hosts: [from, ...group.map(({ to }) => to)],
+      sort: "message",
+      text: words,
+      whole,
+      shape,
+      request: {
+        head: brief(text!, HEAD_MAX, []),
+        shape: shapeOf(text!),
+        events: arrivals.map((each) => trace[each]!.event),
+      },
+      isTrouble,
+    };
+  });
+}
+
+function isError(reply: string): boolean {
+  return /^(?:[45]\d\d\b|[A-Z]{3,}:? [\dA-Za-z])|\b[Ee]rror\b/.test(reply);
+}
+
+/** What a driver sends on each new connection, if it was answered. */
+function isCeremony(trace: readonly TraceRecord[], { at, text, isRequest, reply }: Message, fate: string): boolean {
+  const { protocol } = trace[at]!.data!;
+  if (/^\(pushed\) \[\w*subscribe,/.test(text!)) return true;
+  if (!isRequest || typeof protocol !== "string" || fate !== "") return false;
+  if (reply?.text === "101") return true;
+  return shownOf(protocol).statement(text!).role === "housekeeping" && reply !== null;
+}
+
+/** Long ids are cut. Long JSON loses its quotes, and gets spaces at which its line can break. */
+function brief(text: string, length: number, values: readonly string[]): string {
+  const isId = (word: string): boolean => /[a-z].*\d.*[a-z].*\d|^\d+$/i.test(word) && !values.includes(word);
+  const short = text.replace(/[\w-]{16,}/g, (word) => (isId(word) ? `${word.slice(0, 8)}…` : word));
+  const isJson = /[[{]\\?"|\{\w+:/.test(short) && short.length > QUOTED_MAX;
+  const plain = unquoted(short.replaceAll('\\"', '"')).replace(/,(?=\S+:|[[{])/g, ", ");
+  return cutAround(isJson ? plain : short, length, values);
+}
+
+function shapeOf(text: string): string {
+  return [...new Set(text.match(/[\w-]+/g)?.filter((word) => !/\d/.test(word)))].slice(0, 24).join(" ");
+}
+
+export function medianOf(numbers: readonly number[]): number {
+  return numbers.toSorted((x, y) => x - y)[numbers.length >> 1] ?? 0;
+}

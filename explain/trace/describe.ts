@@ -1,0 +1,127 @@
+/** Records of a trace in words: who did what, to whom. */
+import { show } from "../../checkers/history.ts";
+import { SQLITE } from "../../runtime/undecided.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { counted } from "../../runtime/numbers.ts";
+
+type Data = { readonly [key: string]: unknown };
+
+const DROP_REASONS: { readonly [reason: string]: string } = { choice: "message fault", broken: "broken connection" };
+
+const WORDS: { readonly [action: string]: (data: Data, host: string | null) => string } = {
+  "net.send": ({ type, to, content, messages }) =>
+    messages !== undefined
+      ? `sends ${messages} to ${to}`
+      : `sends ${type} to ${to}${content === undefined ? "" : ` ${shortened(String(content))}`}`,
+  "net.deliver": ({ type, from, isCopy }) => `receives ${type} from ${from}${isCopy === true ? " (duplicate)" : ""}`,
+  "net.drop": ({ type, to, reason }) =>
+    `loses ${message(type)} to ${to}${because(DROP_REASONS[String(reason)] ?? reason)}`,
+  "net.reset": ({ peer }) => `has its connection to ${peer} reset`,
+  "net.blackhole": ({ peer }) => `loses its connection to ${peer} without notice`,
+  "net.segment": ({ segment, from, length }) =>
+    `receives ${segment}${length === 0 ? "" : ` of ${length} bytes`} from ${from}`,
+  "net.data": ({ peer }) => `reads data from ${peer}`,
+  "net.open": ({ peer, peerPort, isAccepted }) =>
+    isAccepted === true ? `accepts a connection from ${peer}` : `connects to ${peer}:${peerPort}`,
+  "net.refused": ({ peer, peerPort, error }) => `cannot connect to ${peer}:${peerPort}${because(error)}`,
+  "net.end": ({ peer }) => `learns that ${peer} has closed their connection`,
+  "net.close": ({ peer, error }) =>
+    error === undefined
+      ? `has closed its connection with ${peer}`
+      : error === "ECONNABORTED"
+        ? `aborts its connection with ${peer}`
+        : `loses its connection with ${peer} (${error})`,
+  "net.write": ({ to, length, requests, responses, messages, code }) => {
+    const texts = (requests ?? responses) as readonly string[] | undefined;
+    const others = (messages as readonly string[] | undefined)?.join("; ");
+    if (texts === undefined) return `sends ${others ?? `${length} bytes`} to ${to}`;
+    const from = requests === undefined || code === undefined ? "" : ` (${code})`;
+    return `${requests === undefined ? "answers" : "asks"} ${to}${from}: ${texts.join("; ")}${others === undefined ? "" : `; ${others}`}`;
+  },
+  "net.late": ({ type, to, afterUs }) => `has ${message(type)} to ${to} delayed for ${Number(afterUs) / 1000} ms`,
+  "net.hold": ({ to }) => `has a packet to ${to} queued`,
+  "disk.write": (data) => `writes ${data["length"]} bytes to ${fileIn(data)}`,
+  "disk.sync": (data) => `syncs ${fileIn(data)}`,
+  "disk.interrupted": ({ operation, path }) => `crashes before its ${operation} of ${path} has completed`,
+  "disk.harm": ({ kind, what }) => `has disk fault ${kind}: ${what}`,
+  "client.invoke": (data) => `invokes ${operation(data)}`,
+  "client.ok": (data) =>
+    `completes ${operation(data)}${data["value"] === null && data["result"] === undefined ? " -> null" : ""}`,
+  "client.fail": (data) => `fails ${operation(data)}`,
+  "client.info": (data) => `has no known outcome for ${operation(data)}`,
+  "host.boot": ({ incarnation, version }) => {
+    const on = version === undefined ? "" : ` on the ${version} version`;
+    return incarnation === 1 ? `boots${on}` : `restarts${on} (boot ${incarnation})`;
+  },
+  "host.upgrade": ({ to }) => (to === "old" ? "is rolled back" : "is upgraded"),
+  "host.kill": ({ reason }) => `is killed${because(reason)}`,
+  "host.power-loss": ({ reason }) => `loses power${because(reason)}`,
+  "host.pause": () => "is paused",
+  "host.resume": ({ waited }) => `resumes (${counted(Number(waited), "queued event")})`,
+  "host.wipe": () => "has its disk wiped",
+  "host.log": ({ message, ...details }) => {
+    const { protocol, to, requests, responses, code } = details;
+    if (protocol !== SQLITE) return `logs: ${message}${rest(details)}`;
+    return requests === undefined
+      ? `gets from ${to}: ${responses}`
+      : `asks ${to}${code === undefined ? "" : ` (${code})`}: ${requests}`;
+  },
+  "host.print": ({ text }) => `prints: ${text}`,
+  "host.observe": ({ observed, ...fields }) => `reports ${observed}${rest(fields)}`,
+  "nemesis.strike": ({ kind, hosts, links }) => `injects ${kind}${targets(hosts, links)}`,
+  "nemesis.heal": ({ kind, effects }) => `ends ${kind} (${counted(Number(effects), "effect")})`,
+  "nemesis.effect": ({ kind }, host) => (host === null ? `applies ${kind}` : `is affected by ${kind}`),
+  "property.violated": ({ property }) => `violates ${property ?? "the property"}`,
+  "nemesis.quarantine": () => "is quarantined: nothing that it sends arrives",
+  "host.stop": () => "is asked to stop",
+  "nemesis.miss": ({ kind, reason }) => `skips ${kind}: ${reason}`,
+};
+
+export function describeRecord(record: TraceRecord): string {
+  const data: Data = record.data ?? {};
+  const words = WORDS[record.action];
+  if (words !== undefined) return words(data, record.host);
+  const { path, result, ...others } = data;
+  const outcome = result === undefined || result === "ok" ? "" : ` -> ${result}`;
+  return `${record.action}${path === undefined ? "" : ` ${path}`}${outcome}${rest(others)}`;
+}
+
+/** `  1234.567 ms  #369  n1  sends append to n2` */
+export function formatRecord(record: TraceRecord): string {
+  const time = `${(record.timeUs / 1000).toFixed(3)} ms`.padStart(13);
+  return `${time}  ${`#${record.event}`.padEnd(7)} ${(record.host ?? "nemesis").padEnd(8)} ${describeRecord(record)}`;
+}
+
+function fileIn({ path, result }: Data): string {
+  return `${path}${result === undefined || result === "ok" ? "" : ` -> ${result}`}`;
+}
+
+function message(type: unknown): string {
+  return type === undefined || type === null ? "a packet" : `its ${type} message`;
+}
+
+function because(reason: unknown): string {
+  return reason === undefined ? "" : ` (${reason})`;
+}
+
+function operation({ f, key, value, result, error }: Data): string {
+  const answer = result === undefined ? "" : ` -> ${show(result)}`;
+  const why = error === undefined ? "" : `: ${show(error)}`;
+  return `${[f, key].filter((word) => word !== undefined).join(" ")}${value === null ? "" : ` ${show(value)}`}${answer}${why}`;
+}
+
+function rest(fields: Data): string {
+  const words = Object.entries(fields).map(([name, value]) => `${name} ${show(value)}`);
+  return words.length === 0 ? "" : ` (${words.join(", ")})`;
+}
+
+const CONTENT_MAX = 90;
+
+function shortened(text: string): string {
+  return text.length > CONTENT_MAX ? `${text.slice(0, CONTENT_MAX - 1)}…` : text;
+}
+
+function targets(...lists: readonly unknown[]): string {
+  const names = lists.filter(Array.isArray).flat();
+  return names.length === 0 ? "" : ` on ${names.join(" ")}`;
+}
