@@ -11,6 +11,7 @@ const planned = z.strictObject({
   key: z.string().optional(),
   value: json,
   isShared: z.boolean().optional(),
+  isConcurrent: z.boolean().optional(),
 });
 
 const count = z.int().nonnegative();

@@ -17,7 +17,7 @@ function echo(faults, { count = 1, startUs = 10_000, quietUs = 1_000_000, againU
   return withNodeEngine({}, async (engine) => {
     const network = { link: { latency: { shape: "constant", minUs: 100, meanUs: 100 } } };
     const control = new Control({ seed: "echo", engine, network, clocks: { driftPpmMax: 0 } });
-    const [read, closed, closedUs] = [{}, {}, {}];
+    const [read, closed, closedUs, failed] = [{}, {}, {}, {}];
     const handlers = (name, onData = () => {}) => ({
       onData: (bytes) => {
         read[name] = (read[name] ?? 0) + bytes.length;
@@ -46,7 +46,10 @@ function echo(faults, { count = 1, startUs = 10_000, quietUs = 1_000_000, againU
     control.addHost({ name: "n1", program: (host) => void host.net.listen(1, accept) });
     for (const [c, name] of HOSTS.clients.entries()) {
       const program = (host) => {
-        for (let i = 0; i < count; i++) void talk(host, `${name}/${i}`, startUs + (c * count + i) * 1_000);
+        for (let i = 0; i < count; i++)
+          talk(host, `${name}/${i}`, startUs + (c * count + i) * 1_000).catch(
+            ({ code }) => (failed[`${name}/${i}`] = code),
+          );
       };
       control.addHost({ name, program });
     }
@@ -56,7 +59,7 @@ function echo(faults, { count = 1, startUs = 10_000, quietUs = 1_000_000, againU
     await control.run(runUs);
     const { connectionsOpened: opened, connectionsBroken: broken } = control.network;
     const hit = Object.keys(closed).filter((name) => !name.startsWith("n1"));
-    return { read, closed, closedUs, hit, opened, broken, stats: nemesis.stats(), plan: nemesis.resolved() };
+    return { read, closed, closedUs, failed, hit, opened, broken, stats: nemesis.stats(), plan: nemesis.resolved() };
   });
 }
 
@@ -155,4 +158,17 @@ test.each(["reset", "blackhole"])("%s is opt-in, and its directed and drawn faul
   for (const fault of [...directedPlan(kind, { ...options, random: new Random("a", "b") }).faults, ...drawn]) {
     expect((await echo([fault], { quietUs: 5e6, runUs: 6e6 })).stats[kind].effective).toBe(1);
   }
+});
+
+test("a reset that refuses lets no new connection in until it ends", async () => {
+  const refusal = reset({ hosts: ["n1"], refuses: true, atUs: 1_000, forUs: 9_500 });
+  const seen = await echo([refusal]);
+  expect([seen.failed, seen.opened, seen.stats.reset.effective]).toEqual([{ "c1/0": "ECONNREFUSED" }, 1, 1]);
+});
+
+test("a silent blackhole loses all later data, and neither sending nor keep-alive finds out", async () => {
+  const keepAlive = { idleUs: 1_000_000, intervalUs: 100_000, probesMax: 2 };
+  const seen = await echo([blackhole({ isSilent: true })], { keepAlive, againUs: 5e6 });
+  expect([seen.closed, seen.stats.blackhole.effective]).toEqual([{}, 1]);
+  expect(seen.read).toMatchObject({ "c1/0": 3, "n1<c1/0": 3, "c2/0": 11 });
 });

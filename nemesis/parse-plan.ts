@@ -62,7 +62,7 @@ export function parsePlan(json: unknown, context: PlanContext): Plan {
 }
 
 /** The trigger points that a scenario declares, by type. */
-export type DeclaredPoints = { readonly [on in Exclude<When["on"], "observation">]?: readonly string[] };
+export type DeclaredPoints = { readonly [on in Exclude<When["on"], "observation" | "command">]?: readonly string[] };
 
 /**
  * Returns a warning for each trigger on a message, mark or state that is not in `faults.points`. It is not an error,
@@ -70,7 +70,7 @@ export type DeclaredPoints = { readonly [on in Exclude<When["on"], "observation"
  */
 export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[] {
   return plan.faults.flatMap(({ when }, index) => {
-    if (when === undefined || when.on === "disk" || when.on === "observation") return [];
+    if (when === undefined || when.on === "disk" || when.on === "observation" || when.on === "command") return [];
     if (when.on === "state" && when.name === BUSIEST) return [];
     const declared = points[when.on] ?? [];
     if (declared.length === 0 || declared.includes(when.name)) return [];

@@ -28,7 +28,7 @@ export function requireFunction(value: unknown, part: string, expected: string):
   if (typeof value !== "function") complain(part, expected, value);
 }
 
-const OPERATION_FIELDS = ["process", "afterUs", "f", "key", "value", "isShared"];
+const OPERATION_FIELDS = ["process", "afterUs", "f", "key", "value", "isShared", "isConcurrent"];
 
 /** The workload, liveness or final operations for this many processes; values are copied. */
 export function requireOperations(value: unknown, part: string, processes: number): readonly PlannedOperation[] {
@@ -54,10 +54,13 @@ function requireOperation(value: unknown, part: string, processes: number): Plan
   const afterUs = requireInteger(found["afterUs"], `${part}.afterUs`, 0, AFTER_US_MAX);
   const f = requireText(found["f"], `${part}.f`);
   const copy = requireJson(found["value"], `${part}.value`);
-  const { isShared = false } = found;
+  const { isShared = false, isConcurrent = false } = found;
   if (typeof isShared !== "boolean") complain(`${part}.isShared`, "true or false", isShared);
+  if (typeof isConcurrent !== "boolean") complain(`${part}.isConcurrent`, "true or false", isConcurrent);
   const own = key === undefined ? { process, afterUs, f, value: copy } : { process, afterUs, f, key, value: copy };
-  return isShared ? { ...own, isShared } : own;
+  return isShared || isConcurrent
+    ? { ...own, ...(isShared && { isShared: true }), ...(isConcurrent && { isConcurrent: true }) }
+    : own;
 }
 
 export function requireClient(value: unknown, part: string): Client {

@@ -11,6 +11,8 @@ export type ClientStage = {
   schedule(host: string, afterUs: number, invoke: () => void): void;
   /** Returns a function that reports an uncaught error of the host's current boot. */
   uncaughtOf(host: string): (error: unknown) => void;
+  /** Returns a function that says whether a fault has ended the host's current boot at a command. */
+  interruptionOf?(host: string): () => boolean;
   /** Called for each event of the history. `result` is what the client reported. */
   record(host: string, event: HistoryEvent, result: PlainJson | undefined): void;
 };
@@ -30,6 +32,10 @@ export function simulatedClients(control: Control): ClientStage {
       return (error) => {
         if (incarnation !== null) world.uncaught(incarnation, error);
       };
+    },
+    interruptionOf: (host) => {
+      const { incarnation } = control.host(host);
+      return () => world.hasCommandPoints && incarnation?.isAlive === false;
     },
     record: (host, event, result) => {
       const { process, type, f, key, value } = event;

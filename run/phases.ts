@@ -151,6 +151,7 @@ export class Run {
     const isAimed = aim !== undefined && this.#context.settings.hasFaults;
     this.#control.world.hasObservationPoints =
       isAimed || input.plan.faults.some(({ when }) => when?.on === "observation");
+    this.#control.world.hasCommandPoints = input.plan.faults.some(({ when }) => when?.on === "command");
     this.#undecided = watchUndecided(this.#control, () => this.#stopEarly());
     if (scenario.hasProductionLimits === true) enforceProductionLimits(this.#control);
     this.#workload = new Workload(simulatedClients(this.#control), this.#context.clients);

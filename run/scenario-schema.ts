@@ -26,6 +26,7 @@ const setting = z.discriminatedUnion("kind", [
     min: z.int().min(0),
     max: z.int().min(0),
     isLogarithmic: z.boolean().optional(),
+    isExtensible: z.boolean().optional(),
     ...about,
   }),
   z.strictObject({
@@ -82,6 +83,7 @@ const scenarioSchema = z.strictObject({
   checks: z.array(check).optional(),
   checksNeedFinal: z.boolean().optional(),
   optionalMonitors: z.union([z.literal(true), texts], "expected true or a list of names").optional(),
+  leftOut: texts.optional(),
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
@@ -145,7 +147,7 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
       return complain(path, `unknown kind of setting ${showValue(found)}.`, suggestion(String(found), kinds, "Kinds"));
     }
     case "invalid_value": {
-      if (issue.path[0] !== "faults" || typeof found !== "string") break;
+      if (issue.path[0] !== "faults" || issue.path[1] === "conditions" || typeof found !== "string") break;
       return complain(path, `unknown kind of fault ${showValue(found)}.`, suggestion(found, KNOWN_KINDS, "Kinds"));
     }
     case "custom": {

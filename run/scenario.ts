@@ -26,7 +26,7 @@ import type { StateReaders } from "./states.ts";
 
 export type { FaultPolicy, Floors, Limits };
 
-/** One operation of a workload. Each client process runs its operations one at a time. */
+/** One operation of a workload. A client runs its operations one at a time, unless they are concurrent. */
 export type PlannedOperation = {
   /** The index of the client that runs it, from 0. */
   readonly process: number;
@@ -42,6 +42,11 @@ export type PlannedOperation = {
    * `afterUs` counts from the invocation of the shared operation before it. Default: false.
    */
   readonly isShared?: boolean;
+  /**
+   * It is invoked in the same event as the client's (or the shared) operation before it, as a process of its own. The
+   * client goes on when all of them have completed. `afterUs` counts only if there is no operation before it. Default: false.
+   */
+  readonly isConcurrent?: boolean;
 };
 
 /**
@@ -222,6 +227,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly checksNeedFinal?: boolean;
   /** The monitors that may judge nothing in a whole campaign, or true for all. Any other makes it unknown. */
   readonly optionalMonitors?: readonly string[] | true;
+  /** What the scenario could test and does not, each with the option that would. A campaign's summary lists them. */
+  readonly leftOut?: readonly string[];
   readonly specification?: Specification<S>;
   /** Returns the system's wording of its observations. Called once for each explanation, never in other runs. */
   readonly sentences?: () => Sentences | Promise<Sentences>;

@@ -14,6 +14,8 @@ export type Setting =
       readonly min: number;
       readonly max: number;
       readonly isLogarithmic?: boolean;
+      /** For `chaosUs`: `faults.conditions` may draw a value above `max`. */
+      readonly isExtensible?: boolean;
       readonly about: string;
     }
   | {

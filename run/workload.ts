@@ -2,7 +2,8 @@
  * The workload of a run: processes on client hosts, each with one outstanding operation, and the history they leave.
  *
  * An invocation is an event of the client's host; what it was told is recorded in the event that settles it. After an
- * `info` the process goes on under a new number, as Jepsen's do.
+ * `info` the process goes on under a new number, as Jepsen's do. A concurrent operation has a new number too. All
+ * numbers of one client are equal modulo the number of clients.
  */
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import { resemblesResult } from "../checkers/results.ts";
@@ -12,16 +13,21 @@ import type { ClientStage } from "./client-stage.ts";
 import { describeThrown } from "./place.ts";
 import type { Thrown } from "./result.ts";
 
+/** An outstanding operation. */
+type Call = { readonly operation: PlannedOperation; readonly process: number };
+
 type Slot = {
   readonly host: string;
   readonly place: number;
   client: Client | null;
-  /** The process number in the history; grows by the number of processes after an `info`. */
+  /** The process number in the history; it is replaced after an `info`. */
   process: number;
+  /** The highest number that this client has used. */
+  processMax: number;
   queue: readonly PlannedOperation[];
   next: number;
   mustSucceed: boolean;
-  outstanding: PlannedOperation | null;
+  readonly outstanding: Set<Call>;
   invokedUs: number;
   /** The error of its last operation, if that did not succeed. */
   lastError: string | null;
@@ -49,7 +55,7 @@ export function pausesUsOf(operations: readonly PlannedOperation[]): number {
  */
 export const REFUSED = "refused by the participant";
 
-const isIdle = (slot: Slot): boolean => slot.outstanding === null && slot.next >= slot.queue.length;
+const isIdle = (slot: Slot): boolean => slot.outstanding.size === 0 && slot.next >= slot.queue.length;
 
 const RETRY_PAUSE_US = 20_000;
 /** Different errors that are kept. */
@@ -80,10 +86,11 @@ export class Workload {
       place,
       client: null,
       process: place,
+      processMax: place,
       queue: [],
       next: 0,
       mustSucceed: false,
-      outstanding: null,
+      outstanding: new Set(),
       invokedUs: 0,
       lastError: null,
       dueUs: 0,
@@ -94,10 +101,8 @@ export class Workload {
   setClient(place: number, client: Client): void {
     const slot = this.#slots[place]!;
     slot.client = client;
-    if (slot.outstanding !== null) {
-      slot.outstanding = null;
-      slot.process += this.#slots.length;
-    }
+    if (slot.outstanding.size > 0) slot.process = this.#newProcess(slot);
+    slot.outstanding.clear();
     this.#scheduleNext(slot);
     this.#offerShared();
   }
@@ -129,7 +134,9 @@ export class Workload {
     if (slot === undefined) return;
     this.#shared.pop();
     this.#taker = slot;
-    slot.queue = [{ ...operation, afterUs: Math.max(0, this.#sharedUs + operation.afterUs - this.#stage.nowUs()) }];
+    const queue = [{ ...operation, afterUs: Math.max(0, this.#sharedUs + operation.afterUs - this.#stage.nowUs()) }];
+    while (this.#shared.at(-1)?.isConcurrent) queue.push(this.#shared.pop()!);
+    slot.queue = queue;
     slot.next = 0;
     this.#scheduleNext(slot);
   }
@@ -144,10 +151,11 @@ export class Workload {
     return this.#slots
       .filter((slot) => !isIdle(slot))
       .map((slot) => {
-        const operation = slot.outstanding ?? slot.queue[slot.next]!;
+        const [call] = slot.outstanding;
+        const operation = call?.operation ?? slot.queue[slot.next]!;
         const what = `${operation.f}${operation.key === undefined ? "" : ` ${operation.key}`}`;
         const last = slot.lastError === null ? "" : `; last error: ${slot.lastError}`;
-        if (slot.outstanding === null) return `client ${slot.host} could not complete ${what}${last}`;
+        if (call === undefined) return `client ${slot.host} could not complete ${what}${last}`;
         return `client ${slot.host} waits for ${what} since ${(slot.invokedUs / 1000).toFixed(3)} ms${last}`;
       });
   }
@@ -173,11 +181,25 @@ export class Workload {
   #invoke(slot: Slot): void {
     const operation = slot.queue[slot.next];
     // The queue may have been replaced since this was scheduled, or the client host may still be booting.
-    if (operation === undefined || slot.outstanding !== null || slot.client === null) return;
-    slot.next++;
-    slot.outstanding = operation;
+    if (operation === undefined || slot.outstanding.size > 0 || slot.client === null) return;
     slot.invokedUs = this.#stage.nowUs();
-    this.#record(slot, operation, "invoke", operation.value);
+    const isInterrupted = this.#stage.interruptionOf?.(slot.host) ?? (() => false);
+    this.#call(slot, { operation, process: slot.process }, isInterrupted);
+    // Operations that must succeed are repeated one by one.
+    while (slot.queue[slot.next]?.isConcurrent && !slot.mustSucceed && !isInterrupted())
+      this.#call(slot, { operation: slot.queue[slot.next]!, process: this.#newProcess(slot) }, isInterrupted);
+  }
+
+  #newProcess(slot: Slot): number {
+    slot.processMax += this.#slots.length;
+    return slot.processMax;
+  }
+
+  #call(slot: Slot, call: Call, isInterrupted: () => boolean): void {
+    const { operation } = call;
+    slot.next++;
+    slot.outstanding.add(call);
+    this.#record(slot, call, "invoke", operation.value);
     if (slot === this.#taker) {
       this.#taker = null;
       this.#sharedUs = slot.invokedUs;
@@ -190,27 +212,28 @@ export class Workload {
     let answer: Promise<Outcome>;
     try {
       // In plain JavaScript it may be no promise.
-      answer = Promise.resolve(slot.client.invoke(operation));
+      answer = Promise.resolve(slot.client!.invoke(operation));
     } catch (error) {
       answer = Promise.resolve(lost(error));
     }
     const uncaught = this.#stage.uncaughtOf(slot.host);
+    // The code of a process that was killed in the middle of an event runs to the end of that event.
     void answer.then(
-      (outcome) => this.#take(slot, operation, outcome, uncaught),
-      (error: unknown) => this.#complete(slot, operation, lost(error)),
+      (outcome) => isInterrupted() || this.#take(slot, call, outcome, uncaught),
+      (error: unknown) => isInterrupted() || this.#complete(slot, call, lost(error)),
     );
   }
 
   /** An outcome that nobody can use ends the run. */
-  #take(slot: Slot, operation: PlannedOperation, outcome: Outcome, uncaught: (error: unknown) => void): void {
+  #take(slot: Slot, call: Call, outcome: Outcome, uncaught: (error: unknown) => void): void {
     let sound: GivenOutcome;
     try {
-      sound = requireOutcome(outcome, `client().invoke(${operation.f})`);
+      sound = requireOutcome(outcome, `client().invoke(${call.operation.f})`);
     } catch (error) {
       uncaught(error);
       return;
     }
-    this.#complete(slot, operation, sound);
+    this.#complete(slot, call, sound);
   }
 
   #noteThrown(error: unknown): void {
@@ -225,16 +248,18 @@ export class Workload {
     return [...this.#thrown.values()].sort((x, y) => y.times - x.times || (x.error < y.error ? -1 : 1));
   }
 
-  #complete(slot: Slot, operation: PlannedOperation, outcome: GivenOutcome): void {
-    slot.outstanding = null;
+  #complete(slot: Slot, call: Call, outcome: GivenOutcome): void {
+    const { operation } = call;
+    slot.outstanding.delete(call);
     slot.lastError = outcome.type === "ok" ? null : (outcome.error ?? null);
     this.counts[outcome.type]++;
     if (outcome.type === "ok") {
-      this.#record(slot, operation, "ok", outcome.value, outcome.result);
+      this.#record(slot, call, "ok", outcome.value, outcome.result);
     } else {
-      this.#record(slot, operation, outcome.type, operation.value, undefined, outcome.error);
+      this.#record(slot, call, outcome.type, operation.value, undefined, outcome.error);
     }
-    if (outcome.type === "info") slot.process += this.#slots.length;
+    if (outcome.type === "info" && call.process === slot.process) slot.process = this.#newProcess(slot);
+    if (slot.outstanding.size > 0) return;
     const isAgain =
       slot.mustSucceed && slot.queue[slot.next - 1] === operation && !this.#isDone(slot, operation, outcome.type);
     if (isAgain) slot.next--;
@@ -249,7 +274,7 @@ export class Workload {
 
   #record(
     slot: Slot,
-    operation: PlannedOperation,
+    { operation, process }: Call,
     type: HistoryEvent["type"],
     reported: PlainJson | undefined,
     result?: PlainJson,
@@ -257,7 +282,6 @@ export class Workload {
   ): void {
     const index = this.history.length;
     const timeUs = this.#stage.nowUs();
-    const { process } = slot;
     const { f, key } = operation;
     const value = reported === undefined ? operation.value : reported;
     const event: { -readonly [Name in keyof HistoryEvent]: HistoryEvent[Name] } =

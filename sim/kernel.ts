@@ -142,11 +142,13 @@ export type Kernel = {
   mark(name: string): void;
   /** Offers a point to the `when` triggers of the plan; they may crash the host at once. A message has a sender. */
   point(
-    on: "disk" | "message" | "mark" | "state",
+    on: "disk" | "message" | "mark" | "state" | "command",
     name: string,
     incarnation: Incarnation | null,
     sender?: string,
   ): void;
+  /** Whether the points of sim/net/commands.ts are offered. Naming them costs time, so most runs do without. */
+  readonly hasCommandPoints?: boolean;
   /** True in the sampled runs that re-encode messages at delivery and check the claims of synchronous handlers. */
   readonly isDeepChecking: boolean;
 };

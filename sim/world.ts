@@ -79,7 +79,7 @@ export class SimulationError extends Error {
 }
 
 type PointListener = (
-  on: "disk" | "message" | "mark" | "state" | "observation",
+  on: "disk" | "message" | "mark" | "state" | "observation" | "command",
   name: string,
   incarnation: Incarnation | null,
   sender?: string,
@@ -140,6 +140,7 @@ export class World implements Kernel {
   onTimer: ((host: string, delayUs: number, isGuest: boolean) => void) | null = null;
   /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
   hasObservationPoints = false;
+  hasCommandPoints = false;
   /** Set by the owner of the run: receives all output of programs, as it was written. */
   onPrint: ((stream: "stdout" | "stderr", text: string) => void) | null = null;
   /** Wraps an error thrown by an observer, which ends the run. */
@@ -452,7 +453,7 @@ export class World implements Kernel {
   }
 
   point(
-    on: "disk" | "message" | "mark" | "state",
+    on: "disk" | "message" | "mark" | "state" | "command",
     name: string,
     incarnation: Incarnation | null,
     sender?: string,

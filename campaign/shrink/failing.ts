@@ -79,12 +79,14 @@ export function workloadOf(
   earlierUs = 0,
 ): readonly PlannedOperation[] {
   const startUs = Math.min(...called.map(({ calledUs, planned }) => calledUs - planned.afterUs)) + earlierUs;
-  const freeUs = new Map<number, number>();
+  const latest = new Map<number, CalledOperation>();
   return kept.map((each) => {
-    const process = processOf(each.planned.process);
-    const sinceUs = freeUs.get(process) ?? startUs;
-    freeUs.set(process, each.freeUs);
-    return { ...each.planned, process, afterUs: Math.max(0, each.calledUs - sinceUs) };
+    const { isConcurrent, ...planned } = each.planned;
+    const process = processOf(planned.process);
+    const before = latest.get(process);
+    latest.set(process, each);
+    if (isConcurrent && before?.calledUs === each.calledUs) return { ...planned, process, afterUs: 0, isConcurrent };
+    return { ...planned, process, afterUs: Math.max(0, each.calledUs - (before?.freeUs ?? startUs)) };
   });
 }
 

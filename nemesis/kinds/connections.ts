@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { Random } from "../../sim/random.ts";
 import { drawHost } from "./draw-targets.ts";
-import { type CommonFields, type LinkEntry, links, type OnHosts, onHosts } from "./fields.ts";
+import { type CommonFields, type LinkEntry, links, type OnHosts, onHosts, type SchemasOf } from "./fields.ts";
 import type { DrawContext, Executor, RecordsOf } from "./record.ts";
 
 type OnConnections = OnHosts & {
@@ -13,7 +13,12 @@ type OnConnections = OnHosts & {
   readonly pick?: number;
 };
 
-export type ConnectionFaults = { reset: OnConnections; blackhole: OnConnections };
+export type ConnectionFaults = {
+  /** With `refuses`, new connections are refused too, until the fault ends. */
+  reset: OnConnections & { readonly refuses?: boolean };
+  /** With `isSilent`, data is acknowledged and discarded, and the connection stays open until an end closes it. */
+  blackhole: OnConnections & { readonly isSilent?: boolean };
+};
 
 /** More than the connections that a host usually has. */
 const PICKS = 1_000;
@@ -26,8 +31,10 @@ function draw(random: Random, context: DrawContext, allPerMillion: number): OnCo
   return { ...scope, ...(loses === null ? {} : { loses }), pick: random.below(PICKS) };
 }
 
-const strike: Executor<CommonFields & OnConnections & { readonly kind: keyof ConnectionFaults }> = (
-  { kind, loses, pick },
+type AnyFault = CommonFields & ConnectionFaults["reset"] & ConnectionFaults["blackhole"];
+
+const strike: Executor<AnyFault & { readonly kind: keyof ConnectionFaults }> = (
+  { kind, loses, pick, refuses, isSilent },
   where,
   active,
   { control },
@@ -37,20 +44,22 @@ const strike: Executor<CommonFields & OnConnections & { readonly kind: keyof Con
       ? where.links.includes(`${host}>${peer}`)
       : where.hosts.length === 0 || where.hosts.includes(host);
   const { connection } = where;
-  return control.network.breakConnections({ how: kind, isBetween, loses, pick, connection, fault: active });
+  const options = { how: kind, isBetween, loses, pick, connection, refuses, isSilent };
+  return control.network.breakConnections({ ...options, fault: active });
 };
+
+const fields = (): SchemasOf<CommonFields & OnConnections> => ({
+  ...onHosts,
+  links: links.exactOptional(),
+  loses: z.enum(["request", "reply"]).exactOptional(),
+  pick: z.int().min(0).exactOptional(),
+});
 
 const ofConnections = {
   family: "network",
   harm: "passing",
   isOptIn: true,
   lane: null,
-  fields: () => ({
-    ...onHosts,
-    links: links.exactOptional(),
-    loses: z.enum(["request", "reply"]).exactOptional(),
-    pick: z.int().min(0).exactOptional(),
-  }),
   directed: () => ({ loses: "reply", forUs: 2_000_000 }) as const,
   strike,
 } as const;
@@ -61,7 +70,8 @@ export const connectionKinds: RecordsOf<ConnectionFaults> = {
   reset: {
     ...ofConnections,
     does: "Resets established TCP connections. Both ends get ECONNRESET, and data in flight is lost.",
-    effective: "a program's connection was reset",
+    effective: "a program's connection was reset or refused",
+    fields: () => ({ ...fields(), refuses: z.boolean().exactOptional() }),
     // The duration only limits the wait for data.
     frequency: { perMille: 2_000, minUs: 500_000, maxUs: 2_000_000 },
     draw: (random, context) => draw(random, context, 250_000),
@@ -71,6 +81,7 @@ export const connectionKinds: RecordsOf<ConnectionFaults> = {
     ...ofConnections,
     does: "Silently drops all packets of established TCP connections, as a NAT that has lost their entries does.",
     effective: "a packet was dropped, or a program's connection was reset",
+    fields: () => ({ ...fields(), isSilent: z.boolean().exactOptional() }),
     frequency: { perMille: 1_000, minUs: 500_000, maxUs: 4_000_000 },
     draw: (random, context) => draw(random, context, 0),
   },

@@ -205,7 +205,7 @@ export const diskKinds: RecordsOf<DiskFaults> = {
     ...ofDisks,
     does: "Operations take `factor` times as long.",
     effective: "an operation was slowed",
-    fields: () => ({ ...onHosts, factor: z.int().min(2).max(1_000_000) }),
+    fields: () => ({ ...onHosts, factor: z.int().min(2).max(1_000_000), minUs: count.exactOptional() }),
     frequency: usual(400),
     draw: (random, context) => ({ hosts: drawHost(random, context), factor: random.logarithmic(2, 100) }),
     directed: ({ host }) => ({ factor: 20, hosts: [host], forUs: 1_000_000 }),

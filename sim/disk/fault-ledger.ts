@@ -92,13 +92,13 @@ export class FaultLedger {
   }
 
   slow(latencyUs: number): number {
-    let factor = 1;
+    let slowUs = latencyUs;
     for (const { spec, fault } of this.active.of("disk-slow", null)) {
-      factor *= spec.factor;
+      slowUs = Math.max(slowUs * spec.factor, spec.minUs ?? 0);
       this.#parts.kernel.effect(fault);
       this.#parts.kernel.mark("disk.slow");
     }
-    return latencyUs * factor;
+    return slowUs;
   }
 
   /** How many pages may be in use now. */

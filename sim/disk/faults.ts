@@ -51,8 +51,8 @@ export type DiskFaultSpec =
   | (Scope & { readonly kind: "disk-short-read"; readonly perMillion: number })
   /** No operation completes until the fault ends. */
   | { readonly kind: "disk-stall" }
-  /** Operations take `factor` times as long; an integer from 2 on. */
-  | { readonly kind: "disk-slow"; readonly factor: number };
+  /** Operations take `factor` times as long, an integer from 2 on, and at least `minUs`. */
+  | { readonly kind: "disk-slow"; readonly factor: number; readonly minUs?: number };
 
 export type DiskFaultKind = DiskFaultSpec["kind"];
 
@@ -127,6 +127,7 @@ function requireSane(spec: DiskFaultSpec): void {
     ["freeBytes", spec.kind === "disk-full" ? spec.freeBytes : 0, 0, Number.MAX_SAFE_INTEGER],
     ["shrinkBytesPerSecond", spec.kind === "disk-full" ? spec.shrinkBytesPerSecond : 0, 0, Number.MAX_SAFE_INTEGER],
     ["factor", spec.kind === "disk-slow" ? spec.factor : 2, 2, 1_000_000],
+    ["minUs", spec.kind === "disk-slow" ? (spec.minUs ?? 1) : 1, 1, Number.MAX_SAFE_INTEGER],
   ];
   for (const [name, value, min, max] of numbers) {
     if (!Number.isSafeInteger(value) || value < min || value > max) {

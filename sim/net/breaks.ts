@@ -16,6 +16,10 @@ export type BreakOptions = {
   readonly pick?: number | undefined;
   /** Hits only the connection with this number, if it is open and between such hosts. */
   readonly connection?: number | undefined;
+  /** New connections between such hosts are refused until the fault ends. */
+  readonly refuses?: boolean | undefined;
+  /** For "blackhole": data is acknowledged and discarded, also after the fault, until an end closes the connection. */
+  readonly isSilent?: boolean | undefined;
   readonly fault: ActiveFault;
 };
 
@@ -47,6 +51,7 @@ export class Breaks {
   readonly #open: Set<Established> = new Set();
   /** The faults that wait for data. */
   readonly #waiting: Set<Break> = new Set();
+  readonly #refusing: Set<Break> = new Set();
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel;
@@ -83,9 +88,12 @@ export class Breaks {
     const fault: Break = { ...options, only, hit: [], isOver: false };
     if (options.loses === undefined) this.#hitIdle(fault, options.pick);
     if (fault.hit.length === 0) this.#waiting.add(fault);
+    if (options.refuses) this.#refusing.add(fault);
     return () => {
+      this.#refusing.delete(fault);
       if (this.#waiting.delete(fault)) this.#hitIdle(fault, options.pick ?? 0);
       fault.isOver = true;
+      if (options.isSilent) return;
       // Keep-alive would find out, but its default interval is two hours, which no run waits for.
       for (const end of fault.hit.flatMap(({ ends }) => ends)) {
         if (!end.hasKeepAlive) continue;
@@ -94,6 +102,16 @@ export class Breaks {
         end.receiveReset();
       }
     };
+  }
+
+  /** Whether a fault refuses a new connection between these hosts. */
+  refuses(host: string, peer: string): boolean {
+    for (const { isBetween, fault } of this.#refusing) {
+      if (host === peer || !(isBetween(host, peer) || isBetween(peer, host))) continue;
+      this.#kernel.effect(fault);
+      return true;
+    }
+    return false;
   }
 
   /** Null if the arriving segment passes. */
@@ -138,7 +156,8 @@ export class Breaks {
     this.#kernel.note(connection.number);
     this.#countBroken(connection);
     fault.hit.push(connection);
-    if (fault.how === "blackhole") connection.blackhole = fault;
+    if (fault.isSilent) for (const end of connection.ends) end.silencedBy = fault.fault;
+    else if (fault.how === "blackhole") connection.blackhole = fault;
     else for (const end of connection.ends) end.receiveReset();
   }
 

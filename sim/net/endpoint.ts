@@ -8,7 +8,8 @@
  */
 import { avalanche, scale } from "../hash.ts";
 import { type KeepAliveOptions, NetError } from "../host.ts";
-import { type EventId, type EventKind, type Kernel, PURPOSE, type Schedule } from "../kernel.ts";
+import { type ActiveFault, type EventId, type EventKind, type Kernel, PURPOSE, type Schedule } from "../kernel.ts";
+import { Commands } from "./commands.ts";
 import { KeepAlive } from "./keep-alive.ts";
 import type { Flow } from "./link.ts";
 import type { NetHost } from "./net-host.ts";
@@ -32,6 +33,8 @@ export type EndpointContext = {
   cork(endpoint: Endpoint): boolean;
   /** The endpoint takes no more segments. */
   forget(endpoint: Endpoint): void;
+  /** The process is about to write the second of these two commands. */
+  offerCommand(endpoint: Endpoint, name: string): void;
 };
 
 export type EndpointStart = {
@@ -64,6 +67,8 @@ export class Endpoint {
   process: ProcessSide | null = null;
   /** Undefined while the connection lives; null after an orderly end. */
   closeError: NetError | null | undefined = undefined;
+  /** The fault because of which data is acknowledged and never reaches the process. */
+  silencedBy: ActiveFault | null = null;
 
   readonly #context: EndpointContext;
   readonly #sendSide: SendSide = new SendSide();
@@ -77,6 +82,7 @@ export class Endpoint {
   #timer: EventId | null = null;
   #lingerTimer: EventId | null = null;
   #keepAlive: KeepAlive | null = null;
+  #commands: Commands | null = null;
   #heardUs = 0;
   #backoff = 0;
   #duplicateAcks = 0;
@@ -122,6 +128,14 @@ export class Endpoint {
   open(): void {
     this.#progressUs = this.#context.kernel.nowUs;
     this.#launch(this.#sendSide.syn(this.#progressUs));
+  }
+
+  /** Call it before `write`. Only the side that has connected sends commands. */
+  offerCommand(bytes: Uint8Array): void {
+    if (this.start.state !== "syn-sent" || this.#state !== "open" || bytes.length === 0) return;
+    this.#commands ??= new Commands();
+    const name = this.#commands.next(bytes, { nowUs: this.#context.kernel.nowUs, heardUs: this.#heardUs });
+    if (name !== null) this.#context.offerCommand(this, name);
   }
 
   write(bytes: Uint8Array): boolean {
@@ -315,6 +329,7 @@ export class Endpoint {
     if (kind !== "probe") {
       const hadFin = this.receiveSide.hasFin;
       const isNew = this.receiveSide.accept(segment.seq, bytes?.length ?? 1, bytes, kind === "fin");
+      if (this.silencedBy !== null && this.receiveSide.read().length > 0) this.#context.kernel.effect(this.silencedBy);
       if (!hadFin && this.receiveSide.hasFin) this.#isFinFirst = this.#sendSide.isFinSent;
       if (isSynAck) this.#opened();
       else if (isNew) this.#context.wake(this);

@@ -41,6 +41,9 @@ export function makeProcessSide(
     remote,
     write: (bytes) => {
       if (!kernel.enter(incarnation)) return false;
+      if (kernel.hasCommandPoints) endpoint.offerCommand(bytes);
+      // A trigger may have ended the process.
+      if (!incarnation.isAlive) return false;
       if (kernel.isTracing) traceWrite(kernel, endpoint, side, bytes);
       return endpoint.write(bytes);
     },

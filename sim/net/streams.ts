@@ -44,7 +44,7 @@ export class Streams implements Protocol, EndpointContext {
   readonly kernel: Kernel;
   readonly options: StreamOptions;
   readonly breaks: Breaks;
-  /** The connection whose data the triggers are being offered. */
+  /** The connection whose data or command the triggers are being offered. */
   offered: Endpoint | null = null;
   readonly #topology: Topology;
   readonly #wire: Wire;
@@ -242,6 +242,12 @@ export class Streams implements Protocol, EndpointContext {
     return this.#isTelling;
   }
 
+  offerCommand(endpoint: Endpoint, name: string): void {
+    this.offered = endpoint;
+    this.kernel.point("command", name, endpoint.process?.incarnation ?? null);
+    this.offered = null;
+  }
+
   forget(endpoint: Endpoint): void {
     this.breaks.closed(endpoint);
     const { host, peer, localPort, remotePort } = endpoint.start;
@@ -346,7 +352,7 @@ export class Streams implements Protocol, EndpointContext {
       return;
     }
     if (segment.kind === "rst") return;
-    if (isFirstSyn && this.#answerSyn(host, from, segment)) return;
+    if (isFirstSyn && !this.breaks.refuses(from.name, host.name) && this.#answerSyn(host, from, segment)) return;
     this.#refuse(host, from, segment);
   }
 
