@@ -11,6 +11,8 @@ export type NeverReport = {
   readonly notes?: readonly string[];
   readonly connectionBroke?: true;
   readonly clientWasHit?: true;
+  /** What the scenario says that it does not test. */
+  readonly leftOut?: readonly string[];
 };
 
 const NOTES_MAX = 4;
@@ -20,9 +22,11 @@ export class Never {
   readonly #channels: Map<string, boolean> = new Map();
   readonly #faults: Map<string, boolean> = new Map();
   #notes: readonly string[] = [];
+  readonly #leftOut: Set<string> = new Set();
 
   add({ happened = {}, isCorpus }: RunLine): void {
-    const { monitors = {}, channels = {}, notes = [], connectionBroke, clientWasHit } = happened;
+    const { monitors = {}, channels = {}, notes = [], connectionBroke, clientWasHit, leftOut = [] } = happened;
+    for (const each of leftOut) this.#leftOut.add(each);
     const unite = (sum: Map<string, boolean>, seen: { readonly [name: string]: boolean | undefined }): void => {
       // A repro of the corpus is shrunk to what one failure needed, so only what it does counts.
       for (const [name, did] of Object.entries(seen))
@@ -43,6 +47,7 @@ export class Never {
       ...(channels.length > 0 && { channels }),
       ...(monitors.length + channels.length > 0 && this.#notes.length > 0 && { notes: this.#notes }),
       ...Object.fromEntries(missing(this.#faults).map((name) => [name, true])),
+      ...(this.#leftOut.size > 0 && { leftOut: [...this.#leftOut] }),
     };
     return Object.keys(never).length === 0 ? {} : { never };
   }

@@ -113,6 +113,7 @@ const lineSchema = z.looseObject({
       notes: z.array(z.string()).optional(),
       connectionBroke: z.boolean().optional(),
       clientWasHit: z.boolean().optional(),
+      leftOut: z.array(z.string()).optional(),
     })
     .optional(),
   episodes: episodesSchema.optional(),

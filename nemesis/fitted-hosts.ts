@@ -1,6 +1,7 @@
 /** For fitted plans: on which hosts a kind of fault can have an effect, according to the profile. */
 import { CONNECTION_KINDS } from "./kinds/connections.ts";
 import { type FaultKind, familyOf, harmOf, KINDS, KNOWN_KINDS } from "./kinds/registry.ts";
+import type { Fault } from "./plan.ts";
 import { CLIENTS, gapUsOf, type HostProfile, type Profile, type ProfiledPoint } from "./profile.ts";
 import { isSpared, type Reach } from "./reach.ts";
 
@@ -29,9 +30,12 @@ export function candidatesOf(cluster: Cluster): Candidate[] {
   ).filter(({ hosts }) => hosts.length > 0);
 }
 
+export function isAllowed({ nodes, kinds, clientKinds = [], spared }: Cluster, kind: FaultKind, host: string): boolean {
+  return (nodes.includes(host) ? kinds : clientKinds).includes(kind) && !isSpared(spared, kind, host);
+}
+
 export function canAffect(cluster: Cluster, kind: FaultKind, host: string): boolean {
-  const kinds = cluster.nodes.includes(host) ? cluster.kinds : (cluster.clientKinds ?? []);
-  if (!kinds.includes(kind) || isSpared(cluster.spared, kind, host)) return false;
+  if (!isAllowed(cluster, kind, host)) return false;
   if (harmOf({ kind }) !== "passing" && host !== cluster.harmed) return false;
   const profile = profileOf(cluster, host);
   if (ON_CONNECTIONS.includes(kind)) return profile.hasConnections;
@@ -69,6 +73,17 @@ export function trafficGapUs(cluster: Cluster, kind: FaultKind, host: string): n
   if (family !== "network" && family !== "disk") return null;
   const gapUs = gapUsOf(profileOf(cluster, host), family === "disk" ? isWrite : ({ on }) => on === "message");
   return Number.isFinite(gapUs) ? gapUs : null;
+}
+
+/** How long the reset of `offline` waits for a connection. */
+const RESET_US = 10_000;
+
+/** The host loses its connections and cannot open new ones, as a device without a network. */
+export function offline(host: string, { atUs, forUs }: { readonly atUs: number; readonly forUs: number }): Fault[] {
+  return [
+    { kind: "partition", shape: "isolate", hosts: [host], cutClients: true, atUs, forUs },
+    { kind: "reset", hosts: [host], atUs, forUs: Math.min(forUs, RESET_US) },
+  ];
 }
 
 export function isWrite({ on, name }: ProfiledPoint): boolean {

@@ -1,8 +1,10 @@
 /** A whole fitted plan: the faults of fitted.ts, and the chains that a scenario declares or that its profile suggests. */
 import type { Random } from "../sim/random.ts";
+import { withConditions } from "./conditions.ts";
 import { drawLongCut } from "./cut-patterns.ts";
 import { type Episodes, withEpisode } from "./episodes.ts";
 import { drawFitted, type Fitting } from "./fitted.ts";
+import { CHANCES } from "./fitted-chances.ts";
 import { isMesh, isWrite, profileOf } from "./fitted-hosts.ts";
 import type { GenerateOptions } from "./generate.ts";
 import type { DrawContext } from "./kinds/record.ts";
@@ -10,7 +12,6 @@ import { inOrder } from "./order.ts";
 import type { Plan } from "./plan.ts";
 import { withoutSpared } from "./reach.ts";
 
-const FAILOVER_PER_MILLION = 250_000;
 /** A chain around failovers needs about this many times their length. */
 const FAILOVERS_IN_CHAIN = 8;
 
@@ -28,7 +29,8 @@ export function drawFittedPlan(random: Random, context: DrawContext, options: Ge
   const isMeshed = isMesh(cluster);
   const learned = isMeshed ? failovers(random.fork("failover"), timeoutsUs, endUs - context.startUs) : {};
   if (isMeshed && kinds.includes("partition")) faults.push(...drawLongCut(random.fork("long-cut"), stage));
-  const all = withEpisode(random.fork("episode"), faults, { ...learned, ...options.episodes }, stage);
+  const chained = withEpisode(random.fork("episode"), faults, { ...learned, ...options.episodes }, stage);
+  const all = withConditions(random.fork("conditions"), chained, cluster);
   return { format: 1, faults: inOrder(withoutSpared(all, options.spared, nodes)) };
 }
 
@@ -36,5 +38,5 @@ export function drawFittedPlan(random: Random, context: DrawContext, options: Ge
 function failovers(random: Random, timeoutsUs: readonly number[], spanUs: number): Episodes {
   const fitting = timeoutsUs.filter((us) => us * FAILOVERS_IN_CHAIN <= spanUs);
   if (fitting.length === 0) return {};
-  return { failoverUs: Math.max(random.pick(fitting), random.pick(fitting)), perMillion: FAILOVER_PER_MILLION };
+  return { failoverUs: Math.max(random.pick(fitting), random.pick(fitting)), perMillion: CHANCES.failoverChain };
 }

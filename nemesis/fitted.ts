@@ -6,6 +6,8 @@
  * the pairs of each kind. See docs/simulation/timing.md.
  */
 import type { Random } from "../sim/random.ts";
+import type { Conditioning } from "./conditions.ts";
+import { CHANCES } from "./fitted-chances.ts";
 import {
   type Candidate,
   type Cluster,
@@ -14,6 +16,7 @@ import {
   crashesOf,
   isMesh,
   isWrite,
+  offline,
   profileOf,
   trafficGapUs,
 } from "./fitted-hosts.ts";
@@ -23,7 +26,7 @@ import type { Fault, When } from "./plan.ts";
 import { type Profile, type ProfiledPoint, timeoutsOf } from "./profile.ts";
 import { onHost, onHostAlone, type Reach, sparedHostsOf } from "./reach.ts";
 
-export type Fitting = {
+export type Fitting = Conditioning & {
   readonly profile: Profile;
   /** When the programs run out of work. Faults start before that. */
   readonly busyUntilUs: number;
@@ -51,10 +54,9 @@ const OUTAGE_EXCESS_PER_MILLE = { min: 1_050, max: 1_500 };
 const SILENCING: readonly string[] = ["kill", "power-loss", "stop", "pause", "partition", "hold", "blackhole"];
 /** A fault with a rate lasts for about this many messages or writes, and its rate is raised until it hits some. */
 const AFFECTED_MIN = 3;
-const PAIRED_PER_MILLION = 250_000;
-const BURST_PER_MILLION = 150_000;
+/** Above this rate of lost or delayed messages, a fault would be a partition. */
+const NETWORK_PER_MILLION_MAX = 600_000;
 const BURST_CRASHES = { min: 10, max: 20 };
-const OFFLINE_PER_MILLION = 400_000;
 
 /** The faults of one plan, in no particular order. */
 export function drawFitted(random: Random, context: DrawContext, options: FittedOptions): Fault[] {
@@ -66,11 +68,13 @@ export function drawFitted(random: Random, context: DrawContext, options: Fitted
   const stage: Stage = { ...cluster, context, isMesh: isMesh(cluster) };
   const possible = candidatesOf(cluster).filter(({ kind }) => KINDS[kind].isPossible?.(context) ?? true);
   if (possible.length === 0) return [];
-  const on = possible.filter(({ kind, isOnClients }) => random.fork(`${kind}/${isOnClients}/on`).chance(500_000));
+  const on = possible.filter(({ kind, isOnClients }) =>
+    random.fork(`${kind}/${isOnClients}/on`).chance(CHANCES.kindEnabled),
+  );
   const enabled = on.length > 0 ? on : [random.fork("only").pick(possible)];
   const busyUntilUs = Math.max(context.startUs + 1, Math.min(options.busyUntilUs, context.endUs));
   const crashes = possible.filter(({ kind }) => kind === "kill" || kind === "power-loss");
-  if (crashes.length > 0 && random.fork("burst/on").chance(BURST_PER_MILLION))
+  if (crashes.length > 0 && random.fork("burst/on").chance(CHANCES.crashBurst))
     return drawBurst(random.fork("burst"), stage, crashes, busyUntilUs);
   const outage = drawOutage(random.fork("outage"), stage, enabled, busyUntilUs);
   const steps = drawSequence(random.fork("sequence"), stage, enabled, outage?.atUs ?? busyUntilUs);
@@ -81,7 +85,7 @@ function isLasting(kind: FaultKind): boolean {
   return harmOf({ kind }) !== "passing";
 }
 
-/** Many brief crashes, and nothing else. The window between two steps of a program is narrow, and takes many tries. */
+/** Many brief crashes, and nothing else. */
 function drawBurst(random: Random, stage: Stage, crashes: readonly Candidate[], untilUs: number): Fault[] {
   const { kind, hosts } = random.pick(crashes);
   const { startUs } = stage.context;
@@ -100,8 +104,8 @@ function drawOutage(random: Random, stage: Stage, enabled: readonly Candidate[],
   const isLong = (us: number): boolean => us * 6 > busyUntilUs - startUs && us * 1.2 <= endUs - startUs;
   const timeouts = timeoutsOf(stage.profile.hosts).filter(isLong);
   const silencing = enabled.filter(({ kind }) => SILENCING.includes(kind));
-  if (timeouts.length === 0 || silencing.length === 0 || !random.chance(500_000)) return null;
-  const timeoutUs = random.chance(600_000) ? timeouts.at(-1)! : random.pick(timeouts);
+  if (timeouts.length === 0 || silencing.length === 0 || !random.chance(CHANCES.longOutage)) return null;
+  const timeoutUs = random.chance(CHANCES.longestTimeout) ? timeouts.at(-1)! : random.pick(timeouts);
   const forUs = Math.min(exceeding(random, timeoutUs, OUTAGE_EXCESS_PER_MILLE), endUs - startUs - 1);
   const atUs = random.between(startUs, Math.min(busyUntilUs, endUs - forUs) - 1);
   const { kind, hosts } = random.pick(silencing);
@@ -142,7 +146,7 @@ function pickByFrequency(random: Random, candidates: readonly Candidate[]): Cand
 /** `forUs` of the step is the longest duration that there is room for. */
 function drawForUs(random: Random, stage: Stage, { kind, host, forUs: longestUs }: Step): number {
   const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us < longestUs);
-  if (SILENCING.includes(kind) && timeouts.length > 0 && random.chance(500_000))
+  if (SILENCING.includes(kind) && timeouts.length > 0 && random.chance(CHANCES.outlastsTimeout))
     return Math.min(longestUs, exceeding(random, random.pick(timeouts), EXCESS_PER_MILLE));
   const gapUs = SILENCING.includes(kind) ? 0 : (trafficGapUs(stage, kind, host) ?? 0);
   return random.logarithmic(Math.min(longestUs, Math.max(SHORTEST_US, gapUs * AFFECTED_MIN)), longestUs);
@@ -157,12 +161,12 @@ type Window = { readonly atUs: number; readonly untilUs: number };
 /** The step's fault, and sometimes a second one on the same host. A disk fault that only a crash shows always has one. */
 function withSecond(random: Random, stage: Stage, step: Step, window: Window): Fault[] {
   const { kind, host, forUs } = step;
-  if (kind === "partition" && canAffect(stage, "reset", host) && random.fork("offline").chance(OFFLINE_PER_MILLION))
-    return offline(step, window.atUs);
+  if (kind === "partition" && canAffect(stage, "reset", host) && random.fork("offline").chance(CHANCES.offline))
+    return offline(host, { atUs: window.atUs, forUs });
   const { pairs = [], shownBy } = KINDS[kind];
   const paired = pairs.map(([second]) => second).filter((second) => canAffect(stage, second, host));
   const seconds =
-    shownBy !== undefined ? crashesOf(stage, kind, host) : random.chance(PAIRED_PER_MILLION) ? paired : [];
+    shownBy !== undefined ? crashesOf(stage, kind, host) : random.chance(CHANCES.secondFault) ? paired : [];
   if (seconds.length === 0) return [placed(random, stage, step, drawStart(random, stage, step, window))];
   const atUs = window.atUs + random.below(forUs);
   const second = { kind: random.pick(seconds), host, forUs: random.logarithmic(1_000, Math.max(1_000, forUs)) };
@@ -177,24 +181,17 @@ function withSecond(random: Random, stage: Stage, step: Step, window: Window): F
   ];
 }
 
-/** The host loses its connections and cannot open new ones, as a device without a network. */
-function offline({ host, forUs }: Step, atUs: number): Fault[] {
-  return [
-    { kind: "partition", shape: "isolate", hosts: [host], cutClients: true, atUs, forUs },
-    { kind: "reset", hosts: [host], atUs, forUs: Math.min(forUs, SHORTEST_US) },
-  ];
-}
-
 type Start = { readonly atUs: number } | { readonly when: When };
 
 /** A point of the host or of one of its peers, which is likely to come before the work ends. Otherwise a time. */
 function drawStart(random: Random, stage: Stage, { kind, host }: Step, { atUs, untilUs }: Window): Start {
   const family = familyOf(kind);
-  // At a time, these would mostly meet no message or write.
   const needsPoint = family === "network" || family === "disk" || stage.isAtPoints === true;
-  if (!random.chance(needsPoint ? 900_000 : family === "process" ? 600_000 : 0)) return { atUs };
+  const perMillion = needsPoint ? CHANCES.trafficTrigger : family === "process" ? CHANCES.processTrigger : 0;
+  if (!random.chance(perMillion)) return { atUs };
   const peers = profileOf(stage, host).peers.filter((peer) => stage.nodes.includes(peer));
-  const target = family !== "disk" && peers.length > 0 && random.chance(250_000) ? random.pick(peers) : host;
+  const target =
+    family !== "disk" && peers.length > 0 && random.chance(CHANCES.peerTrigger) ? random.pick(peers) : host;
   const isFit = (point: ProfiledPoint): boolean =>
     point.gapUs * 3 <= untilUs - atUs &&
     (family === "disk" ? isWrite(point) : family !== "network" || point.on === "message");
@@ -220,11 +217,11 @@ function placed(random: Random, stage: Stage, { kind, host, forUs }: Step, start
   if (stage.isMesh && isFree && familyOf(kind) !== "disk") return drawn;
   const hasNodePeers = isNode && profileOf(stage, host).peers.some((peer) => stage.nodes.includes(peer));
   const roles = isNode || harmOf(drawn) !== "passing" || familyOf(kind) === "disk" ? [] : (stage.clientTargets ?? []);
-  const target = roles.length > 0 && random.chance(500_000) ? random.pick(roles) : host;
-  const fault = hasNodePeers && random.chance(500_000) ? onHost(drawn, host) : onHostAlone(drawn, target);
+  const target = roles.length > 0 && random.chance(CHANCES.clientRole) ? random.pick(roles) : host;
+  const fault = hasNodePeers && random.chance(CHANCES.keepsClients) ? onHost(drawn, host) : onHostAlone(drawn, target);
   const gapUs = trafficGapUs(stage, kind, host);
   if (gapUs === null || !("perMillion" in fault) || fault.perMillion === undefined) return fault;
   const neededPerMillion = Math.ceil((AFFECTED_MIN * gapUs * 1_000_000) / forUs);
-  const highest = familyOf(kind) === "disk" ? 1_000_000 : 600_000;
+  const highest = familyOf(kind) === "disk" ? 1_000_000 : NETWORK_PER_MILLION_MAX;
   return { ...fault, perMillion: Math.max(fault.perMillion, Math.min(highest, neededPerMillion)) };
 }

@@ -4,6 +4,9 @@ import type { When } from "./plan.ts";
 /** A point that a host reaches after start-up, and the mean time between two of its occurrences. */
 export type ProfiledPoint = { readonly on: When["on"]; readonly name: string; readonly gapUs: number };
 
+/** A timer that is set no more often than it could expire, and when it first expires. */
+export type Period = { readonly periodUs: number; readonly firstUs: number };
+
 export type HostProfile = {
   /** The durations of its timers, at most one for each power of two, in ascending order. */
   readonly timeoutsUs: readonly number[];
@@ -12,6 +15,10 @@ export type HostProfile = {
   readonly peers: readonly string[];
   readonly hasConnections: boolean;
   readonly hasDatagrams: boolean;
+  readonly hasDisk?: boolean;
+  readonly periods?: readonly Period[];
+  /** The names of its `command` points, those of start-up included. Learned only for "between-commands". */
+  readonly commands?: readonly string[];
 };
 
 export type Profile = {
@@ -23,6 +30,8 @@ export type Profile = {
   readonly isBusyAlone: boolean;
   /** The length of the chaos phase, for a scenario that does not declare it. */
   readonly chaosUs: { readonly min: number; readonly max: number };
+  /** The longest chaos phase that a few runs can afford. */
+  readonly chaosUsMax?: number;
   /** By the name of each node. `CLIENTS` describes any one client. */
   readonly hosts: { readonly [name: string]: HostProfile };
 };

@@ -1,6 +1,6 @@
 /** Which hosts the faults of a scenario may hit: the kinds that reach its clients, and the hosts that it spares. */
 import { BUSIEST } from "./busiest.ts";
-import type { FaultKind } from "./kinds/registry.ts";
+import { type FaultKind, KNOWN_KINDS } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
 
 /** Hosts that no fault targets, or for each host the kinds that do not target it. */
@@ -24,6 +24,13 @@ export function sparedHostsOf(spared: Spared = []): readonly string[] {
 export function isSpared(spared: Spared | undefined, kind: FaultKind, host: string): boolean {
   if (spared === undefined) return false;
   return isList(spared) ? spared.includes(host) : Object.hasOwn(spared, host) && spared[host]!.includes(kind);
+}
+
+/** `spared`, and these hosts from one more kind. */
+export function sparingAlso(spared: Spared | undefined, kind: FaultKind, hosts: readonly string[]): Spared {
+  const kindsOf = (host: string): FaultKind[] =>
+    KNOWN_KINDS.filter((each) => isSpared(spared, each, host) || (each === kind && hosts.includes(host)));
+  return Object.fromEntries([...sparedHostsOf(spared), ...hosts].map((host) => [host, kindsOf(host)]));
 }
 
 /** Removes the faults that name only spared hosts, so that they do not count as faults that were not injected. */

@@ -1,4 +1,5 @@
 /** The field `faults` of a scenario: what its system must survive, and how plans are drawn for it. */
+import type { Condition } from "../nemesis/conditions.ts";
 import type { Episodes } from "../nemesis/episodes.ts";
 import type { GenerateOptions } from "../nemesis/generate.ts";
 import type { FaultKind } from "../nemesis/kinds/registry.ts";
@@ -33,6 +34,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly episodes?: (settings: Settings<S>) => Episodes;
   /** Fits the durations of faults to the timeouts of the programs. Default: 10 ms to a few seconds. */
   readonly timing?: (settings: Settings<S>) => Timing;
+  /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/timing.md). Default: none. */
+  readonly conditions?: readonly Condition[];
   /** Set by `scenario()` in the place of `timing: "auto"`. A `timing` function takes precedence. */
   readonly learnsTiming?: boolean;
   /** Set by `learnTiming`. */

@@ -1,5 +1,6 @@
 /** The shape of a scenario's field `faults`, and what its fields must have in common with the hosts. */
 import { z } from "zod";
+import { CONDITIONS } from "../nemesis/conditions.ts";
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { type Spared, sparedHostsOf } from "../nemesis/reach.ts";
@@ -37,6 +38,7 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   points: pointsSchema.optional(),
   episodes: anyFunction.optional(),
   timing: z.union([z.literal("auto"), anyFunction], 'expected "auto" or a function').optional(),
+  conditions: z.array(z.enum(CONDITIONS)).optional(),
   killsClients: z.boolean().optional(),
   intensityPerMille: z.int().min(0).max(1_000_000).optional(),
   learnsTiming: z.boolean().optional(),
@@ -48,14 +50,19 @@ type Faults = {
   readonly clientKinds?: readonly FaultKind[] | undefined;
   readonly killsClients?: boolean | undefined;
   readonly spared?: Spared | undefined;
+  readonly conditions?: readonly string[] | undefined;
+  readonly timing?: unknown;
+  readonly learnsTiming?: boolean | undefined;
   readonly points?: { readonly disk?: readonly string[] | undefined } | undefined;
 };
 
 export function requireFaults(
-  { clientKinds = [], spared, points }: Faults,
+  { clientKinds = [], spared, points, conditions = [], timing, learnsTiming }: Faults,
   nodeNames: readonly string[] | undefined,
   complain: (path: string, what: string, next: string) => never,
 ): void {
+  if (conditions.length > 0 && timing !== "auto" && !learnsTiming)
+    complain("faults.conditions", 'are drawn only with timing: "auto".', SEE);
   const disk = [...OPERATIONS, ...OPERATIONS.map((name) => `${name}-done`)] as readonly string[];
   points?.disk?.forEach((name, i) => {
     if (disk.includes(name)) return;

@@ -17,7 +17,8 @@ type Facts = {
 };
 
 export function happenedIn(scenario: Scenario, facts: Facts): { happened?: Happened } {
-  const happened = { ...watched(scenario, facts), ...faulted(scenario, facts) };
+  const { leftOut = [] } = scenario;
+  const happened = { ...watched(scenario, facts), ...faulted(scenario, facts), ...(leftOut.length > 0 && { leftOut }) };
   return Object.keys(happened).length === 0 ? {} : { happened };
 }
 

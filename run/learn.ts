@@ -26,7 +26,7 @@ export async function withProfile(scenario: Scenario, execute: Execute): Promise
   if (known !== undefined) return known;
   const profile = await learn(scenario, execute);
   const about = "length of the chaos phase, in simulated microseconds; fitted to the programs";
-  const chaosUs = { kind: "integer", ...profile.chaosUs, about } as const;
+  const chaosUs = { kind: "integer", ...profile.chaosUs, isExtensible: true, about } as const;
   const fitted = { ...scenario, settings: { chaosUs, ...scenario.settings }, faults: { ...scenario.faults, profile } };
   learned.set(scenario, fitted);
   return fitted;
@@ -79,6 +79,7 @@ async function profileRun(
     control.world.properties.onUncaught = () => {
       if (control.nowUs === 0 && scenario.uncaughtIsFailure !== false) control.isSupervising = false;
     };
+    control.world.hasCommandPoints = scenario.faults.conditions?.includes("between-commands") === true;
     profiler = new Profiler(control, context, scenario.network?.(context).stream?.userTimeoutUs);
     return found;
   };

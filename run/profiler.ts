@@ -1,7 +1,14 @@
 /** Records what the programs of a run do, and summarizes it as a profile. It draws and schedules nothing. */
 import { type HistoryEvent, pairOperations } from "../checkers/history.ts";
 import type { When } from "../nemesis/plan.ts";
-import { CLIENTS, type HostProfile, type Profile, type ProfiledPoint, timeoutsOf } from "../nemesis/profile.ts";
+import {
+  CLIENTS,
+  type HostProfile,
+  type Period,
+  type Profile,
+  type ProfiledPoint,
+  timeoutsOf,
+} from "../nemesis/profile.ts";
 import type { Control } from "../sim/control.ts";
 import { STREAM_DEFAULT } from "../sim/net/segment.ts";
 import { clientHostsOf } from "./resolve.ts";
@@ -9,23 +16,30 @@ import type { ScenarioContext } from "./scenario.ts";
 
 /** Shorter timers schedule work. Longer ones do not fit into a run. */
 const TIMEOUT_US = { min: 20_000, max: 60_000_000 };
+/** The periods that faults can aim at. */
+const PERIOD_US = { min: 1_000_000, max: 900_000_000 };
 /** Of each host. Names that contain a number would otherwise never end. */
 const POINTS_MAX = 24;
 const CHAOS_US = { min: 3_000_000, max: 120_000_000 };
 /** The chaos phase of a busy system is cut to about this many events, if that leaves five seconds. */
 const CHAOS_EVENTS = 40_000;
 const BUSY_CHAOS_US = 5_000_000;
+const EXTENDED_EVENTS = 100_000;
 /** Syncs and changes. A crash around a read leaves the same disk as one of these. */
 const DISK_POINTS = /^(sync|write|append|truncate|rename|unlink)(-done)?$/;
 
 type Sighting = { readonly on: When["on"]; readonly name: string; readonly timesUs: number[] };
 
+/** How often a timer of each duration was set, and when for the first time. */
+type Timers = Map<number, { readonly times: number; readonly firstUs: number }>;
+
 type HostLog = {
   readonly sightings: Map<string, Sighting>;
-  /** How often a timer of each duration was set. */
-  readonly timers: Map<number, number>;
-  /** The same for a guest, whose own timers share one timer of the host. */
-  readonly guestTimers: Map<number, number>;
+  readonly timers: Timers;
+  /** Those of a guest, whose own timers share one timer of the host. */
+  readonly guestTimers: Timers;
+  readonly commands: Set<string>;
+  hasDisk: boolean;
   readonly peers: Set<string>;
   hasConnections: boolean;
   hasDatagrams: boolean;
@@ -58,7 +72,11 @@ export class Profiler {
       const [on, name, incarnation, sender] = point;
       if (incarnation !== null) this.#see(incarnation.hostName, { on, name, timeUs: world.nowUs }, sender);
     };
-    world.onTimer = (host, delayUs, isGuest) => count(this.#logOf(host)[isGuest ? "guestTimers" : "timers"], delayUs);
+    world.onTimer = (host, delayUs, isGuest) => {
+      const timers = this.#logOf(host)[isGuest ? "guestTimers" : "timers"];
+      const { times, firstUs } = timers.get(delayUs) ?? { times: 0, firstUs: world.nowUs };
+      timers.set(delayUs, { times: times + 1, firstUs });
+    };
   }
 
   profile({ history, events, endUs, workloadEndUs }: ProfiledRun): Profile {
@@ -70,7 +88,7 @@ export class Profiler {
     const isBusyAlone = history.length === 0 || this.#isBusyAfter({ startUs, idleFromUs, endUs });
     const spanUs = Math.max(1, (isBusyAlone ? endUs : Math.min(endUs, idleFromUs)) - startUs);
     const names = [...this.#context.nodes, ...(this.#context.clients.length > 0 ? [CLIENTS] : [])];
-    const hosts = Object.fromEntries(names.map((name) => [name, this.#hostProfile(name, { startUs, spanUs })]));
+    const hosts = Object.fromEntries(names.map((name) => [name, this.#hostProfile(name, { startUs, spanUs, endUs })]));
     const affordableUs = Math.max(BUSY_CHAOS_US, Math.floor((endUs * CHAOS_EVENTS) / Math.max(1, events)));
     const bounded = (us: number): number =>
       roundUp(startUs + Math.max(CHAOS_US.min, Math.min(us, affordableUs, CHAOS_US.max)));
@@ -79,7 +97,8 @@ export class Profiler {
       ? Math.max(idleFromUs, 20 * (timeouts[timeouts.length >> 1] ?? 0))
       : idleFromUs - startUs;
     const chaosUs = { min: bounded(workUs), max: bounded(Math.max(workUs, 2 * (timeouts.at(-1) ?? 0))) };
-    return { startUs, operationUs, isBusyAlone, chaosUs, hosts };
+    const chaosUsMax = Math.floor((endUs * EXTENDED_EVENTS) / Math.max(1, events));
+    return { startUs, operationUs, isBusyAlone, chaosUs, chaosUsMax, hosts };
   }
 
   /** Whether, once the workload has ended, a quarter of the earlier rate of messages and observations goes on. */
@@ -92,8 +111,12 @@ export class Profiler {
     return after > 0 && after * 4 * (idleFromUs - startUs) >= during * (endUs - quietFromUs);
   }
 
-  #hostProfile(name: string, { startUs, spanUs }: { startUs: number; spanUs: number }): HostProfile {
-    const { sightings, timers, guestTimers, peers, hasConnections, hasDatagrams } = this.#logOf(name);
+  #hostProfile(
+    name: string,
+    { startUs, spanUs, endUs }: { startUs: number; spanUs: number; endUs: number },
+  ): HostProfile {
+    const { sightings, timers, guestTimers, commands, peers, hasConnections, hasDatagrams, hasDisk } =
+      this.#logOf(name);
     const sharers = name === CLIENTS ? this.#context.clients.length : 1;
     const points = [...sightings.values()].flatMap(({ on, name, timesUs }): ProfiledPoint[] => {
       const times = timesUs.filter((us) => us >= startUs).length;
@@ -101,19 +124,25 @@ export class Profiler {
     });
     const own = guestTimers.size > 0 ? guestTimers : timers;
     // The operating system gives up on a connection like a timer of the program.
-    const all = hasConnections ? new Map([...own, [this.#userTimeoutUs, Number.POSITIVE_INFINITY]]) : own;
+    const all = new Map([...own].map(([delayUs, { times }]) => [delayUs, times]));
+    if (hasConnections) all.set(this.#userTimeoutUs, Number.POSITIVE_INFINITY);
     return {
       timeoutsUs: usualOfEachOctave(all),
       points: points.sort((x, y) => x.gapUs - y.gapUs).slice(0, POINTS_MAX),
       peers: [...peers].sort(),
       hasConnections,
       hasDatagrams,
+      hasDisk,
+      periods: periodsOf(own, { sharers, endUs }),
+      commands: [...commands],
     };
   }
 
   #see(host: string, { on, name, timeUs }: Omit<Sighting, "timesUs"> & { timeUs: number }, sender?: string): void {
     const log = this.#logOf(host);
-    if (on === "message" && sender === host) return;
+    if (on === "command" && log.commands.size < POINTS_MAX) log.commands.add(name);
+    if (on === "command" || (on === "message" && sender === host)) return;
+    log.hasDisk ||= on === "disk";
     if (on === "message" || on === "observation") this.#activityUs.push(timeUs);
     if (on === "message" && sender !== undefined) {
       for (const [end, peer] of [[log, sender] as const, [this.#logOf(sender), host] as const]) {
@@ -137,6 +166,8 @@ export class Profiler {
       sightings: new Map(),
       timers: new Map(),
       guestTimers: new Map(),
+      commands: new Set(),
+      hasDisk: false,
       peers: new Set(),
       hasConnections: false,
       hasDatagrams: false,
@@ -146,8 +177,13 @@ export class Profiler {
   }
 }
 
-function count(counts: Map<number, number>, delayUs: number): void {
-  counts.set(delayUs, (counts.get(delayUs) ?? 0) + 1);
+/** The timeout of a request is set more often than that. The longest periods are kept. */
+function periodsOf(timers: Timers, { sharers, endUs }: { sharers: number; endUs: number }): Period[] {
+  return [...timers]
+    .filter(([us, { times }]) => us >= PERIOD_US.min && us <= PERIOD_US.max && times <= sharers * (endUs / us + 2))
+    .map(([periodUs, { firstUs }]) => ({ periodUs, firstUs: firstUs + periodUs }))
+    .sort((x, y) => y.periodUs - x.periodUs)
+    .slice(0, POINTS_MAX);
 }
 
 /** Randomized timers have many durations. Of those within a factor of two, the most frequent or the longest is kept. */

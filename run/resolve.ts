@@ -1,5 +1,6 @@
 /** What the seed leaves to be drawn, before a run: settings, plan and workload, each from random streams of its own. */
 import { pairHitsSchema } from "../nemesis/aiming.ts";
+import { drawExtension } from "../nemesis/conditions.ts";
 import {
   drawPlan as drawFaults,
   type GenerateOptions,
@@ -38,7 +39,8 @@ export function chaosEndUs(settings: ResolvedInput["settings"]): number {
 /** When the last client would finish, if no fault delayed it and each operation took `operationUs`. */
 export function workloadEndUs(workload: readonly PlannedOperation[], operationUs: number): number {
   const busyUs = new Map<number, number>();
-  for (const { process, afterUs } of workload) busyUs.set(process, (busyUs.get(process) ?? 0) + afterUs + operationUs);
+  for (const { process, afterUs, isConcurrent } of workload)
+    if (!isConcurrent) busyUs.set(process, (busyUs.get(process) ?? 0) + afterUs + operationUs);
   return WORKLOAD_START_US + Math.max(0, ...busyUs.values());
 }
 
@@ -86,7 +88,18 @@ function settingsOf(scenario: Scenario, input: RunInput): Settings {
       `scenario ${scenario.name} has timing: "auto". Pass the result of await learnTiming(scenario) instead.`,
     );
   const isStored = settings !== undefined && plan !== undefined && workload !== undefined;
-  return resolveSettings(scenario, seed, isStored ? { ...olderSettings(scenario), ...settings } : (settings ?? {}));
+  return resolveSettings(scenario, seed, {
+    ...(isStored ? olderSettings(scenario) : extension(scenario, seed)),
+    ...settings,
+  });
+}
+
+/** The seed's chaos phase, if it is longer than usual. */
+function extension({ settings, faults }: Scenario, seed: string): { readonly chaosUs?: number } {
+  const [usual, { profile, conditions = [] }] = [settings?.["chaosUs"], faults];
+  if (profile === undefined || usual?.kind !== "integer" || usual.isExtensible !== true) return {};
+  const chaosUs = drawExtension(new Random(seed, "extension"), { profile, conditions, usualUs: usual.max });
+  return chaosUs === null ? {} : { chaosUs };
 }
 
 export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; readonly trouble: Trouble | null };
@@ -203,12 +216,31 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInpu
 
 /** The seed's own workload counts, so that a given one does not change the plan. */
 function fittingOf(scenario: Scenario, seed: string, context: ScenarioContext): Pick<GenerateOptions, "fitting"> {
-  const { profile, lastingHarmMax, clientTargets = [] } = scenario.faults;
+  const { profile, lastingHarmMax, clientTargets = [], conditions = [] } = scenario.faults;
   if (profile === undefined) return {};
-  const busyUntilUs = profile.isBusyAlone
-    ? chaosEndUs(context.settings)
-    : workloadEndUs(workloadOf(scenario, { seed }, context), profile.operationUs);
-  return { fitting: { profile, busyUntilUs, clientTargets, mayHarm: (lastingHarmMax?.(context.settings) ?? 0) > 0 } };
+  const { settings } = context;
+  const isNeeded = !profile.isBusyAlone || conditions.includes("missed-bulk");
+  const workload = isNeeded ? workloadOf(scenario, { seed }, context) : [];
+  const busyUntilUs = profile.isBusyAlone ? chaosEndUs(settings) : workloadEndUs(workload, profile.operationUs);
+  const mayHarm = (lastingHarmMax?.(settings) ?? 0) > 0;
+  const isExtended = extension(scenario, seed).chaosUs === settings.chaosUs;
+  return {
+    fitting: { profile, busyUntilUs, clientTargets, mayHarm, conditions, isExtended, bulksUs: bulksUs(workload) },
+  };
+}
+
+/** A bulk has more concurrent operations than this. */
+const BULK_MIN = 100;
+
+/** When each bulk would be invoked, if operations took no time. */
+function bulksUs(workload: readonly PlannedOperation[]): number[] {
+  const latest = new Map<number, { readonly atUs: number; readonly followers: number }>();
+  const timesUs = workload.flatMap(({ process, afterUs, isConcurrent }) => {
+    const { atUs, followers } = latest.get(process) ?? { atUs: WORKLOAD_START_US, followers: 0 };
+    latest.set(process, isConcurrent ? { atUs, followers: followers + 1 } : { atUs: atUs + afterUs, followers: 0 });
+    return isConcurrent && followers === BULK_MIN ? [atUs] : [];
+  });
+  return timesUs.sort((x, y) => x - y);
 }
 
 /** What the faults of a run are drawn from. */

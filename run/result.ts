@@ -74,6 +74,8 @@ export type Happened = {
   readonly notes?: readonly string[];
   readonly connectionBroke?: boolean;
   readonly clientWasHit?: boolean;
+  /** The scenario's `leftOut`. */
+  readonly leftOut?: readonly string[];
 };
 
 export type RunResult = {

@@ -1,6 +1,5 @@
 /** Makes a scenario from a user's definition and the parts of one workload. */
 import type { z } from "zod";
-import type { FaultKind } from "../nemesis/kinds/registry.ts";
 import { LATENCIES } from "../run/latencies.ts";
 import { linkOf } from "../run/phases.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
@@ -17,43 +16,37 @@ import {
   TIMEOUT_US,
   WITHIN_US,
 } from "./definition.ts";
+import { faultsOf, isRedis, type Kills } from "./faults.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
+import { type Step, type Stressed, stressed, stressSettings } from "./stress.ts";
 
-/** What a system survives that keeps nothing on disk. */
-const USUAL_KINDS: readonly FaultKind[] = [
-  "partition",
-  "pause",
-  "delay",
-  "loss",
-  "duplicate",
-  "reorder",
-  "hold",
-  "reset",
-];
+export type { Step };
 
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
 
+/** A library may need a minute of real time for thousands of items. */
+const BULK_RUN_MS = 180_000;
+
 /** It loses nothing in a crash, so that its clients can be held to their guarantees while it restarts. */
 const DURABLE_REDIS = { file: redisServer, argv: ["--appendonly", "yes", "--appendfsync", "always"] };
 
-export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> & {
-  /** The schemas of the fields that only this workload has. */
-  readonly fields: z.ZodRawShape;
-  /** Whether participants are killed by default. */
-  readonly killsParticipants: boolean;
-  /** Whether the guarantee needs no data on any server, so that all servers are killed by default. */
-  readonly needsNoStorage?: boolean;
-  /** Called at each boot of a participant. */
-  readonly invoker: (participant: Participant<Functions>) => Client["invoke"];
-  readonly scenario: Pick<Scenario, "title" | "operations"> & Partial<Scenario>;
-};
+export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> &
+  Kills &
+  Stressed & {
+    /** The schemas of the fields that only this workload has. */
+    readonly fields: z.ZodRawShape;
+    /** Called at each boot of a participant. */
+    readonly invoker: (participant: Participant<Functions>, context: ScenarioContext) => Client["invoke"];
+    readonly scenario: Pick<Scenario, "title" | "operations"> & Partial<Scenario>;
+  };
 
 export function assemble<Functions>(definition: Definition<Functions>, parts: Parts<Functions>): Scenario {
   requireDefinition(parts.workload, definition as Definition<never>, parts.fields);
   const { server, servers = 1, participants = 3, latency, timeoutUs = TIMEOUT_US, withinUs = WITHIN_US } = definition;
+  const { stress = false } = definition;
   const isCluster = !hasServers(definition);
   const named = typeof servers === "object" && !isCluster ? Object.entries(servers) : null;
   const programOf = (each: Server): ReturnType<typeof serverOf> =>
@@ -73,7 +66,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
       const participant = new Participant(host, neighbors, contract);
       register(context, participant);
-      return { invoke: parts.invoker(participant) };
+      return { invoke: parts.invoker(participant, context) };
     },
     faults: {
       ...faultsOf(definition, parts),
@@ -83,11 +76,14 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     },
     network: ({ settings }) => ({ link: linkOf(settings), stream: { userTimeoutUs: USER_TIMEOUT_US } }),
     ...parts.scenario,
+    ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
+    leftOut: [...leftOutOf(definition), ...(parts.scenario.leftOut ?? [])],
     ...given,
     settings: {
       nodes: only(isCluster ? participants : typeof servers === "number" ? servers : programs.size, "number of nodes"),
       clients: only(participants, "number of participants"),
       healing: { kind: "choice", of: ["all"], about: "all hosts run after the chaos phase" },
+      ...(stress && stressSettings(parts)),
       ...parts.scenario.settings,
       ...(latency && { latencyUs: LATENCIES[latency] }),
       ...given.settings,
@@ -96,33 +92,21 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       livenessUsMax: withinUs,
       finalUsMax: withinUs,
       overtimeUs: overtimeFor(withinUs),
+      ...(stress && parts.bulks && { runMsMax: BULK_RUN_MS }),
       ...parts.scenario.limits,
       ...given.limits,
     },
   });
 }
 
-/** The kinds that reach participants. */
-export function participantKindsOf({ faults = {} }: Pick<Definition<never>, "faults">, kills: boolean): FaultKind[] {
-  const usual: readonly FaultKind[] = kills ? [...USUAL_KINDS, "kill"] : USUAL_KINDS;
-  return [...new Set([...(faults.participants ?? usual), ...(faults.also?.participants ?? [])])];
-}
-
-function faultsOf<F>(definition: Definition<F>, parts: Parts<F>): Pick<Scenario["faults"], "kinds" | "clientKinds"> {
-  const all = typeof definition.servers === "object" ? Object.values(definition.servers) : [definition.server];
-  const usual: readonly FaultKind[] =
-    parts.needsNoStorage || all.every(isRedis) ? [...USUAL_KINDS, "kill"] : USUAL_KINDS;
-  const { servers = usual, also, spared } = definition.faults ?? {};
-  const participants = participantKindsOf(definition, parts.killsParticipants);
-  const kinds = hasServers(definition)
-    ? { kinds: [...new Set([...servers, ...(also?.servers ?? [])])], clientKinds: participants }
-    : { kinds: participants };
-  return { ...kinds, ...(spared && { spared }) };
-}
-
-/** Compares paths, because a scenario may have the URL from another copy of the module. */
-function isRedis(server: Server | undefined): boolean {
-  return server instanceof URL && server.href === redisServer.href;
+function leftOutOf({
+  stress,
+  hasSilentConnections,
+}: Pick<Definition<never>, "stress" | "hasSilentConnections">): string[] {
+  return [
+    ...(stress ? [] : ["concurrent calls, bulks and restarts of databases (stress: true)"]),
+    ...(hasSilentConnections ? [] : ["a connection that stays open and silent (hasSilentConnections: true)"]),
+  ];
 }
 
 function overtimeFor(withinUs: number): number {
@@ -136,10 +120,9 @@ function only(count: number, about: string): Setting {
 /** A chaos phase of 20 to 40 times the system's own time scale, within 10 and 300 s. */
 export function chaosFor(scaleUs: number): { readonly chaosUs: Setting } {
   const min = Math.min(Math.max(20 * scaleUs, 10_000_000), 150_000_000);
-  return { chaosUs: { kind: "integer", min, max: 2 * min, about: "length of the chaos phase, in microseconds" } };
+  const about = "length of the chaos phase, in microseconds";
+  return { chaosUs: { kind: "integer", min, max: 2 * min, isExtensible: true, about } };
 }
-
-export type Step = Omit<PlannedOperation, "process" | "afterUs">;
 
 /**
  * About `count` operations for each participant, which last for the whole chaos phase. Half of them follow the one

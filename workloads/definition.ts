@@ -62,6 +62,13 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   readonly timeoutUs?: number;
   /** How long the system may need to recover after the faults have ended. Default: 120 s. */
   readonly withinUs?: number;
+  /**
+   * Some runs also have concurrent calls of one participant, thousands of items at once, and restarts of `postgres()`
+   * and `etcd()`. Default: false.
+   */
+  readonly stress?: boolean;
+  /** In some runs, a TCP connection stays open and carries no more data, until one end closes it. Default: false. */
+  readonly hasSilentConnections?: boolean;
 };
 
 export const TIMEOUT_US = 2_000_000;
@@ -96,6 +103,8 @@ const COMMON = {
   latency: z.enum(Object.keys(LATENCIES)).optional(),
   timeoutUs: z.int().min(1).optional(),
   withinUs: z.int().min(1).optional(),
+  stress: z.boolean().optional(),
+  hasSilentConnections: z.boolean().optional(),
 };
 
 /** Throws UsageError for the first mistake. `own` has the fields that only this workload has. */

@@ -2,8 +2,9 @@
 import type { PlainJson } from "../checkers/history.ts";
 import { isSpared } from "../nemesis/reach.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { assemble, participantKindsOf, spread } from "./assemble.ts";
+import { assemble, spread } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
+import { participantKindsOf } from "./faults.ts";
 import type { Participant } from "./participant.ts";
 import { type Problem, polled } from "./polling.ts";
 
@@ -27,6 +28,7 @@ export function membership(definition: MembershipDefinition): Scenario {
     signatures: { view: "" },
     killsParticipants: true,
     needsNoStorage: true,
+    isSerial: true,
     invoker: (participant) => () => ask(participant),
     scenario: {
       title: "live members see each other, and dead ones leave",

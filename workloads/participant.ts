@@ -9,7 +9,10 @@ import type { Host } from "../sim/host.ts";
 import type { Neighbors, Startable } from "./definition.ts";
 import type { Loader } from "./programs.ts";
 
-/** The functions of a workload, each with the names of its parameters. A name that ends in "?" is optional. */
+/**
+ * The functions of a workload, each with the names of its parameters. A name that ends in "?" is optional. With "??",
+ * it was added later, so a participant may already have a similar name, or this one for something else.
+ */
 export type Signatures = { readonly [name: string]: string };
 
 export type Failure = { readonly type: "fail" | "info"; readonly error: string };
@@ -117,14 +120,14 @@ export class Participant<Functions> {
     const { signatures, problemWith } = this.#contract;
     const functions: { readonly [name: string]: unknown } = Object(found);
     const all = Object.entries({ ...signatures, "start?": "" }).map(([key, parameters]) => {
-      const name = key.replace("?", "");
-      return { name, isOptional: name !== key, signature: `${name}(${parameters})` };
+      const name = key.replaceAll("?", "");
+      return { name, isOptional: name !== key, isLater: key.endsWith("??"), signature: `${name}(${parameters})` };
     });
     const others = Object.keys(functions).filter(
       (key) => typeof functions[key] === "function" && !all.some(({ name }) => name === key),
     );
-    for (const { name, isOptional, signature } of all) {
-      if (typeof functions[name] === "function") continue;
+    for (const { name, isOptional, isLater, signature } of all) {
+      if (typeof functions[name] === "function" || isLater) continue;
       if (functions[name] !== undefined) throw this.mistake(`${name} must be a function: ${signature}.`);
       const misnamed = others.find((key) => nearest(key, [name]) !== null);
       if (misnamed !== undefined) throw this.mistake(`"${misnamed}" is not a known function. Did you mean "${name}"?`);

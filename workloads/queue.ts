@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { Mismatch } from "../checkers/differences.ts";
 import type { Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
-import type { Client, Scenario } from "../run/scenario.ts";
+import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { assemble, spread, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
 import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
@@ -23,30 +23,57 @@ export type QueueDefinition = Definition<QueueFunctions> & {
   readonly guarantee?: (typeof GUARANTEES)[number];
   /** The longest time that a job takes. Default: 1 s. */
   readonly jobUs?: number;
+  /** In some runs, the handler of one job never returns from its first attempt. Default: false. */
+  readonly hasHangingJobs?: boolean;
 };
 
-type Event = { readonly job: string; readonly stage: "offered" | "refused" | "enqueued" | "started" | "finished" };
+type Event = {
+  readonly job: string;
+  readonly stage: "offered" | "refused" | "enqueued" | "started" | "hangs" | "finished";
+};
 type Stages = { [Stage in Event["stage"]]?: Moment };
 
 const WORKERS = { kind: "choice", of: [1, 2, 3], about: "number of participants" } as const;
 
-const WORDS = { offered: null, refused: null, enqueued: "enqueues", started: "starts", finished: "finishes" };
+const WORDS = {
+  offered: null,
+  refused: null,
+  enqueued: "enqueues",
+  started: "starts",
+  hangs: "hangs forever in the handler of",
+  finished: "finishes",
+};
+
+/** The name of the job whose first attempt hangs. A run has at most one, because each may cost the queue a timeout. */
+const HANGING = "hanging";
+const HANGING_PER_MILLION = 500_000;
+/** The runs in which that attempt has begun. */
+const hung: WeakSet<ScenarioContext> = new WeakSet();
 
 /** Jobs are handled as often as the guarantee says, and after healing none stays stuck. */
 export function queue(definition: QueueDefinition): Scenario {
-  const { guarantee = "at-least-once", jobUs = 1_000_000, withinUs = WITHIN_US } = definition ?? {};
+  const { guarantee = "at-least-once", jobUs = 1_000_000, withinUs = WITHIN_US, hasHangingJobs } = definition ?? {};
   return assemble(definition, {
     workload: "queue",
-    fields: { guarantee: z.enum(GUARANTEES).optional(), jobUs: z.int().min(1).optional() },
+    fields: {
+      guarantee: z.enum(GUARANTEES).optional(),
+      jobUs: z.int().min(1).optional(),
+      hasHangingJobs: z.boolean().optional(),
+    },
     signatures: { enqueue: "job", work: "handle" },
     // No queue can know whether a worker that died had finished its job.
     killsParticipants: guarantee !== "exactly-once",
-    invoker: (participant) => invoker(participant, jobUs),
+    invoker: (participant, context) => invoker(participant, context, jobUs),
     scenario: {
       title: `each job is handled ${guarantee.replaceAll("-", " ")}`,
       // Healthy workers hide one that is stuck, so some runs have only one.
       ...(hasServers(definition ?? {}) && definition.participants === undefined && { settings: { clients: WORKERS } }),
-      operations: spread(10, (_, id) => ({ f: "enqueue", value: `j${id}` })),
+      leftOut: hasHangingJobs ? [] : ["a job handler that hangs (hasHangingJobs: true)"],
+      operations: (random, context) => {
+        const planned = spread(10, (_, id) => ({ f: "enqueue", value: `j${id}` }))(random, context);
+        const hanging = hasHangingJobs && random.chance(HANGING_PER_MILLION) ? random.pick(planned) : null;
+        return planned.map((each) => (each === hanging ? { ...each, value: HANGING } : each));
+      },
       livenessOperations: (process) =>
         stepsOf(process, ...["a", "b", "c"].map((letter) => ({ f: "enqueue", value: `last${process + 1}${letter}` }))),
       watch: (control, context, options) => {
@@ -70,13 +97,18 @@ export function queue(definition: QueueDefinition): Scenario {
   });
 }
 
-function invoker(participant: Participant<QueueFunctions>, jobUs: number): Client["invoke"] {
+function invoker(participant: Participant<QueueFunctions>, context: ScenarioContext, jobUs: number): Client["invoke"] {
   const { host } = participant;
   const report = (job: string, stage: Event["stage"]): void => host.observe("job", () => ({ job, stage }));
   const handle = async (given: unknown): Promise<void> => {
     const json = toJson(given);
     const job = typeof json === "string" ? json : JSON.stringify(json).slice(0, 80);
     report(job, "started");
+    if (job === HANGING && !hung.has(context)) {
+      hung.add(context);
+      report(job, "hangs");
+      await new Promise(() => {});
+    }
     await host.timers.sleep(host.random.below(host.random.chance(250_000) ? jobUs : Math.ceil(jobUs / 20)));
     report(job, "finished");
   };
@@ -116,8 +148,9 @@ class Jobs implements Monitor<{ job: Event }> {
   unfinished(state = "stuck or lost"): string | null {
     const [first, ...rest] = this.#open();
     if (first === undefined) return null;
-    const [job, { enqueued, started }] = first;
-    const fate = started ? `${at(started, "started it")}, and no worker finished it` : "no worker got it";
+    const [job, { enqueued, started, hangs }] = first;
+    const hang = hangs ? ` (its first attempt, on ${hangs.host}, hangs on purpose)` : "";
+    const fate = started ? `${at(started, "started it")}${hang}, and no worker finished it` : "no worker got it";
     const others = rest.length === 0 ? "" : ` Also unfinished: ${some(rest.map(([name]) => `"${name}"`))}.`;
     return `"${job}" is ${state}: ${at(enqueued!, "enqueued it")}, but ${fate}.${others}`;
   }
@@ -126,7 +159,11 @@ class Jobs implements Monitor<{ job: Event }> {
     const open = this.#open();
     return {
       about: open.slice(0, 1).map(([job]) => `"${job}"`),
-      kinds: open.map(([, { started }]) => `a job was ${started ? "started and never finished" : "never delivered"}`),
+      kinds: open.map(([, { started, hangs }]) =>
+        hangs
+          ? "a hanging job was never finished"
+          : `a job was ${started ? "started and never finished" : "never delivered"}`,
+      ),
     };
   }
 

@@ -77,6 +77,8 @@ function profileRows({ startUs, operationUs, isBusyAlone, hosts }: Profile): Row
       ],
       ["  timeouts", host.timeoutsUs.map(durationText).join(", ") || "none"],
       ["  triggers", points.join(", ") || "none"],
+      ["  periods", (host.periods ?? []).map(({ periodUs }) => durationText(periodUs)).join(", ")],
+      ["  commands", (host.commands ?? []).join(", ")],
     ];
   });
   return [

@@ -25,14 +25,17 @@ export function untestedLines(scenarios: readonly ScenarioReport[]): string[] {
 
 /** One line for each thing that never happened, with the scenarios in which it did not. */
 export function neverLines(scenarios: readonly Pick<ScenarioReport, "name" | "failed" | "never">[]): string[] {
-  const names = new Map<string, string[]>();
-  for (const scenario of scenarios)
-    for (const sentence of neverSentences(scenario))
-      names.set(sentence, [...(names.get(sentence) ?? []), scenario.name]);
-  return [...names].map(([sentence, of]) => {
-    const where = of.length > 2 ? counted(of.length, "scenario") : of.join(" and ");
-    return `tested little: ${scenarios.length === 1 ? "" : `in ${where}, `}${sentence}`;
-  });
+  const linesOf = (label: string, sentencesOf: (scenario: (typeof scenarios)[number]) => readonly string[]) => {
+    const names = new Map<string, string[]>();
+    for (const scenario of scenarios)
+      for (const sentence of sentencesOf(scenario))
+        names.set(sentence, [...(names.get(sentence) ?? []), scenario.name]);
+    return [...names].map(([sentence, of]) => {
+      const where = of.length > 2 ? counted(of.length, "scenario") : of.join(" and ");
+      return `${label}: ${scenarios.length === 1 ? "" : `in ${where}, `}${sentence}`;
+    });
+  };
+  return [...linesOf("tested little", neverSentences), ...linesOf("untested", ({ never }) => never?.leftOut ?? [])];
 }
 
 export function restartLines({ name, restarts = {} }: ScenarioReport): string[] {

@@ -1,4 +1,5 @@
 /** Programs for `guest` that emulate servers that are not written in JavaScript. */
+import type { Program } from "../../sim/host.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
 
 /** Compiled files lie next to each other as the sources do. */
@@ -15,6 +16,18 @@ export const sqlServer: URL = guestOf("sql");
 
 /** Run by `etcd`, which derives a member's flags from its host. */
 export const etcdServer: URL = guestOf("etcd");
+
+/** Registered, because a scenario may have its programs from another copy of this module. */
+const KEEPS_DATA = Symbol.for("seedbed.keepsData");
+
+/** Marks the program of a server that loses no acknowledged write when it is killed. */
+export function keepingData(program: Program): Program {
+  return Object.assign(program, { [KEEPS_DATA]: true });
+}
+
+export function keepsData(server: unknown): boolean {
+  return typeof server === "function" && KEEPS_DATA in server;
+}
 
 /** The package contains only the guest programs that systems declare. */
 function guestOf(system: string): URL {

@@ -6,7 +6,7 @@ import { runAs } from "../../runtime/guards.ts";
 import { requirePackages } from "../../runtime/packages.ts";
 import type { GuestOptions } from "../../runtime/guests/boot.ts";
 import { firstBasesOf } from "../../runtime/guests/project/own-programs.ts";
-import { etcdServer } from "../../runtime/guests/emulators.ts";
+import { etcdServer, keepingData } from "../../runtime/guests/emulators.ts";
 import { requireOptions } from "../../runtime/guests/options.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../runtime/guests/realm.ts";
@@ -24,7 +24,7 @@ export type EtcdGuestOptions = GuestOptions & {
  * UsageError without `@grpc/grpc-js`.
  */
 export function etcd(options: EtcdGuestOptions = {}): Program {
-  return etcdFrom(fileURLToPath(etcdServer), options);
+  return keepingData(etcdFrom(fileURLToPath(etcdServer), options));
 }
 
 /** The same for the guest program `entry`, which may belong to another build of Seedbed. */

@@ -9,7 +9,7 @@ import { type InstalledPackage, requirePackages } from "../../runtime/packages.t
 import { ownProgram } from "../../runtime/spawn.ts";
 import type { Program } from "../../sim/host.ts";
 import type { GuestOptions } from "../../runtime/guests/boot.ts";
-import { postgresServer } from "../../runtime/guests/emulators.ts";
+import { keepingData, postgresServer } from "../../runtime/guests/emulators.ts";
 import { guest } from "../../runtime/guests/guest.ts";
 import { sourceOf } from "../../runtime/guests/modules/source.ts";
 import { firstBasesOf } from "../../runtime/guests/project/own-programs.ts";
@@ -33,11 +33,12 @@ export type PostgresGuestOptions = GuestOptions & {
  * installed.
  */
 export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions = {}): Program {
-  if (engine === "seedbed") return sqlEngineGuest(options);
-  if (engine === "installed") return installedEngine(options);
+  if (engine === "seedbed") return keepingData(sqlEngineGuest(options));
+  if (engine === "installed") return keepingData(installedEngine(options));
   if (engine !== "pglite")
     throw new UsageError(`postgres(): engine must be "pglite", "seedbed" or "installed", not ${quoted(engine)}.`);
-  return guest(postgresServer, { ...options, argv: ["--image", runAs(null, prepareImage), ...(options.argv ?? [])] });
+  const argv = ["--image", runAs(null, prepareImage), ...(options.argv ?? [])];
+  return keepingData(guest(postgresServer, { ...options, argv }));
 }
 
 /** Returns the guest's path of the image. It lies among the packages, whose files a guest can read. */

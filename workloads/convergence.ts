@@ -1,0 +1,115 @@
+/** For `replicas`: what is wrong with the reports of the replicas, given the edits that were made. */
+import type { Difference } from "../checkers/differences.ts";
+import type { PlainJson } from "../checkers/history.ts";
+import { canonicalText } from "../checkers/values.ts";
+import { type Problem, some } from "./polling.ts";
+
+export type Entry = { readonly host: string; readonly timeUs: number; isCertain: boolean };
+export type Ledger = { readonly add: Map<string, Entry[]>; readonly remove: Map<string, Entry[]> };
+
+/** The last two are absent if the participant lacks their function. */
+export type Report = {
+  readonly items: readonly PlainJson[];
+  readonly state: PlainJson;
+  readonly isSettled?: boolean;
+  readonly serverItems?: readonly PlainJson[];
+};
+
+type Named = Report & { readonly host: string };
+
+const STRAY = "an item was never added";
+
+/** The text is that of the first problem, and the kinds are those of all. */
+export function problemWith(ledger: Ledger, answers: ReadonlyMap<string, PlainJson>): Problem | null {
+  const reports = [...answers].map(([host, report]) => ({ host, ...(report as Report) }));
+  const problems = [divergence(ledger, reports) ?? serverProblem(reports), unsettled(reports)].filter(
+    (each) => each !== null,
+  );
+  return problems[0] === undefined
+    ? null
+    : { ...problems[0], kinds: [...new Set(problems.flatMap(({ kinds }) => kinds))] };
+}
+
+function unsettled(reports: readonly Named[]): Problem | null {
+  const hosts = reports.filter(({ isSettled }) => isSettled === false).map(({ host }) => host);
+  const text = `isSettled() is still false on ${hosts.join(", ")}.`;
+  return hosts.length === 0 ? null : { text, about: hosts, kinds: ["a replica does not settle"] };
+}
+
+/** For replicas that agree. */
+function serverProblem(reports: readonly Named[]): Problem | null {
+  const { items, serverItems = items } = reports[0]!; // there is at least one participant
+  const [own, server] = [timesOf(items), timesOf(serverItems)];
+  const wrong = [...new Set([...items, ...serverItems])].filter((item) => own.get(item) !== server.get(item));
+  const [first, ...rest] = wrong.map((item) => JSON.stringify(item));
+  if (first === undefined) return null;
+  const isMissing = (item: PlainJson | undefined): boolean => !server.has(item!);
+  const what = isMissing(wrong[0])
+    ? "is on every replica, and is missing on the server"
+    : `is on the server ${own.has(wrong[0]!) ? "more than once" : "and on no replica"}`;
+  return {
+    text: `${first} ${what}.${rest.length === 0 ? "" : ` Also wrong: ${some(rest)}.`}`,
+    about: [first],
+    kinds: wrong.map((item) => `the server's copy ${isMissing(item) ? "lacks an item" : "has an extra item"}`),
+  };
+}
+
+function timesOf(items: readonly PlainJson[]): Map<PlainJson, number> {
+  const times = new Map<PlainJson, number>();
+  for (const item of items) times.set(item, (times.get(item) ?? 0) + 1);
+  return times;
+}
+
+function divergence({ add, remove }: Ledger, reports: readonly Named[]): Problem | null {
+  const counted = reports.map(({ host, items }) => ({ host, times: timesOf(items) }));
+  const hostsWith = (item: PlainJson, isWanted: (times: number) => boolean): string[] =>
+    counted.filter(({ times }) => isWanted(times.get(item) ?? 0)).map(({ host }) => host);
+  const at = ({ host, timeUs }: Entry): string => `${host} acknowledged at ${Math.round(timeUs / 1000)} ms`;
+  const problems = [...add].flatMap(([item, [added]]) => {
+    const removals = remove.get(item) ?? [];
+    const removed = removals.find(({ isCertain }) => isCertain);
+    const [holders, others] = [hostsWith(item, (n) => n > 0), hostsWith(item, (n) => n === 0)];
+    const [having, lacking, doubling] = [holders, others, hostsWith(item, (n) => n > 1)].map((all) => all.join(", "));
+    const problem = (text: string, kind: string) => ({ item: `"${item}"`, text: `"${item}" ${text}.`, kind });
+    const reach = removals.length > 0 ? reachOf("a removal", removals, others) : reachOf("an item", [added], holders);
+    if (doubling) return problem(`appears more than once on ${doubling}`, "an item appears more than once");
+    if (having && removed) return problem(`is still on ${having}, after a removal that ${at(removed)}`, reach);
+    if (having && lacking) return problem(`is on ${having}, and is missing on ${lacking}`, reach);
+    const isLost = !having && added?.isCertain && removals.length === 0;
+    return isLost ? problem(`is on no replica, but ${at(added)}`, reach) : [];
+  });
+  const kinds = problems.map(({ kind }) => kind);
+  for (const { host, items } of reports) {
+    const stray = JSON.stringify(items.find((item) => !add.get(item as string)?.length));
+    if (stray !== undefined)
+      return { text: `${host} has ${stray}, which no edit added.`, about: [stray], kinds: [STRAY, ...kinds] };
+  }
+  const [first, ...rest] = problems;
+  if (first !== undefined) {
+    const more = rest.length === 0 ? "" : ` Also wrong: ${some(rest.map(({ item }) => item))}.`;
+    return {
+      text: first.text + more,
+      about: [first.item],
+      kinds,
+      differences: unequal(reports, "read()", ({ items }) => items.toSorted()),
+    };
+  }
+  const differences = unequal(reports, "state()", ({ state }) => state);
+  return differences.length === 0 ? null : { text: "the replicas differ.", differences, kinds: ["the states differ"] };
+}
+
+/** How far an edit has travelled, which tells a loss on its way from the author from one on its way to the others. */
+function reachOf(edit: string, authors: readonly (Entry | undefined)[], reached: readonly string[]): string {
+  if (reached.length === 0) return `${edit} is on no replica`;
+  const isOwn = reached.every((host) => authors.some((author) => author?.host === host));
+  return isOwn ? `${edit} is only on its author` : `${edit} reached another replica, but is missing on some`;
+}
+
+/** Between the first replica and the first other one with another value. */
+function unequal(reports: readonly Named[], about: string, of: (report: Report) => PlainJson): Difference[] {
+  const one = reports[0]!; // there is at least one participant
+  const other = reports.find((each) => canonicalText(of(each)) !== canonicalText(of(one)));
+  return other === undefined
+    ? []
+    : [{ about, actual: of(one), expected: of(other), sides: [`on ${one.host}`, `on ${other.host}`] }];
+}

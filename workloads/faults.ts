@@ -1,0 +1,65 @@
+/** The faults of a workload: its defaults, and what the user's definition adds to them or puts in their place. */
+import { CONDITIONS } from "../nemesis/conditions.ts";
+import type { FaultKind } from "../nemesis/kinds/registry.ts";
+import { type Spared, sparingAlso } from "../nemesis/reach.ts";
+import type { FaultPolicy } from "../run/fault-policy.ts";
+import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
+import { type Definition, hasServers, type Server } from "./definition.ts";
+
+/** What a system survives that keeps nothing on disk. */
+const USUAL_KINDS: readonly FaultKind[] = [
+  "partition",
+  "pause",
+  "delay",
+  "loss",
+  "duplicate",
+  "reorder",
+  "hold",
+  "reset",
+  "disk-slow",
+];
+
+export type Kills = {
+  /** Whether participants are killed by default. */
+  readonly killsParticipants: boolean;
+  /** Whether the guarantee needs no data on any server, so that all servers are killed by default. */
+  readonly needsNoStorage?: boolean;
+};
+
+type Faulted = Pick<Definition<never>, "server" | "servers" | "faults" | "stress" | "hasSilentConnections">;
+
+/** The kinds that reach participants. */
+export function participantKindsOf({ faults = {}, hasSilentConnections }: Faulted, kills: boolean): FaultKind[] {
+  const usual: readonly FaultKind[] = kills ? [...USUAL_KINDS, "kill"] : USUAL_KINDS;
+  const silencing: readonly FaultKind[] = hasSilentConnections ? ["blackhole"] : [];
+  return [...new Set([...(faults.participants ?? usual), ...(faults.also?.participants ?? []), ...silencing])];
+}
+
+export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
+  const { servers, also, spared } = definition.faults ?? {};
+  const participants = participantKindsOf(definition, kills.killsParticipants);
+  const conditions = CONDITIONS.filter((name) => name !== "silent-connections" || definition.hasSilentConnections);
+  if (!hasServers(definition)) return { kinds: participants, conditions, ...(spared && { spared }) };
+  const { isKilled, others } = restartsOf(definition, kills);
+  const kinds = [...new Set<FaultKind>([...(servers ?? USUAL_KINDS), ...(also?.servers ?? [])])];
+  if (!isKilled || servers !== undefined || kinds.includes("kill"))
+    return { kinds, clientKinds: participants, conditions, ...(spared && { spared }) };
+  const all: Spared | undefined = others.length === 0 ? spared : sparingAlso(spared, "kill", others);
+  return { kinds: [...kinds, "kill"], clientKinds: participants, conditions, ...(all && { spared: all }) };
+}
+
+/** Whether any server is killed by default, and the names of those that are not. */
+function restartsOf(
+  { server, servers, stress }: Faulted,
+  { needsNoStorage }: Kills,
+): { readonly isKilled: boolean; readonly others: readonly string[] } {
+  const all = Object.entries(typeof servers === "object" ? servers : { server });
+  const isDurable = (each: Server | undefined): boolean => isRedis(each) || (stress === true && keepsData(each));
+  const others = needsNoStorage ? [] : all.filter(([, each]) => !isDurable(each)).map(([name]) => name);
+  return { isKilled: others.length === 0 || (stress === true && others.length < all.length), others };
+}
+
+/** Compares paths, because a scenario may have the URL from another copy of the module. */
+export function isRedis(server: Server | undefined): boolean {
+  return server instanceof URL && server.href === redisServer.href;
+}

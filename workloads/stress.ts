@@ -1,0 +1,63 @@
+/** `stress: true`: what some runs of a workload get, because a participant may rely on never meeting it. */
+import type { PlannedOperation, Scenario } from "../run/scenario.ts";
+import type { SettingsSpec } from "../run/settings.ts";
+import type { Random } from "../sim/random.ts";
+
+export type Step = Omit<PlannedOperation, "process" | "afterUs">;
+
+export type Stressed = {
+  /** Whether concurrent calls of one participant would test nothing, or break the workload's own rules. */
+  readonly isSerial?: boolean;
+  /** For each bulk, in order, the operation on its item with this number. */
+  readonly bulks?: readonly ((item: number) => Step)[];
+};
+
+const BURSTS = { runsPerMillion: 400_000, beginsPerMillion: 400_000, lengthMax: 8 };
+/** Pages, batches and compaction thresholds are mostly round numbers up to a few thousand. */
+const BULK = { runsPerMillion: 60_000, itemsMin: 1_100, itemsMax: 6_000 };
+
+export function stressSettings({ isSerial, bulks }: Stressed): SettingsSpec {
+  const setting = (truePerMillion: number, about: string) =>
+    ({ kind: "boolean", truePerMillion, inOlderRepros: false, about }) as const;
+  return {
+    ...(!isSerial && { hasBursts: setting(BURSTS.runsPerMillion, "a participant gets several calls at once") }),
+    ...(bulks && { hasBulk: setting(BULK.runsPerMillion, "a participant gets thousands of calls at once") }),
+  };
+}
+
+export function stressed(operations: Scenario["operations"], { bulks = [] }: Stressed): Scenario["operations"] {
+  return (random, context) => {
+    const { hasBursts, hasBulk, chaosUs } = context.settings;
+    const planned = operations(random, context);
+    if (hasBulk) return withBulks(random.fork("bulk"), planned, { bulks, chaosUs });
+    return hasBursts ? inBursts(random.fork("bursts"), planned) : planned;
+  };
+}
+
+/** Joins runs of a participant's operations. The next one waits for their pauses too, so the workload lasts as long. */
+function inBursts(random: Random, operations: readonly PlannedOperation[]): PlannedOperation[] {
+  const states = new Map<number, { left: number; owedUs: number }>();
+  return operations.map((operation) => {
+    const schedule = operation.isShared ? -1 : operation.process;
+    const { left, owedUs } = states.get(schedule) ?? { left: 0, owedUs: 0 };
+    const afterUs = owedUs + operation.afterUs;
+    const followers = random.chance(BURSTS.beginsPerMillion) ? random.logarithmic(1, BURSTS.lengthMax - 1) : 0;
+    states.set(schedule, left > 0 ? { left: left - 1, owedUs: afterUs } : { left: followers, owedUs: 0 });
+    return left > 0 ? { ...operation, afterUs: 0, isConcurrent: true } : { ...operation, afterUs };
+  });
+}
+
+/** The first participant makes the bulks and nothing else, so that they come on time, with room to spread in between. */
+function withBulks(
+  random: Random,
+  operations: readonly PlannedOperation[],
+  { bulks, chaosUs }: Required<Pick<Stressed, "bulks">> & { readonly chaosUs: number },
+): PlannedOperation[] {
+  const length = random.between(BULK.itemsMin, BULK.itemsMax);
+  const own = bulks.flatMap((stepOf, i) => {
+    const afterUs = Math.ceil(i === 0 ? chaosUs / 8 : chaosUs / bulks.length);
+    const timeOf = (item: number) => (item === 0 ? { afterUs } : { afterUs: 0, isConcurrent: true });
+    return Array.from({ length }, (_, item) => ({ process: 0, ...timeOf(item), ...stepOf(item) }));
+  });
+  return [...own, ...operations.filter(({ process }) => process !== 0)];
+}
