@@ -27,6 +27,8 @@ const BUSY_CHAOS_US = 5_000_000;
 const EXTENDED_EVENTS = 100_000;
 /** Syncs and changes. A crash around a read leaves the same disk as one of these. */
 const DISK_POINTS = /^(sync|write|append|truncate|rename|unlink)(-done)?$/;
+/** Reads before this time load the program, and are no sign of storage. */
+const LOADING_US = 100_000;
 
 type Sighting = { readonly on: When["on"]; readonly name: string; readonly timesUs: number[] };
 
@@ -142,7 +144,7 @@ export class Profiler {
     const log = this.#logOf(host);
     if (on === "command" && log.commands.size < POINTS_MAX) log.commands.add(name);
     if (on === "command" || (on === "message" && sender === host)) return;
-    log.hasDisk ||= on === "disk";
+    log.hasDisk ||= on === "disk" && (DISK_POINTS.test(name) || timeUs > LOADING_US);
     if (on === "message" || on === "observation") this.#activityUs.push(timeUs);
     if (on === "message" && sender !== undefined) {
       for (const [end, peer] of [[log, sender] as const, [this.#logOf(sender), host] as const]) {

@@ -64,6 +64,7 @@ function divergence({ add, remove }: Ledger, reports: readonly Named[]): Problem
   const counted = reports.map(({ host, items }) => ({ host, times: timesOf(items) }));
   const hostsWith = (item: PlainJson, isWanted: (times: number) => boolean): string[] =>
     counted.filter(({ times }) => isWanted(times.get(item) ?? 0)).map(({ host }) => host);
+  const onServer = reports[0]?.serverItems && new Set(reports[0].serverItems);
   const at = ({ host, timeUs }: Entry): string => `${host} acknowledged at ${Math.round(timeUs / 1000)} ms`;
   const problems = [...add].flatMap(([item, [added]]) => {
     const removals = remove.get(item) ?? [];
@@ -71,7 +72,10 @@ function divergence({ add, remove }: Ledger, reports: readonly Named[]): Problem
     const [holders, others] = [hostsWith(item, (n) => n > 0), hostsWith(item, (n) => n === 0)];
     const [having, lacking, doubling] = [holders, others, hostsWith(item, (n) => n > 1)].map((all) => all.join(", "));
     const problem = (text: string, kind: string) => ({ item: `"${item}"`, text: `"${item}" ${text}.`, kind });
-    const reach = removals.length > 0 ? reachOf("a removal", removals, others) : reachOf("an item", [added], holders);
+    const reach =
+      removals.length > 0
+        ? reachOf("a removal", removals, others, onServer && !onServer.has(item))
+        : reachOf("an item", [added], holders, onServer?.has(item));
     if (doubling) return problem(`appears more than once on ${doubling}`, "an item appears more than once");
     if (having && removed) return problem(`is still on ${having}, after a removal that ${at(removed)}`, reach);
     if (having && lacking) return problem(`is on ${having}, and is missing on ${lacking}`, reach);
@@ -99,9 +103,15 @@ function divergence({ add, remove }: Ledger, reports: readonly Named[]): Problem
 }
 
 /** How far an edit has travelled, which tells a loss on its way from the author from one on its way to the others. */
-function reachOf(edit: string, authors: readonly (Entry | undefined)[], reached: readonly string[]): string {
-  if (reached.length === 0) return `${edit} is on no replica`;
+function reachOf(
+  edit: string,
+  authors: readonly (Entry | undefined)[],
+  reached: readonly string[],
+  isOnServer = false,
+): string {
   const isOwn = reached.every((host) => authors.some((author) => author?.host === host));
+  if (isOwn && isOnServer) return `${edit} reached the server, and no other replica`;
+  if (reached.length === 0) return `${edit} is on no replica`;
   return isOwn ? `${edit} is only on its author` : `${edit} reached another replica, but is missing on some`;
 }
 
