@@ -1,3 +1,4 @@
+import { constants, deflateRawSync } from "node:zlib";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { make } from "../../systems/etcd/messages.ts";
@@ -20,6 +21,15 @@ const data = (stream, message) => frame(0, 0, stream, bytes([0, 0, 0, 0, message
 const path = (stream, name) => frame(1, 4, stream, bytes([0x44, name.length], name));
 
 const LONG = "x".repeat(200);
+const UPGRADE = [
+  [CLIENT, bytes("GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n")],
+  [SERVER, bytes("HTTP/1.1 101 Switching Protocols\r\n\r\n")],
+];
+/** `earlier`: what the same end has compressed before. */
+const deflated = (text, earlier = "") =>
+  deflateRawSync(text, { dictionary: Buffer.from(earlier), finishFlush: constants.Z_SYNC_FLUSH }).subarray(0, -4);
+/** RFC 7692, 7.2.3.1 and 7.2.3.2: the second refers to the first. */
+const [HELLO, HELLO_AGAIN] = ["f248cdc9c90700", "f200110000"].map((hex) => Buffer.from(hex, "hex"));
 const PUT = encode("PutRequest", make("PutRequest", { key: "k", value: "v" }));
 const DONE = encode(
   "PutResponse",
@@ -46,6 +56,16 @@ const DIALOGUES = {
       [SERVER, socketFrame(0x88, bytes([3, 232], "bye"))],
     ],
     ['42["hi"]', LONG, "<ping>", '{"type":"edit"}', "<close 1000 bye>"],
+  ],
+  "compressed WebSocket": [
+    UPGRADE,
+    [
+      [SERVER, bytes(socketFrame(0x41, HELLO.subarray(0, 3)), socketFrame(0x80, HELLO.subarray(3)))],
+      [CLIENT, socketFrame(0xc1, deflated(LONG), [1, 2, 3, 4])],
+      [SERVER, bytes(socketFrame(0x81, "plain"), socketFrame(0xc1, HELLO_AGAIN))],
+      [CLIENT, socketFrame(0xc1, deflated(`${LONG}y`, LONG), [4, 3, 2, 1])],
+    ],
+    ["Hello", LONG, "plain", "Hello", `${LONG}y`],
   ],
   gRPC: [
     [[CLIENT, bytes(PREFACE)]],
@@ -95,6 +115,19 @@ test.each(Object.entries(DIALOGUES))("damaged %s yields lines or nothing, and ne
     }
   });
   fc.assert(property, { seed: 1, numRuns: 1000 });
+});
+
+test("a frame that inflates beyond the limit shows its size, and so does one that refers to it", () => {
+  const decode = trafficDecoder();
+  for (const [from, all] of UPGRADE) decode("a", from, all);
+  const large = deflated(`${"x".repeat(1 << 20)}Howdy`);
+  const frames = [HELLO, large, HELLO_AGAIN, HELLO].map((payload) => socketFrame(0xc1, payload));
+  expect(decode("a", SERVER, bytes(...frames))?.messages).toEqual([
+    "Hello",
+    `<${large.length} compressed bytes>`,
+    "<5 compressed bytes>",
+    "Hello",
+  ]);
 });
 
 test("headers are read in the Huffman code, and from the dynamic table", () => {

@@ -1,8 +1,12 @@
-/** The messages of a WebSocket (RFC 6455), unmasked and joined. */
+/** The messages of a WebSocket (RFC 6455), unmasked, joined and inflated (RFC 7692). */
+import { constants, inflateRawSync } from "node:zlib";
 import { messageText } from "../../runtime/message-text.ts";
 import type { Message, Parser, Protocol } from "../kit/reader.ts";
 
 const [CLOSE, PING, PONG] = [8, 9, 10];
+/** A message that is larger when inflated shows only its size. */
+const INFLATED_BYTES_MAX = 1 << 20;
+const WINDOW_BYTES = 1 << 15;
 
 /** The parsers of HTTP, which read frames after the response 101. */
 export function upgradable(http: Protocol): { readonly request: Parser<Message>; readonly response: Parser<Message> } {
@@ -22,6 +26,7 @@ export function upgradable(http: Protocol): { readonly request: Parser<Message>;
 function frames(): Parser<Message> {
   let fragments: Uint8Array[] = [];
   let isCompressed = false;
+  const inflate = inflater();
   return (bytes) => {
     if (bytes.length < 2) return undefined;
     const [opcode, size, isMasked] = [bytes[0]! & 15, bytes[1]! & 127, bytes[1]! > 127];
@@ -43,6 +48,23 @@ function frames(): Parser<Message> {
     fragments.push(payload);
     if (bytes[0]! < 128) return { length, value: "part" };
     const whole = Buffer.concat(fragments);
-    return message(isCompressed ? `<${whole.length} compressed bytes>` : messageText(whole));
+    return message(isCompressed ? inflate(whole) : messageText(whole));
+  };
+}
+
+/** For one direction. A message may refer to the end of the earlier ones; without context takeover none does. */
+function inflater(): (payload: Buffer) => string {
+  let dictionary = Buffer.alloc(0);
+  return (payload) => {
+    try {
+      const options = { dictionary, finishFlush: constants.Z_SYNC_FLUSH, maxOutputLength: INFLATED_BYTES_MAX };
+      const bytes = inflateRawSync(payload, options);
+      dictionary = Buffer.concat([dictionary, bytes]).subarray(-WINDOW_BYTES);
+      return messageText(bytes);
+    } catch {
+      // A later reference to this message must fail, and not read an earlier one.
+      dictionary = Buffer.alloc(0);
+      return `<${payload.length} compressed bytes>`;
+    }
   };
 }
