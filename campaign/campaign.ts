@@ -125,7 +125,7 @@ export class Campaign {
         throw new UsageError(`${shownRun(line)}: ${index < 0 ? "not a run of this campaign" : "a second result"}.`);
       const isWanted = line.verdict === "failed" && this.#repeats.traces.wants(index, line);
       const input = isWanted && !isKnown(line) ? this.#records.inputWithoutTrace(line) : null;
-      if (input !== null) this.#repeats.traces.add(this.#task(index), input, line.digest);
+      if (input !== null) this.#repeats.traces.add(this.#task(index), input, line);
       this.#count(index, line);
       if (this.#repeats.isFull) await this.#repeats.verify();
     }
@@ -238,8 +238,7 @@ export class Campaign {
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);
       this.#options.onEvent?.({ type: "failure", line, details, ...(place === null ? {} : { place }) });
-      if (this.#repeats.traces.wants(task.index, line))
-        this.#repeats.traces.add(task, details.result.input, line.digest);
+      if (this.#repeats.traces.wants(task.index, line)) this.#repeats.traces.add(task, details.result.input, line);
     }
     if (this.#repeatedError(task.job.scenario) !== null) this.#crew.withdraw((each) => this.#leavesOut(each));
     this.#stopAtFailures();

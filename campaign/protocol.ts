@@ -19,6 +19,7 @@ export type Job = {
   readonly isDisturbed?: boolean;
   /** Also when the run holds: resolved input and trace are wanted. */
   readonly isTracing: boolean;
+  readonly isTracingContents?: boolean;
   /** Monitors only watch: the run goes on after they fire, to see what clients would have seen. */
   readonly goesOnAfterMonitors?: boolean;
   /** Against the scenario's specification, which it must have. */

@@ -16,8 +16,10 @@ export class Traces {
     return this.tasks.length < TRACES_MAX || index < this.tasks.at(-1)!.index;
   }
 
-  add(task: Task, input: RunInput, digest: string | null): void {
-    this.tasks.push({ ...task, job: { ...task.job, input, isTracing: true }, digest });
+  add(task: Task, input: RunInput, { digest, properties }: RunLine): void {
+    // Only a run that traces contents knows where a rejected promise was created.
+    const isTracingContents = properties.some(({ name }) => name === "no-uncaught-error");
+    this.tasks.push({ ...task, job: { ...task.job, input, isTracing: true, isTracingContents }, digest });
     this.tasks.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
   }
 }

@@ -6,7 +6,7 @@ import type { Mismatch } from "../checkers/differences.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../checkers/writes.ts";
-import { doubtOfSharing } from "../runtime/event-hooks.ts";
+import { bootKey, doubtOfSharing, uncaughtOrigins } from "../runtime/event-hooks.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import { shortfallsOf } from "./catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
@@ -258,7 +258,8 @@ function claims(evidence: Evidence): NamedVerdict[] {
   const uncaught = properties.uncaught[0];
   if (uncaught !== undefined && scenario.uncaughtIsFailure !== false) {
     const where = `${uncaught.host} at ${(uncaught.timeUs / 1000).toFixed(3)} ms (event ${uncaught.eventIndex})`;
-    const lines = [`${where} did not catch an error.`, ...uncaught.error.split("\n").slice(0, 3)];
+    const origin = uncaughtOrigins.get(bootKey(uncaught.host, uncaught.incarnation)) ?? [];
+    const lines = [`${where} did not catch an error.`, ...uncaught.error.split("\n").slice(0, 3), ...origin];
     named.push({ name: "no-uncaught-error", verdict: invalidVerdict("no-uncaught-error", 0, lines), monitor: true });
   }
   return named;

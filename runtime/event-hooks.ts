@@ -19,6 +19,8 @@ export type EventHooks = {
   needsTurn: boolean;
   /** The line of the guest's own code that is running. */
   callSite?: () => string | undefined;
+  /** Where a promise was created. Set together with `callSite`. */
+  stackOf?: (promise: object) => string | undefined;
   /** Set before a guest boots, to have `callSite` without a trace. It works while this returns true. */
   followsCallSites?: () => boolean;
   /** Names the work that the present event begins, such as a request. `tag` returns that name in all that follows from it. */
@@ -49,10 +51,18 @@ const hooks = new Map<HostGlobals | null, EventHooks>();
 /** The host whose event the loop turns in. */
 let turning: HostGlobals | null = null;
 
+export const REJECTION_ORIGIN = "No handler took the rejection of a promise that these calls created:";
+
+/** By `bootKey`, the lines that say where the error came from that ended a guest's boot. For display only. */
+export const uncaughtOrigins: Map<string, readonly string[]> = new Map();
+
+export const bootKey = (host: string, incarnation: number): string => `${host} ${incarnation}`;
+
 export const scrutiny = (): Scrutiny => present;
 
 export function startRun(wanted: Scrutiny): void {
   present = wanted;
+  uncaughtOrigins.clear();
 }
 
 /** The hooks of the boot whose event runs now. */

@@ -4,7 +4,7 @@
  * they are awaited, in a job that has no stack of the caller, so each promise remembers where it was made.
  */
 import { promiseHooks } from "node:v8";
-import { eventHooks } from "../event-hooks.ts";
+import { eventHooks, REJECTION_ORIGIN } from "../event-hooks.ts";
 import { type AnyFunction, current as currentHost, runAs } from "../guards/kit.ts";
 import type { Internal } from "./internals.ts";
 import { GUEST_ROOT } from "./project/project.ts";
@@ -21,7 +21,10 @@ const FRAMES_MAX = 60;
 const HOPS_MAX = 4;
 /** A function that wraps the driver says less than its caller. */
 const PLACES_MAX = 2;
+const CALLS_MAX = 3;
 const FRAME = new RegExp(`at (async )?(?:.*\\()?${GUEST_ROOT}/([^():\\n]+):(\\d+):\\d+\\)?$`, "gm");
+const ENHANCE_STACK = "kEnhanceStackBeforeInspector";
+const EMITTED = /\nEmitted 'error' event(?: on (\S*) instance)? at:(.*)/s;
 /** Packages, and Seedbed's own guests in a clone. */
 const FOREIGN = /(?:^|\/)(?:node_modules\/|servers\/\w+\/emulator\/|services\/default-client\/)/;
 
@@ -76,6 +79,7 @@ export function followCallSites(process: Internal, globals: Internal, isFollowin
     },
   };
   eventHooks().afterBoot.push(runAs(null, () => promiseHooks.createHook(hooks)) as () => void);
+  eventHooks().stackOf = (promise) => origins.get(promise)?.stack;
   eventHooks().callSite = () => {
     const places = new Set<string>();
     const follow = (from: Origin | null): void => {
@@ -88,6 +92,32 @@ export function followCallSites(process: Internal, globals: Internal, isFollowin
     if (places.size === 0) follow(origin.promised);
     return places.size === 0 ? undefined : [...places].slice(0, PLACES_MAX).join(" < ");
   };
+}
+
+/**
+ * Where an error came from that nothing handled: its own stack often has only the parser of a client. The creator of a
+ * promise is known only while call sites are followed. Node itself attaches the emitter to the error of an event.
+ */
+export function originOf(error: unknown, rejected?: Promise<unknown>): readonly string[] {
+  try {
+    const enhance = Object.getOwnPropertySymbols(Object(error)).find((key) => key.description === ENHANCE_STACK);
+    const emitted = enhance && EMITTED.exec(Reflect.get(error as object, enhance)());
+    const calls = callsIn(emitted?.[2] ?? (rejected && eventHooks().stackOf?.(rejected)));
+    if (emitted) return [`No listener took this 'error' event of ${emitted[1] ?? "EventEmitter"}.`, ...calls];
+    return calls.length === 0 ? [] : [REJECTION_ORIGIN, ...calls];
+  } catch {
+    // The program has replaced a stack. To throw would change the error that ends it.
+    return [];
+  }
+}
+
+/** The innermost calls of the program and its packages, and the first of the program itself. */
+function callsIn(stack = ""): readonly string[] {
+  const frames = [...stack.matchAll(FRAME)];
+  const own = frames.filter(([, , file]) => !FOREIGN.test(file!)).slice(0, 1);
+  return [...new Set([...frames.slice(0, CALLS_MAX), ...own])].map(
+    ([frame]) => `    in ${frame.slice("at ".length).replace(/:\d+(\)?)$/, "$1")}`,
+  );
 }
 
 /** A loop of immediates must not keep all of its stacks. */

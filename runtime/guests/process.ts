@@ -2,9 +2,10 @@
 import { EventEmitter } from "node:events";
 import { constants } from "node:os";
 import { Readable, Writable } from "node:stream";
-import { eventHooks } from "../event-hooks.ts";
+import { bootKey, eventHooks, uncaughtOrigins } from "../event-hooks.ts";
 import { runAs } from "../guards.ts";
 import type { Boot } from "./boot.ts";
+import { originOf } from "./call-site.ts";
 import { GuestExit, refusing } from "./errors.ts";
 import { canonical } from "./files/paths.ts";
 import { processFigures } from "./machine.ts";
@@ -119,6 +120,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   });
   host.onUncaught((error, rejected) => {
     if (hearOfError(events, error, rejected)) return true;
+    uncaughtOrigins.set(bootKey(host.name, host.boot.incarnation), originOf(error, rejected));
     if (error instanceof Error) Reflect.set(error, "stack", toldToPeople(error));
     return false;
   });
