@@ -16,7 +16,7 @@ import { listed, ms } from "./words.ts";
 /** A trace has this many effects of a fault at most. */
 const EFFECTS_TRACED_MAX = 1_000;
 const MESSAGE_FAULTS_MAX = 3;
-const RARE = 0.25;
+const FRAGILE = 0.25;
 
 export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TraceRecord[] {
   if (suspect === "messages") return trace.filter(isMessageFault);
@@ -71,8 +71,9 @@ export function otherFaultsSentence(
     if (told.length > 0) return null;
     if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
       return `Needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
-    const rarely = whole.failed < whole.of * RARE ? " The failure is rare:" : "";
-    const reruns = whole.of === 0 ? "" : `${rarely} ${rerunsText(whole)} fail.`;
+    // A shrunk run is often fragile although its failure is frequent, so this says nothing of the failure.
+    const fragile = whole.failed < whole.of * FRAGILE ? " This run depends on its exact timing:" : "";
+    const reruns = whole.of === 0 ? "" : `${fragile} ${rerunsText(whole)} fail.`;
     const kept = outcome.trace.filter(({ action, data }) => action === "host.kill" && data!["reason"] === KEPT_DOWN);
     if (kept.length === 0 || kept[0]!.timeUs > (violationUs(outcome) ?? Infinity))
       return `Fails without any injected fault.${reruns}`;
