@@ -1,5 +1,5 @@
 /** The runs that a campaign executes again: failures for their traces, and a sample to check determinism. */
-import { REJECTION_ORIGIN } from "../runtime/event-hooks.ts";
+import { originIn, ORIGINS } from "../runtime/event-hooks.ts";
 import type { CampaignOptions } from "./campaign-options.ts";
 import type { Crew, Task } from "./crew.ts";
 import type { Records } from "./records.ts";
@@ -54,14 +54,14 @@ export class Repeats {
   /** `isLate`: the time limit has passed, and each trace takes as long as a run. */
   writeTraces(records: Records, isLate: boolean): Promise<void> {
     const origins = new Set<string>();
-    const hasOrigin = (lines: readonly string[]): boolean => lines.includes(REJECTION_ORIGIN);
+    const hasOrigin = (lines: readonly string[]): boolean => lines.includes(ORIGINS.rejection);
     return this.#crew.run(1, this.traces.tasks.slice(0, isLate ? 1 : undefined), (task, result) => {
       if (result.type !== "done" || result.details === null) return;
       records.writeTrace(task, result.details);
       if (result.summary.digest !== task.digest) this.diverged(task, null);
       // The failure was printed after its first execution, which could not know where a promise was created.
       const lines = result.summary.properties.map(({ reason }) => reason.split("\n")).find(hasOrigin);
-      const origin = lines && [lines[1], ...lines.slice(lines.indexOf(REJECTION_ORIGIN))].join("\n  ");
+      const origin = lines && [lines[1], ...originIn(lines)].join("\n  ");
       if (origin === undefined || origins.has(origin)) return;
       origins.add(origin);
       this.#options.onEvent?.({ type: "notice", message: `${shownRun(nameOf(task.run))}: ${origin}` });

@@ -8,9 +8,10 @@ import type { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/phases.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
+import { originIn } from "../runtime/event-hooks.ts";
 import { counted } from "../runtime/numbers.ts";
 import { withSources } from "./story/sources.ts";
-import { type Contrast, storyOf } from "./story/story.ts";
+import { type Contrast, failedIn, storyOf } from "./story/story.ts";
 
 /** A run with its trace, and how others are run like it. */
 export type ExplainableRun = {
@@ -91,5 +92,8 @@ export async function explainIn(
     spent += without.outcome.result.events;
   }
   const story = storyOf(explanation, recording, contrasts, scenario, hasAllSteps);
-  return { ...explanation, story: withSources(story, recording) };
+  const [heading, ...calls] = originIn(failedIn(recording.outcome).evidence.lines).map((line) => line.trim());
+  const origin =
+    heading === undefined ? [] : [{ part: "fault", text: `${heading} ${calls.join(", ")}`, step: null } as const];
+  return { ...explanation, story: [...origin, ...withSources(story, recording)] };
 }

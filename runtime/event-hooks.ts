@@ -51,7 +51,17 @@ const hooks = new Map<HostGlobals | null, EventHooks>();
 /** The host whose event the loop turns in. */
 let turning: HostGlobals | null = null;
 
-export const REJECTION_ORIGIN = "No handler took the rejection of a promise that these calls created:";
+/** The first line of an origin. The calls follow it. */
+export const ORIGINS = {
+  rejection: "No handler took the rejection of a promise that these calls created:",
+  event: "No listener took this 'error' event of",
+} as const;
+
+/** The origin among the lines of an uncaught error, whose end it is. */
+export function originIn(lines: readonly string[]): readonly string[] {
+  const at = lines.findIndex((line) => line === ORIGINS.rejection || line.startsWith(ORIGINS.event));
+  return at < 0 ? [] : lines.slice(at);
+}
 
 /** By `bootKey`, the lines that say where the error came from that ended a guest's boot. For display only. */
 export const uncaughtOrigins: Map<string, readonly string[]> = new Map();

@@ -4,7 +4,7 @@
  * they are awaited, in a job that has no stack of the caller, so each promise remembers where it was made.
  */
 import { promiseHooks } from "node:v8";
-import { eventHooks, REJECTION_ORIGIN } from "../event-hooks.ts";
+import { eventHooks, ORIGINS } from "../event-hooks.ts";
 import { type AnyFunction, current as currentHost, runAs } from "../guards/kit.ts";
 import type { Internal } from "./internals.ts";
 import { GUEST_ROOT } from "./project/project.ts";
@@ -103,8 +103,8 @@ export function originOf(error: unknown, rejected?: Promise<unknown>): readonly 
     const enhance = Object.getOwnPropertySymbols(Object(error)).find((key) => key.description === ENHANCE_STACK);
     const emitted = enhance && EMITTED.exec(Reflect.get(error as object, enhance)());
     const calls = callsIn(emitted?.[2] ?? (rejected && eventHooks().stackOf?.(rejected)));
-    if (emitted) return [`No listener took this 'error' event of ${emitted[1] ?? "EventEmitter"}.`, ...calls];
-    return calls.length === 0 ? [] : [REJECTION_ORIGIN, ...calls];
+    if (emitted) return [`${ORIGINS.event} ${emitted[1] ?? "EventEmitter"}.`, ...calls];
+    return calls.length === 0 ? [] : [ORIGINS.rejection, ...calls];
   } catch {
     // The program has replaced a stack. To throw would change the error that ends it.
     return [];

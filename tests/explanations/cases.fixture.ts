@@ -78,11 +78,16 @@ export const CASES: { readonly [name: string]: Case } = {
   "redis-stale-cache": { subject: subjects.cache, cause: ["Needs the hold on db>c1"] },
   "redis-unhandled-rejection": {
     subject: subjects.sweeper,
-    cause: [/c2 .*SCRIPT LOAD/, /kill of db .*<- fault/, /c2 .*EVALSHA .*NOSCRIPT/],
+    cause: [
+      /calls created: .*sweep.*sweeper.cjs:7/,
+      /c2 .*SCRIPT LOAD/,
+      /kill of db .*<- fault/,
+      /c2 .*EVALSHA .*NOSCRIPT/,
+    ],
   },
   "websocket-edit-not-resent": {
     subject: subjects.relay,
-    cause: ['c1 adds "e17"', /c1 sends .*\((never arrives|lost)/, "c1 loses its connection", /c1 connects/],
+    cause: ['c1 adds "e17"', /c1 sends .*put.*e17.*\((never arrives|lost)/, "c1 loses its connection", /c1 connects/],
   },
   "maelstrom-gossip-once": {
     subject: maelstromExample("broadcast", "broadcast.mjs", "once"),
