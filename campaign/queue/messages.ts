@@ -93,6 +93,7 @@ const job = z.strictObject({
   isDeepChecking: z.boolean(),
   isDisturbed: flag,
   isTracing: z.boolean(),
+  isTracingContents: flag,
   goesOnAfterMonitors: flag,
   isValidating: flag,
   isSpecificationAlone: flag,
