@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- part …]`: what is fast and how fast, on this machine. Figures, never verdicts. With
  * `--against <checkout>` those of `campaign`, `kv`, `go` or `sql-bulk` stand next to those of another commit. `--write` puts the
- * headline figures into docs/reference/benchmarks.md.
+ * headline figures into docs/reference/benchmarks.md, which also lists the flags of `reports`.
  */
 import { parseArgs } from "node:util";
 import { UsageError } from "../../runtime/errors.ts";
@@ -23,6 +23,7 @@ import { benchMysql } from "./mysql.ts";
 import { benchOrganizer } from "./organizer.ts";
 import { writeTable } from "./page.ts";
 import { benchRanges } from "./ranges.ts";
+import { benchReports, REPORT_FLAGS } from "./reports.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchServe } from "./serve.ts";
 import { benchSql } from "./sql.ts";
@@ -34,7 +35,7 @@ import { benchTry } from "./try.ts";
 import { benchWorld } from "./world.ts";
 
 const { values, positionals: wanted } = parseArgs({
-  options: { against: { type: "string" }, write: { type: "boolean" } },
+  options: { against: { type: "string" }, write: { type: "boolean" }, ...REPORT_FLAGS },
   allowPositionals: true,
 });
 
@@ -64,15 +65,20 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["sql", benchSql],
   ["sql-bulk", () => benchSqlBulk(values.against)],
   ["sql-size", benchSqlSize],
+  ["reports", benchAllReports],
 ];
 const COMPARING: readonly string[] = ["campaign", "kv", "go", "sql-bulk"];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
+const reportFlag = Object.keys(REPORT_FLAGS).find((flag) => flag in values);
 if (unknown.length > 0) {
   process.stderr.write(`bench: no part ${unknown.join(", ")} (parts are ${PARTS.map(([name]) => name).join(", ")})\n`);
   process.exitCode = 64;
 } else if (values.against !== undefined && !wanted.some((name) => COMPARING.includes(name))) {
   process.stderr.write(`bench: --against needs one of the parts ${COMPARING.join(", ")}\n`);
+  process.exitCode = 64;
+} else if (reportFlag !== undefined && !wanted.includes("reports")) {
+  process.stderr.write(`bench: --${reportFlag} needs the part reports\n`);
   process.exitCode = 64;
 } else {
   process.stdout.write(`${machineName()}\n`);
@@ -87,6 +93,10 @@ if (unknown.length > 0) {
     const figures = headlines.splice(0);
     if (values.write) writeTable(name, figures);
   }
+}
+
+async function benchAllReports(): Promise<void> {
+  if (!(await benchReports(values))) process.exitCode = 1;
 }
 
 /** Linearizability first: the transactions leave a large heap behind. */

@@ -1,4 +1,5 @@
 /** Shared by the benchmarks: wall time of one piece of work, the median of several, and how figures are printed. */
+import * as fs from "node:fs";
 import * as os from "node:os";
 import { setImmediate } from "node:timers/promises";
 
@@ -15,6 +16,26 @@ export async function secondsOf(work: () => void | Promise<void>): Promise<numbe
   await work();
   const { user, system } = process.cpuUsage(before);
   return (user + system) / 1e6;
+}
+
+/** Linux reports processor time in hundredths of a second. */
+const TICK_MS = 10;
+
+/** Processor time of a process and all its descendants, also those that have ended. It needs Linux. */
+export function treeMs(pid: number): number {
+  const stat = fs.readFileSync(`/proc/${pid}/stat`, "utf8");
+  const ticks = stat.slice(stat.lastIndexOf(")")).split(" ").slice(12, 16).map(Number);
+  const children = fs.readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
+  return children.reduce((ms, child) => ms + childMs(Number(child)), ticks.reduce((sum, each) => sum + each) * TICK_MS);
+}
+
+/** A child that has just ended is part of its parent's time at the next reading. */
+function childMs(pid: number): number {
+  try {
+    return treeMs(pid);
+  } catch {
+    return 0;
+  }
 }
 
 export function median(values: readonly number[]): number {

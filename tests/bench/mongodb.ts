@@ -1,17 +1,15 @@
 /** The cost of a run of one service on the installed MongoDB and on the installed Postgres. Needs the npm registry. */
-import * as fs from "node:fs";
 import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { application } from "../../services/application.ts";
 import { installedMongodb } from "../../servers/mongodb/real/program.ts";
 import { installedPostgres } from "../../runtime/installed.ts";
 import { install } from "../guests/install.fixture.ts";
-import { headline, median, row } from "./measure.ts";
+import { headline, median, row, treeMs } from "./measure.ts";
 
 const RUNS = 24;
 /** The first runs compile, and start mongod. */
 const WARM_UP = 4;
-const TICK_MS = 10;
 const SERVERS = [{ server: "mongodb" }, { server: "postgres", engine: "installed" }] as const;
 
 export async function benchMongodb(): Promise<void> {
@@ -44,12 +42,4 @@ export async function compareRuns(scenarios: readonly Scenario[]): Promise<void>
       `${median(processorMs)} ms`,
       `${Math.round(median(wallMs))} ms of wall time; ${wallMs.length} runs`,
     );
-}
-
-/** Of a process and all its descendants, also those that have ended. */
-function treeMs(pid: number): number {
-  const stat = fs.readFileSync(`/proc/${pid}/stat`, "utf8");
-  const ticks = stat.slice(stat.lastIndexOf(")")).split(" ").slice(12, 16).map(Number);
-  const children = fs.readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
-  return [...ticks.map((each) => each * TICK_MS), ...children.map(Number).map(treeMs)].reduce((sum, ms) => sum + ms);
 }

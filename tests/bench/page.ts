@@ -7,12 +7,13 @@ const PAGE = path.resolve(import.meta.dirname, "../../docs/reference/benchmarks.
 
 /** Leaves the page as it is if the part has no table, or was skipped. */
 export function writeTable(part: string, headlines: readonly Headline[]): void {
-  if (headlines.length === 0) return;
-  const lines = [
-    `| \`npm run bench -- ${part}\` | result | details |`,
-    "|---|---|---|",
-    ...headlines.map((cells) => `| ${cells.map((cell) => cell.trim().replaceAll("|", "\\|")).join(" | ")} |`),
-  ];
+  if (headlines.length > 0) writeRows(part, [[`\`npm run bench -- ${part}\``, "result", "details"], ...headlines]);
+}
+
+/** The first row is the header. */
+export function writeRows(part: string, rows: readonly (readonly string[])[]): void {
+  const lines = rows.map((cells) => `| ${cells.map((cell) => cell.trim().replaceAll("|", "\\|")).join(" | ")} |`);
+  lines.splice(1, 0, `|${"---|".repeat(rows[0]!.length)}`);
   const page = fs
     .readFileSync(PAGE, "utf8")
     .replace(/^Machine: .*$/m, () => `Machine: ${machineName()}.`)

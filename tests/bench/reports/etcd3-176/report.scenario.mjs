@@ -1,0 +1,9 @@
+import { etcd } from "seedbed/guests";
+import { election } from "seedbed/workloads";
+
+export const report = election({
+  servers: { db: etcd() },
+  participant: "./participant.cjs",
+  overlapUs: 2_000_000,
+  stress: true,
+});

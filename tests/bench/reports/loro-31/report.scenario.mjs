@@ -1,0 +1,8 @@
+import { replicas } from "seedbed/workloads";
+
+export const report = replicas({
+  server: "./server.mjs",
+  participant: "./participant.mjs",
+  hasSilentConnections: true,
+  stress: true,
+});
