@@ -34,7 +34,7 @@ test.each(LIMITERS)("a correct %s passes, however long its calls take", (guarant
     calls.sort((x, y) => x.startUs - y.startUs);
     const admitted = calls.filter(({ isAdmitted }) => isAdmitted);
     for (const each of [guarantee, "any"] as const)
-      expect(firstExcess(admitted, calls, { limit, windowUs, guarantee: each })).toBeNull();
+      expect(firstExcess(admitted, calls, { limit, windowUs, guarantee: each, skewUs: 1 })).toBeNull();
   });
   fc.assert(property, { seed: 1, numRuns: 200 });
 });
@@ -61,5 +61,13 @@ test.each([
 ])("calls at %j ms break %j", (times, broken) => {
   const calls = times.map((ms) => ({ startUs: 1000 * ms, endUs: 1000 * ms + 500 }));
   const all = ["sliding-window", "fixed-window", "token-bucket", "any"] as const;
-  expect(all.filter((guarantee) => firstExcess(calls, calls, { limit, windowUs, guarantee }))).toEqual(broken);
+  expect(all.filter((guarantee) => firstExcess(calls, calls, { limit, windowUs, guarantee, skewUs: 0 }))).toEqual(
+    broken,
+  );
+});
+
+test("clocks that differ may see the same boundary of a grid at different times", () => {
+  const calls = [0, 1, 2, 3, 3050, 3051, 3052, 3053].map((ms) => ({ startUs: 1000 * ms, endUs: 1000 * ms }));
+  const excess = (skewUs: number) => firstExcess(calls, calls, { limit, windowUs, guarantee: "fixed-window", skewUs });
+  expect([excess(0)?.count, excess(100_000)]).toEqual([4, null]);
 });

@@ -11,13 +11,12 @@ export type RateRules = {
   readonly windowUs: number;
   /** With "any", the calls must fit at least one of the algorithms. */
   readonly guarantee: (typeof ALGORITHMS)[number];
+  /** How much longer a span can appear on the clocks that the limiter reads. */
+  readonly skewUs: number;
 };
 
 /** More calls than the limiter may admit within this interval. */
 export type Excess = Interval & { readonly count: number };
-
-/** Limiters read clocks that count whole milliseconds, at both ends of a span. */
-const ROUNDING_US = 2_000;
 
 /** After so many windows without a call, every algorithm has forgotten all earlier ones. */
 export const QUIET_WINDOWS = 2;
@@ -28,7 +27,7 @@ export function firstExcess(
   calls: readonly Interval[],
   rules: RateRules,
 ): Excess | null {
-  const { limit, windowUs, guarantee } = rules;
+  const { limit, windowUs, guarantee, skewUs } = rules;
   const byEnd = admitted.toSorted((x, y) => x.endUs - y.endUs);
   const startsUs = admitted.map(({ startUs }) => startUs).sort((x, y) => x - y);
   const excesses = (fromUs: readonly number[], allowed: (windows: number) => number): Excess[] =>
@@ -36,7 +35,7 @@ export function firstExcess(
       let count = 0;
       for (const call of byEnd) {
         if (call.startUs < startUs) continue;
-        const windows = (call.endUs - startUs + ROUNDING_US) / windowUs;
+        const windows = (call.endUs - startUs + skewUs) / windowUs;
         if (++count > allowed(windows)) return { startUs, endUs: call.endUs, count };
       }
       return [];
@@ -50,7 +49,7 @@ export function firstExcess(
   }
   // A fixed window begins either with the first call after the previous one, or on a grid.
   const [opening] = excesses(afterQuiet(calls, QUIET_WINDOWS * windowUs), sliding);
-  if (opening !== undefined && !fitsGrid(excesses(startsUs, sliding), windowUs)) return opening;
+  if (opening !== undefined && !fitsGrid(excesses(startsUs, sliding), rules)) return opening;
   return excesses(startsUs, (windows) => limit + sliding(windows))[0] ?? null;
 }
 
@@ -64,10 +63,10 @@ function afterQuiet(calls: readonly Interval[], quietUs: number): number[] {
 }
 
 /** Whether some grid has a boundary within each of the spans. If one has, so has one through the start of a span. */
-function fitsGrid(spans: readonly Interval[], windowUs: number): boolean {
+function fitsGrid(spans: readonly Interval[], { windowUs, skewUs }: RateRules): boolean {
   const untilNextUs = (fromUs: number, phaseUs: number): number =>
     (((phaseUs - fromUs) % windowUs) + windowUs) % windowUs;
   return spans.some(({ startUs: phaseUs }) =>
-    spans.every(({ startUs, endUs }) => untilNextUs(startUs, phaseUs) <= endUs - startUs + ROUNDING_US),
+    spans.every(({ startUs, endUs }) => untilNextUs(startUs, phaseUs) <= endUs - startUs + skewUs),
   );
 }

@@ -138,10 +138,10 @@ test("a cache may be stale, but not for good", async () => {
 
 test("a limiter must limit, admit, and be asked often enough", async () => {
   const limiter = (admit: (host: Host) => boolean | Promise<boolean>) =>
-    rateLimit({ participant: (host) => ({ admit: () => admit(host) }), limit: 4, windowUs: 100_000, withinUs });
+    rateLimit({ participant: (host) => ({ admit: () => admit(host) }), limit: 4, windowUs: 500_000, withinUs });
   expect(await kindsOf(limiter(() => true))).toEqual(["too many calls were admitted"]);
   expect(await kindsOf(limiter(() => false))).toEqual(["no call is admitted again"]);
-  const slow = limiter((host) => host.timers.sleep(200_000).then(() => true));
+  const slow = limiter((host) => host.timers.sleep(1_000_000).then(() => true));
   const { verdict, properties } = await run(slow, { seed: "1", settings: { hasFaults: false } });
   expect([verdict, properties.map(({ reason }) => reason).join()]).toEqual([
     "unknown",

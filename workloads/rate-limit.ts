@@ -33,6 +33,8 @@ type Call = { readonly host: string; readonly startUs: number; endUs: number; st
 const LIMIT_MAX = 1_000;
 /** About so many calls in a run, unless the limit needs more. */
 const CALLS = 300;
+/** How far two wall clocks differ without faults (docs/simulation/clocks.md). */
+const [OFFSET_US, DRIFT_PPM] = [100_000, 400];
 const ADMIT = { f: "admit", value: null };
 
 const WORDS = { asks: null, admitted: "is admitted", rejected: "is rejected", unknown: "gets an error from admit()" };
@@ -59,7 +61,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
       livenessOperations: (process, { clients }) =>
         Array.from({ length: Math.ceil((2 * limit + 1) / clients.length) }, () => ({ process, afterUs: 0, ...ADMIT })),
       watch: (control, context, options) => {
-        const calls = new Calls(control, { limit, windowUs, guarantee });
+        const calls = new Calls(control, { limit, windowUs, guarantee }, definition.clocks?.(context).offsetUsMax);
         const { monitors } = watchMonitors(control, context.clients, options, [calls]);
         return { monitors, eventually: [admittedAgain({ control, context, definition }, QUIET_WINDOWS * windowUs)] };
       },
@@ -151,11 +153,19 @@ class Calls implements Monitor<{ admission: Event }> {
   violations: Violation[] = [];
   readonly #calls: Map<string, Call> = new Map();
   readonly #control: Control;
-  readonly #rules: RateRules;
+  readonly #offsetUs: number;
+  readonly #given: Omit<RateRules, "skewUs">;
 
-  constructor(control: Control, rules: RateRules) {
+  constructor(control: Control, given: Omit<RateRules, "skewUs">, offsetUs: number = OFFSET_US) {
     this.#control = control;
-    this.#rules = rules;
+    this.#given = given;
+    this.#offsetUs = offsetUs;
+  }
+
+  /** A limiter may read the clock of any host, in whole milliseconds. */
+  get #rules(): RateRules {
+    const driftUs = Math.ceil((this.#control.nowUs * DRIFT_PPM) / 1_000_000);
+    return { ...this.#given, skewUs: this.#offsetUs + driftUs + 2_000 };
   }
 
   finish(): void {
