@@ -69,5 +69,5 @@ test.each([
 test("clocks that differ may see the same boundary of a grid at different times", () => {
   const calls = [0, 1, 2, 3, 3050, 3051, 3052, 3053].map((ms) => ({ startUs: 1000 * ms, endUs: 1000 * ms }));
   const excess = (skewUs: number) => firstExcess(calls, calls, { limit, windowUs, guarantee: "fixed-window", skewUs });
-  expect([excess(0)?.count, excess(100_000)]).toEqual([4, null]);
+  expect([excess(2_000)?.count, excess(100_000)]).toEqual([4, null]);
 });

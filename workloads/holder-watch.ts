@@ -10,6 +10,7 @@ import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch, WatchOptions } from "../run/scenario.ts";
 import type { Sentences } from "../run/sentences.ts";
 import type { Control } from "../sim/control.ts";
+import type { Definition } from "./definition.ts";
 import type { Participant } from "./participant.ts";
 
 export type HolderGuarantee = {
@@ -26,6 +27,8 @@ export const HOLDER_FIELDS: z.ZodRawShape = {
   overlapUs: z.int().min(0),
   guarantee: z.enum(["notice", "lease"]).optional(),
 };
+
+type Blindness = HolderGuarantee & Pick<Definition<never>, "hasSilentConnections">;
 
 export type Change = { readonly state: "asks" | "holds" | "lost" | "released"; readonly token?: string };
 
@@ -64,7 +67,7 @@ export function tokenOf<F>(participant: Participant<F>, token: unknown): { reado
 export function watchHolders(
   control: Control,
   context: ScenarioContext,
-  rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
+  rules: Blindness & WatchOptions & { readonly name: string; readonly permits: number },
 ): Watch {
   const tenures: Tenure[] = [];
   const open = new Map<string, { endUs: number }>();
@@ -114,14 +117,18 @@ export function violated(
   return { kind: "invalid", checker: property, operations, evidence };
 }
 
-/** When `host` could not have noticed a loss: while it was paused, and without a lease, while a fault was in its way. */
-function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, rules: HolderGuarantee): Interval[] {
-  return injectedFaults(control).flatMap(({ kind, hosts, startUs, endUs }) => {
+/** When `host` could not have noticed a loss: while it was blocked, and without a lease, while a fault was in its way. */
+function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, rules: Blindness): Interval[] {
+  return injectedFaults(control).flatMap((fault) => {
+    const { kind, hosts, startUs, endUs } = fault;
     const isOwn = hosts.includes(host);
     if (kind === "pause" && isOwn) return { startUs, endUs };
+    // A synchronous file call blocks the whole process.
+    if (kind === "disk-slow" && isOwn) return withGrace(fault);
     if (rules.guarantee === "lease" || familyOf(kind) === "clock") return [];
     if (!isOwn && hosts.length > 0 && !hosts.some((each) => nodes.includes(each))) return [];
-    return kind === "pause" ? { startUs, endUs } : withGrace({ startUs, endUs });
+    if (kind === "pause") return { startUs, endUs };
+    return rules.hasSilentConnections ? withAftermath(fault) : withGrace(fault);
   });
 }
 
@@ -129,7 +136,12 @@ function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, 
 export function faultTimes(control: Control, affected?: readonly string[]): Interval[] {
   const isInTheWay = ({ kind, hosts }: InjectedFault): boolean =>
     hosts.length === 0 || familyOf(kind) === "clock" || hosts.some((host) => affected?.includes(host) ?? true);
-  return injectedFaults(control).filter(isInTheWay).map(withGrace);
+  return injectedFaults(control).filter(isInTheWay).map(withAftermath);
+}
+
+/** The connections of a blackhole stay dead until their client notices, which nothing here can observe. */
+function withAftermath(fault: InjectedFault): Interval {
+  return fault.kind === "blackhole" ? { startUs: fault.startUs, endUs: Number.POSITIVE_INFINITY } : withGrace(fault);
 }
 
 function withGrace({ startUs, endUs }: Interval): Interval {

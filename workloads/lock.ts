@@ -69,6 +69,7 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       },
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
       killsParticipants: true,
+      isSerial: true,
       invoker: (participant) =>
         turnTaker(participant, { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds }),
       scenario: {
@@ -191,8 +192,9 @@ export function election(definition: ElectionDefinition): Scenario {
   return assemble(definition, {
     workload: "election",
     fields: HOLDER_FIELDS,
-    signatures: { isLeader: "", "token?": "" },
+    signatures: { isLeader: "", "token?": "", "leader??": "" },
     killsParticipants: true,
+    isSerial: true,
     invoker: (participant) => {
       participant.host.spawn("election", () => follow(participant, tickUsOf(definition.overlapUs)));
       return () => isLeader(participant);

@@ -13,6 +13,8 @@ import { toJson } from "./participant.ts";
 /** For each participant. */
 const OPERATIONS = 60;
 const KEYS = ["k0", "k1", "k2"];
+/** The keys of a bulk that are read at the end. Every bulk has them. */
+const BULK_KEYS = ["b0", "b100", "b512", "b1000", "b1024", "b1099"];
 const READ: Step = { f: "read", value: null };
 
 /** A run that faults kept from completing this many of its writes continues after healing. */
@@ -52,6 +54,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     signatures: { read: "key", write: "key, value", [hasCas ? "cas" : "cas?"]: "key, from, to" },
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
+    ...(guarantee !== "eventual" && { bulks: [(item) => ({ f: "write", key: `b${item}`, value: `b${item}` })] }),
     invoker:
       (participant) =>
       async ({ f, key = "", value }) => {
@@ -79,7 +82,10 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
       },
       // A key of its own, so that the final reads show what survived of the others.
       livenessOperations: (process) => stepsOf(process, { f: "write", key: "last", value: `last${process + 1}` }),
-      finalOperations: (context) => byEach(context, ...[...KEYS, "last"].map((key) => ({ ...READ, key }))),
+      finalOperations: (context) => {
+        const keys = [...KEYS, "last", ...(context.settings["hasBulk"] ? BULK_KEYS : [])];
+        return byEach(context, ...keys.map((key) => ({ ...READ, key })));
+      },
       checks: [{ ...linearizable("kv", options), name: guarantee }],
       floors: floorsOf("write"),
     },
@@ -99,6 +105,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
     workload: "set",
     fields: {},
     signatures: { add: "element", read: "" },
+    bulks: [(item) => ({ f: "add", value: `b${item}` })],
     killsParticipants: false,
     invoker: (participant) => {
       const elementsOf = (found: unknown): PlainJson => [...new Set(participant.listOf("read", found))];

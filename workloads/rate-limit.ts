@@ -8,7 +8,7 @@ import type { Eventually, PlannedOperation, Scenario } from "../run/scenario.ts"
 import { REFUSED } from "../run/workload.ts";
 import type { Control } from "../sim/control.ts";
 import { assemble, chaosFor } from "./assemble.ts";
-import { type Awaitable, type Definition, hasServers, WITHIN_US } from "./definition.ts";
+import { type Awaitable, type Definition, hasServers, TIMEOUT_US, WITHIN_US } from "./definition.ts";
 import { faultTimes } from "./holder-watch.ts";
 import type { Answer, Participant } from "./participant.ts";
 import { type Poll, polled, type Stage } from "./polling.ts";
@@ -41,7 +41,7 @@ const WORDS = { asks: null, admitted: "is admitted", rejected: "is rejected", un
 
 /** The limiter admits no more calls than its limit allows, and admits each participant again after healing. */
 export function rateLimit(definition: RateLimitDefinition): Scenario {
-  const { limit, windowUs, guarantee = "any" } = definition ?? {};
+  const { limit, windowUs, guarantee = "any", withinUs = WITHIN_US, timeoutUs = TIMEOUT_US } = definition ?? {};
   return assemble(definition, {
     workload: "rateLimit",
     fields: {
@@ -56,6 +56,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
     scenario: {
       title: `at most ${limit} calls are admitted in ${ms(windowUs)}`,
       settings: chaosFor(windowUs || 0),
+      limits: { livenessUsMax: withinUs + timeoutUs * (2 * limit + 1) },
       operations: bursts(limit, windowUs),
       // More than any algorithm admits, so that a count that never expires is used up.
       livenessOperations: (process, { clients }) =>

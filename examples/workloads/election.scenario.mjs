@@ -2,6 +2,7 @@ import { election } from "seedbed/workloads";
 
 export const toy = election({
   participant: "./election.participant.mjs",
+  stress: true,
   guarantee: "lease", // a leader that is cut off steps down by its own clock
   overlapUs: 400_000,
 });

@@ -2,5 +2,6 @@ import { membership } from "seedbed/workloads";
 
 export const toy = membership({
   participant: "./membership.participant.mjs",
+  stress: true,
   withinUs: 5_000_000, // a member is dropped after 2 s of silence
 });

@@ -3,6 +3,7 @@ import { queue } from "seedbed/workloads";
 export const toy = queue({
   server: "./queue.server.mjs",
   participant: "./queue.participant.mjs",
+  stress: true,
   guarantee: "at-least-once",
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });
