@@ -1,9 +1,9 @@
 /** Every step of a run up to its violation, for `explain --all`. */
-import type { StoryLine } from "../reruns/explain.ts";
 import type { Recording } from "../reruns/recording.ts";
 import { inWords } from "../trace/chain.ts";
 import type { Habit } from "./habits.ts";
-import { stepsOf } from "./steps.ts";
+import type { Origin, TracedLine } from "./sources.ts";
+import { type Step, stepsOf } from "./steps.ts";
 import { stepText, type Wording } from "./words.ts";
 
 const WHOLE: Wording = { lengthMax: 300, isWhole: true, worthOf: () => 1, isNamed: () => false };
@@ -13,20 +13,22 @@ export function allSteps(
   { outcome, reports }: Recording,
   habits: ReadonlyMap<string, Habit>,
   end: number | null,
-): readonly StoryLine[] {
-  const line = ({ event, timeUs }: { event: number; timeUs: number }, text: string, mark = ""): StoryLine => ({
+): readonly TracedLine[] {
+  const line = ({ event, timeUs }: Pick<Step, "event" | "timeUs">, text: string, origin: Origin): TracedLine => ({
     part: "step",
     text,
-    step: { event, timeUs, mark },
+    step: { event, timeUs, mark: origin.isLast === true ? "violation" : "" },
+    origin,
   });
   const plain = reports.filter(({ sentences }) => sentences.length === 0);
   const lines = [
-    ...stepsOf({ outcome, reports: plain }, habits, end ?? undefined).steps.map((step) =>
-      line(step, `${step.host}${stepText(step, WHOLE)}`),
-    ),
+    ...stepsOf({ outcome, reports: plain }, habits, end ?? undefined).steps.map((step) => {
+      const { text, origin } = stepText(step, WHOLE);
+      return line(step, step.host + text, origin);
+    }),
     ...reports
       .filter(({ at }) => end === null || at <= end)
-      .flatMap((report) => report.sentences.map(({ text }) => line(report, `${report.host} ${text}`))),
+      .flatMap((worded) => worded.sentences.map(({ text }) => line(worded, `${worded.host} ${text}`, { worded }))),
   ].sort((x, y) => x.step!.event - y.step!.event);
-  return end === null ? lines : [...lines, line(outcome.trace[end]!, inWords(outcome.trace[end]!), "violation")];
+  return end === null ? lines : [...lines, line(outcome.trace[end]!, inWords(outcome.trace[end]!), { isLast: true })];
 }

@@ -2,7 +2,7 @@
  * Chooses the few steps that explain a failure. A step counts for more the rarer it is in the run, the more of the
  * violation's terms it has, and the nearer it is to the violation: in time, by its host, and along the chain of causes.
  */
-import type { Fact, Sort } from "./facts.ts";
+import type { Fact } from "./facts.ts";
 import type { Step } from "./steps.ts";
 import type { Terms } from "./terms.ts";
 
@@ -25,23 +25,39 @@ export type Focus = {
   readonly anchor: number;
 };
 
-const WORTH: { readonly [sort in Sort]: number } = {
-  fall: 2.2,
-  notice: 1.8,
-  switch: 1.6,
-  event: 1.2,
-  change: 1,
-  step: 0.6,
-};
-const WORTH_OF_MESSAGE = 0.45;
-/** Nearness halves over this many steps that report something. */
-const NEAR_STEPS = 30;
-/** What is left of a step's score for each chosen one of its kind: on its own host, and on another. */
-const AGAIN = { own: 0.55, other: 0.45 } as const;
-/** What a step gains when the receipt of its message is told. */
-const SENDER = 0.2;
-const SETUP = 0.45;
-const SCORE_MIN = 0.45;
+const WEIGHTS = {
+  /** The less often a correct run has a sort of fact, the more it is worth. A bare message says least. */
+  sort: { fall: 2.2, notice: 1.8, switch: 1.6, event: 1.2, change: 1, step: 0.6, message: 0.45 },
+  /** The run without the fault lacks the fact, so the fault led to it. */
+  unusual: 1.4,
+  /** A log of inputs only repeats the messages, and so does a step that reports nothing. */
+  input: 0.7,
+  silent: 0.6,
+  /** The violation's terms count most, but a step that has many of them does not outweigh everything. */
+  term: 2,
+  termsMax: 3,
+  /** Shrinking has left only the operations that matter. */
+  asked: 0.6,
+  /** The last change of a field is where the wrong state came from, most of all if the violation names it. */
+  origin: { culprit: 0.4, other: 0.25, named: 2 },
+  /** By how closely the host is involved. */
+  host: { culprit: 1, named: 0.85, struck: 0.75, other: 0.55 },
+  /** A cause along messages counts even if it is routine. */
+  lead: { any: 0.45, worthy: 0.4 },
+  /** A cause may be old, so a distant step keeps this share. The rest halves over `nearSteps` that report something. */
+  far: 0.4,
+  nearSteps: 30,
+  /** How fast a fact becomes routine, by the logarithm of its count. */
+  routineSlope: 0.7,
+  /** For each chosen step of its kind, on its own host and on another. Variety shows more of a mechanism. */
+  again: { own: 0.55, other: 0.45 },
+  /** The receipt of its message is shown, and makes sense only with it. */
+  sender: 0.2,
+  /** Every run forms its cluster in the same way. */
+  setup: 0.45,
+  /** Below this, a step distracts more than it explains, even if there is room. */
+  scoreMin: 0.45,
+} as const;
 const CANDIDATES_MAX = 2000;
 
 export class Ranking {
@@ -66,7 +82,9 @@ export class Ranking {
 
   worthOf(host: string, { label, sort, isInput }: Fact): number {
     const isUnusual = this.#focus.usual?.has(label) === false;
-    return WORTH[sort] * this.#rarity(host, label) * (isUnusual ? 1.4 : 1) * (isInput ? 0.7 : 1);
+    return (
+      WEIGHTS.sort[sort] * this.#rarity(host, label) * (isUnusual ? WEIGHTS.unusual : 1) * (isInput ? WEIGHTS.input : 1)
+    );
   }
 
   /** The steps worth telling besides those that are told anyway, the best first. */
@@ -75,15 +93,15 @@ export class Ranking {
     const discount = (chosen: Step): void => {
       const kind = this.#kindOf(chosen);
       for (const each of left) {
-        if (each.kind === kind) each.score *= each.step.host === chosen.host ? AGAIN.own : AGAIN.other;
-        if (each.step.event === chosen.cause && each.score > 0) each.score += SENDER;
+        if (each.kind === kind) each.score *= each.step.host === chosen.host ? WEIGHTS.again.own : WEIGHTS.again.other;
+        if (each.step.event === chosen.cause && each.score > 0) each.score += WEIGHTS.sender;
       }
     };
     // An earlier step like the violating one is what that one contradicts or repeats.
     for (const step of told) if (step !== this.#steps.at(-1)) discount(step);
     while (left.length > 0) {
       const best = left.reduce((x, y) => (y.score > x.score ? y : x));
-      if (best.score < SCORE_MIN) return;
+      if (best.score < WEIGHTS.scoreMin) return;
       yield best.step;
       left = left.filter((each) => each !== best);
       discount(best.step);
@@ -96,8 +114,12 @@ export class Ranking {
     const origins = this.#origins();
     const scored = this.#steps.map((step, i) => {
       const distance = Math.abs(places[i]! - (places[this.#focus.anchor] ?? reporting));
-      const score = this.#score(step, i, 1 / (1 + distance / NEAR_STEPS)) + (origins.get(step) ?? 0);
-      return { step, kind: this.#kindOf(step), score: score * (step.timeUs < this.#focus.setupEndUs ? SETUP : 1) };
+      const score = this.#score(step, i, 1 / (1 + distance / WEIGHTS.nearSteps)) + (origins.get(step) ?? 0);
+      return {
+        step,
+        kind: this.#kindOf(step),
+        score: score * (step.timeUs < this.#focus.setupEndUs ? WEIGHTS.setup : 1),
+      };
     });
     return scored.sort((x, y) => y.score - x.score || y.step.event - x.step.event).slice(0, CANDIDATES_MAX);
   }
@@ -105,6 +127,7 @@ export class Ranking {
   /** Where the state of the hosts that the violation is about came from: the last change of each field. */
   #origins(): ReadonlyMap<Step, number> {
     const { culprit, terms } = this.#focus;
+    const { origin } = WEIGHTS;
     const origins = new Map<Step, number>();
     const seen = new Set<string>();
     // The violating step is told anyway, and what it changed is of interest as it was before.
@@ -115,7 +138,8 @@ export class Ranking {
           const key = `${step.host} ${isNamed ? "" : head} ${detail.name}`;
           if (detail.before === null || seen.has(key)) continue;
           seen.add(key);
-          const weight = (step.host === culprit ? 0.4 : 0.25) * (terms.names(detail) ? 2 : 1);
+          const weight =
+            (step.host === culprit ? origin.culprit : origin.other) * (terms.names(detail) ? origin.named : 1);
           origins.set(step, Math.max(weight, origins.get(step) ?? 0));
         }
     }
@@ -130,19 +154,24 @@ export class Ranking {
     if (clients.has(host) && facts.every(({ sort }) => sort !== "notice")) return 0;
     if (facts.length === 0 && sent.length === 0 && step.received === null) return 0;
     const worth = Math.max(
-      WORTH_OF_MESSAGE * this.#rarity(host, shapeOf(step)),
+      WEIGHTS.sort.message * this.#rarity(host, shapeOf(step)),
       ...facts.map((fact) => this.worthOf(host, fact)),
     );
     let named = 0;
-    for (const [term, weight] of this.#terms[i]!) named += (weight * 2) / Math.sqrt(this.#times(host, `term ${term}`));
+    for (const [term, weight] of this.#terms[i]!)
+      named += (weight * WEIGHTS.term) / Math.sqrt(this.#times(host, `term ${term}`));
     const isAsked = request !== null && request.timeUs <= workloadEndUs;
-    const asked = isAsked && facts.length + sent.length > 0 ? 0.6 : 0;
+    const asked = isAsked && facts.length + sent.length > 0 ? WEIGHTS.asked : 0;
     const isOpen = culprit === null && terms.hosts.size === 0;
-    const where = host === culprit ? 1 : terms.hosts.has(host) || isOpen ? 0.85 : struck.has(host) ? 0.75 : 0.55;
-    const substance = facts.some(({ isInput }) => !isInput) || !this.#hasFacts ? 1 : 0.6;
+    const role = terms.hosts.has(host) || isOpen ? "named" : struck.has(host) ? "struck" : "other";
+    const where = WEIGHTS.host[host === culprit ? "culprit" : role];
+    const substance = facts.some(({ isInput }) => !isInput) || !this.#hasFacts ? 1 : WEIGHTS.silent;
     return (
-      (worth + Math.min(3, named) + asked) * where * (0.4 + 0.6 * nearness) * substance +
-      lead * (0.45 + 0.4 * Math.min(1, worth))
+      (worth + Math.min(WEIGHTS.termsMax, named) + asked) *
+        where *
+        (WEIGHTS.far + (1 - WEIGHTS.far) * nearness) *
+        substance +
+      lead * (WEIGHTS.lead.any + WEIGHTS.lead.worthy * Math.min(1, worth))
     );
   }
 
@@ -156,7 +185,7 @@ export class Ranking {
   }
 
   #rarity(host: string, label: string): number {
-    return 1 / (1 + 0.7 * Math.log(this.#times(host, label)));
+    return 1 / (1 + WEIGHTS.routineSlope * Math.log(this.#times(host, label)));
   }
 
   /** Between how often it is in the run and how often on this host, because replicas repeat each other. */

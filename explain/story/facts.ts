@@ -1,4 +1,5 @@
 /** What one report says that is news: the step that it names, and the fields that changed or that belong to it. */
+import type { TraceRecord } from "../../sim/trace.ts";
 import type { Fields } from "../reruns/fields.ts";
 import type { Report } from "../reruns/recording.ts";
 import { type Habit, isNumber, isWord } from "./habits.ts";
@@ -33,6 +34,9 @@ export type Fact = {
   readonly isStep: boolean;
   /** It is from a log of inputs, and is told only where the step has nothing else to say. */
   readonly isInput: boolean;
+  /** Where it was read from. */
+  readonly report?: Report;
+  readonly record?: TraceRecord;
 };
 
 const EMPTY: readonly string[] = ["", "null", "[]", "{}", "false"];

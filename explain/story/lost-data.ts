@@ -20,14 +20,23 @@ export function lostDataLines(trace: readonly TraceRecord[], at: number): Line[]
     ({ action, data }) =>
       action === "net.write" && data!["to"] === host && data!["requests"] && data!["protocol"] !== "http",
   );
-  if (isServer) return [{ at, text: `${loss}${unsyncedAt(trace, at)}`, mark: "" }];
-  const lines = changes.map(({ at: changeAt, needs, isOfName }) => {
-    const { action, data } = trace[changeAt]!;
-    const change = `${host} ${action.slice("disk.".length)}s ${data!["path"]}`;
-    const missing = isOfName ? `the directory ${needs}` : "that file";
-    return { at: changeAt, text: `${change}, and no fsync of ${missing} follows`, mark: NOT_SYNCED };
-  });
+  const matter = (some: typeof changes): boolean => mayLoseData(some.map((change) => trace[change.at]!));
+  if (isServer) return matter(changes) ? [{ at, text: `${loss}${unsyncedAt(trace, at)}`, mark: "" }] : [];
+  const lines = changes
+    .filter((change) => matter([change]))
+    .map(({ at: changeAt, needs, isOfName }) => {
+      const { action, data } = trace[changeAt]!;
+      const change = `${host} ${action.slice("disk.".length)}s ${data!["path"]}`;
+      const missing = isOfName ? `the directory ${needs}` : "that file";
+      return { at: changeAt, text: `${change}, and no fsync of ${missing} follows`, mark: NOT_SYNCED };
+    });
   return [...lines, { at, text: loss, mark: "" }];
+}
+
+/** Postgres restores its tables from the log, and Seedbed's SQL engine acknowledges only what it has synced. */
+export function mayLoseData(changes: readonly TraceRecord[]): boolean {
+  const paths = changes.map(({ data }) => data!["path"]).join();
+  return !/\/(?:pgdata|sqldata)\//.test(paths) || paths.includes("/pg_wal/");
 }
 
 /**

@@ -9,6 +9,7 @@ import { groupedBy } from "./habits.ts";
 import { type Line, linesOf, merged, textOf } from "./lines.ts";
 import { IMPLIED, type Naming, namingOf, OF_ASSERTION } from "./naming.ts";
 import { isNamedIn, MAIN_MAX, ranked, type Weights } from "./objects.ts";
+import type { TracedLine } from "./sources.ts";
 import { finalLines, type Track, tracksAbout, tracksOf } from "./values.ts";
 import { cut, DECISIVE, listed, unquoted } from "./words.ts";
 
@@ -45,7 +46,7 @@ const RANKED_MIN = 7;
 export function sentenceSteps(
   { outcome: { trace }, reports }: Recording,
   failure: Failure,
-): readonly StoryLine[] | null {
+): readonly TracedLine[] | null {
   const { evidence, end, deeds, decisiveEvent } = failure;
   const late = trace.findIndex(({ timeUs }) => timeUs > (evidence.timeUs ?? Infinity));
   const until = end ?? (late < 0 ? trace.length : late);
@@ -112,10 +113,14 @@ export function sentenceSteps(
   const best = ranked(candidates, named, weightOf).filter((line) => !required.has(line));
   const chosen = [decisive, ...required, ...best.slice(0, room)];
 
-  const stepAt = ({ event, timeUs }: Line | TraceRecord, text: string, mark: string): StoryLine => ({
+  const stepAt = (of: Line | TraceRecord, text: string, mark: string): TracedLine => ({
     part: "step",
     text: cut(text, TEXT_MAX),
-    step: { event, timeUs, mark },
+    step: { event: of.event, timeUs: of.timeUs, mark },
+    ...(mark !== "fault" &&
+      !(of === record && isOfMonitor) && {
+        origin: "report" in of ? { worded: of.report } : { isLast: of === record },
+      }),
   });
   const isTriggerSilent =
     trigger >= 0 && !all.some(({ event, text }) => event === trace[trigger]!.event && /\bsends\b/.test(text));
@@ -132,7 +137,9 @@ export function sentenceSteps(
       ? `${each.host} violates ${each.data!["property"]}: ${each.data!["details"]}`
       : unquoted(inWords(each)) + details;
   const violation =
-    record === undefined ? [] : [stepAt(record, wrong === undefined ? wordsOf(record) : textOf(wrong), "violation")];
+    record === undefined
+      ? []
+      : [stepAt(wrong ?? record, wrong === undefined ? wordsOf(record) : textOf(wrong), "violation")];
   const shown = new Set([...chosen, wrong].map((line) => line?.report));
   const note = leftOut(
     before.filter((report) => !shown.has(report)),

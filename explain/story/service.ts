@@ -3,7 +3,6 @@
  * requests and writes that carry them, and from each write to what its host had asked just before. Where no write carries
  * them, the steps are writes that a fault left unfinished.
  */
-import type { StoryLine } from "../reruns/explain.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { describeRecord } from "../trace/describe.ts";
@@ -22,7 +21,8 @@ import { type Exchange, exchangesOf, exchangeText, idOf, isWrite, withCode } fro
 import { type Unfinished, unfinishedIn } from "./unfinished.ts";
 import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
 import { lockWaitMarks } from "./lock-waits.ts";
-import { lastLossIn, lostDataLines, NOT_SYNCED } from "./lost-data.ts";
+import { lastLossIn, lostDataLines, mayLoseData, NOT_SYNCED } from "./lost-data.ts";
+import type { Origin, TracedLine } from "./sources.ts";
 import { cut } from "./words.ts";
 
 export type ServiceFailure = {
@@ -35,7 +35,7 @@ export type ServiceFailure = {
   readonly strikes: readonly TraceRecord[];
 };
 
-type Line = { readonly at: number; readonly text: string; readonly mark: string };
+type Line = { readonly at: number; readonly text: string; readonly mark: string; readonly origin?: Origin };
 
 /** The mark of the last write that carries a value of the violation. */
 export const WRONG_WRITE = "wrong value written";
@@ -51,7 +51,7 @@ const UNFINISHED_MAX = 2;
 const LOG_LINES_MAX = 3;
 
 /** Null if the run has no decoded traffic. */
-export function serviceSteps(failure: ServiceFailure): readonly StoryLine[] | null {
+export function serviceSteps(failure: ServiceFailure): readonly TracedLine[] | null {
   const { trace, evidence, end, clients } = failure;
   const isOfClient = ({ record }: Exchange): boolean => clients.includes(record.host!);
   const isInTime = ({ at }: Exchange): boolean => at <= (end ?? trace.length);
@@ -110,12 +110,15 @@ export function serviceSteps(failure: ServiceFailure): readonly StoryLine[] | nu
     })),
     ...faultLines(failure, near),
     ...logLines(failure, weights, chosen),
-    ...(end === null ? [] : [{ at: end, text: cut(sentenceOf(trace[end]!), 200), mark: "violation" }]),
+    ...(end === null
+      ? []
+      : [{ at: end, text: cut(sentenceOf(trace[end]!), 200), mark: "violation", origin: { isLast: true } }]),
   ];
   return lines
     .sort((x, y) => x.at - y.at)
-    .map(({ at, text, mark }) => ({
+    .map(({ at, text, mark, origin }) => ({
       part: "step",
+      origin,
       text,
       step: { event: trace[at]!.event, timeUs: trace[at]!.timeUs, mark },
     }));
@@ -183,11 +186,9 @@ function faultLines({ trace, strikes: known, end }: ServiceFailure, near: readon
   const struck = new Set(strikes.flatMap(({ data }) => data!["hosts"] ?? []));
   return trace.slice(0, end ?? trace.length).flatMap((record, at): Line[] => {
     const { action, host, data = {}, timeUs } = record;
-    // Postgres restores its tables from the log, and Seedbed's SQL engine acknowledges only what it has synced.
-    const isLoss = ({ text }: Line): boolean => !/\/(?:pgdata|sqldata)\//.test(text) || text.includes("/pg_wal/");
-    if (action === "disk.power-loss" && struck.has(host)) return lostDataLines(trace, at).filter(isLoss);
+    if (action === "disk.power-loss" && struck.has(host)) return lostDataLines(trace, at);
     if (action === "disk.interrupted" && struck.has(host) && /^(?:write|append|sync)$/.test(`${data["operation"]}`))
-      return [{ at, text: sentenceOf(record), mark: NOT_SYNCED }].filter(isLoss);
+      return mayLoseData([record]) ? [{ at, text: sentenceOf(record), mark: NOT_SYNCED }] : [];
     if (action !== "nemesis.strike" || !needed.has(data["fault"])) return [];
     const heal = trace.find((other) => other.action === "nemesis.heal" && other.data!["fault"] === data["fault"]);
     const where = [data["hosts"], data["links"]].flat().join(", ");
@@ -216,7 +217,7 @@ function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: read
     const isError =
       (at <= until || at === complaint) && record.data!["stream"] === "stderr" && !/^\s|\] LOG: /.test(text);
     return isExpiry || isError || telling.some((value) => words.has(value))
-      ? [{ at, text: cut(sentenceOf(record), 160), mark: "" }]
+      ? [{ at, text: cut(sentenceOf(record), 160), mark: "", origin: {} }]
       : [];
   });
   return lines.slice(-LOG_LINES_MAX);

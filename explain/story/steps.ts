@@ -77,7 +77,7 @@ export function stepsOf(
       since?.add(report.kind);
       if (fact === null) continue;
       const step = stepAt(report, report.host);
-      step.facts.push(fact);
+      step.facts.push({ ...fact, report });
       if (isFirst && since.size === 1) step.isAfterRestart = true;
     }
     const record = trace[at];
@@ -101,7 +101,7 @@ export function stepsOf(
       stepAt(record, host).operation = record;
     } else {
       const fact = noticeOf(trace, at);
-      if (fact !== null) stepAt(record, host).facts.push(fact);
+      if (fact !== null) stepAt(record, host).facts.push({ record, ...fact });
       if (action === "host.boot" && fact !== null) restarted.set(host, new Set());
     }
   }
@@ -119,7 +119,8 @@ export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null
     let text = String(data["message"] ?? data["text"]);
     for (let i = at - 1; isContinued(trace[i], trace[i + 1]); i--) text = trace[i]!.data!["text"] + text;
     const whole = action === "host.print" ? { ...record, data: { text } } : record;
-    return text === "" ? null : notice(`says ${text.replace(/\d+/g, "").slice(0, 30)}`, describeRecord(whole));
+    const label = `says ${text.replace(/\d+/g, "").slice(0, 30)}`;
+    return text === "" ? null : { ...notice(label, describeRecord(whole)), record: whole };
   }
   if (action === "disk.power-loss") {
     const isHarmful = Object.entries(data).some(([name, count]) => name !== "sectorsKept" && Number(count) > 0);

@@ -23,6 +23,7 @@ import { lostUpdateSteps } from "./lost-update.ts";
 import { isNamedIn } from "./objects.ts";
 import { sentenceSteps } from "./sentences.ts";
 import { serviceSteps } from "./service.ts";
+import type { TracedLine } from "./sources.ts";
 import { stallOf, waitingLines } from "./stall.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
 import { SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/undecided.ts";
@@ -50,14 +51,14 @@ export function storyOf(
   explanation: Explanation,
   recording: Recording,
   contrasts: readonly Contrast[],
-  naming: Pick<Scenario, "nodeNames" | "nodesAreClients"> = {},
+  scenario: Pick<Scenario, "nodeNames" | "nodesAreClients" | "sentences"> = {},
   hasAllSteps = false,
-): readonly StoryLine[] {
+): readonly TracedLine[] {
   const { outcome } = recording;
   const { trace, result } = outcome;
   const failed = failedIn(outcome);
   const evidence = explanation.wrong?.evidence ?? failed.evidence;
-  const context = contextOf(result.input.settings as Settings, naming);
+  const context = contextOf(result.input.settings as Settings, scenario);
   const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_TOLD_MAX);
   const habits = new Map(
     [...needed.map((each) => each.recording), recording].flatMap(({ reports }) => [...habitsOf(reports)]),
@@ -84,7 +85,7 @@ export function storyOf(
   const ofFaults = sentences("fault", rest === null ? told : [...told, rest]);
   if (hasAllSteps) return [...ofFaults, ...allSteps(recording, habits, end)];
   if (ofService !== null) return [...ofFaults, ...ofService];
-  if (isOfTraffic(recording)) {
+  if (isOfTraffic(recording, scenario.sentences === undefined ? [] : context.clients)) {
     const usual = needed[0]?.recording;
     const steps = trafficSteps({ recording, habits, evidence, end, suspects, usual });
     const advice = recording.reports.length === 0 ? [ADVICE_FOR_GUESTS] : [];

@@ -1,5 +1,4 @@
 /** The lines of a story that have a time: those that must be told, and then the best others while there is room. */
-import type { StoryLine } from "../reruns/explain.ts";
 import type { Suspect } from "../reruns/without.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { inWords } from "../trace/chain.ts";
@@ -7,6 +6,7 @@ import type { Near } from "../trace/deeds.ts";
 import type { Ranking } from "./choose.ts";
 import { type Detail, detailText } from "./facts.ts";
 import { deedsOf } from "./faults.ts";
+import type { Origin, TracedLine } from "./sources.ts";
 import type { Step } from "./steps.ts";
 import type { Terms } from "./terms.ts";
 import { cut, listed, stepText, unquoted } from "./words.ts";
@@ -19,6 +19,7 @@ type Entry = {
   readonly hosts: string[];
   readonly text: string;
   readonly marks: string[];
+  readonly origin?: Origin;
 };
 
 const STEPS_MAX = 12;
@@ -53,8 +54,9 @@ export class Timeline {
     }
     const { event, timeUs, host } = step;
     const note = this.#notes.get(event);
-    const text = `${this.#text(step, TEXT_MAX)}${note === undefined ? "" : ` (${note})`}${stateText(state)}`;
-    this.#entries.push({ event, timeUs, step, hosts: [host], text, marks });
+    const { text: deed, origin } = this.#text(step, TEXT_MAX);
+    const text = `${deed}${note === undefined ? "" : ` (${note})`}${stateText(state)}`;
+    this.#entries.push({ event, timeUs, step, hosts: [host], text, marks, ...(mark !== "fault" && { origin }) });
   }
 
   addViolation(record: TraceRecord, step: Step | undefined, state: readonly Detail[]): void {
@@ -62,8 +64,8 @@ export class Timeline {
     const details = data?.["details"];
     // A monitor's sentence is the first line of the explanation; an assertion's details are nowhere else.
     const asserted = typeof details === "object" && details !== null ? unquoted(JSON.stringify(details)) : null;
-    const did = step === undefined || action.startsWith("client.") ? "" : this.#text(step, TEXT_MAX + 60, true);
-    const own = did === "" ? cut(unquoted(inWords(record)), TEXT_MAX) : `${record.host}${did}`;
+    const did = step === undefined || action.startsWith("client.") ? null : this.#text(step, TEXT_MAX + 60, true);
+    const own = did === null ? cut(unquoted(inWords(record)), TEXT_MAX) : `${record.host}${did.text}`;
     const note = this.#notes.get(event);
     const more = [
       asserted === null ? "" : `; fails an assertion with ${cut(asserted, TEXT_MAX)}`,
@@ -76,6 +78,7 @@ export class Timeline {
       hosts: [],
       text: own + more.join("") + stateText(state),
       marks: ["violation"],
+      origin: { ...(asserted === null && did?.origin), isLast: true },
     });
   }
 
@@ -96,7 +99,7 @@ export class Timeline {
     let spare = 3 * STEPS_MAX;
     for (const step of this.#ranking.best(this.#entries.flatMap(({ step }) => step ?? []))) {
       if (this.#entries.length >= STEPS_MAX && spare-- === 0) return;
-      const text = this.#text(step, TEXT_MAX);
+      const { text } = this.#text(step, TEXT_MAX);
       const same = this.#entries.find(
         (entry) =>
           entry.text === text &&
@@ -111,24 +114,25 @@ export class Timeline {
 
   /** For a sentence about a step of this run or of another. */
   brief(step: Step): string {
-    return `${step.host}${this.#text(step, BRIEF_MAX)}`;
+    return `${step.host}${this.#text(step, BRIEF_MAX).text}`;
   }
 
-  lines(): readonly StoryLine[] {
+  lines(): readonly TracedLine[] {
     const isLast = ({ marks }: Entry): number => Number(marks.includes("violation"));
     const isEffect = ({ step }: Entry): number => Number(step === null);
     return this.#entries
       .toSorted(
         (x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.event - y.event || isEffect(x) - isEffect(y),
       )
-      .map(({ event, timeUs, hosts: [host, ...others], text, marks }) => ({
+      .map(({ event, timeUs, hosts: [host, ...others], text, marks, origin }) => ({
         part: "step",
+        origin,
         text: `${host ?? ""}${text}${others.length === 0 ? "" : ` (likewise ${listed(others)})`}`,
         step: { event, timeUs, mark: marks.join(", ") },
       }));
   }
 
-  #text(step: Step, lengthMax: number, isViolation = false): string {
+  #text(step: Step, lengthMax: number, isViolation = false): ReturnType<typeof stepText> {
     // A monitor objects to the last report of the step.
     const objected = isViolation ? step.facts.at(-1) : undefined;
     return stepText(step, {

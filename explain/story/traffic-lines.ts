@@ -1,11 +1,13 @@
 /** Everything that guests did, as lines: messages with their fates, connections, records and operations. */
-import type { Recording } from "../reruns/recording.ts";
+import type { Recording, Report } from "../reruns/recording.ts";
 import { shownOf } from "../../servers/decoders.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { type Message, messagesOf } from "../trace/messages.ts";
 import { cutAround } from "./exchanges.ts";
+import type { Fact } from "./facts.ts";
 import { groupedBy, type Habit } from "./habits.ts";
+import type { Origin } from "./sources.ts";
 import { stepsOf } from "./steps.ts";
 import { listed, ms, stepText, unquoted } from "./words.ts";
 
@@ -17,15 +19,20 @@ export type Line = {
   /** The host that acts, and then its peers. */
   readonly hosts: readonly string[];
   readonly sort: "message" | "connection" | "machine" | "log" | "sentence" | "record" | "operation";
+  /** Only for display: steps are chosen by the other fields. */
   readonly text: string;
-  /** The text before it was cut. */
-  readonly whole: string;
+  /** What the program sent, logged or observed, uncut. */
+  readonly data: string;
+  readonly origin?: Origin;
+  /** It opens a connection. */
+  readonly isOpening?: boolean;
   /** Lines with one shape differ only in their hosts, numbers and ids. */
   readonly shape: string;
   /** For a message: its beginning, its shape without its reply and its fate, and the events in which it or its reply arrived. */
   readonly request?: { readonly head: string; readonly shape: string; readonly events: readonly number[] };
   /** An error, or a message that was lost or late. */
   readonly isTrouble: boolean;
+  readonly isLate?: boolean;
 };
 
 const REQUEST_MAX = 200;
@@ -35,6 +42,8 @@ const REPLY_MAX = 110;
 const RECORD_MAX = 200;
 /** A message is late if it took this much longer than is usual between its hosts. */
 const LATE_US = 100_000;
+/** An error, or an operation without a known outcome. A host that aborts its own connection has no trouble. */
+const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
 const WORDING = { lengthMax: RECORD_MAX, isWhole: true, worthOf: () => 1, isNamed: () => false };
 
 /** `values` stay visible in a text that is cut. */
@@ -47,63 +56,53 @@ export function trafficLines(
   const { trace } = outcome;
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const line = (
-    place: Pick<Line, "at" | "event" | "timeUs">,
-    hosts: string[],
-    sort: Line["sort"],
+    { at, event, timeUs }: Pick<Line, "at" | "event" | "timeUs">,
+    facts: Pick<Line, "hosts" | "sort" | "origin" | "isOpening">,
     words: string,
+    parts: readonly unknown[],
   ): Line => {
-    const { at, event, timeUs } = place;
-    const whole = `${hosts[0]}${words}`;
-    const isTrouble = sort !== "sentence" && /\bE[A-Z]{5,}\b|[Ee]rror|no known outcome/.test(words);
-    return {
-      at,
-      event,
-      timeUs,
-      hosts,
-      sort,
-      text: brief(whole, RECORD_MAX, values),
-      whole,
-      shape: shapeOf(words),
-      isTrouble,
-    };
+    const data = parts.map((part) => (typeof part === "object" ? JSON.stringify(part) : part)).join(" ");
+    const text = brief(facts.hosts[0] + words, RECORD_MAX, values);
+    const isTrouble = facts.sort !== "sentence" && TROUBLE.test(data);
+    return { at, event, timeUs, origin: {}, ...facts, text, data, shape: shapeOf(data), isTrouble };
   };
+  const partsOf = ({ kind, fields }: Report): unknown[] => [kind, ...Object.values(fields ?? {})];
   const sentences = reports.flatMap((report) =>
-    report.sentences.map(({ text }) => line({ ...report, at: report.at - 0.5 }, [report.host], "sentence", ` ${text}`)),
+    report.sentences.map(({ text, about }) => {
+      const facts = { hosts: [report.host], sort: "sentence", origin: { worded: report } } as const;
+      return line({ ...report, at: report.at - 0.5 }, facts, ` ${text}`, [...partsOf(report), ...about]);
+    }),
   );
   const firsts = new Map(trace.map(({ event }, at) => [event, at] as const).reverse());
   const steps = stepsOf({ outcome, reports: reports.filter(({ kind }) => !worded.has(kind)) }, habits).steps;
   const records = steps.flatMap((step) => {
-    const facts = step.facts.filter(({ label }) => !label.startsWith("net."));
+    const facts = step.facts.filter(({ record }) => record?.action.startsWith("net.") !== true);
     // What a program prints at its first start is the same in every run.
     if (facts.length === 0 || (step.timeUs === 0 && facts.every(({ sort }) => sort === "notice"))) return [];
-    const words = stepText({ ...step, facts, received: null, operation: null, sent: [] }, WORDING).replace(
-      /^:(?= (?:prints|logs))/,
-      "",
-    );
+    const { text, origin } = stepText({ ...step, facts, received: null, operation: null, sent: [] }, WORDING);
     const at = (firsts.get(step.event) ?? trace.findLastIndex(({ event }) => event < step.event) + 1) - 0.25;
-    return line(
-      { ...step, at },
-      [step.host],
-      facts[0]!.label.startsWith("host.")
-        ? "machine"
-        : facts.every(({ label }) => label.startsWith("says"))
-          ? "log"
-          : "record",
-      words,
+    const isLog = ({ record }: Fact): boolean => record?.action === "host.log" || record?.action === "host.print";
+    const isOfMachine = !isLog(facts[0]!) && facts[0]!.record?.action.startsWith("host.");
+    const sort = isOfMachine ? "machine" : facts.every(isLog) ? "log" : "record";
+    const parts = facts.flatMap(({ report, record }) =>
+      record === undefined ? partsOf(report!) : [record.action, ...Object.values(record.data ?? {})],
     );
+    return line({ ...step, at }, { hosts: [step.host], sort, origin }, isLog(facts[0]!) ? text.slice(1) : text, parts);
   });
   const closed = new Set<string>();
   const others = trace.flatMap((record, at) => {
     const { action, host, data = {} } = record;
+    const { port, peer, peerPort, f, key, value, result, error } = data;
     // Sentences say what an operation did, but not that it failed.
     const isOperation = action.startsWith("client.") && (worded.size === 0 || "error" in data);
     if (!isOperation && !isConnectionNews(record)) return [];
     // A reset shows at both ends at once.
-    const { port, peer, peerPort } = data;
     if (action === "net.close" && closed.has(`${record.timeUs} ${peer}:${peerPort} ${host}:${port}`)) return [];
     if (action === "net.close") closed.add(`${record.timeUs} ${host}:${port} ${peer}:${peerPort}`);
-    const hosts = isOperation ? [host!] : [host!, String(peer)];
-    return line({ ...record, at }, hosts, isOperation ? "operation" : "connection", ` ${describeRecord(record)}`);
+    const facts: Parameters<typeof line>[1] = isOperation
+      ? { hosts: [host!], sort: "operation" }
+      : { hosts: [host!, String(peer)], sort: "connection", isOpening: action === "net.open" };
+    return line({ ...record, at }, facts, ` ${describeRecord(record)}`, [action, peer, f, key, value, result, error]);
   });
   return [...sentences, ...records, ...others, ...messageLines(trace, values)].sort((x, y) => x.at - y.at);
 }
@@ -125,15 +124,18 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
   const usualUs = new Map(
     [...groupedBy(all, ({ from, to }) => `${from} ${to}`)].map(([link, own]) => [link, medianOf(own.map(tookUs))]),
   );
-  const fateOf = (message: Message): string => {
+  const fateOf = (message: Message): "lost" | "late" | null => {
     const { at, arrivals, from, to } = message;
     const lateUs = LATE_US + 2 * usualUs.get(`${from} ${to}`)!;
     // At the end of the run, it may only be on its way.
-    if (arrivals.length === 0) return trace.at(-1)!.timeUs - trace[at]!.timeUs > lateUs ? " (never arrives)" : "";
-    const times = arrivals.map((each) => ms(trace[each]!.timeUs));
-    return arrivals.length > 1 || tookUs(message) > lateUs ? ` (arrives at ${listed(times)})` : "";
+    if (arrivals.length === 0) return trace.at(-1)!.timeUs - trace[at]!.timeUs > lateUs ? "lost" : null;
+    return arrivals.length > 1 || tookUs(message) > lateUs ? "late" : null;
   };
-  const shown = all.filter((message) => !message.isReply && !isCeremony(trace, message, fateOf(message)));
+  const fateText = (message: Message, subject = ""): string => {
+    const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
+    return fateOf(message) === null ? "" : ` (${subject}${times === "" ? "never arrives" : `arrives at ${times}`})`;
+  };
+  const shown = all.filter((message) => !message.isReply && !isCeremony(trace, message, fateOf(message) === null));
   let requests = 0;
   const copies = groupedBy(shown, ({ at, from, text, isRequest }) =>
     isRequest ? `${requests++}` : `${trace[at]!.timeUs} ${from} ${text}`,
@@ -142,26 +144,25 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
     const { at, from, text, isRequest, reply } = group[0]!;
     const { event, timeUs, data } = trace[at]!;
     const sender = data!["code"] === undefined ? from : `${from} (${data!["code"]})`;
-    const fates = [...group, ...(reply === null ? [] : [reply])].map(fateOf).join("");
-    const receivers = listed(group.map((each) => `${each.to}${group.length > 1 ? fateOf(each) : ""}`));
+    const fates = [...group, ...(reply === null ? [] : [reply])].flatMap((each) => fateOf(each) ?? []);
+    const receivers = listed(group.map((each) => `${each.to}${group.length > 1 ? fateText(each) : ""}`));
     const said = brief(text!, REQUEST_MAX, values);
     const answer = reply?.text?.replace(/^\S+ reply /, "");
     const waitedUs = reply === null ? 0 : trace[reply.at]!.timeUs - trace[group[0]!.arrivals[0] ?? at]!.timeUs;
     const replied =
       reply === null
-        ? `${fates === "" ? " -> no reply" : ""}`
-        : ` -> ${brief(answer!, REPLY_MAX, values)}${waitedUs > LATE_US ? ` (the reply is sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateOf(reply).replace("(", "(the reply ")}`;
+        ? `${fates.length === 0 ? " -> no reply" : ""}`
+        : ` -> ${brief(answer!, REPLY_MAX, values)}${waitedUs > LATE_US ? ` (the reply is sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateText(reply, "the reply ")}`;
     const words = isRequest
-      ? `${sender} to ${receivers}: ${said}${fateOf(group[0]!)}${replied}`
-      : `${sender} sends ${said} to ${receivers}${group.length > 1 ? "" : fates}`;
-    const whole = `${text} ${answer ?? ""}`;
+      ? `${sender} to ${receivers}: ${said}${fateText(group[0]!)}${replied}`
+      : `${sender} sends ${said} to ${receivers}${group.length > 1 ? "" : fateText(group[0]!)}`;
     const arrivals = [...group, reply].flatMap((each) => each?.arrivals ?? []);
     // Scripts and commands report success and failure as 1 and 0.
     const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
     // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
     const sizes = text!.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
-    const shape = `${shapeOf(text!)}${sizes}${outcome} ${shapeOf(fates)}`;
-    const isTrouble = fates !== "" || (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text!));
+    const shape = `${shapeOf(text!)}${sizes}${outcome} ${[...new Set(fates)]}`;
+    const isTrouble = fates.length > 0 || (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text!));
     return {
       at,
       event,
@@ -169,7 +170,9 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
       hosts: [from, ...group.map(({ to }) => to)],
       sort: "message",
       text: words,
-      whole,
+      data: `${text} ${answer ?? ""}`,
+      // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
+      ...(!isRequest && sender === from && { origin: {} }),
       shape,
       request: {
         head: brief(text!, HEAD_MAX, []),
@@ -177,6 +180,7 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
         events: arrivals.map((each) => trace[each]!.event),
       },
       isTrouble,
+      isLate: fates.includes("late"),
     };
   });
 }
@@ -186,10 +190,14 @@ function isError(reply: string): boolean {
 }
 
 /** What a driver sends on each new connection, if it was answered. */
-function isCeremony(trace: readonly TraceRecord[], { at, text, isRequest, reply }: Message, fate: string): boolean {
+function isCeremony(
+  trace: readonly TraceRecord[],
+  { at, text, isRequest, reply }: Message,
+  isOnTime: boolean,
+): boolean {
   const { protocol } = trace[at]!.data!;
   if (/^\(pushed\) \[\w*subscribe,/.test(text!)) return true;
-  if (!isRequest || typeof protocol !== "string" || fate !== "") return false;
+  if (!isRequest || typeof protocol !== "string" || !isOnTime) return false;
   if (reply?.text === "101") return true;
   return shownOf(protocol).statement(text!).role === "housekeeping" && reply !== null;
 }

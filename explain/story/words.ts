@@ -3,6 +3,7 @@ import type { TraceRecord } from "../../sim/trace.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { type Detail, detailText, type Fact, isHash } from "./facts.ts";
 import { groupedBy } from "./habits.ts";
+import type { Origin } from "./sources.ts";
 import type { Step } from "./steps.ts";
 
 export type Wording = {
@@ -43,18 +44,19 @@ export function unquoted(text: string): string {
   return text.replace(/"([\w.#/:-]+)"/g, "$1");
 }
 
-/** What follows the host's name: " gets append from n2: receive-append (lastIndex 5→4); sends append-reply to n2" */
-export function stepText(step: Step, wording: Wording): string {
+/** The text follows the host's name: " gets append from n2: receive-append (lastIndex 5→4); sends append-reply to n2" */
+export function stepText(step: Step, wording: Wording): { readonly text: string; readonly origin: Origin } {
   const cause = causeText(step);
   const sends = sendText(step, step.facts.length === 0);
   const reserved = step.facts.every(({ isInput }) => isInput) ? sends.length + 2 : 0;
   const lengthMax = wording.lengthMax - cause.length - 3 - reserved;
-  const facts = factTexts(step.facts, { ...wording, lengthMax }).join("; ");
+  const { texts, named } = factTexts(step.facts, { ...wording, lengthMax });
+  const facts = texts.join("; ");
   const hasRoom = facts === "" || cause.length + facts.length + sends.length + 4 <= wording.lengthMax;
   const deeds = [facts, hasRoom ? sends : ""].filter((text) => text !== "").join("; ");
   const isVerb = facts === "" || /^(host|net)\./.test(step.facts[0]!.label);
-  if (cause === "") return cut(`${isVerb ? "" : ":"} ${deeds}`, wording.lengthMax);
-  return cut(` ${cause}${deeds === "" ? "" : `: ${deeds}`}`, wording.lengthMax);
+  const text = cause === "" ? `${isVerb ? "" : ":"} ${deeds}` : ` ${cause}${deeds === "" ? "" : `: ${deeds}`}`;
+  return { text: cut(text, wording.lengthMax), origin: { named } };
 }
 
 function causeText({ received, request, operation, isAfterRestart }: Step): string {
@@ -96,7 +98,7 @@ function contentText(content: string, type: string): string {
 
 type Shown = { readonly fact: Fact; details: Detail[] };
 
-function factTexts(all: readonly Fact[], { lengthMax, worthOf, isNamed, isWhole }: Wording): readonly string[] {
+function factTexts(all: readonly Fact[], { lengthMax, worthOf, isNamed, isWhole }: Wording) {
   const own = all.filter(({ isInput }) => !isInput);
   const isObjected = (fact: Fact): boolean => isWhole && fact === all.at(-1);
   const facts = own.length === 0 ? all : all.filter((fact) => !fact.isInput || isObjected(fact));
@@ -107,11 +109,12 @@ function factTexts(all: readonly Fact[], { lengthMax, worthOf, isNamed, isWhole 
   let shown = distinct(
     facts.slice(-FACTS_MAX).map((fact) => ({ fact, details: fact.details.filter((each) => isWorthIt(fact, each)) })),
   ).filter(({ fact }, i) => i === 0 || fact.sort !== "step" || worthOf(fact) >= best / 3);
-  const textOf = ({ fact: { head, isNamed }, details }: Shown, i: number): string => {
-    const text = details.map((each) => cut(detailText(each), DETAIL_MAX)).join(", ");
-    // After a step's name, its changes of state need no name of their own.
-    if (!isNamed && shown.slice(0, i).some(({ fact }) => fact.isStep)) return text;
-    return text === "" ? head : `${head} (${text})`;
+  // After a step's name, its changes of state need no name of their own.
+  const hasHead = ({ fact }: Shown, i: number): boolean =>
+    fact.isNamed || !shown.slice(0, i).some((each) => each.fact.isStep);
+  const textOf = (each: Shown, i: number): string => {
+    const text = each.details.map((detail) => cut(detailText(detail), DETAIL_MAX)).join(", ");
+    return !hasHead(each, i) ? text : text === "" ? each.fact.head : `${each.fact.head} (${text})`;
   };
   const weightOf = ({ fact }: Shown, detail: Detail, i: number): number =>
     worthOf(fact) *
@@ -134,7 +137,7 @@ function factTexts(all: readonly Fact[], { lengthMax, worthOf, isNamed, isWhole 
     else least.each.details = least.each.details.filter((detail) => detail !== least.detail);
     shown = withoutBare(shown);
   }
-  return shown.map(textOf);
+  return { texts: shown.map(textOf), named: shown.filter(hasHead).flatMap(({ fact }) => fact.report ?? []) };
 }
 
 /** A head without details stays only if it says something, and only once. */
