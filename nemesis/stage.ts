@@ -58,7 +58,8 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       return (bound) => scale(world.outcome(consumer, ++ordinal, PURPOSE.nemesisPick), bound);
     },
     strike: (fault, where, active) => {
-      const injected = { kind: fault.kind, hosts: where.hosts, startUs: world.nowUs, endUs: Number.POSITIVE_INFINITY };
+      const time = { startUs: world.nowUs, endUs: Number.POSITIVE_INFINITY };
+      const injected = { kind: fault.kind, planned: fault, hosts: where.hosts, ...time };
       injectedFaults(control).push(injected);
       const heal = strikeFault(fault.kind, fault, where, active, field);
       return () => {

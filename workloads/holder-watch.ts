@@ -10,7 +10,6 @@ import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch, WatchOptions } from "../run/scenario.ts";
 import type { Sentences } from "../run/sentences.ts";
 import type { Control } from "../sim/control.ts";
-import type { Definition } from "./definition.ts";
 import type { Participant } from "./participant.ts";
 
 export type HolderGuarantee = {
@@ -27,8 +26,6 @@ export const HOLDER_FIELDS: z.ZodRawShape = {
   overlapUs: z.int().min(0),
   guarantee: z.enum(["notice", "lease"]).optional(),
 };
-
-type Blindness = HolderGuarantee & Pick<Definition<never>, "hasSilentConnections">;
 
 export type Change = { readonly state: "asks" | "holds" | "lost" | "released"; readonly token?: string };
 
@@ -67,7 +64,7 @@ export function tokenOf<F>(participant: Participant<F>, token: unknown): { reado
 export function watchHolders(
   control: Control,
   context: ScenarioContext,
-  rules: Blindness & WatchOptions & { readonly name: string; readonly permits: number },
+  rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
 ): Watch {
   const tenures: Tenure[] = [];
   const open = new Map<string, { endUs: number }>();
@@ -118,17 +115,17 @@ export function violated(
 }
 
 /** When `host` could not have noticed a loss: while it was blocked, and without a lease, while a fault was in its way. */
-function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, rules: Blindness): Interval[] {
+function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, rules: HolderGuarantee): Interval[] {
   return injectedFaults(control).flatMap((fault) => {
-    const { kind, hosts, startUs, endUs } = fault;
+    const { kind, planned, hosts, startUs, endUs } = fault;
     const isOwn = hosts.includes(host);
     if (kind === "pause" && isOwn) return { startUs, endUs };
-    // A synchronous file call blocks the whole process.
-    if (kind === "disk-slow" && isOwn) return withGrace(fault);
+    // A synchronous file call blocks the whole process, and with `minUs` for long.
+    if ("minUs" in planned && kind === "disk-slow" && isOwn) return withGrace(fault);
     if (rules.guarantee === "lease" || familyOf(kind) === "clock") return [];
     if (!isOwn && hosts.length > 0 && !hosts.some((each) => nodes.includes(each))) return [];
     if (kind === "pause") return { startUs, endUs };
-    return rules.hasSilentConnections ? withAftermath(fault) : withGrace(fault);
+    return "isSilent" in planned && planned.isSilent ? withAftermath(fault) : withGrace(fault);
   });
 }
 
