@@ -1,24 +1,48 @@
+// Each replica sends its own deltas to the others, in order, and all of them again on each new connection.
+const { connect, createServer } = require("node:net");
 const list = require("delta-crdts")("rga")(process.env.HOSTNAME);
-const known = new Set();
-let socket;
+const own = [];
+const sockets = new Map();
+const heard = new Set();
+const waiting = new Set();
 
-function connect() {
-  socket = require("node:net").connect(8080, "n1");
-  socket.on("error", () => {}).on("close", () => setTimeout(connect, 500));
-  socket.write([...known].join(""));
-  require("./lines.cjs")(socket, (line) => {
-    if (known.has(line)) return;
-    known.add(line);
+function applyWaiting() {
+  for (const line of waiting) {
     const [added, removed, edges] = JSON.parse(line);
-    list.apply([new Map(added), new Set(removed), new Map(edges)]);
-  });
+    try {
+      list.apply([new Map(added), new Set(removed), new Map(edges)]);
+      waiting.delete(line);
+    } catch {
+      // The fixed version refuses a delta that follows an unknown item, so it is tried again later.
+    }
+  }
 }
 
-exports.start = connect;
+createServer((socket) => {
+  let rest = "";
+  socket
+    .on("error", () => {})
+    .on("data", (data) => {
+      const lines = (rest + data).split("\n");
+      rest = lines.pop();
+      for (const line of lines) if (!heard.has(line)) for (const set of [heard, waiting]) set.add(line);
+      applyWaiting();
+    });
+}).listen(8080);
+setInterval(applyWaiting, 1000);
+
+function open(peer) {
+  const socket = connect(8080, peer)
+    .on("error", () => {})
+    .on("close", () => setTimeout(open, 500, peer));
+  sockets.set(peer, socket);
+  socket.write(own.join(""));
+}
+
+exports.start = () => process.env.PEERS.split(",").forEach(open);
 exports.edit = (item) => {
-  const line = `${JSON.stringify(list.push(item).map((part) => [...part]))}\n`;
-  known.add(line);
-  socket.write(line);
+  own.push(`${JSON.stringify(list.push(item).map((part) => [...part]))}\n`);
+  for (const socket of sockets.values()) socket.write(own.at(-1));
 };
 exports.read = () => [...list.value()];
 exports.state = exports.read;
