@@ -18,20 +18,20 @@ test.runIf(process.platform === "linux")(
       expect(done, lines.join("\n")).toBe(isComplete);
       return lines.join("\n");
     };
-    const report = ["sharedb-327", "node-redis-1764"];
+    const report = ["delta-crdts-32", "node-redis-1764"];
     const faulty = await bench({ report, only: "faulty", jobs: "2" });
-    expect(faulty).toMatch(/sharedb-327 +faulty +1\.0\.0-beta\.29 +shown after \d+ s/);
+    expect(faulty).toMatch(/delta-crdts-32 +faulty +0\.7\.1 +shown after \d+ s/);
     expect(faulty).toMatch(/node-redis-1764 +faulty +1\.0\.0 +shown after \d+ s/);
 
-    await bench({ report: ["sharedb-327"], only: "fixed", budget: "6" });
+    await bench({ report: ["delta-crdts-32"], only: "fixed", budget: "6" });
     const stored = await bench({ report, stored: true });
-    expect(stored).toMatch(/sharedb-327 +fixed +1\.0\.0 +held in ([1-9]\d*) of \1 runs/);
+    expect(stored).toMatch(/delta-crdts-32 +fixed +0\.8\.2 +held in ([1-9]\d*) of \1 runs/);
     expect(stored).toMatch(/node-redis-1764 +fixed +1\.0\.1 +not run/);
     expect(stored).toMatch(/2 of \d+ bugs were shown/);
 
-    fs.rmSync(path.join(project.folder, "projects/sharedb-327-fixed/node_modules/sharedb"), { recursive: true });
-    expect(await bench({ report: ["sharedb-327"], only: "fixed", budget: "3" }, false)).toMatch(
-      /fixed +1\.0\.0 +error/,
+    fs.rmSync(path.join(project.folder, "projects/delta-crdts-32-fixed/node_modules/delta-crdts"), { recursive: true });
+    expect(await bench({ report: ["delta-crdts-32"], only: "fixed", budget: "6" }, false)).toMatch(
+      /fixed +0\.8\.2 +error\n.*(none of [1-9]|ended with 64)/,
     );
   },
 );
