@@ -13,7 +13,7 @@ import { underGuards } from "./under-guards.ts";
 const STEPS_MAX = 5_000_000;
 
 export type FirstWrong = {
-  /** The index of the entry with which the history became wrong: up to the one before, it holds. */
+  /** The index of the entry with which the history became wrong: up to the one before, it lacks this violation. */
   readonly entry: number;
   /** What the check says of the history up to there. */
   readonly evidence: Evidence;
@@ -36,13 +36,15 @@ export function firstWrong(
     const context = contextOf(result.input.settings as Settings, scenario);
     const judge = (length: number): Verdict =>
       check.check({ ...context, history: history.slice(0, length), stepsMax: STEPS_MAX });
-    const found = bisect(history, judge);
+    const whole = judge(history.length);
+    if (whole.kind !== "invalid") return null;
+    const found = bisect(history, whole.evidence, judge);
     const isEarly = history.some(
-      ({ index, timeUs }) => index === found?.entry && timeUs <= chaosEndUs(context.settings),
+      ({ index, timeUs }) => index === found.entry && timeUs <= chaosEndUs(context.settings),
     );
     const needsFinal = scenario.checks?.find(({ name }) => name === check.name)?.needsFinal === true;
     // Such a check takes the last reads of a beginning for the final ones, and may blame a read that was allowed.
-    return needsFinal && isEarly ? endOfProof(history, judge(history.length)) : found;
+    return needsFinal && isEarly ? endOfProof(history, whole.evidence) : found;
   } catch (error) {
     if (troubleOf(error) === null) throw error;
     return null;
@@ -51,9 +53,7 @@ export function firstWrong(
   }
 }
 
-function endOfProof(history: readonly HistoryEvent[], verdict: Verdict): FirstWrong | null {
-  if (verdict.kind !== "invalid") return null;
-  const { evidence } = verdict;
+function endOfProof(history: readonly HistoryEvent[], evidence: Evidence): FirstWrong | null {
   const last = history.findLast(
     ({ type, process, timeUs }) =>
       type !== "invoke" && evidence.proof.some((each) => each.process === process && each.returnUs === timeUs),
@@ -61,18 +61,20 @@ function endOfProof(history: readonly HistoryEvent[], verdict: Verdict): FirstWr
   return last === undefined ? null : { entry: last.index, evidence };
 }
 
-function bisect(history: readonly HistoryEvent[], judge: (length: number) => Verdict): FirstWrong | null {
-  let right = 0;
-  let wrong = history.length;
-  let verdict = judge(wrong);
+function bisect(history: readonly HistoryEvent[], whole: Evidence, judge: (length: number) => Verdict): FirstWrong {
+  let [right, wrong, evidence] = [0, history.length, whole];
   while (wrong - right > 1) {
     const middle = (right + wrong) >> 1;
     const found = judge(middle);
-    if (found.kind !== "invalid") right = middle;
-    else {
-      wrong = middle;
-      verdict = found;
-    }
+    if (found.kind === "invalid" && isSameViolation(found.evidence, whole))
+      [wrong, evidence] = [middle, found.evidence];
+    else right = middle;
   }
-  return verdict.kind === "invalid" ? { entry: history[wrong - 1]!.index, evidence: verdict.evidence } : null;
+  return { entry: history[wrong - 1]!.index, evidence };
+}
+
+/** A beginning may have another violation than the reported one, or fail only because the rest is missing. */
+function isSameViolation(part: Evidence, whole: Evidence): boolean {
+  if (whole.proof.length === 0) return part.lines[0] === whole.lines[0];
+  return part.proof.some(({ call }) => whole.proof.some((each) => each.call === call));
 }
