@@ -34,7 +34,8 @@ export type Fact = {
   readonly isStep: boolean;
   /** It is from a log of inputs, and is told only where the step has nothing else to say. */
   readonly isInput: boolean;
-  /** Where it was read from. */
+  /** Where it was read from. A report comes before the record at its `at`. */
+  readonly at?: number;
   readonly report?: Report;
   readonly record?: TraceRecord;
 };

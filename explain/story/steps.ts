@@ -77,7 +77,7 @@ export function stepsOf(
       since?.add(report.kind);
       if (fact === null) continue;
       const step = stepAt(report, report.host);
-      step.facts.push({ ...fact, report });
+      step.facts.push({ ...fact, report, at: report.at - 0.5 });
       if (isFirst && since.size === 1) step.isAfterRestart = true;
     }
     const record = trace[at];
@@ -101,7 +101,7 @@ export function stepsOf(
       stepAt(record, host).operation = record;
     } else {
       const fact = noticeOf(trace, at);
-      if (fact !== null) stepAt(record, host).facts.push({ record, ...fact });
+      if (fact !== null) stepAt(record, host).facts.push({ record, at, ...fact });
       if (action === "host.boot" && fact !== null) restarted.set(host, new Set());
     }
   }

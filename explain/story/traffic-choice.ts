@@ -1,10 +1,10 @@
 /** Chooses the lines of traffic that are shown besides the pinned ones. It never reads their text. */
 import { groupedBy } from "./habits.ts";
 import type { Focus } from "./traffic-focus.ts";
-import type { Line } from "./traffic-lines.ts";
+import { isId, type Line } from "./traffic-lines.ts";
 
-/** A line, and those after it that repeat it. `carries`: it has a value of the violation. */
-export type Series = Line & { readonly repeats: Line[]; readonly carries: boolean; readonly isPinned: boolean };
+/** A line, and those after it that repeat it. `carries`: the values of the violation that it has. */
+export type Series = Line & { readonly repeats: Line[]; readonly carries: string[]; readonly isPinned: boolean };
 
 type Choice = {
   readonly focus: Focus;
@@ -21,6 +21,10 @@ const WEIGHTS = {
     near: 1,
     /** A value of the violation is the surest sign that a line belongs to it. */
     carries: 1.2,
+    /** What a client of the proof sent and got during its operation decided the result. */
+    inCall: 1,
+    /** The first message on a replaced connection shows what is sent again, and what is not. */
+    resumed: 0.8,
     /** The system may know such a value under an id of its own, such as that of a job. */
     sharesId: 0.6,
     /** A message makes sense only with what it caused, and what caused it. */
@@ -38,7 +42,13 @@ const WEIGHTS = {
     sort: { message: 1, connection: 1, machine: 1.3, log: 0.7, sentence: 0.7, record: 1, operation: 0.35 },
     /** The violation names hosts, and none of them takes part. */
     bystander: 0.6,
-    /** What is left of a shape that is very frequent, such as a heartbeat. */
+    /** A connection that opens or ends without an error says less than the messages on it. */
+    orderly: 0.6,
+    /** Every run starts in the same way, so the start gives way if there is no room for everything. */
+    startUp: 0.7,
+    /** Far from the failure, most news is that of other operations and faults. This share of its points is left. */
+    far: 0.4,
+    /** What is left of the points for nearness and news in a shape that is very frequent, such as a heartbeat. */
     routine: 0.35,
     /** For each chosen line that it repeats, on the same host and on another. Variety shows more of a mechanism. */
     again: 0.6,
@@ -49,11 +59,14 @@ const WEIGHTS = {
   /** About one round trip. */
   nearInstants: 3,
   /** Below this, a line distracts more than it explains, even if there is room. */
-  worthMin: 0.25,
+  worthMin: 0.15,
 } as const;
 
 /** An id that more series have leads nowhere. */
 const ID_SERIES_MAX = 12;
+/** A value that more series carry, such as a busy key, counts for less. */
+const CARRIERS_MAX = 12;
+const START_UP_MAX = 4;
 
 export function chosenOf(series: readonly Series[], { focus, places, usualShapes }: Choice, count: number): Series[] {
   const { points, factors } = WEIGHTS;
@@ -65,15 +78,30 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
   const firsts = new Set(
     [...groupedBy(series, (each) => `${each.hosts[0]} ${each.shape}`).values()].map(([first]) => first),
   );
-  const carriers = series.filter((each) => each.carries);
-  const idsOf = ({ data }: Line): string[] =>
-    [...new Set(data.match(/[\w:|.-]{4,}/g))].filter((word) => /\d/.test(word));
+  const carriers = series.filter(({ carries }) => carries.length > 0);
+  const counts = groupedBy(
+    carriers.flatMap(({ carries }) => carries),
+    (value) => value,
+  );
+  const isOrderly = ({ sort, isTrouble, opens }: Line): boolean =>
+    sort === "connection" && !isTrouble && opens !== "again";
+  const isInCall = (each: Series): boolean =>
+    !isOrderly(each) &&
+    focus.calls.some(
+      ({ host, from, to }) =>
+        each.at >= from && each.at <= to && (carriers.includes(each) || each.hosts.includes(host)),
+    );
+  const idsOf = ({ data }: Line): string[] => [...new Set(data.match(/[\w:|.-]{4,}/g))].filter(isId);
   const spread = groupedBy(series.flatMap(idsOf), (id) => id);
   const ids = new Set(
-    carriers
-      .slice(0, 3)
+    [...carriers.slice(0, 3), ...series.filter(isInCall)]
       .flatMap(idsOf)
       .filter((id) => spread.get(id)!.length <= ID_SERIES_MAX),
+  );
+  const resumed = kept.flatMap(({ opens, at, hosts: [host, peer] }) =>
+    opens === "again"
+      ? (series.find((each) => each.at > at && each.request && each.hosts[0] === host && each.hosts[1] === peer) ?? [])
+      : [],
   );
   // A burst of messages counts as one instant.
   const instants = [...new Map(series.map(({ timeUs, at }) => [timeUs, at])).values()];
@@ -82,18 +110,31 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
     ...places.map((at) => instantOf(at) - 0.5),
     ...[...kept, ...carriers.slice(0, 2), ...carriers.slice(-1)].map(({ at }) => instantOf(at)),
   ];
+  const isOfStart = (each: Series): boolean =>
+    (each.repeats.at(-1) ?? each).at < focus.started && each.carries.length === 0 && !each.isTrouble;
   let left = series.flatMap((each) => {
     if (each.isPinned) return [];
     const i = instantOf(each.at);
-    const rarity = 1 / (1 + WEIGHTS.routineSlope * Math.log(shapes.get(each.shape)!.length));
-    const near = points.near / (1 + Math.min(...anchors.map((anchor) => Math.abs(anchor - i))) / WEIGHTS.nearInstants);
-    const about = each.carries ? points.carries : idsOf(each).some((id) => ids.has(id)) ? points.sharesId : 0;
+    const nearness = 1 / (1 + Math.min(...anchors.map((anchor) => Math.abs(anchor - i))) / WEIGHTS.nearInstants);
+    const carried = each.carries.map((value) => Math.min(1, Math.sqrt(CARRIERS_MAX / counts.get(value)!.length)));
+    const about =
+      Math.max(points.carries * Math.max(0, ...carried), idsOf(each).some((id) => ids.has(id)) ? points.sharesId : 0) +
+      (isInCall(each) ? points.inCall : 0) +
+      (resumed.includes(each) ? points.resumed : 0);
     // The decoders give undecoded bytes in angle brackets, and their shape is chance.
     const isUnusual = usualShapes?.has(each.shape) === false && !each.data.startsWith("<");
-    const news = (isUnusual ? points.unusual : 0) + (each.isTrouble ? points.trouble : 0);
-    const where = focus.hosts.size === 0 || each.hosts.some((host) => focus.hosts.has(host)) ? 1 : factors.bystander;
-    const weight = factors.sort[each.sort] * where * (factors.routine + (1 - factors.routine) * rarity);
-    return { each, weight, linked: 0, score: (firsts.has(each) ? points.first : points.later) + near + about + news };
+    const news =
+      (firsts.has(each) ? points.first : points.later) +
+      (isUnusual ? points.unusual : 0) +
+      (each.isTrouble ? points.trouble : 0);
+    const rarity = 1 / (1 + WEIGHTS.routineSlope * Math.log(shapes.get(each.shape)!.length));
+    const general = points.near * nearness + news * (factors.far + (1 - factors.far) * nearness);
+    const weight =
+      factors.sort[each.sort] *
+      (focus.hosts.size === 0 || each.hosts.some((host) => focus.hosts.has(host)) ? 1 : factors.bystander) *
+      (isOrderly(each) ? factors.orderly : 1) *
+      (isOfStart(each) && series.length > count ? factors.startUp : 1);
+    return { each, weight, linked: 0, score: about + general * (factors.routine + (1 - factors.routine) * rarity) };
   });
   const link = (shown: Line): void => {
     for (const other of left)
@@ -107,7 +148,8 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
     const best = left.reduce((x, y) => (worthOf(y) > worthOf(x) ? y : x));
     if (worthOf(best) < WEIGHTS.worthMin) break;
     chosen.push(best.each);
-    left = left.filter((other) => other !== best);
+    const hasStart = chosen.filter(isOfStart).length >= START_UP_MAX;
+    left = left.filter((other) => other !== best && !(hasStart && isOfStart(other.each)));
     link(best.each);
     for (const other of left) other.weight *= shareLeft(other.each, best.each);
   }

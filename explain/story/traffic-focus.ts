@@ -16,6 +16,10 @@ export type Focus = {
   readonly isOfOrder: boolean;
   /** The indexes of the records of the operations that prove it. */
   readonly proof: readonly number[];
+  /** When each of these operations ran, and on which client. */
+  readonly calls: readonly { readonly host: string; readonly from: number; readonly to: number }[];
+  /** Before this index, the programs only start. */
+  readonly started: number;
   /** Records from this index on came after the violation. */
   readonly until: number;
 };
@@ -51,7 +55,7 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
   const values = sources.map((words) => [...words].filter(isValue)).find(({ length }) => length > 0) ?? [];
   const ofProof = proof
     .slice(-OPERATIONS_MAX)
-    .flatMap(({ process, callUs, returnUs }) =>
+    .map(({ process, callUs, returnUs }) =>
       trace.flatMap(({ action, timeUs, data }, at) =>
         action.startsWith("client.") &&
         data!["process"] === process &&
@@ -60,15 +64,23 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
           : [],
       ),
     );
-  const clients = ofProof.map((at) => trace[at]!.host!);
+  const calls = ofProof.flatMap(([from, to = from]) =>
+    from === undefined ? [] : { host: trace[from]!.host!, from, to: to! },
+  );
+  const clients = calls.map(({ host }) => host);
   const named = [...wordsIn([...about, lines[0], ...differences.map(({ text }) => text)].join(" ")), ...clients];
   const after = timeUs === undefined ? -1 : trace.findIndex((record) => record.timeUs > timeUs);
+  const until = end ?? (after < 0 ? trace.length : after);
+  const started = trace.findIndex(({ action }) => /^(client\.invoke|nemesis\.strike|host\.observe)$/.test(action));
   return {
     values: values.slice(0, VALUES_MAX),
     hosts: new Set(named.filter((word) => names.has(word))),
     isOfOrder: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)),
-    proof: ofProof,
-    until: end ?? (after < 0 ? trace.length : after),
+    proof: ofProof.flat(),
+    calls,
+    // If the violation came first, the start is its whole story.
+    started: started < until ? started : 0,
+    until,
   };
 }
 

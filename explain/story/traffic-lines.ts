@@ -2,6 +2,7 @@
 import type { Recording, Report } from "../reruns/recording.ts";
 import { shownOf } from "../../servers/decoders.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { lossReasons, reconnectionsIn } from "../trace/breaks.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { type Message, messagesOf } from "../trace/messages.ts";
 import { cutAround } from "./exchanges.ts";
@@ -24,8 +25,10 @@ export type Line = {
   /** What the program sent, logged or observed, uncut. */
   readonly data: string;
   readonly origin?: Origin;
-  /** It opens a connection. */
-  readonly isOpening?: boolean;
+  /** It opens a connection: a new one, or in the place of one that ended. */
+  readonly opens?: "new" | "again";
+  /** A disk loses or damages data. */
+  readonly isDataLoss?: boolean;
   /** Lines with one shape differ only in their hosts, numbers and ids. */
   readonly shape: string;
   /** For a message: its beginning, its shape without its reply and its fate, and the events in which it or its reply arrived. */
@@ -57,7 +60,7 @@ export function trafficLines(
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const line = (
     { at, event, timeUs }: Pick<Line, "at" | "event" | "timeUs">,
-    facts: Pick<Line, "hosts" | "sort" | "origin" | "isOpening">,
+    facts: Pick<Line, "hosts" | "sort" | "origin" | "opens" | "isDataLoss">,
     words: string,
     parts: readonly unknown[],
   ): Line => {
@@ -73,23 +76,29 @@ export function trafficLines(
       return line({ ...report, at: report.at - 0.5 }, facts, ` ${text}`, [...partsOf(report), ...about]);
     }),
   );
-  const firsts = new Map(trace.map(({ event }, at) => [event, at] as const).reverse());
   const steps = stepsOf({ outcome, reports: reports.filter(({ kind }) => !worded.has(kind)) }, habits).steps;
   const records = steps.flatMap((step) => {
     const facts = step.facts.filter(({ record }) => record?.action.startsWith("net.") !== true);
     // What a program prints at its first start is the same in every run.
     if (facts.length === 0 || (step.timeUs === 0 && facts.every(({ sort }) => sort === "notice"))) return [];
     const { text, origin } = stepText({ ...step, facts, received: null, operation: null, sent: [] }, WORDING);
-    const at = (firsts.get(step.event) ?? trace.findLastIndex(({ event }) => event < step.event) + 1) - 0.25;
     const isLog = ({ record }: Fact): boolean => record?.action === "host.log" || record?.action === "host.print";
     const isOfMachine = !isLog(facts[0]!) && facts[0]!.record?.action.startsWith("host.");
     const sort = isOfMachine ? "machine" : facts.every(isLog) ? "log" : "record";
     const parts = facts.flatMap(({ report, record }) =>
       record === undefined ? partsOf(report!) : [record.action, ...Object.values(record.data ?? {})],
     );
-    return line({ ...step, at }, { hosts: [step.host], sort, origin }, isLog(facts[0]!) ? text.slice(1) : text, parts);
+    const isDataLoss = facts.some(({ record }) => /^disk\.(power-loss|harm)$/.test(record?.action ?? ""));
+    const place = { ...step, at: facts[0]!.at! };
+    return line(
+      place,
+      { hosts: [step.host], sort, origin, isDataLoss },
+      isLog(facts[0]!) ? text.slice(1) : text,
+      parts,
+    );
   });
   const closed = new Set<string>();
+  const reconnections = reconnectionsIn(trace);
   const others = trace.flatMap((record, at) => {
     const { action, host, data = {} } = record;
     const { port, peer, peerPort, f, key, value, result, error } = data;
@@ -99,10 +108,14 @@ export function trafficLines(
     // A reset shows at both ends at once.
     if (action === "net.close" && closed.has(`${record.timeUs} ${peer}:${peerPort} ${host}:${port}`)) return [];
     if (action === "net.close") closed.add(`${record.timeUs} ${host}:${port} ${peer}:${peerPort}`);
+    const endedUs = reconnections.get(at);
+    const opens = endedUs === undefined ? "new" : "again";
     const facts: Parameters<typeof line>[1] = isOperation
       ? { hosts: [host!], sort: "operation" }
-      : { hosts: [host!, String(peer)], sort: "connection", isOpening: action === "net.open" };
-    return line({ ...record, at }, facts, ` ${describeRecord(record)}`, [action, peer, f, key, value, result, error]);
+      : { hosts: [host!, String(peer)], sort: "connection", ...(action === "net.open" && { opens }) };
+    const again = endedUs === undefined ? "" : ` again (its connection had ended at ${ms(endedUs)})`;
+    const parts = isOperation ? [action, f, key, value, result, error] : [action, opens, peer, error];
+    return line({ ...record, at }, facts, ` ${describeRecord(record)}${again}`, parts);
   });
   return [...sentences, ...records, ...others, ...messageLines(trace, values)].sort((x, y) => x.at - y.at);
 }
@@ -131,13 +144,15 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
     if (arrivals.length === 0) return trace.at(-1)!.timeUs - trace[at]!.timeUs > lateUs ? "lost" : null;
     return arrivals.length > 1 || tookUs(message) > lateUs ? "late" : null;
   };
+  const whyLost = lossReasons(trace);
   const fateText = (message: Message, subject = ""): string => {
+    if (fateOf(message) === null) return "";
     const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
-    return fateOf(message) === null ? "" : ` (${subject}${times === "" ? "never arrives" : `arrives at ${times}`})`;
+    return ` (${subject}${times === "" ? `never arrives: ${whyLost(message)}` : `arrives at ${times}`})`;
   };
   const shown = all.filter((message) => !message.isReply && !isCeremony(trace, message, fateOf(message) === null));
   let requests = 0;
-  const copies = groupedBy(shown, ({ at, from, text, isRequest }) =>
+  const copies = groupedBy(withTransactions(trace, shown), ({ at, from, text, isRequest }) =>
     isRequest ? `${requests++}` : `${trace[at]!.timeUs} ${from} ${text}`,
   );
   return [...copies.values()].map((group): Line => {
@@ -185,6 +200,24 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
   });
 }
 
+/** The commands that Redis queues from MULTI to EXEC are one request, with the reply to EXEC. */
+function withTransactions(trace: readonly TraceRecord[], messages: readonly Message[]): Message[] {
+  const joined: Message[] = [];
+  let open: Message | null = null;
+  for (const message of messages) {
+    const { event, data } = trace[message.at]!;
+    const first = open === null ? undefined : trace[open.at]!;
+    if (first?.event === event && first.data!["connection"] === data!["connection"])
+      Object.assign(open!, message, { at: open!.at, text: `${open!.text}; ${message.text}` });
+    else {
+      joined.push({ ...message });
+      open = data!["protocol"] === "redis" && message.text === "MULTI" ? joined.at(-1)! : null;
+    }
+    if (message.text === "EXEC" || message.text === "DISCARD") open = null;
+  }
+  return joined;
+}
+
 function isError(reply: string): boolean {
   return /^(?:[45]\d\d\b|[A-Z]{3,}:? [\dA-Za-z])|\b[Ee]rror\b/.test(reply);
 }
@@ -204,15 +237,21 @@ function isCeremony(
 
 /** Long ids are cut. Long JSON loses its quotes, and gets spaces at which its line can break. */
 function brief(text: string, length: number, values: readonly string[]): string {
-  const isId = (word: string): boolean => /[a-z].*\d.*[a-z].*\d|^\d+$/i.test(word) && !values.includes(word);
-  const short = text.replace(/[\w-]{16,}/g, (word) => (isId(word) ? `${word.slice(0, 8)}…` : word));
+  const isLongId = (word: string): boolean => /[a-z].*\d.*[a-z].*\d|^\d+$/i.test(word) && !values.includes(word);
+  const short = text.replace(/[\w-]{16,}/g, (word) => (isLongId(word) ? `${word.slice(0, 8)}…` : word));
   const isJson = /[[{]\\?"|\{\w+:/.test(short) && short.length > QUOTED_MAX;
   const plain = unquoted(short.replaceAll('\\"', '"')).replace(/,(?=\S+:|[[{])/g, ", ");
   return cutAround(isJson ? plain : short, length, values);
 }
 
 function shapeOf(text: string): string {
-  return [...new Set(text.match(/[\w-]+/g)?.filter((word) => !/\d/.test(word)))].slice(0, 24).join(" ");
+  const words = text.replace(/(?<=id\\?":)\\?"[^"]*"/gi, "").match(/[\w-]+/g);
+  return [...new Set(words?.filter((word) => !isId(word)))].slice(0, 24).join(" ");
+}
+
+/** A word with a digit, or with capitals where no name in camel case has them. */
+export function isId(word: string): boolean {
+  return /\d|[a-z][A-Z]{2,}[a-z].*[A-Z]|[A-Z][a-z][A-Z].*[A-Z]|^[a-z][A-Z].*[A-Z]/.test(word);
 }
 
 export function medianOf(numbers: readonly number[]): number {

@@ -34,6 +34,7 @@ export type TrafficFailure = {
 const KINDS_MAX = 3;
 const STEPS_MAX = 26;
 const SENTENCES_MAX = 8;
+const RESETS_MAX = 3;
 const END_LINES_MAX = 6;
 const HEADS_MAX = 3;
 const SCRIPTS_MAX = 3;
@@ -56,11 +57,11 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   // The lines of the faults and of the violation already have these.
   const told = new Set([last?.event, ...faults.map(({ places }) => trace[places[0]!]!.event)]);
   const lines = all.filter(({ sort, event }) => sort !== "machine" || !told.has(event));
-  const pinned = new Set(pinnedIn(lines, focus));
+  const places = [...faults.flatMap(({ places }) => places), ...(end === null ? [] : [end])];
+  const pinned = new Set(pinnedIn(lines, focus, places));
   const series = seriesOf(lines, focus, pinned, faults);
   const usualShapes = usual && new Set(trafficLines(usual, habits, []).map(({ shape }) => shape));
   const kept = series.filter(({ isPinned }) => isPinned);
-  const places = [...faults.flatMap(({ places }) => places), ...(end === null ? [] : [end])];
   const chosen = chosenOf(series, { focus, places, usualShapes }, STEPS_MAX - kept.length - faults.length);
   const step = (
     at: number,
@@ -72,14 +73,13 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
     at,
     line: { part: "step", text, step: { event, timeUs, mark }, origin } satisfies TracedLine,
   });
-  const shown = [...kept, ...chosen];
+  const shown = series.filter((each) => each.isPinned || chosen.includes(each));
   const single = shown.filter(({ repeats }) => repeats.length === 0);
   const steps = [
-    // A workload reports a call when it returns, which is after the messages that it sent in that event.
-    ...shown.map((each) => step(each.sort === "sentence" ? -1 : each.at, each, textOf(each), "", each.origin)),
+    ...shown.map((each) => step(each.at, each, textOf(each), "", each.origin)),
     ...(focus.isOfOrder ? receiptsOf(single, trace, focus) : []).map(({ at, text }) => step(at, trace[at]!, text)),
     ...faults.map(({ places: [at], text }) => step(at!, trace[at!]!, text, "fault")),
-  ].sort((x, y) => x.line.step.timeUs - y.line.step.timeUs || x.line.step.event - y.line.step.event || x.at - y.at);
+  ].sort((x, y) => x.at - y.at);
   if (last !== undefined)
     steps.push(step(end!, last, cut(`${last.host} ${describeRecord(last)}`, 200), "violation", { isLast: true }));
   const left = lines.length - shown.reduce((sum, { repeats }) => sum + 1 + repeats.length, 0);
@@ -109,8 +109,11 @@ function scriptNotes(trace: readonly TraceRecord[], shown: readonly Line[]): Sto
     .map(([label, code]) => ({ part: "note", text: `${label} is: ${code}`, step: null }));
 }
 
-/** The operations of the proof, and the latest sentences about the violation's values with their messages, or else of its hosts. */
-function pinnedIn(lines: readonly Line[], { values, hosts, proof }: Focus): readonly Line[] {
+/**
+ * The operations of the proof, and the latest sentences about the violation's values with their messages, or else of
+ * its hosts. Also the reconnections and losses of data nearest to these and to `places`: both discard state silently.
+ */
+function pinnedIn(lines: readonly Line[], { values, hosts, proof }: Focus, places: readonly number[]): readonly Line[] {
   const operations = lines.filter(({ sort, at }) => sort === "operation" && proof.includes(at));
   const sentences = lines.filter(({ sort }) => sort === "sentence");
   const about = sentences.filter((line) => carries(line, values));
@@ -119,7 +122,17 @@ function pinnedIn(lines: readonly Line[], { values, hosts, proof }: Focus): read
   );
   const latest = [...about, ...ofHosts].slice(-SENTENCES_MAX);
   const sentWith = ({ event }: Line) => lines.find((line) => line.sort === "message" && line.event === event) ?? [];
-  return [...operations, ...latest, ...latest.filter((line) => about.includes(line)).flatMap(sentWith)];
+  const pinned = [...operations, ...latest, ...latest.filter((line) => about.includes(line)).flatMap(sentWith)];
+  const anchors = [...places, ...pinned.map(({ at }) => at)];
+  const distanceOf = ({ at }: Line): number => Math.min(...anchors.map((anchor) => Math.abs(anchor - at)));
+  const nearest = (some: readonly Line[]): Line[] =>
+    some.toSorted((x, y) => distanceOf(x) - distanceOf(y)).slice(0, RESETS_MAX);
+  const isInvolved = (line: Line): boolean => hosts.size === 0 || line.hosts.some((host) => hosts.has(host));
+  return [
+    ...pinned,
+    ...nearest(lines.filter((line) => line.opens === "again" && isInvolved(line))),
+    ...nearest(lines.filter(({ isDataLoss }) => isDataLoss)),
+  ];
 }
 
 function carries({ data }: Line, values: readonly string[]): boolean {
@@ -133,12 +146,12 @@ function seriesOf(
   pinned: ReadonlySet<Line>,
   faults: ReturnType<typeof faultLinesOf>,
 ): Series[] {
-  const isBreak = (line: Line): boolean => pinned.has(line) || line.sort === "machine" || line.isOpening === true;
+  const isBreak = (line: Line): boolean => pinned.has(line) || line.sort === "machine" || line.opens !== undefined;
   const breaks = lines.filter(isBreak);
   const places = faults.flatMap(({ places }) => places);
   const keyOf = (line: Line): string =>
     `${line.hosts} ${line.shape} ${values.filter((value) => carries(line, [value]))}`;
-  const series: Series[] = [];
+  const series = new Map<Line, Series>();
   for (const own of groupedBy(lines, keyOf).values()) {
     const gapUs = medianOf(
       own
@@ -163,9 +176,14 @@ function seriesOf(
       for (const [first, ...repeats] of part.length === 2 && (part[0]!.data !== part[1]!.data || part[0]!.isLate)
         ? part.map((line) => [line])
         : [part])
-        series.push({ ...first!, repeats, carries: carries(first!, values), isPinned: pinned.has(first!) });
+        series.set(first!, {
+          ...first!,
+          repeats,
+          carries: values.filter((value) => carries(first!, [value])),
+          isPinned: pinned.has(first!),
+        });
   }
-  return series.sort((x, y) => x.at - y.at);
+  return lines.flatMap((line) => series.get(line) ?? []);
 }
 
 /** In a run that waits in vain: what each host goes on sending, and what it has not sent since the fault at `faultAt`. */

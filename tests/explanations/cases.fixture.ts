@@ -56,11 +56,17 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "toy-counter-repeats": {
     subject: faultyToy("counter", "repeats requests"),
-    cause: [/c1 sends .*add.*343/, /n1 .*343.* to c1 \((never arrives|lost)/, /c1 sends .*add.*343/, /n1 .*686/],
+    cause: [/c1 sends .*add.*343/, /n1 .*343.* to c1 \(never arrives/, /c1 sends .*add.*343/, /n1 .*686/],
   },
   "toy-election-long-lease": {
     subject: faultyToy("election", "leads beyond its lease"),
-    cause: ["n2 begins to hold", /partition of n2 .*<- fault/, /n1 .*true.* to n3/, "n3 begins to hold"],
+    cause: [
+      "n2 begins to hold",
+      /partition of n2 .*<- fault/,
+      /n1 .*true.* to n3/,
+      "(never arrives: partition)",
+      "n3 begins to hold",
+    ],
   },
   "toy-queue-no-redelivery": {
     subject: faultyToy("queue", "does not deliver again"),
@@ -70,12 +76,29 @@ export const CASES: { readonly [name: string]: Case } = {
     subject: faultyToy("replicas", "keeps removals to itself"),
     cause: ['c1 removes "e27"', /c1 sends .*merge.*\[\["?e27"?\], ?\[\]\]/],
   },
-  "redis-watch-after-reconnect": { subject: subjects.tickets, cause: [/c2 .*WATCH ticket/, /kill of db .*<- fault/] },
+  "redis-watch-after-reconnect": {
+    subject: subjects.tickets,
+    cause: [
+      /kill of db .*<- fault/,
+      "c2 connects to db:6379 again",
+      /c2 .*GET ticket -> 13/,
+      /c1 .*MULTI; SET ticket 14; .*EXEC -> \[OK/,
+      /c2 .*MULTI; SET ticket 14; .*EXEC -> \[OK/,
+    ],
+  },
   "redis-release-of-another": {
     subject: subjects.mutex,
-    cause: [/c1 .*DEL mutex.*arrives at 1400/, /c2 .*SET mutex .*-> OK/, /c1 .*SET mutex .*-> OK/],
+    cause: [
+      /c1 .*SET mutex .*-> OK/,
+      /c1 .*DEL mutex.*arrives at 1400/,
+      /c2 .*SET mutex .*-> OK/,
+      /c1 .*SET mutex .*-> OK/,
+    ],
   },
-  "redis-stale-cache": { subject: subjects.cache, cause: ["Needs the hold on db>c1"] },
+  "redis-stale-cache": {
+    subject: subjects.cache,
+    cause: [/c1 .*GET b -> nil.*arrives at 1200/, /c2 .*SET b v2/, "[message, changed, b]"],
+  },
   "redis-unhandled-rejection": {
     subject: subjects.sweeper,
     cause: [
@@ -87,11 +110,11 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "websocket-edit-not-resent": {
     subject: subjects.relay,
-    cause: ['c1 adds "e17"', /c1 sends .*put.*e17.*\((never arrives|lost)/, "c1 loses its connection", /c1 connects/],
+    cause: ['c1 adds "e17"', /c1 sends .*put.*e17.*\(never arrives/, "c1 loses its connection", /c1 connects .* again/],
   },
   "maelstrom-gossip-once": {
     subject: maelstromExample("broadcast", "broadcast.mjs", "once"),
-    cause: [/n0 .*gossip.* to n1 \((never arrives|lost)/, /n1 .*read_ok.*\[\]/],
+    cause: [/n0 .*gossip.* to n1 \(never arrives/, /n1 .*read_ok.*\[\]/],
   },
   "maelstrom-stale-counter": {
     subject: maelstromExample("g-counter", "counter.mjs", "stale"),
