@@ -7,6 +7,12 @@ export type Sentence = {
   readonly about: readonly string[];
   /** The host's values of objects after this step, in words: `{ "range 3": "keys a to f" }`. */
   readonly values?: { readonly [object: string]: string };
+  /** Earlier sentences, as they were returned, that are shown with this one. The most important come first. */
+  readonly causes?: readonly Sentence[];
+  /** The step is wrong, whether or not a check has noticed. The first such step and its causes are always shown. */
+  readonly isWrong?: boolean;
+  /** Explains the notation of `text`. It is printed once, below the steps. */
+  readonly legend?: string;
 };
 
 /** A string is a sentence about no particular object, a list has one for each item of a batch, and null is routine. */

@@ -12,6 +12,9 @@ export type UpdateId = { readonly actor: string; readonly counter: number };
 /** The updates that a replica has, by actor: ascending, non-adjacent counter intervals as low, high, low, high, …. */
 export type Contents = ReadonlyMap<string, readonly number[]>;
 
+/** The folder of a replica's journal. An explanation shows the last changes of its files if a violation is about it. */
+export const FOLDER = "/crdt/";
+
 const NAMES_MAX = 32;
 
 /** Throws HistoryError if the value is not valid Contents. */

@@ -9,6 +9,7 @@
 import type { Violation } from "../monitor.ts";
 import {
   type Contents,
+  FOLDER,
   firstMissing,
   holds,
   describeContents,
@@ -35,7 +36,10 @@ export class DiskMonitor {
   claimed(replica: string, how: string, claim: Contents, disk: DiskImage): void {
     const missing = firstMissing(disk.holds, claim);
     if (missing !== null)
-      this.violations.push({ message: `${replica} ${how} ${nameOf(missing)}, which its disk does not hold durably.` });
+      this.violations.push({
+        message: `${replica} ${how} ${nameOf(missing)}, which its disk does not hold durably.`,
+        about: [FOLDER],
+      });
   }
 
   /**
@@ -62,6 +66,7 @@ export class DiskMonitor {
     const what = `a state${key === "" ? "" : ` of ${key}`}`;
     this.violations.push({
       message: `The disk of ${replica} holds ${what} that no replica had when it contained ${describeContents(strange.holds)}.`,
+      about: [FOLDER, `state${key === "" ? "" : ` of ${key}`}`],
     });
   }
 

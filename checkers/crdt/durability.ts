@@ -11,7 +11,7 @@
  * since.
  */
 import type { Violation } from "../monitor.ts";
-import { type Contents, firstMissing, holds, nameOf, uniteInto, type UpdateId } from "./contents.ts";
+import { type Contents, FOLDER, firstMissing, holds, nameOf, uniteInto, type UpdateId } from "./contents.ts";
 
 export type DurabilityRecord =
   | {
@@ -80,6 +80,7 @@ export class DurabilityMonitor {
     if (lost !== null) {
       this.violations.push({
         message: `${replica} booted without ${nameOf(lost)}, which had been durable on its disk.`,
+        about: [FOLDER],
       });
     }
     // What was read back is on the disk, and the boot has written it again.

@@ -6,6 +6,7 @@ import { clientsOf, withClientNames } from "./client-names.ts";
 import { noteLines, operationLines } from "./failure.ts";
 import { failedIn } from "../../explain/story/story.ts";
 import { cut, ms } from "../../explain/story/words.ts";
+import { FIRST_WRONG } from "../../explain/story/wrong-steps.ts";
 import { wrapped } from "./style.ts";
 
 const WIDTH_MAX = 100;
@@ -48,7 +49,8 @@ export function debugLine({ story = [] }: Explanation, replay: string, evidence?
   const last =
     own.findLast(({ timeUs }) => timeUs === evidence?.timeUs) ??
     own.findLast(({ timeUs }) => named.some((us) => Math.abs(us - timeUs) <= 500));
-  const event = steps.some(({ mark }) => mark.includes("violation")) ? "violation" : last?.event;
+  const violation = steps.some(({ mark }) => mark.includes("violation")) ? "violation" : undefined;
+  const event = steps.find(({ mark }) => mark === FIRST_WRONG)?.event ?? violation ?? last?.event;
   return `Debug: ${replay} ${event === undefined ? "--inspect" : `--break-at ${event}`}`;
 }
 

@@ -25,7 +25,8 @@ test.each([
   const watch: Scenario["watch"] = (control, context, options) => {
     for (const kind of kinds)
       control.world.onObservation(kind, (host, _boot, record) => {
-        for (const sentence of narrator(kind, record, host)) texts.push([kind, JSON.stringify(sentence)]);
+        for (const sentence of narrator(kind, record, host))
+          texts.push([kind, JSON.stringify({ ...sentence, causes: [] })]);
       });
     return scenario.watch!(control, context, options);
   };

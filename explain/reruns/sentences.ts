@@ -24,21 +24,34 @@ export async function narratorOf({ name, sentences }: Scenario): Promise<Narrato
   for (const [kind, each] of functions)
     if (typeof each !== "function")
       throw new UsageError(`${where}: ${quoted(kind)}: expected a function, found ${quoted(each)}.\n${SEE}`);
+  const copies = new WeakMap<object, Sentence>();
   return (kind, record, host) => {
     // A faulty system may observe a malformed record, and the rest of the explanation is then still of use.
     try {
-      return functions.has(kind) ? [functions.get(kind)(record, host) ?? []].flat().map(sentenceOf) : [];
+      return [functions.get(kind)?.(record, host) ?? []].flat().map((each) => sentenceOf(each, copies));
     } catch (error) {
       return [{ text: `observes ${kind}, whose sentence failed: ${String(error)}`, about: [] }];
     }
   };
 }
 
-function sentenceOf(value: unknown): Sentence {
+/** `copies`: the results so far, by which a sentence finds its causes. */
+function sentenceOf(value: unknown, copies: WeakMap<object, Sentence>): Sentence {
   if (typeof value === "string") return { text: value, about: [] };
-  const { text, about, values } = Object(value) as Partial<Sentence>;
+  const { text, about, values, causes, isWrong, legend } = Object(value) as Partial<Sentence>;
+  if (typeof text !== "string" || !Array.isArray(about))
+    throw new TypeError(`expected a string or { text, about }, found ${quoted(value)}`);
+  if (causes !== undefined && !(Array.isArray(causes) && causes.every((each) => copies.has(each))))
+    throw new TypeError(`causes: expected sentences that were returned earlier, found ${quoted(causes)}`);
   const texts = Object.entries(values ?? {}).map(([object, each]) => [object, String(each)]);
-  if (typeof text === "string" && Array.isArray(about))
-    return { text, about: [...new Set(about.map(String))], ...(values && { values: Object.fromEntries(texts) }) };
-  throw new TypeError(`expected a string or { text, about }, found ${quoted(value)}`);
+  const copy = {
+    text,
+    about: [...new Set(about.map(String))],
+    ...(values && { values: Object.fromEntries(texts) }),
+    ...(causes && { causes: causes.map((each) => copies.get(each)!) }),
+    ...(isWrong === true && { isWrong }),
+    ...(legend !== undefined && { legend: String(legend) }),
+  };
+  copies.set(value as object, copy);
+  return copy;
 }

@@ -2,6 +2,7 @@
 import type { Report } from "../reruns/recording.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import type { Sentence } from "../../run/sentences.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { notice } from "./facts.ts";
 import { type Candidate, isNamedIn } from "./objects.ts";
@@ -14,6 +15,7 @@ export type Line = Candidate & {
   readonly event: number;
   readonly timeUs: number;
   readonly report: Report | null;
+  readonly sentence?: Sentence;
   /** The other hosts that did the same. */
   readonly others: string[];
 };
@@ -22,13 +24,14 @@ const FILE_CHANGE = /^disk\.(write|append|sync|syncDir|truncate|rename|unlink)$/
 /** Of a larger record, only the sentences about named objects count. */
 const BATCH_MAX = 6;
 
-/** In the order of the run: the sentences, what happened to machines, and the changes of a file that is named. */
+/** In the order of the run: the sentences, what happened to machines, and the changes of files that are named or in `folders`. */
 export function linesOf(
   trace: readonly TraceRecord[],
   reports: readonly Report[],
   { proof, lines }: Evidence,
   leads: ReadonlyMap<number, number>,
   rejected: Report | null,
+  folders: readonly string[],
 ): readonly Line[] {
   const calls = proof.map(({ process, callUs, returnUs, isPending }) => ({
     client: trace.find(({ action, data }) => action === "client.invoke" && data!["process"] === process)?.host,
@@ -66,12 +69,14 @@ export function linesOf(
       )}`;
       const objects = about.filter((name) => !calls.some(({ client }) => client === name));
       const place = { at: at - 0.5, event, timeUs, host, lead: leads.get(event) ?? 0 };
-      return { ...sentence, ...place, about: objects, label, isOfProof, report, others: [] };
+      return { ...sentence, ...place, about: objects, label, isOfProof, report, sentence, others: [] };
     }),
   );
   const notices = trace.flatMap((record, at): Line[] => {
     const { event, timeUs, host, action, data } = record;
-    const about = FILE_CHANGE.test(action) ? [String(data!["path"])].filter((path) => isNamedIn(lines[0]!, path)) : [];
+    const [isChange, path] = [FILE_CHANGE.test(action), String(data?.["path"])];
+    const within = isChange || action === "disk.open" ? folders.filter((each) => `${path}/`.startsWith(each)) : [];
+    const about = isChange && isNamedIn(lines[0]!, path) ? [path] : within;
     const fact = noticeOf(trace, at) ?? (about.length === 0 ? null : notice(action, describeRecord(record)));
     if (host === null || fact === null) return [];
     return [

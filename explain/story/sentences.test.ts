@@ -20,7 +20,7 @@ const SENTENCES: Sentences<{ "seats.grant": Grant; "seats.last": null }> = {
 };
 
 /** A box office sells seat 1 twice, above a log that reports each write. The monitor rejects the last record of `kind`. */
-function seats(sentences: Scenario["sentences"], kind = "seats.grant", mismatch = {}): Scenario {
+function seats(sentences: Scenario["sentences"], kind = "seats.grant", mismatch = {}, isLogging = false): Scenario {
   return scenario({
     name: "seats",
     title: "a box office",
@@ -29,6 +29,7 @@ function seats(sentences: Scenario["sentences"], kind = "seats.grant", mismatch 
         host.timers.after(260_000 + i * 1000, () => {
           host.observe("log.written", () => ({ offset: i * 64 }));
           if (i === 4) host.mark("seats.last");
+          if (isLogging) host.log(`looks up seat ${seat}`);
           host.observe("seats.grant", () => ({ seat: Number(seat), guest }));
         });
       }),
@@ -99,6 +100,52 @@ test("shows the difference, and the last change and final value of an object tha
     Left out: 10 observations (log 6, seats 4), 0 messages and 0 disk operations. \`explain --all\` lists
       the steps of all layers, and \`show\` prints the trace."
   `);
+});
+
+const stepsOf = ({ explanation }: Awaited<ReturnType<typeof explained>>): string[] =>
+  explanation.story!.flatMap(({ text, step }) => (step === null ? [] : `${text}${step.mark && ` <- ${step.mark}`}`));
+
+test("marks the sentence of a batch that the violation is about, in its place, and shows its event's log", async () => {
+  const batch: typeof SENTENCES = {
+    "seats.grant": ({ seat, guest }) => [
+      { text: `gives seat ${seat} to ${guest}`, about: [`seat ${seat}`, guest] },
+      { text: `thanks ${guest}`, about: [guest] },
+    ],
+  };
+  const steps = stepsOf(await explained(seats(() => batch, "seats.grant", { about: ["eve"] }, true)));
+  expect(steps.slice(-3)).toEqual(["n1 logs: looks up seat 1", "n1 gives seat 1 to eve <- violation", "n1 thanks eve"]);
+});
+
+test("a wrong step and its causes take the place of other steps, and a legend is printed once", async () => {
+  const flagging = (): typeof SENTENCES => {
+    const firsts = new Map<string, object>();
+    return {
+      "seats.grant": ({ seat, guest }) => {
+        const first = firsts.get(guest);
+        const flaw = first && { isWrong: true, causes: [first] };
+        const sentence = {
+          text: `gives S${seat} to ${guest}`,
+          about: [`seat ${seat}`],
+          legend: "S is a seat.",
+          ...flaw,
+        };
+        firsts.set(guest, sentence);
+        return sentence;
+      },
+    };
+  };
+  const found = await explained(seats(flagging));
+  expect(stepsOf(found)).toEqual([
+    "n1 gives S1 to ann",
+    "n1 gives S4 to ann <- first wrong step",
+    "n1 gives S1 to eve <- violation",
+  ]);
+  expect(found.text.match(/S is a seat/g)).toHaveLength(1);
+});
+
+test("reports a cause that is no earlier sentence", async () => {
+  const { text } = await explained(seats(() => ({ "seats.grant": () => ({ text: "a", about: [], causes: ["b"] }) })));
+  expect(text.replace(/\s+/g, " ")).toContain('causes: expected sentences that were returned earlier, found ["b"]');
 });
 
 test("lists all steps of all layers on request", async () => {

@@ -12,6 +12,7 @@ import { isNamedIn, MAIN_MAX, ranked, type Weights } from "./objects.ts";
 import type { TracedLine } from "./sources.ts";
 import { finalLines, type Track, tracksAbout, tracksOf } from "./values.ts";
 import { cut, DECISIVE, listed, unquoted } from "./words.ts";
+import { causesOf, FIRST_WRONG, fileChanges, flawsIn, foldersOf, logsOf, rejectedLine } from "./wrong-steps.ts";
 
 export type Failure = {
   readonly evidence: Evidence;
@@ -30,7 +31,7 @@ export type Failure = {
 /** After these, a host has only what was on its disk. */
 const LOSS = /^(host\.(boot|wipe)|disk\.(power-loss|harm))$/;
 const STEPS_MAX = 14;
-const TEXT_MAX = 340;
+const TEXT_MAX = 400;
 const LAYERS_MAX = 5;
 /** The weight of the host on which the violation showed, for sentences that are about it. */
 const CULPRIT = 0.45;
@@ -39,8 +40,8 @@ const BYSTANDER = { listed: 0.4, guessed: 0.85 } as const;
 /** The sentences of the violation's own event, and the last changes of its objects, that are always shown. */
 const OWN_MAX = 4;
 const CHANGES_MAX = 7;
-/** The fewest lines that are left for other sentences. */
-const RANKED_MIN = 7;
+/** The fewest lines that are left for other sentences: if the rejected one names its causes, and if not. */
+const RANKED_MIN = { withCauses: 3, without: 7 } as const;
 
 /** Null if the run has no sentences, or if a monitor rejected a record of a layer that has none. */
 export function sentenceSteps(
@@ -65,20 +66,17 @@ export function sentenceSteps(
     each.sentences.length > 0 && (rejected === null || layerOf(each) === layerOf(rejected));
   if (!before.some(isWorded)) return null;
 
-  const all = linesOf(trace.slice(0, until), before, evidence, failure.leads, rejected);
+  const folders = foldersOf(before, evidence);
+  const all = linesOf(trace.slice(0, until), before, evidence, failure.leads, rejected, folders);
   const naming = namingOf(evidence);
-  const isNamed = (name: string): boolean => naming.weightOf(name) > 0;
   const own = all.filter((line) => isOwn(line) && line.report !== null);
-  const ofRejected = own.filter(({ report }) => report === rejected);
-  // A missed deadline is noticed at any record, which then has nothing to do with it.
-  const wrong = isOfMonitor
-    ? ((ofRejected.length > 0 ? ofRejected : own).findLast(({ about }) => about.some(isNamed)) ??
-      (evidence.about === undefined ? (ofRejected[0] ?? own.at(-1)) : undefined))
-    : undefined;
+  const wrong = isOfMonitor ? rejectedLine(own, rejected, naming, evidence) : undefined;
+  const flaws = flawsIn(all);
+  const [flaw] = flaws;
   const culprit = record?.host ?? null;
   const named = new Map([[culprit ?? "", CULPRIT], ...namedBy(naming, evidence, all, wrong)]);
   const hosts = new Set(all.map(({ host }) => host));
-  const ofProof = all.filter(({ isOfProof }) => isOfProof).map(({ host }) => host);
+  const ofProof = all.filter((line) => line.isOfProof || line === flaw).map(({ host }) => host);
   const involved = new Set(
     [...hosts].filter((host) => host === culprit || naming.hasHost(host) || ofProof.includes(host)),
   );
@@ -87,15 +85,26 @@ export function sentenceSteps(
 
   const names = [...(evidence.about ?? []), ...[...named].sort(([, x], [, y]) => y - x).map(([name]) => name)];
   const tracks = tracksAbout(
-    tracksOf(all).filter(({ host }) => failure.isStalled || weightOf(host) === 1),
+    tracksOf(flaw === undefined ? all : []).filter(({ host }) => failure.isStalled || weightOf(host) === 1),
     names.filter((name) => !hosts.has(name)),
     evidence.about !== undefined && evidence.proof.length === 0,
   );
-  const trigger = triggerOf(trace, record, wrong !== undefined || (!isOfMonitor && own.length > 0));
+  // A wrong step explains more than the event in which a check noticed its effect.
+  const isOfEvent = evidence.about === undefined || own.some(({ about }) => about.some(naming.weightOf));
+  const isOwnShown = flaw === undefined && (wrong !== undefined || !isOfMonitor || isOfEvent);
+  const trigger = triggerOf(trace, record, isOwnShown && own.length > 0);
+  const causes = causesOf(all, flaws, wrong);
   const required = new Set([
-    ...(wrong === undefined && isOfMonitor
-      ? []
-      : [...own.slice(0, 1), ...own.filter(({ about }) => about.some((name) => named.has(name))).slice(-OWN_MAX)]),
+    ...(wrong === undefined ? [] : [wrong]),
+    ...causes,
+    ...(isOwnShown
+      ? [...own.slice(0, 1), ...own.filter(({ about }) => about.some((name) => named.has(name))).slice(-OWN_MAX)]
+      : []),
+    ...logsOf(all, trace, [record, ...flaws]),
+    ...fileChanges(
+      all.filter(({ host, at }) => host === (flaw?.host ?? culprit) && at < (flaw?.at ?? until)),
+      folders,
+    ),
     ...all.filter(({ host, label }) => involved.has(host) && LOSS.test(label)).slice(-2),
     ...all.filter((line) => line.isOfProof && line.report !== rejected).slice(-OWN_MAX),
     ...all.filter(({ event }) => event === trace[trigger]?.event).slice(-1),
@@ -106,12 +115,17 @@ export function sentenceSteps(
       all,
     ),
   ]);
-  const others = all.filter((line) => line !== wrong && !deeds.some(({ at }) => at === line.at));
-  const candidates = merged(others, required);
-  const decisive = candidates.findLast(({ event }) => event === decisiveEvent);
-  const room = Math.max(STEPS_MAX - 1 - deeds.length - required.size, RANKED_MIN);
-  const best = ranked(candidates, named, weightOf).filter((line) => !required.has(line));
-  const chosen = [decisive, ...required, ...best.slice(0, room)];
+  const others = all.filter((line) => !deeds.some(({ at }) => at === line.at));
+  const candidates = flaw === undefined ? merged(others, required) : others;
+  const decisive = candidates.findLast((line) => line.event === decisiveEvent && line !== wrong);
+  const room = Math.max(
+    STEPS_MAX - 1 - deeds.length - required.size,
+    RANKED_MIN[causes.length > 0 ? "withCauses" : "without"],
+  );
+  const best = ranked(flaw === undefined ? candidates.filter((line) => line !== wrong) : [], named, weightOf);
+  const chosen = [decisive, ...required, ...best.filter((line) => !required.has(line)).slice(0, room)];
+  const markOf = (line: Line): string =>
+    line === wrong ? "violation" : line === flaw ? FIRST_WRONG : line === decisive ? DECISIVE : "";
 
   const stepAt = (of: Line | TraceRecord, text: string, mark: string): TracedLine => ({
     part: "step",
@@ -127,7 +141,7 @@ export function sentenceSteps(
   const steps = [
     ...candidates
       .filter((line) => chosen.includes(line))
-      .map((line) => ({ at: line.at, step: stepAt(line, textOf(line), line === decisive ? DECISIVE : "") })),
+      .map((line) => ({ at: line.at, step: stepAt(line, textOf(line), markOf(line)) })),
     ...deeds.map(({ at, text }) => ({ at, step: stepAt(trace[at]!, text, "fault") })),
     ...(isTriggerSilent ? [{ at: trigger, step: stepAt(trace[trigger]!, inWords(trace[trigger]!), "") }] : []),
   ].sort((x, y) => x.at - y.at);
@@ -136,11 +150,9 @@ export function sentenceSteps(
     isOfMonitor && typeof each.data!["details"] === "string"
       ? `${each.host} violates ${each.data!["property"]}: ${each.data!["details"]}`
       : unquoted(inWords(each)) + details;
-  const violation =
-    record === undefined
-      ? []
-      : [stepAt(wrong ?? record, wrong === undefined ? wordsOf(record) : textOf(wrong), "violation")];
-  const shown = new Set([...chosen, wrong].map((line) => line?.report));
+  const violation = record === undefined || wrong !== undefined ? [] : [stepAt(record, wordsOf(record), "violation")];
+  const shown = new Set(chosen.map((line) => line?.report));
+  const legends = new Set(chosen.flatMap((line) => line?.legend ?? []));
   const note = leftOut(
     before.filter((report) => !shown.has(report)),
     trace.slice(0, until),
@@ -149,7 +161,7 @@ export function sentenceSteps(
     ...steps.map(({ step }) => step),
     ...violation,
     ...finalLines(tracks).map((text): StoryLine => ({ part: "end", text, step: null })),
-    { part: "note", text: note, step: null },
+    ...[...legends, note].map((text): StoryLine => ({ part: "note", text, step: null })),
   ];
 }
 

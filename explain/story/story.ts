@@ -128,7 +128,11 @@ export function storyOf(
         : waitingLines(steps, stall, { nodes: context.nodes, named: new Set() }, () => []);
     return [
       ...ofFaults,
-      ...worded.toSpliced(-1, 0, ...sentences("end", doings)),
+      ...worded.toSpliced(
+        worded.findIndex(({ part }) => part === "note"),
+        0,
+        ...sentences("end", doings),
+      ),
       ...sentences("note", notesOf(explanation, shown, recording)),
     ];
   }

@@ -110,7 +110,9 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     node: (name, context) => (host) => {
       const tap = new Tap(host, REPLICA_PORT);
       const options = { ...storeOptions(name, context), trimming: trimmingOf(context.settings) };
-      return typeOf(context).kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend) });
+      const { kind, spec } = typeOf(context);
+      const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
+      return kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
     },
     client: (host, context) => {
       const client = new StoreClient(host, {

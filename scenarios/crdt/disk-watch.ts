@@ -2,14 +2,13 @@
  * Watches whether the disks of stores hold what the stores say they do, besides what is watched of the stores
  * themselves.
  */
-import { type Contents, nameOf, uniteInto, type UpdateId } from "../../checkers/crdt/contents.ts";
+import { type Contents, FOLDER, nameOf, uniteInto, type UpdateId } from "../../checkers/crdt/contents.ts";
 import { type DiskImage, DiskMonitor, type DiskState } from "../../checkers/crdt/disk-monitor.ts";
 import type { Sent } from "../../checkers/crdt/protocol/step.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/index.ts";
 import { DurableImageReader, type DurableState } from "../../systems/crdt/replication/durable-image.ts";
-import { JOURNAL } from "../../systems/crdt/replication/record.ts";
 import { ActorNames } from "../../systems/crdt-store/actor-names.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { contentsOf, contentsOfCounts } from "./history.ts";
@@ -19,8 +18,12 @@ import { watchMonitors } from "../../run/monitors.ts";
 import type { CrdtContext } from "./settings.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
-type LastRead = { readonly version: number; readonly image: DiskImage; readonly reader: DurableImageReader };
+type Image = DiskImage & { readonly paths: readonly string[] };
+type LastRead = { readonly version: number; readonly image: Image; readonly reader: DurableImageReader };
 type Taken = { readonly id: UpdateId; readonly copies: number; readonly claim: Contents };
+
+/** For explanations: by the probe of a replica, what its disk holds durably. Null for a disk that was damaged. */
+export const DISKS: WeakMap<object, () => Image | null> = new WeakMap();
 
 /** `watch`, and the monitor of the disks. */
 export function withDiskMonitor(watch: Watch, control: Control, context: CrdtContext, options: WatchOptions): Watch {
@@ -32,7 +35,10 @@ export function withDiskMonitor(watch: Watch, control: Control, context: CrdtCon
     violations: disks.monitor.violations,
     listens: {
       "crdt-store": (record, { host }) => disks.store(host, record),
-      [TAP_KIND]: (record, { host }) => void ("step" in record && disks.sent(host, record.step.sent)),
+      [TAP_KIND]: (record, { host }) => {
+        if ("step" in record) disks.sent(host, record.step.sent);
+        else DISKS.set(record.probe, () => disks.diskOf(host));
+      },
       // Every step costs an encoding of the whole state.
       ...(context.settings.isWatchedClosely ? steps : {}),
     },
@@ -73,10 +79,10 @@ class DiskWatch {
     const taken = this.#taken.get(name);
     if (taken === undefined) return;
     this.#taken.delete(name);
-    const disk = this.#diskOf(host);
+    const disk = this.diskOf(host);
     if (disk !== null) this.monitor.claimed(host, "acknowledged", taken.claim, disk);
     if (taken.copies === 0) return;
-    const others = this.#nodes.filter((node) => node !== host).map((node) => this.#diskOf(node));
+    const others = this.#nodes.filter((node) => node !== host).map((node) => this.diskOf(node));
     this.monitor.copied(host, id, taken.copies, others);
   }
 
@@ -84,7 +90,7 @@ class DiskWatch {
   sent(host: string, sent: readonly Sent[]): void {
     for (const { to, message } of sent as readonly Sent<Message>[]) {
       if (message.type !== "have" || !("acks" in message)) continue;
-      const disk = this.#diskOf(host);
+      const disk = this.diskOf(host);
       if (disk === null) continue;
       for (const { key, count } of message.acks) {
         const actor = this.#actorOf(key, `${to}#${message.of}`);
@@ -95,7 +101,7 @@ class DiskWatch {
 
   step(host: string, { key, seen, durable, stateHash }: ReplicaRecord): void {
     this.monitor.reached({ key, holds: contentsOfCounts(key, seen), state: stateHash });
-    const disk = this.#diskOf(host);
+    const disk = this.diskOf(host);
     if (disk === null) return;
     this.monitor.claimed(host, "counts as durable", contentsOfCounts(key, durable), disk);
     this.monitor.stored(host, disk);
@@ -105,7 +111,7 @@ class DiskWatch {
    * Null for a disk that was harmed, or that has lied and not been found out: what it lacks is not a fault of its
    * replica.
    */
-  #diskOf(host: string): DiskImage | null {
+  diskOf(host: string): Image | null {
     const { disk } = this.#control.host(host);
     if (disk.hasLastingHarm || disk.hasFalseClaims) return null;
     const version = disk.durableVersion;
@@ -113,13 +119,16 @@ class DiskWatch {
     if (known?.version === version) return known.image;
     const reader = known?.reader ?? new DurableImageReader();
     // Other systems on the machine have journals with the same file names.
-    const { seen, states } = reader.read(
-      disk.durableView().filter(({ path }) => path.startsWith(`${JOURNAL.folder}/`)),
-    );
+    const files = disk.durableView().filter(({ path }) => path.startsWith(FOLDER));
+    const { seen, states } = reader.read(files);
     const holds = new Map<string, readonly number[]>();
     for (const [key, clock] of seen)
       clock.forEach((actor, counter) => void holds.set(this.#actorOf(key, actor), [1, counter]));
-    const image = { holds, states: this.#isClose ? states.map((state) => this.#stateOf(state)) : [] };
+    const image = {
+      holds,
+      paths: files.map(({ path }) => path),
+      states: this.#isClose ? states.map((state) => this.#stateOf(state)) : [],
+    };
     this.#images.set(host, { version, image, reader });
     return image;
   }

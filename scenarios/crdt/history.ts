@@ -1,8 +1,9 @@
 /** From what clients were told, and from what stores observed of themselves, to the records of the CRDT checkers. */
 import { type Contents, parseContents } from "../../checkers/crdt/contents.ts";
-import type { Call, ReadRecord, ReplicaHistory, UpdateRecord } from "../../checkers/crdt/record.ts";
+import type { Call, DeclinedRecord, ReadRecord, ReplicaHistory, UpdateRecord } from "../../checkers/crdt/record.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import type { Clock, UpdateCounts } from "../../systems/crdt/index.ts";
+import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 
 /** The value of a planned operation: which store is asked, and the argument of the call. */
 export type StoreRequest = {
@@ -68,6 +69,23 @@ export function historyOfClients(events: readonly HistoryEvent[]): ReplicaHistor
   }
   const unanswered = [...open.values()].filter(({ f }) => !isRead(f)).map(callOf);
   return { updates, unanswered, reads };
+}
+
+export function updateOf(replica: string, record: StoreRecord & { readonly kind: "update" }): UpdateRecord {
+  const id = { actor: record.id.actor, counter: record.id.sequence };
+  return { id, told: (record.told ?? null) as PlainJson, ...askedOf(replica, record) };
+}
+
+export function declinedOf(replica: string, record: StoreRecord & { readonly kind: "declined" }): DeclinedRecord {
+  return { actor: record.actor, error: record.error, ...askedOf(replica, record) };
+}
+
+function askedOf(
+  replica: string,
+  { call: { f, key, value }, held, observed }: StoreRecord & { readonly kind: "update" | "declined" },
+): Omit<UpdateRecord, "id" | "told"> {
+  const read = observed === null ? {} : { observed: parseContents(observed as PlainJson) };
+  return { replica, call: { f, key, value: value as PlainJson }, saw: contentsOf(held), ...read };
 }
 
 /** Of one object of a store by key: its actors are its own there. */

@@ -1,140 +1,186 @@
-/** The observations of CRDT replicas in explanations. An update is named by its actor and number: "n1#1/3". */
-import { type Contents, describeContents, nameOf, namesOf, parseContents } from "../../checkers/crdt/contents.ts";
-import type { Header, Step } from "../../checkers/crdt/protocol/step.ts";
-import { showCompactly } from "../../checkers/differences.ts";
+/** The observations of CRDT replicas in explanations: each update, and what every replica makes of it. */
+import {
+  type Contents,
+  covers,
+  describeContents,
+  FOLDER,
+  firstMissing,
+  nameOf,
+  namesOf,
+} from "../../checkers/crdt/contents.ts";
+import { judgeDeclined } from "../../checkers/crdt/declined.ts";
+import type { Step } from "../../checkers/crdt/protocol/step.ts";
+import { UpdateIndex } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
-import type { Backend } from "../../systems/crdt-store/backend.ts";
-import type { StoreCall } from "../../systems/crdt-store/kind.ts";
-import { contentsOf, contentsOfCounts } from "./history.ts";
+import type { Sentence, Sentences, Wording } from "../../run/sentences.ts";
+import type { ReplicaRecord } from "../../systems/crdt/index.ts";
+import type { StoreRecord } from "../../systems/crdt-store/server.ts";
+import { Audit } from "./audit.ts";
+import { DISKS } from "./disk-watch.ts";
+import { Exchanges } from "./exchanges.ts";
+import { contentsOf, contentsOfCounts, declinedOf, updateOf } from "./history.ts";
 import type { CrdtRecords } from "./records.ts";
-import { plainState, stateIn } from "./states.ts";
+import { abridged, differences, plainDecoded, plainState, shown } from "./states.ts";
+import type { Message, Started, TapRecord } from "./tap.ts";
+import { added, subjectsIn, Updates } from "./updates.ts";
+import { callText, seenText } from "./words.ts";
 
-const VALUE_MAX = 110;
+const VALUE_MAX = 90;
+/** Of a longer state, a step shows only what has changed. */
+const STATE_MAX = 200;
 
 export function crdtSentences(): Sentences<CrdtRecords> & Sentences {
-  const stores = new Map<string, Backend>();
-  /** By host and key: the updates in memory and on disk, as last observed. */
-  const known = new Map<string, { readonly seen: Contents; readonly durable: Contents }>();
-  /** The key and the members that each update's call names. */
-  const subjects = new Map<string, readonly string[]>();
-  const aboutAll = (updates: readonly string[]): string[] => [
-    ...updates.slice(0, 1),
-    ...updates.flatMap((name) => subjects.get(name) ?? []),
-    ...updates,
-  ];
-  /** The value of the object with this key, or of the only one. */
-  const shownBy = (host: string, key: string): string => {
-    const value = stores.get(host)?.show();
-    return showCompactly(key === "" ? value : new Map(value as [string, unknown][]).get(key), VALUE_MAX);
-  };
+  const updates = new Updates();
+  const replicas = new Replicas(updates);
   return {
-    "crdt-tap": (record, host) => {
-      if ("step" in record) return stepSentence(record.step);
-      stores.set(host, record.probe as Backend);
-      return null;
-    },
-    "crdt-store": (record, host) => {
-      if (record.kind === "acknowledged") {
-        const name = nameOf({ actor: record.id.actor, counter: record.id.sequence });
-        return { text: `acknowledges ${name} to its client`, about: [name] };
-      }
-      const held = describeContents(contentsOf(record.held));
-      if (record.kind === "boot" || record.kind === "read") {
-        const value = shownBy(host, "");
-        if (record.kind === "read") return { text: `returns ${value} to a read, holding ${held}`, about: ["value"] };
-        return {
-          text: `starts with ${held}, and shows ${value}`,
-          about: held === "no updates" ? ["start"] : [],
-          // Objects by key get their values when they change.
-          ...(stores.get(host)?.keyed === undefined && { values: { value, updates: held } }),
-        };
-      }
-      const context =
-        record.observed === null
-          ? ""
-          : `, on a read of ${describeContents(parseContents(record.observed as PlainJson))}`;
-      const call = `${callText(record.call)} (holding ${held}${context})`;
-      if (record.kind === "declined")
-        return {
-          text: `makes no update for ${call}${record.error === null ? "" : `: ${record.error}`}`,
-          about: subjectsOf(record.call),
-        };
-      const name = nameOf({ actor: record.id.actor, counter: record.id.sequence });
-      subjects.set(name, subjectsOf(record.call));
-      const chosen = record.told === null ? "" : `, with ${showCompactly(record.told)}`;
-      return { text: `makes ${name}: ${call}${chosen}`, about: aboutAll([name]) };
-    },
-    "crdt.replica": (record, host) => {
-      const { key, cause, trimmed } = record;
-      const [seen, durable] = [contentsOfCounts(key, record.seen), contentsOfCounts(key, record.durable)];
-      const before = known.get(`${host} ${key}`);
-      known.set(`${host} ${key}`, { seen, durable });
-      if (cause === "start") return null;
-      const news = cause === "durable" ? added(durable, before?.durable) : added(seen, before?.seen);
-      const of = key === "" ? "" : ` of ${key}`;
-      const updates = { [`updates${of}`]: `${describeContents(seen)} (durable: ${describeContents(durable)})` };
-      if (cause === "durable")
-        return news.size === 0
-          ? null
-          : { text: `has synced ${describeContents(news)}`, about: namesOf(news), values: updates };
-      const value = shownBy(host, key);
-      const what = news.size === 0 ? "a state without new updates" : describeContents(news);
-      const deed =
-        cause === "trim"
-          ? `trims its history up to time ${trimmed}`
-          : `${cause === "merge" ? "merges" : "applies its own"} ${what}`;
-      const state = { [`state${of}`]: showCompactly(stateIn(record), Infinity).replace(/\\?"/g, "") };
-      const values = { [`value${of}`]: value, ...state, ...updates };
-      return { text: `${deed}, and shows ${value}`, about: [...aboutAll(namesOf(news)), `state${of}`], values };
-    },
-    "crdt.update": ({ key, actor, sequence, stage, copies }) => {
+    "crdt-tap": (record, host) => replicas.tapped(record, host),
+    "crdt-store": (record, host) => replicas.served(record, host),
+    "crdt.replica": (record) => replicas.changed(record),
+    "crdt.update": ({ host, key, actor, sequence, stage, copies }) => {
       const name = nameOf({ actor: key === "" ? actor : `${key}|${actor}`, counter: sequence });
-      return stage === "copies" ? { text: `counts ${name} as synced at ${copies} of its peers`, about: [name] } : null;
+      return stage === "copies"
+        ? updates.step(host, `counts ${name} as synced at ${copies} of its peers`, [name])
+        : null;
     },
     "crdt.delta-gap": () => "finds a gap before a delta",
-    "crdt.early-delta": () => "refuses a delta whose causes have not arrived",
+    "crdt.early-delta": () => "refuses a delta, and assumes that its causes have not arrived",
     "crdt.held-back": () => "holds back an operation until its causes arrive",
     "crdt.hold-back-full": () => "drops an operation, because too many are held back",
-    "crdt.stale-message": () => "ignores a message of an earlier boot",
+    "crdt.stale-message": () => {
+      replicas.exchanges.isStale = true;
+      return null;
+    },
+    "crdt.journal-replaced": () => "has replaced its journal by a snapshot",
+    "crdt.torn-file": () => "finds a torn record in a file, and loads only those before it",
+    "crdt.journal-gap": () => "finds a record that does not follow the earlier ones, and drops the rest of its file",
   };
 }
 
-function callText({ f, key, value }: StoreCall): string {
-  return `${f}${value === null ? "" : ` ${showCompactly(value)}`}${key === null ? "" : `${value === null ? "" : " at key"} ${key}`}`;
+class Replicas {
+  readonly #updates: Updates;
+  readonly #audit: Audit;
+  readonly exchanges: Exchanges;
+  readonly #stores: Map<string, Started> = new Map();
+  /** By host and key, the updates that count as synced. */
+  readonly #synced: Map<string, Contents> = new Map();
+
+  constructor(updates: Updates) {
+    this.#updates = updates;
+    this.#audit = new Audit(updates);
+    this.exchanges = new Exchanges(updates, this.#audit);
+  }
+
+  tapped(record: TapRecord, host: string): Wording {
+    if ("step" in record)
+      return this.exchanges.sentences(record.step as Step<Message>, host, this.#stores.get(host)!.probe);
+    this.#stores.set(host, record);
+    this.#updates.type = record.subject().type;
+    return null;
+  }
+
+  served(record: StoreRecord, host: string): Wording {
+    const updates = this.#updates;
+    if (record.kind === "boot") return null;
+    if (record.kind === "update")
+      return updates.add(updateOf(host, record), record.copies === 0 ? "" : ` (copies wanted: ${record.copies})`);
+    if (record.kind === "acknowledged") {
+      const name = nameOf({ actor: record.id.actor, counter: record.id.sequence });
+      return updates.step(host, `acknowledges ${name} to its client`, [name]);
+    }
+    if (record.kind === "read") {
+      const held = describeContents(contentsOf(record.held));
+      return updates.say(`returns ${shown(record.value, VALUE_MAX)} to a read, holding ${held}`, [], {
+        about: ["value"],
+      });
+    }
+    const { probe, subject } = this.#stores.get(host)!;
+    const declined = declinedOf(host, record);
+    const words = callText(declined.call, null);
+    const deed = record.error === null ? "makes no update for the call" : `refuses (${record.error}) the call`;
+    const text = `${deed} to ${words}, ${seenText(declined)}`;
+    const [wrong] = this.#audit.check(() => {
+      if (judgeDeclined(declined, new UpdateIndex(updates.records), subject().spec) === null) return null;
+      return { text, news: [], sides: [this.#audit.latest(host, probe.keyed === undefined ? "" : record.call.key!)] };
+    });
+    return wrong ?? updates.say(text, [], { about: subjectsIn(words) });
+  }
+
+  changed(record: ReplicaRecord): Wording {
+    const { host, key, cause } = record;
+    const [seen, synced] = [contentsOfCounts(key, record.seen), contentsOfCounts(key, record.durable)];
+    const before = this.#synced.get(`${host} ${key}`) ?? new Map();
+    this.#synced.set(`${host} ${key}`, synced);
+    const values = {
+      [`updates${ofKey(key)}`]: abridged(`${describeContents(seen)} (synced: ${describeContents(synced)})`),
+    };
+    // A replica loads its disk before it can be asked, but all stores have the same type.
+    const store = this.#stores.get(host) ?? [...this.#stores.values()][0];
+    this.#updates.hasBegun ||= record.incarnation > 1;
+    if (store === undefined || (cause === "start" && record.incarnation === 1)) return null;
+    if (cause !== "durable") return this.#version(record, store, before, values);
+    const news = added(synced, before);
+    const text = `counts ${describeContents(news)} as synced`;
+    const wrong = this.#audit.check(() => {
+      const { holds: disk, paths } = DISKS.get(store.probe)?.() ?? { holds: synced, paths: [] };
+      if (covers(disk, synced)) return null;
+      const held = describeContents(new Map([...disk].filter(([actor]) => synced.has(actor))));
+      const lacking = nameOf(firstMissing(disk, synced)!);
+      const flaw = `${news.size === 0 ? `counts ${lacking} as synced` : text}, but a power loss now would leave it ${held}, in the files ${paths.join(" ")}`;
+      return { text: flaw, news: [lacking], sides: [this.#audit.latest(host, key)], folder: FOLDER };
+    });
+    return wrong.length > 0 || news.size === 0 ? wrong : this.#updates.step(host, text, namesOf(news), { values });
+  }
+
+  /** The sentences of a new state: what the replica had received, what it made of that, and what is wrong with it. */
+  #version(
+    record: ReplicaRecord,
+    { probe, subject, input }: Started,
+    synced: Contents,
+    values: Sentence["values"],
+  ): Wording {
+    const { host, key, cause, trimmed } = record;
+    const [holds, before] = [contentsOfCounts(key, record.seen), this.#audit.latest(host, key)];
+    const news = added(holds, cause === "start" ? undefined : before?.holds);
+    const live = cause === "start" ? record.decoded!() : probe.stateOf(key);
+    const [value, state] = [probe.service.show(live) as PlainJson, plainState(live)];
+    const { all, isNew } = cause === "merge" ? this.exchanges.payloadsOf(input()!, probe) : { all: [], isNew: false };
+    const deed = {
+      start: () => `loads ${describeContents(holds)} from its disk, where it had synced ${describeContents(synced)}`,
+      update: () => `applies ${describeContents(news)}`,
+      merge: () => `merges ${news.size === 0 ? "no new update" : this.#updates.spelled(news)} from ${input()!.from}`,
+      trim: () => `trims its history up to time ${trimmed}`,
+    }[cause as Exclude<typeof cause, "durable">]();
+    const { spec, decodePeriod = Number.NaN } = subject();
+    const isDecoded = cause !== "start" && (live as { changeCount: number }).changeCount % decodePeriod === 0;
+    const text = [
+      `${deed}${isDecoded ? ", then encodes and decodes its state" : ""}`,
+      `shows ${shown(value, VALUE_MAX)}`,
+      before === undefined || shown(state).length <= STATE_MAX
+        ? `state ${shown(state)}`
+        : `in its state, ${differences(state, before.state, ["now", "before"]) || "nothing changes"}`,
+    ].join("; ");
+    const of = ofKey(key);
+    const sentence = this.#updates.step(host, text, namesOf(news), {
+      about: [`state${of}`],
+      values: { [`value${of}`]: shown(value), [`state${of}`]: shown(state), ...values },
+    });
+    const own = all.filter(({ updates }) => covers(updates, news)).map((each) => each.sentence);
+    const version = {
+      host,
+      key,
+      holds,
+      trimmed,
+      hash: record.stateHash,
+      value,
+      state,
+      before,
+      sentences: [sentence, ...own],
+    };
+    const wrong = this.#audit.add(version, namesOf(news), () => plainDecoded(record.decoded), spec);
+    return [...(isNew ? all.map((each) => each.sentence) : []), sentence, ...wrong];
+  }
 }
 
-function subjectsOf({ key, value }: StoreCall): string[] {
-  return [key, value].flat(2).filter((each) => typeof each === "string");
-}
-
-function added(now: Contents, before: Contents = new Map()): Contents {
-  const ranges = [...now].map(([actor, [, last]]) => [actor, [(before.get(actor)?.[1] ?? 0) + 1, last!]] as const);
-  return new Map(ranges.filter(([, [first, last]]) => first <= last));
-}
-
-/** A message or a round of replication, with what the replica sent because of it. */
-function stepSentence(step: Step): Sentence | null {
-  const sends = step.sent.map(({ to, message }) => `sends ${messageText(message)} to ${to}`);
-  const peers = step.sent.map(({ to }) => to);
-  if (step.kind === "round")
-    return { text: `begins a round; ${sends.join("; ") || "sends nothing"}`, about: ["rounds", ...peers] };
-  if (step.kind === "handled" && sends.length === 0) return null;
-  const verb = step.kind === "handled" ? "has stored" : step.isSpoiled ? "has received an undecodable" : "has received";
-  return {
-    text: [`${verb} ${messageText(step.message)} from ${step.from}`, ...sends].join("; "),
-    about: [step.from, ...peers],
-  };
-}
-
-/** `have` counts the receiver's updates that the sender has synced. */
-function messageText({ type, boot, of, ...fields }: Header & { readonly [field: string]: unknown }): string {
-  const { have, bytes: _, digest: __, entries, records, ...rest } = fields;
-  const list = (entries ?? records) as { readonly [field: string]: unknown }[] | undefined;
-  const items = list?.map(({ actor, sequence, key }) => (actor === undefined ? key : `${actor}/${sequence}`));
-  const shown = Object.entries({ ...rest, items, acknowledges: have })
-    .filter(([, value]) => value !== undefined && value !== false)
-    .map(([name, value]) => `${name} ${showCompactly(plainState(value), 48).replaceAll('"', "")}`);
-  const parts = [...shown, ...(boot === 1 && of === 1 ? [] : [`boot ${boot} to boot ${of}`])];
-  return `"${type}"${parts.length === 0 ? "" : ` (${parts.join(", ")})`}`;
+function ofKey(key: string): string {
+  return key === "" ? "" : ` of ${key}`;
 }

@@ -1,41 +1,143 @@
-/** The internal state of a CRDT as plain data, for differences and explanations. */
+/** The internal state of a CRDT, or an operation on it, as plain data for differences and explanations. */
 import { describeContents } from "../../checkers/crdt/contents.ts";
-import type { ReplicaRecord } from "../../systems/crdt/index.ts";
+import { showCompactly } from "../../checkers/differences.ts";
 import { Clock } from "../../systems/crdt/causal/clock.ts";
 import { DotContext } from "../../systems/crdt/causal/dot-context.ts";
 import { IdentifierList } from "../../systems/crdt/lists/identifier-list.ts";
+import { continuesIdentifiers } from "../../systems/crdt/lists/identifier-run.ts";
+import { LEVEL } from "../../systems/crdt/lists/identifier.ts";
 import { OriginList } from "../../systems/crdt/lists/origin-list.ts";
+import { continues, type OriginRun } from "../../systems/crdt/lists/origin-run.ts";
+import type { MoveTree } from "../../systems/crdt/types/move-tree.ts";
+import { FIRST_UNIT } from "../../systems/crdt-store/lists.ts";
 
-/** Fields that belong to a data structure, and not to the state that it holds. */
-const OF_STRUCTURE = ["leaf"];
+type Run = Pick<OriginRun<unknown>, "actor" | "counter" | "length" | "content" | "isLive">;
 
-/** The state of a replica's record. A bug may have made a state that its own decoder rejects. */
-export function stateIn({ decoded }: Pick<ReplicaRecord, "decoded">): unknown {
+/** Fields that only hold the next level. */
+const WRAPPERS = ["store", "entries"];
+
+/** The result of `decode`. A bug may have made a state that its own decoder rejects, and then a string says why. */
+export function plainDecoded(decode: (() => unknown) | undefined): unknown {
   try {
-    return plainState(decoded?.());
+    return plainState(decode?.());
   } catch (error) {
     return `undecodable: ${(error as Error).message}`;
   }
 }
 
-/** Empty collections are left out. */
-export function plainState(value: unknown): unknown {
+/** Equal states give equal results, however they were built. Empty collections are left out, and so is a copy of `key`. */
+export function plainState(value: unknown, key?: string): unknown {
+  if (typeof value === "string") return value.charCodeAt(0) >= FIRST_UNIT ? elementsOf(value) : abridged(value);
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return value;
-  if (value instanceof Clock) return Object.fromEntries(value.entries.map(({ actor, counter }) => [actor, counter]));
+  if (value instanceof Clock) return new Map(value.entries.map(({ actor, counter }) => [actor, counter]));
   if (value instanceof DotContext) {
     const ranges = new Map<string, number[]>();
     value.forEachRange((actor, low, high) => ranges.set(actor, [...(ranges.get(actor) ?? []), low, high]));
-    return describeContents(ranges);
+    return ranges.size === 0 ? new Map() : describeContents(ranges).replaceAll("/", ":");
   }
-  if (value instanceof OriginList)
-    return plainState({ runs: [...value.runs()], pending: value.pending(), deleted: value.deleted });
-  if (value instanceof IdentifierList) return plainState({ runs: [...value.runs()], seen: value.seen });
-  if (Array.isArray(value)) return value.map(plainState);
-  if (value instanceof Set) return new Set([...value].map(plainState));
+  if (value instanceof OriginList) return plainState(originList(value));
+  if (value instanceof IdentifierList) return plainState(identifierList(value));
+  if (Array.isArray(value)) return value.map((each) => plainState(each));
+  if (value instanceof Set) return new Set([...value].map((each) => plainState(each)));
   // The wrapper of a state that is decoded again and again.
   if ("changeCount" in value && "state" in value) return plainState(value.state);
-  const fields = (value instanceof Map ? [...value] : Object.entries(value))
-    .filter(([name]) => !OF_STRUCTURE.includes(name))
-    .map(([name, each]) => [name, plainState(each)] as const);
-  return new Map(fields.filter(([, each]) => !(each instanceof Map && each.size === 0)));
+  const entries = value instanceof Map ? [...value] : Object.entries(value);
+  if (entries.length === 2 && "actor" in value && "counter" in value) return `${value.actor}:${value.counter}`;
+  if ("hasEffect" in value) return moveText(value as MoveTree<string>["log"][number]);
+  const fields = entries.flatMap(([name, each]): (readonly [string, unknown])[] => {
+    const plain = plainState(each, value instanceof Map ? name : undefined);
+    if (plain instanceof Map && WRAPPERS.includes(name)) return [...plain];
+    const isEmpty = (plain as { readonly size?: number } | null)?.size === 0;
+    return isEmpty || (each === key && each !== undefined) ? [] : [[abridged(String(name)), plain]];
+  });
+  return new Map(fields);
+}
+
+function moveText({ op, hasEffect, before }: MoveTree<string>["log"][number]): string {
+  const effect = !hasEffect ? " (skipped)" : before === null ? "" : ` (from ${before.parent})`;
+  return `${op.child} under ${op.parent} as ${op.meta} at time ${op.time} of ${op.actor}${effect}`;
+}
+
+/** Hashes and long keys keep their ends. */
+export function abridged(text: string): string {
+  return text.replace(/\w{25,}/g, (word) => `${word.slice(0, 4)}…${word.slice(-7)}`);
+}
+
+/** A value on one line. The keys and members of the workloads need no quotes. */
+export function shown(value: unknown, lengthMax: number = Number.POSITIVE_INFINITY): string {
+  const text = abridged(showCompactly(value, Number.POSITIVE_INFINITY)).replace(/\\?"/g, "");
+  return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
+}
+
+/** The fields in which two plain states differ. Unlike those of a violation, they are not cut. */
+export function differences(a: unknown, b: unknown, sides: readonly [string, string], path = "the state"): string {
+  if (shown(a) === shown(b)) return "";
+  if (a instanceof Map && b instanceof Map)
+    return [...new Set([...a.keys(), ...b.keys()])]
+      .map((name) => differences(a.get(name), b.get(name), sides, `${path}.${name}`.replace("the state.", "")))
+      .filter((text) => text !== "")
+      .join("; ");
+  const [x = [], y = []] = [a, b].map((list) =>
+    Array.isArray(list) || list instanceof Set ? [...list].map((each) => shown(each)) : [],
+  );
+  const own = [x.filter((item) => !y.includes(item)), y.filter((item) => !x.includes(item))];
+  const parts = own.flatMap((items, i) => (items.length === 0 ? [] : `[${items.join(", ")}] only ${sides[i]}`));
+  if (parts.length > 0) return `${path} has ${parts.join(", and ")}`;
+  const at = x.findIndex((item, i) => item !== y[i]);
+  const [actual, expected] = at < 0 ? [shown(a), shown(b)] : [x[at], y[at]];
+  return `${path}${at < 0 ? "" : `[${at}]`} is ${actual} ${sides[0]}, but ${expected ?? "absent"} ${sides[1]}`;
+}
+
+function originList(list: OriginList<unknown>): object {
+  const { rule, deleted } = list;
+  const idOf = (actor: number, counter: number, none: string): string =>
+    actor < 0 ? none : `${list.actors()[actor]}:${counter}`;
+  const textsOf = (runs: Iterable<OriginRun<unknown>>): string[] =>
+    runTexts(
+      runs,
+      list.actors(),
+      (a, b) => continues(a, b, rule),
+      ({ leftActor, leftCounter, rightActor, rightCounter, stamp }) =>
+        `left ${idOf(leftActor, leftCounter, "start")}, ${rule === "rga" ? `stamp ${stamp}` : `right ${idOf(rightActor, rightCounter, "end")}`}`,
+    );
+  const nextStamp = rule === "rga" ? list.prepareInsert("", 0, null).stamp : undefined;
+  return { runs: textsOf(list.runs()), waiting: new Set(textsOf(list.pending())), deleted, nextStamp };
+}
+
+function identifierList(list: IdentifierList<unknown>): object {
+  const names = list.actors();
+  const runs = runTexts(list.runs(), names, continuesIdentifiers, ({ prefix, digit }) => {
+    const levels = prefix.flatMap((at, i) =>
+      i % LEVEL > 0 ? [] : `${at} of ${names[prefix[i + 1]!]}:${prefix[i + 2]}`,
+    );
+    return `position ${[...levels, digit].join(" > ")}`;
+  });
+  return { runs, seen: list.seen };
+}
+
+/** "3 4 (id n2#1:1-2, left start, right end)". Runs that were split in memory are joined again. */
+function runTexts<R extends Run>(
+  runs: Iterable<R>,
+  actors: readonly string[],
+  isContinued: (a: R, b: R) => boolean,
+  placeOf: (run: R) => string,
+): string[] {
+  const groups: R[][] = [];
+  for (const run of runs) {
+    const last = groups.at(-1)?.at(-1);
+    if (last?.isLive === run.isLive && isContinued(last, run)) groups.at(-1)!.push(run);
+    else groups.push([run]);
+  }
+  return groups.map((group) => {
+    const [first, last] = [group[0]!, group.at(-1)!];
+    const end = last.counter + last.length - 1;
+    const elements = first.isLive ? group.flatMap(({ content }) => elementsOf(content)).join(" ") : "deleted";
+    const id = `${actors[first.actor]}:${first.counter}${end === first.counter ? "" : `-${end}`}`;
+    return `${elements} (id ${id}, ${placeOf(first)})`;
+  });
+}
+
+/** The stores of texts keep each element as one character. */
+function elementsOf(content: unknown): unknown {
+  return typeof content === "string" ? [...content].map((unit) => unit.charCodeAt(0) - FIRST_UNIT) : content;
 }

@@ -3,15 +3,28 @@
  * it. With `isBuggified` it also plays a faulty peer: updates that cannot be decoded, and messages from a stranger.
  */
 import type { Effects, Header, Input, Probe, Sent, Step } from "../../checkers/crdt/protocol/step.ts";
+import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import type { Address, Channel, Codec, DatagramOptions, DatagramSocket, Host } from "../../sim/host.ts";
 import type { KeyedMessage } from "../../systems/crdt/replication/keyed-message.ts";
 import type { ReplicaMessage } from "../../systems/crdt/replication/message.ts";
 import type { OpMessage } from "../../systems/crdt/replication/op-message.ts";
 import { encodeRecord } from "../../systems/crdt/replication/record.ts";
+import type { Backend } from "../../systems/crdt-store/backend.ts";
 
 export const TAP_KIND = "crdt-tap";
 
-export type TapRecord = { readonly probe: Probe; readonly codec: Codec<Header> } | { readonly step: Step };
+/** What a store keeps. With `decodePeriod`, it continues from its decoded encoding after this many changes. */
+export type Subject = { readonly type: string; readonly spec: CrdtSpec; readonly decodePeriod: number | undefined };
+
+export type Started = {
+  readonly probe: Backend;
+  readonly codec: Codec<Header>;
+  readonly subject: () => Subject;
+  /** The last message that the replica has begun to handle. Its step is observed only afterwards. */
+  readonly input: () => Input<Message> | null;
+};
+
+export type TapRecord = Started | { readonly step: Step };
 
 export type Message = ReplicaMessage | OpMessage | KeyedMessage;
 
@@ -26,6 +39,7 @@ export class Tap {
   readonly #channel: Channel<TapRecord>;
   #codec: Codec<Header> | null = null;
   #probe: Probe | null = null;
+  #input: Input<Message> | null = null;
   #sent: Sent[] = [];
   #deliveries = 0;
 
@@ -41,19 +55,20 @@ export class Tap {
   }
 
   /** The replica has started. */
-  follow(probe: Probe): void {
+  follow(probe: Backend, subject: Subject): void {
     if (!this.#channel.hasSubscribers) return;
     this.#probe = probe;
-    this.#channel.publish({ probe, codec: this.#codec! }); // it has opened its socket
+    const codec = this.#codec!; // it has opened its socket
+    this.#channel.publish({ probe, codec, subject: () => subject, input: () => this.#input });
   }
 
   #open(host: Host, options: DatagramOptions<Message>): DatagramSocket<Message> {
     this.#codec = options.codec;
     const deliver = (message: Message, address: Address, isSpoiled: boolean): void | Promise<void> => {
       const [from, delivery] = [address.host, ++this.#deliveries];
-      const handled = this.#step({ kind: "message", from, message, isSpoiled, delivery }, () =>
-        options.onMessage(isSpoiled ? spoiled(message) : message, address),
-      );
+      const cause = { kind: "message", from, message, isSpoiled, delivery } as const;
+      this.#input = cause;
+      const handled = this.#step(cause, () => options.onMessage(isSpoiled ? spoiled(message) : message, address));
       if (!WRITTEN.includes(message.type)) return handled;
       return Promise.resolve(handled).then(() =>
         this.#step({ kind: "handled", from, message, isSpoiled, delivery }, () => {}),

@@ -1,16 +1,9 @@
 /** Watches a group of stores from inside: everything that each held, took, promised and showed. */
-import {
-  type Contents,
-  keyOfContents,
-  parseContents,
-  sizeOfContents,
-  type UpdateId,
-} from "../../checkers/crdt/contents.ts";
+import { keyOfContents, sizeOfContents, type UpdateId } from "../../checkers/crdt/contents.ts";
 import { DurabilityMonitor } from "../../checkers/crdt/durability.ts";
 import { findBrokenLaw } from "../../checkers/crdt/lattice.ts";
 import { judgeDeclined } from "../../checkers/crdt/declined.ts";
 import {
-  type Call,
   type CrdtSpec,
   type DeclinedRecord,
   type ReadRecord,
@@ -24,17 +17,16 @@ import type { Monitor } from "../../checkers/monitor.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { Control } from "../../sim/control.ts";
 import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/index.ts";
-import type { StoreCall } from "../../systems/crdt-store/kind.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
 import { withAcknowledgements } from "./acknowledged.ts";
 import { withDiskMonitor } from "./disk-watch.ts";
-import { contentsOf, contentsOfCounts } from "./history.ts";
+import { contentsOf, contentsOfCounts, declinedOf, updateOf } from "./history.ts";
 import { withNameMonitor } from "./name-watch.ts";
 import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
-import { stateIn } from "./states.ts";
+import { plainDecoded } from "./states.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
 /** What plans may name: the store that holds the least, and the one that took the most updates. */
@@ -151,16 +143,13 @@ class StoreWatch {
       this.#join = record.join;
       this.#durability.observe({ kind: "boot", replica, holds, isHarmed });
     } else if (record.kind === "update") {
-      const { call, told, copies, observed } = record;
-      const id = nameOfUpdate(record.id);
+      const update = updateOf(replica, record);
       this.#taken.set(replica, (this.#taken.get(replica) ?? 0) + 1);
       this.#last.clear();
-      this.#durability.observe({ kind: "update", replica, id, saw: holds, copies });
-      const spoken = seenOf(holds, observed);
-      this.#updates.push({ id, replica, call: askedOf(call), told: (told ?? null) as PlainJson, ...spoken });
+      this.#durability.observe({ kind: "update", replica, id: update.id, saw: holds, copies: record.copies });
+      this.#updates.push(update);
     } else if (record.kind === "declined") {
-      const { actor, call, error, observed } = record;
-      this.#declined.push({ replica, actor, call: askedOf(call), error, ...seenOf(holds, observed) });
+      this.#declined.push(declinedOf(replica, record));
     } else {
       const { value, state, trimmed } = record;
       const read = { replica, holds, value: value as PlainJson, state, trimmed, timeUs: this.#control.nowUs };
@@ -172,7 +161,14 @@ class StoreWatch {
 
   #step(record: ReplicaRecord): void {
     const { host, incarnation, key, seen, durable, trimmed, stateHash } = record;
-    const step = { replica: host, incarnation, key, trimmed, state: stateHash, inspect: () => stateIn(record) };
+    const step = {
+      replica: host,
+      incarnation,
+      key,
+      trimmed,
+      state: stateHash,
+      inspect: () => plainDecoded(record.decoded),
+    };
     const [holds, kept] = [contentsOfCounts(key, seen), contentsOfCounts(key, durable)];
     this.#steps.observe({ ...step, holds, durable: kept });
     this.#durability.observe({ kind: "durable", replica: host, holds: kept });
@@ -224,12 +220,4 @@ class StoreWatch {
 
 function nameOfUpdate({ actor, sequence }: { readonly actor: string; readonly sequence: number }): UpdateId {
   return { actor, counter: sequence };
-}
-
-function askedOf({ f, key, value }: StoreCall): Call {
-  return { f, key, value: value as PlainJson };
-}
-
-function seenOf(saw: Contents, observed: unknown): Pick<DeclinedRecord, "saw" | "observed"> {
-  return { saw, ...(observed === null ? {} : { observed: parseContents(observed as PlainJson) }) };
 }

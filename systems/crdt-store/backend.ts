@@ -62,6 +62,9 @@ export type ReplicaStatus = {
 
 export type Backend = {
   status(): ReplicaStatus;
+  /** For explanations, which must not change a state. The key of a single object is "". */
+  readonly service: Service<unknown, unknown>;
+  stateOf(key: string): unknown;
   /** For objects by key: the replica's digest, and the size of an object's record. */
   readonly keyed?: { digest(): string; sizeOf(key: string): number };
   /** For each actor how many of its updates are held. Objects have actors of their own: "<key>|<actor>". */
@@ -115,6 +118,8 @@ export async function singleBackend<S, O>(
       refusedCount: replica.refusedCount,
       blockedCount,
     }),
+    service: service as Service<unknown, unknown>,
+    stateOf: () => replica.state,
     held: () => replica.seen.copy(),
     update: (call, copies, outcomes) => {
       blockedCount += 1;
@@ -176,6 +181,8 @@ export async function keyedBackend<S, O>(
       refusedCount: replica.refusedCount,
       blockedCount: 0,
     }),
+    service: service as Service<unknown, unknown>,
+    stateOf,
     keyed: {
       digest: () => replica.digest,
       sizeOf: (key) =>

@@ -18,7 +18,7 @@ import type { PlainData } from "../../sim/host.ts";
 import { type StoreCall, type StoreKind, storeKind } from "./kind.ts";
 
 /** CJK ideographs: plain letters, none of them a surrogate up to 35,000 further. */
-const FIRST_UNIT = 0x4e00;
+export const FIRST_UNIT = 0x4e00;
 const PER_MILLE = 1000;
 
 export type ListInsertion = {

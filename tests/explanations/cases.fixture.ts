@@ -27,24 +27,84 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "crdt-inserts-by-arrival": {
     subject: catalogued("PUB-25"),
-    cause: [/n1 merges .*\[0, 6, 7, 8\]/, /n3 merges .*\[6, 7, 8, 0\]/],
+    cause: [
+      /makes .*: insert 0 between the start and the end/,
+      /merges .*shows \[(0, 6, 7, 8|6, 7, 8, 0)\]/,
+      /differs from n., which had the same updates: runs.*stamp 1.*stamp 1.*<- first wrong step/,
+    ],
   },
   "crdt-set-remove-not-deferred": {
     subject: catalogued("RCRDT-4"),
-    cause: [/n1 .*add.*m0/, /n3 merges .*shows \["m2"\]/, /n3 merges .*shows \["m0", "m2"\]/],
+    cause: [
+      /n1 makes .*: add m0/,
+      /makes .*: remove m0/,
+      /merges .*\(add m0\).*shows \[m0/,
+      /shows m0, though .*<- first wrong step/,
+    ],
   },
-  "crdt-state-refused": { subject: subjects.onPatched("crdt-counters"), cause: [/n3 .*transfer.* 9/, "n1 refuses"] },
+  "crdt-state-refused": {
+    subject: subjects.onPatched("crdt-counters"),
+    cause: [
+      /n3 makes .*: transfer .* 9/,
+      /n1 logs: refused an update: insufficient-rights/,
+      "n1 gets from n3 the delta of n3#1/2: {granted",
+      /still holds .*<- violation/,
+    ],
+  },
   "crdt-identifier-order": {
     subject: catalogued("RCRDT-7"),
-    cause: [/n1 .*insert.*33, 34, 35/, "[24, 33, 34, 35, 25, 26]"],
+    cause: [
+      /n1 makes .*: insert 33 34 35 between/,
+      "[24, 33, 34, 35, 25, 26]",
+      /breaks the specification.*<- first wrong step/,
+    ],
   },
   "crdt-tree-remove": {
     subject: catalogued("DECL-1"),
-    cause: [/n1 merges .*"t2", "t0"/, /n1 .*remove.*t2.*unknown-member/],
+    cause: [/makes .*: move t2 under t0/, /n1 refuses \(unknown-member\) the call to remove t2.*<- first wrong step/],
+  },
+  "crdt-register-delta-omits-sibling": {
+    subject: catalogued("CTX-1"),
+    cause: [
+      /set the register to v11.*had read no updates/,
+      /n1 gets from n2 the delta .*live: \[v11\]/,
+      /expected \[v11,v9\].*<- first wrong step/,
+    ],
+  },
+  "crdt-snapshot-counts-too-much": {
+    subject: catalogued("DUR-2"),
+    cause: [/n3 writes .*snapshot-2/, "n3 merges n1#1/1", /n3 counts n1#1\/1 as synced, but .*<- first wrong step/],
+  },
+  "crdt-object-not-resent": {
+    subject: catalogued("ACK-1"),
+    cause: [
+      /n2 makes .*copies wanted: 1/,
+      "n1 restarts",
+      /n2 .*sends "objects"/,
+      /n2 gets "have" \(boot 2/,
+      /n2 begins a round.*<- violation/,
+    ],
+  },
+  "crdt-encoding-undecodable": {
+    subject: subjects.onPatched("crdt-lists"),
+    cause: [
+      "insert 39 40 between 34 and 35",
+      /encoding is undecodable.*<- first wrong step/,
+      /n1 logs: refused an update: .*right neighbour/,
+    ],
+  },
+  "crdt-journal-not-loaded": {
+    subject: subjects.onPatched("crdt-maps"),
+    cause: [/n3 merges .*shows 5/, "n3 restarts", /n3 loads .*shows 2/, /shows 2, expected 5.*<- first wrong step/],
   },
   "membership-silent-eviction": {
     subject: catalogued("PUB-27"),
-    cause: ["n1 adds neighbour n2", "n1 gets join from n3", /n1 sends join-success to n3 .*passive \[n2\]/],
+    cause: [
+      "n1 adds neighbour n2",
+      "n1 gets join from n3",
+      /n1 sends join-success to n3 .*passive \[n2\]\)$/,
+      /dropped n2 .*<- violation/,
+    ],
   },
   "balancer-draining-backend": {
     subject: catalogued("L4LB-8"),

@@ -17,18 +17,32 @@ import { importNatively } from "../setup/strip-types.mjs";
 export type Subject = () => Promise<{ readonly scenario: Scenario; readonly execute: typeof execute }>;
 
 /** A copy of the sources costs seconds, so these bugs share one. Each stored input reaches only its own bug. */
-const PATCHED = "PUB-09 RAFT-2 RAFT-6 PUB-25 RCRDT-4 RCRDT-7 DECL-1 PUB-27 L4LB-8".split(" ");
+const PATCHED = "PUB-09 RAFT-2 RAFT-6 PUB-25 RCRDT-4 RCRDT-7 DECL-1 CTX-1 DUR-2 ACK-1 PUB-27 L4LB-8".split(" ");
 /** A replica refuses a correct state in which an actor has spent all its rights. */
 const REFUSAL = `+++ b/systems/crdt/types/bounded-counter.ts
 @@
 -      if (rightsOf(joined, actor) < 0) {
 +      if (rightsOf(joined, actor) <= 0) {
 `;
+/** A list encodes a wrong right neighbour, and a keyed replica loads only the first record of each object. */
+const STORAGE = `+++ b/systems/crdt/lists/origin-encoding.ts
+@@
+-  return own !== undefined && own.rightActor === run.rightActor && own.rightCounter === run.rightCounter
++  return own !== undefined && own.rightActor === run.rightActor
++++ b/systems/crdt/replication/object-store.ts
+@@
+-  type.merge(object.state, decodeState(type, record.bytes));
++  if (!objects.has(record.key)) type.merge(object.state, decodeState(type, record.bytes));
+`;
 let patched: Promise<LoadedMutant> | undefined;
 
 async function loadPatched(): Promise<LoadedMutant> {
   const patch = BUGS.flatMap((bug) => (PATCHED.includes(bug.id) ? patchText(bug) : [])).join("");
-  const { folder } = buildPatched("explanations", patch + REFUSAL, path.join(toolRoot(), ".seedbed", "mutants"));
+  const { folder } = buildPatched(
+    "explanations",
+    patch + REFUSAL + STORAGE,
+    path.join(toolRoot(), ".seedbed", "mutants"),
+  );
   const load = (file: string) => importNatively(pathToFileURL(path.join(folder, file)).href);
   return { ...(await load("run/execute.ts")), ...(await load("campaign/catalog.ts")) };
 }

@@ -34,6 +34,6 @@ export function joined(a: Counts, b: Counts): Counts {
 }
 
 export function textOf({ entries }: Counts): string {
-  const names = entries.map(({ actor, counter }) => `${actor}/${counter}`);
+  const names = entries.map(({ actor, counter }) => `${actor}/${counter > 1 ? "1-" : ""}${counter}`);
   return `{${names.sort((a, b) => (a < b ? -1 : 1)).join(" ")}}`;
 }

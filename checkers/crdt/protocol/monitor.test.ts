@@ -16,7 +16,7 @@ describe("deltas", () => {
     const ack: Send = ["b", { type: "ack", have: 2 }];
     expect(start().receive("b", input, { seen: "b2" }, { sent: [ack] }).found).toBeNull();
     expect(start().receive("b", input).found).toBe(
-      'crdt-inputs: a after "delta" from b contains {}, but its inputs give {b#1/2}.',
+      'crdt-inputs: a after "delta" from b contains {}, but its inputs give {b#1/1-2}.',
     );
     expect(start().receive("b", input, { seen: "b2" }, {}).found).toMatch(/^crdt-progress: a did not store and ack/);
     const rebooted = (): Script => start().receive("b", { type: "ack", boot: 2 });

@@ -102,7 +102,7 @@ export class Contents<S, O> {
         // Not a lie: what gave the rights has not arrived here. The state of somebody who has both will bring it.
         this.#host.mark("crdt.early-delta");
       } else this.#refusedCount += 1;
-      this.#host.log("refused an update", () => ({ peer, kind: record.kind, message: error.message }));
+      this.#host.log(`refused an update: ${error.message}`, () => ({ peer, kind: record.kind }));
       return false;
     }
     this.add(record);

@@ -310,7 +310,7 @@ export class KeyedReplica<S, O> {
     } catch (error) {
       if (!(error instanceof CrdtError || error instanceof DecodeError)) throw error;
       this.#refusedCount += 1;
-      this.#host.log("refused an object", () => ({ peer, key, message: error.message }));
+      this.#host.log(`refused an object: ${error.message}`, () => ({ peer, key }));
       return false;
     }
   }

@@ -1,0 +1,99 @@
+/** The updates of a run so far, and sentences about them. */
+import { type Contents, describeContents, nameOf, namesOf } from "../../checkers/crdt/contents.ts";
+import type { UpdateRecord } from "../../checkers/crdt/record.ts";
+import type { Sentence } from "../../run/sentences.ts";
+import { abridged } from "./states.ts";
+import { callText, seenText } from "./words.ts";
+
+/** `words`: what it does. `subjects`: the keys, members, elements and nodes in those. */
+type Update = { readonly words: string; readonly subjects: readonly string[]; readonly sentence: Sentence };
+
+/** `names`: the updates that it is about. */
+type Recent = { readonly sentence: Sentence; readonly names: readonly string[]; readonly isRoutine: boolean };
+
+/** How many of its updates a sentence spells out. */
+const SPELLED_MAX = 2;
+const RECENT_MAX = 10;
+const NOTATION =
+  "n1#2/3 is the third update that n1 made in its second boot, and n1#2/1-3 are the first three. " +
+  "In a state, n1#2:3 is the third id (dot) of that boot, and {n1#2: 3} is a counter for it.";
+
+export class Updates {
+  readonly records: UpdateRecord[] = [];
+  readonly #byName: Map<string, Update> = new Map();
+  /** By host, the latest first. */
+  readonly #recent: Map<string, readonly Recent[]> = new Map();
+  /** The name of the CRDT. */
+  type = "";
+  /** Before the first update or restart, replicas only greet each other. */
+  hasBegun = false;
+
+  add(record: UpdateRecord, remark: string): Sentence {
+    const [name, words] = [nameOf(record.id), callText(record.call, record.told)];
+    const subjects = subjectsIn(words);
+    this.hasBegun = true;
+    const text = `makes ${name}: ${words}, ${seenText(record)}${remark}`;
+    const sentence = this.step(record.replica, text, [name], { about: [...subjects, "updates"] });
+    this.records.push(record);
+    this.#byName.set(name, { words, subjects, sentence });
+    return sentence;
+  }
+
+  /**
+   * A sentence whose causes are `more.causes`, what the host did last, and the updates in that. Of its routine steps only
+   * the latest count, and of repeated ones the first.
+   */
+  step(
+    host: string,
+    text: string,
+    names: readonly string[],
+    more: Partial<Sentence> = {},
+    isRoutine = false,
+  ): Sentence {
+    if (!this.hasBegun) return this.say(text, [], { about: ["start-up"], causes: [] });
+    const recent = this.#recent.get(host) ?? [];
+    const involved = [...new Set([...names, ...recent.flatMap((each) => each.names)])].slice(0, SPELLED_MAX + 1);
+    const causes = [...(more.causes ?? []), ...this.sentencesOf(involved), ...recent.map((each) => each.sentence)];
+    const sentence = this.say(text, names, { ...more, causes });
+    const kept = recent.filter((each) => !(isRoutine && each.isRoutine)).slice(0, RECENT_MAX - 1);
+    if (kept.every((each) => each.sentence.text !== sentence.text))
+      this.#recent.set(host, [{ sentence, names: names.slice(0, SPELLED_MAX), isRoutine }, ...kept]);
+    return sentence;
+  }
+
+  /** A sentence about the updates with these names, and further objects. */
+  say(text: string, names: readonly string[], more: Partial<Sentence> = {}): Sentence {
+    const subjects = names.flatMap((name) => this.subjectsOf(name));
+    return {
+      ...more,
+      text: abridged(text),
+      about: [...names.slice(0, 1), ...(more.about ?? []), ...subjects, ...names],
+      legend: `The CRDT is ${this.type}. ${NOTATION}`,
+    };
+  }
+
+  sentencesOf(names: readonly string[]): readonly Sentence[] {
+    return names.flatMap((name) => this.#byName.get(name)?.sentence ?? []);
+  }
+
+  subjectsOf(name: string): readonly string[] {
+    return this.#byName.get(name)?.subjects ?? [];
+  }
+
+  /** "n1#1/2 (add m2)" */
+  spelled(contents: Contents): string {
+    const words = namesOf(contents).map((name) => this.#byName.get(name)?.words ?? "which no replica made");
+    return `${describeContents(contents)}${words.length > SPELLED_MAX ? "" : ` (${words.reverse().join("; ")})`}`;
+  }
+}
+
+/** Whatever has a digit, except times, amounts and labels: keys, members, elements, nodes and the names of updates. */
+export function subjectsIn(text: string): readonly string[] {
+  return text.replace(/ (at time|by|decrement|label) \S+/g, "").match(/[\w#|/]*\d[\w#|/]*/g) ?? [];
+}
+
+/** The updates of `now` that follow those of `before`. */
+export function added(now: Contents, before: Contents = new Map()): Contents {
+  const ranges = [...now].map(([actor, [, last]]) => [actor, [(before.get(actor)?.[1] ?? 0) + 1, last!]] as const);
+  return new Map(ranges.filter(([, [first, last]]) => first <= last));
+}
