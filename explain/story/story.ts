@@ -51,7 +51,7 @@ export function storyOf(
   explanation: Explanation,
   recording: Recording,
   contrasts: readonly Contrast[],
-  scenario: Pick<Scenario, "nodeNames" | "nodesAreClients" | "sentences"> = {},
+  scenario: Pick<Scenario, "nodeNames" | "nodesAreClients" | "sentences" | "service"> = {},
   hasAllSteps = false,
 ): readonly TracedLine[] {
   const { outcome } = recording;
@@ -69,18 +69,22 @@ export function storyOf(
   const sentences = (part: StoryLine["part"], texts: readonly string[]): StoryLine[] =>
     texts.map((text) => ({ part, text, step: null }));
   // A program without observations is explained by its requests. Those of its database do not count.
-  const ofService = recording.reports.some(
+  const isObserved = recording.reports.some(
     ({ kind, fields }) => fields !== null && ![ACCESS, WITHOUT_DISK, SQLITE_STATEMENT].includes(kind),
-  )
-    ? null
-    : (lostUpdateSteps(trace, evidence) ??
-      serviceSteps({
-        trace,
-        evidence,
-        end,
-        clients: context.clients,
-        strikes: suspects.flatMap((each) => strikesOf(each, trace)),
-      }));
+  );
+  // Servers that only speak HTTP and keep their own data go wrong in what they send each other, and when that arrives.
+  const hasStore = trace.some(({ data }) => data?.["requests"] !== undefined && data["protocol"] !== "http");
+  const ofService =
+    isObserved || (scenario.service === undefined && !hasStore)
+      ? null
+      : (lostUpdateSteps(trace, evidence) ??
+        serviceSteps({
+          trace,
+          evidence,
+          end,
+          clients: context.clients,
+          strikes: suspects.flatMap((each) => strikesOf(each, trace)),
+        }));
   const told = suspects.map((suspect) => neededSentence(suspect, explanation, outcome));
   const ofFaults = sentences("fault", rest === null ? told : [...told, rest]);
   if (hasAllSteps) return [...ofFaults, ...allSteps(recording, habits, end)];

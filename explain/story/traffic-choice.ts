@@ -46,6 +46,8 @@ const WEIGHTS = {
     orderly: 0.6,
     /** Every run starts in the same way, so the start gives way if there is no room for everything. */
     startUp: 0.7,
+    /** Before the operations of the proof, a line with their key is usually about an operation that is over. */
+    old: 0.5,
     /** Far from the failure, most news is that of other operations and faults. This share of its points is left. */
     far: 0.4,
     /** What is left of the points for nearness and news in a shape that is very frequent, such as a heartbeat. */
@@ -85,11 +87,14 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
   );
   const isOrderly = ({ sort, isTrouble, opens }: Line): boolean =>
     sort === "connection" && !isTrouble && opens !== "again";
+  // Of other hosts' messages, only those with the violation's values can be told from other operations' messages.
   const isInCall = (each: Series): boolean =>
     !isOrderly(each) &&
     focus.calls.some(
       ({ host, from, to }) =>
-        each.at >= from && each.at <= to && (carriers.includes(each) || each.hosts.includes(host)),
+        each.at >= from &&
+        each.at <= to &&
+        (each.hosts.includes(host) || each.carries.length > 0 || each.sort === "log"),
     );
   const idsOf = ({ data }: Line): string[] => [...new Set(data.match(/[\w:|.-]{4,}/g))].filter(isId);
   const spread = groupedBy(series.flatMap(idsOf), (id) => id);
@@ -117,8 +122,12 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
     const i = instantOf(each.at);
     const nearness = 1 / (1 + Math.min(...anchors.map((anchor) => Math.abs(anchor - i))) / WEIGHTS.nearInstants);
     const carried = each.carries.map((value) => Math.min(1, Math.sqrt(CARRIERS_MAX / counts.get(value)!.length)));
+    const isOld = focus.calls.length > 0 && focus.calls.every(({ from }) => each.at < from);
     const about =
-      Math.max(points.carries * Math.max(0, ...carried), idsOf(each).some((id) => ids.has(id)) ? points.sharesId : 0) +
+      Math.max(
+        points.carries * Math.max(0, ...carried) * (isOld ? factors.old : 1),
+        idsOf(each).some((id) => ids.has(id)) ? points.sharesId : 0,
+      ) +
       (isInCall(each) ? points.inCall : 0) +
       (resumed.includes(each) ? points.resumed : 0);
     // The decoders give undecoded bytes in angle brackets, and their shape is chance.

@@ -27,8 +27,8 @@ export type Line = {
   readonly origin?: Origin;
   /** It opens a connection: a new one, or in the place of one that ended. */
   readonly opens?: "new" | "again";
-  /** A disk loses or damages data. */
-  readonly isDataLoss?: boolean;
+  /** A host restarts without its memory, or its disk loses or damages data. */
+  readonly loses?: "memory" | "data" | undefined;
   /** Lines with one shape differ only in their hosts, numbers and ids. */
   readonly shape: string;
   /** For a message: its beginning, its shape without its reply and its fate, and the events in which it or its reply arrived. */
@@ -60,7 +60,7 @@ export function trafficLines(
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const line = (
     { at, event, timeUs }: Pick<Line, "at" | "event" | "timeUs">,
-    facts: Pick<Line, "hosts" | "sort" | "origin" | "opens" | "isDataLoss">,
+    facts: Pick<Line, "hosts" | "sort" | "origin" | "opens" | "loses">,
     words: string,
     parts: readonly unknown[],
   ): Line => {
@@ -88,14 +88,10 @@ export function trafficLines(
     const parts = facts.flatMap(({ report, record }) =>
       record === undefined ? partsOf(report!) : [record.action, ...Object.values(record.data ?? {})],
     );
-    const isDataLoss = facts.some(({ record }) => /^disk\.(power-loss|harm)$/.test(record?.action ?? ""));
+    const has = (action: string): boolean => facts.some(({ record }) => record?.action === action);
+    const loses = has("disk.power-loss") || has("disk.harm") ? "data" : has("host.boot") ? "memory" : undefined;
     const place = { ...step, at: facts[0]!.at! };
-    return line(
-      place,
-      { hosts: [step.host], sort, origin, isDataLoss },
-      isLog(facts[0]!) ? text.slice(1) : text,
-      parts,
-    );
+    return line(place, { hosts: [step.host], sort, origin, loses }, isLog(facts[0]!) ? text.slice(1) : text, parts);
   });
   const closed = new Set<string>();
   const reconnections = reconnectionsIn(trace);

@@ -58,7 +58,7 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   const told = new Set([last?.event, ...faults.map(({ places }) => trace[places[0]!]!.event)]);
   const lines = all.filter(({ sort, event }) => sort !== "machine" || !told.has(event));
   const places = [...faults.flatMap(({ places }) => places), ...(end === null ? [] : [end])];
-  const pinned = new Set(pinnedIn(lines, focus, places));
+  const pinned = new Set(pinnedIn(lines, focus, places, faults.length === 0 ? 0 : Math.min(...places)));
   const series = seriesOf(lines, focus, pinned, faults);
   const usualShapes = usual && new Set(trafficLines(usual, habits, []).map(({ shape }) => shape));
   const kept = series.filter(({ isPinned }) => isPinned);
@@ -83,12 +83,16 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   if (last !== undefined)
     steps.push(step(end!, last, cut(`${last.host} ${describeRecord(last)}`, 200), "violation", { isLast: true }));
   const left = lines.length - shown.reduce((sum, { repeats }) => sum + 1 + repeats.length, 0);
+  // If no single fault is needed, the first loss of state stands for one.
+  const reset = kept.find(({ loses, opens }) => loses !== undefined || opens === "again");
+  const turn =
+    faults.length > 0 || reset === undefined
+      ? { at: faults.at(-1)?.places[0] ?? 0, name: "the fault" }
+      : { at: reset.at, name: `#${reset.event}` };
   const note = `Left out: ${counted(left, "other step")}. \`explain --all\` lists them.`;
   return [
     ...steps.map(({ line }) => line),
-    ...(focus.until < trace.length
-      ? []
-      : endLines(series, shown, focus, trace.at(-1)!.timeUs, faults.at(-1)?.places[0])),
+    ...(focus.until < trace.length ? [] : endLines(series, shown, focus, trace.at(-1)!.timeUs, turn)),
     ...scriptNotes(trace, shown),
     ...(left === 0 ? [] : [{ part: "note", text: note, step: null } as const]),
   ];
@@ -111,9 +115,14 @@ function scriptNotes(trace: readonly TraceRecord[], shown: readonly Line[]): Sto
 
 /**
  * The operations of the proof, and the latest sentences about the violation's values with their messages, or else of
- * its hosts. Also the reconnections and losses of data nearest to these and to `places`: both discard state silently.
+ * its hosts. After `from`, also the restarts, reconnections and losses of data nearest to these and to `places`: they discard state silently.
  */
-function pinnedIn(lines: readonly Line[], { values, hosts, proof }: Focus, places: readonly number[]): readonly Line[] {
+function pinnedIn(
+  lines: readonly Line[],
+  { values, hosts, proof }: Focus,
+  places: readonly number[],
+  from: number,
+): readonly Line[] {
   const operations = lines.filter(({ sort, at }) => sort === "operation" && proof.includes(at));
   const sentences = lines.filter(({ sort }) => sort === "sentence");
   const about = sentences.filter((line) => carries(line, values));
@@ -126,12 +135,17 @@ function pinnedIn(lines: readonly Line[], { values, hosts, proof }: Focus, place
   const anchors = [...places, ...pinned.map(({ at }) => at)];
   const distanceOf = ({ at }: Line): number => Math.min(...anchors.map((anchor) => Math.abs(anchor - at)));
   const nearest = (some: readonly Line[]): Line[] =>
-    some.toSorted((x, y) => distanceOf(x) - distanceOf(y)).slice(0, RESETS_MAX);
+    some
+      .filter(({ at }) => at >= from)
+      .toSorted((x, y) => distanceOf(x) - distanceOf(y))
+      .slice(0, RESETS_MAX);
   const isInvolved = (line: Line): boolean => hosts.size === 0 || line.hosts.some((host) => hosts.has(host));
+  const peers = new Set(lines.filter(isInvolved).flatMap((line) => line.hosts));
   return [
     ...pinned,
+    ...nearest(lines.filter((line) => line.loses === "memory" && peers.has(line.hosts[0]!))),
     ...nearest(lines.filter((line) => line.opens === "again" && isInvolved(line))),
-    ...nearest(lines.filter(({ isDataLoss }) => isDataLoss)),
+    ...nearest(lines.filter(({ loses }) => loses === "data")),
   ];
 }
 
@@ -186,13 +200,13 @@ function seriesOf(
   return lines.flatMap((line) => series.get(line) ?? []);
 }
 
-/** In a run that waits in vain: what each host goes on sending, and what it has not sent since the fault at `faultAt`. */
+/** In a run that waits in vain: what each host goes on sending, and what it has not sent since the fault. */
 function endLines(
   series: readonly Series[],
   shown: readonly Series[],
   { hosts }: Focus,
   endUs: number,
-  faultAt = 0,
+  fault: { readonly at: number; readonly name: string },
 ): StoryLine[] {
   const lastOf = (each: Series): Line => each.repeats.at(-1) ?? each;
   const byHost = groupedBy(
@@ -200,7 +214,7 @@ function endLines(
     (each) => each.hosts[0]!,
   );
   const heads = (some: readonly Line[]): string =>
-    [...new Set(some.map(({ request }) => request!.head))].slice(-HEADS_MAX).join("; ");
+    [...new Map(some.map(({ request }) => [request!.shape, request!.head])).values()].slice(-HEADS_MAX).join("; ");
   const texts = [...byHost]
     .sort(([x], [y]) => Number(hosts.has(y)) - Number(hosts.has(x)))
     .flatMap(([host, own]) => {
@@ -210,7 +224,7 @@ function endLines(
         .filter((each) => isGoing(each) && !(shown.includes(each) && lastOf(each).data === each.data))
         .slice(-2)
         .map((each) => `${lastOf(each).text} (${each.repeats.length + 1} like it since ${ms(each.timeUs)})`);
-      const later = new Set(own.flatMap((each) => (lastOf(each).at > faultAt ? each.request!.shape : [])));
+      const later = new Set(own.flatMap((each) => (lastOf(each).at > fault.at ? each.request!.shape : [])));
       const ceased = own
         .filter(({ request }) => !later.has(request!.shape))
         .sort((x, y) => lastOf(x).at - lastOf(y).at);
@@ -218,7 +232,7 @@ function endLines(
       return [
         ...going,
         ...(!own.some(isGoing) && silentUs < endUs / 2 ? [`${host} sends no new message after ${ms(silentUs)}`] : []),
-        ...(ceased.length === 0 ? [] : [`${host} sent these before the fault, and never after: ${heads(ceased)}`]),
+        ...(ceased.length === 0 ? [] : [`${host} sent these before ${fault.name}, and never after: ${heads(ceased)}`]),
       ];
     });
   return texts.slice(0, END_LINES_MAX).map((text) => ({ part: "end", text, step: null }));

@@ -44,7 +44,7 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
         return dropped === undefined ? end : `${dropped}, then ${end}`;
       }
     }
-    return dropped ?? `${to} does not read it before the run ends`;
+    return dropped ?? `${to} does not read it`;
   };
 }
 

@@ -132,9 +132,13 @@ export const CASES: { readonly [name: string]: Case } = {
     subject: faultyToy("queue", "does not deliver again"),
     cause: ['c1 starts "j27"', /kill of c1 .*<- fault/, /n1 .*null.* to c1/],
   },
-  "toy-replicas-removal": {
-    subject: faultyToy("replicas", "keeps removals to itself"),
-    cause: ['c1 removes "e27"', /c1 sends .*merge.*\[\["?e27"?\], ?\[\]\]/],
+  "toy-pub-sub-once": {
+    subject: faultyToy("pub-sub", "subscribes once"),
+    cause: [/kill of n1 .*<- fault/, "n1 restarts", /sent these before the fault, and never after: .*subscribe/],
+  },
+  "http-copy-times-out": {
+    subject: subjects.primary,
+    cause: [/n1 .*PUT \/copy\/k v2 \((arrives at|never arrives)/, "the copy failed", /c1 .*GET \/kv\/k -> 200 "v1"/],
   },
   "redis-watch-after-reconnect": {
     subject: subjects.tickets,

@@ -88,6 +88,10 @@ export const relay: Subject = unpatched(() =>
   replicas({ server: "./fixtures/relay.cjs", participant: "./fixtures/device.cjs", participants: 2 }),
 );
 
+export const primary: Subject = unpatched(() =>
+  keyValue({ server: "./fixtures/primary.mjs", servers: 2, participant: "./fixtures/primary.mjs", participants: 1 }),
+);
+
 /** A user's check of the last reads. It is also false on a part of a history, in which they are not the last. */
 export const cache: Subject = unpatched(() => {
   const keys = ["a", "b"];
