@@ -27,7 +27,7 @@ test("an absent program is skipped with one notice, unless a list of those that 
 
 /** Besides `has`, these are about the data, the size of the run and the machine, and none is about a program. */
 const REASONS =
-  /^!?(has\(|hasGo\b|hasPublicData|sweep\(|isFullRun|runsEverything\(|isTested|process\.(platform|versions)|IS_ROOT|canIsolate\(|isCaseSensitive|fs\.existsSync\("\/dev\/)/;
+  /^!?(has\(|hasPublicData|sweep\(|isFullRun|runsEverything\(|isTested|process\.(platform|versions)|IS_ROOT|canIsolate\(|isCaseSensitive|fs\.existsSync\("\/dev\/)/;
 
 test("a test that is skipped for want of a program asks `has`, so that CI notices", () => {
   const files = globSync([`{${SOURCE_FOLDERS}}/**/*.{test,fixture}.ts`, "tests/**/*.ts"], {

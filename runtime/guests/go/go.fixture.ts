@@ -1,10 +1,6 @@
-/** Whether the tests that need Go can run, and where the sources of real Go programs are. */
+/** Where the sources of real Go programs are. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { installedGo } from "./toolchain.ts";
-
-export const hasGo: boolean = installedGo() !== null;
-if (!hasGo) console.warn("The tests of Go programs are skipped: there is no Go (docs/simulation/go.md).");
 
 /** Debian's packages golang-*-dev install their sources here. */
 const GOPATH = process.env["SEEDBED_GOPATH"] || "/usr/share/gocode";

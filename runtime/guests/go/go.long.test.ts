@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import type { Program } from "../../../sim/host.ts";
-import { hasGo } from "./go.fixture.ts";
+import { has } from "../../../tests/setup/programs.ts";
 import { type GoOptions, go } from "./go.ts";
 import { loadGo } from "./module.ts";
 import { HOUR_US, play } from "./play.fixture.ts";
@@ -30,7 +30,7 @@ function folderWith(files: { readonly [name: string]: string | Uint8Array }): st
 const project = (files: { readonly [name: string]: string }): string =>
   folderWith({ "go.mod": "module example.test/p\ngo 1.19\n", ...files });
 
-describe.skipIf(!hasGo)("a Go program", () => {
+describe.runIf(has("go"))("a Go program", () => {
   test.runIf(process.platform === "linux").each(["files", "sockets"])("sees the same %s as on Linux", async (name) => {
     const native = path.join(root, "native");
     const env = { ...process.env, CGO_ENABLED: "0" };

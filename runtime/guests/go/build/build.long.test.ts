@@ -5,7 +5,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, afterEach, describe, expect, test, vi } from "vitest";
 import { UsageError } from "../../../errors.ts";
-import { hasGo } from "../go.fixture.ts";
+import { has } from "../../../../tests/setup/programs.ts";
 import { go } from "../go.ts";
 import { loadGo } from "../module.ts";
 import { play } from "../play.fixture.ts";
@@ -37,7 +37,7 @@ const snapshot = (folder: string): string[] =>
     (name) => `${name} ${fs.statSync(path.join(folder, name)).mtimeMs}`,
   );
 
-describe.skipIf(!hasGo)("a dependency with files for Linux", () => {
+describe.runIf(has("go"))("a dependency with files for Linux", () => {
   const DEPENDENCY = {
     "go.mod": "module example.test/dep\ngo 1.19\n",
     "name.txt": "embedded",
@@ -98,7 +98,7 @@ describe.skipIf(!hasGo)("a dependency with files for Linux", () => {
   });
 });
 
-describe.skipIf(!hasGo)("a build", () => {
+describe.runIf(has("go"))("a build", () => {
   test("follows the sources and the tags, and its module can be given instead", () => {
     const folder = project({
       "main.go": MAIN,
@@ -164,7 +164,7 @@ describe.skipIf(!hasGo)("a build", () => {
   });
 });
 
-describe.skipIf(!hasGo)("goroutines", () => {
+describe.runIf(has("go"))("goroutines", () => {
   /** Tries seeds until one has a result other than "correct", which must replay. */
   async function search(name: string, seedsMax: number, preempt = false): Promise<string[] | null> {
     const program = go("./fixtures/races", { argv: () => [name], isScript: true, preempt });

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import type { Control } from "../../../../sim/control.ts";
 import type { Program } from "../../../../sim/host.ts";
-import { hasGo } from "../go.fixture.ts";
+import { has } from "../../../../tests/setup/programs.ts";
 import { loadGo } from "../module.ts";
 import { HOUR_US, play } from "../play.fixture.ts";
 import { startGo } from "../process.ts";
@@ -28,7 +28,7 @@ const afterOneSecond = (fault: (control: Control) => unknown) => async (control:
   await control.run(HOUR_US);
 };
 
-describe.skipIf(!hasGo)("a Go program for Linux", () => {
+describe.runIf(has("go"))("a Go program for Linux", () => {
   const KINDS = ["paths", "mappings", "streams", "datagrams", "pipes"];
   test.runIf(process.platform === "linux").each(KINDS)("sees the same %s as on Linux", async (name) => {
     const native = path.join(root, "native");
