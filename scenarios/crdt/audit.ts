@@ -2,12 +2,26 @@
  * Finds the first step of a run at which a replica goes wrong, and the steps that explain it. Monitors often notice only
  * a later effect, such as two digests that differ. The rules are theirs, applied to every change of a state.
  */
-import { type Contents, covers, holds, keyOfContents, nameOf, namesOf } from "../../checkers/crdt/contents.ts";
+import {
+  type Contents,
+  covers,
+  describeContents,
+  FOLDER,
+  firstMissing,
+  holds,
+  keyOfContents,
+  nameOf,
+  namesOf,
+} from "../../checkers/crdt/contents.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Sentence } from "../../run/sentences.ts";
-import { differences } from "./states.ts";
+import { decodeState } from "../../systems/crdt/crdt.ts";
+import { DISKS } from "./disk-watch.ts";
+import { contentsOf } from "./history.ts";
+import { differences, plainDecoded } from "./states.ts";
+import type { Started } from "./tap.ts";
 import { added, subjectsIn, type Updates } from "./updates.ts";
 
 /** A replica's object after one change. */
@@ -32,7 +46,7 @@ export type Flaw = {
   /** The state of the replica, and that of another with which it disagrees. */
   readonly sides: readonly (Version | undefined)[];
   readonly received?: readonly Sentence[];
-  /** The folder that lacks an update. The other updates are then of no interest. */
+  /** The folder whose files are wrong. The other updates are then of no interest. */
   readonly folder?: string;
 };
 
@@ -45,8 +59,8 @@ const VERSIONS_MAX = 4;
 export class Audit {
   readonly #updates: Updates;
   readonly #versions: Map<string, Version> = new Map();
-  /** The first version with given updates. */
-  readonly #twins: Map<string, Version> = new Map();
+  /** By key and updates, the first version of each trim point. */
+  readonly #twins: Map<string, readonly Version[]> = new Map();
   #isOver = false;
   #hasLossyEncoding = false;
 
@@ -67,9 +81,9 @@ export class Audit {
     this.#hasLossyEncoding ||= lost !== null;
     const ofEncoding = lost === null ? [] : [this.#sentenceOf({ text: lost, news, sides: [version] })];
     const ofState = this.check(() => {
-      const name = `${key} ${keyOfContents(version.holds)} | ${trimmed}`;
-      const twin = this.#twins.get(name) ?? version;
-      this.#twins.set(name, twin);
+      const twins = this.#twinsOf(key, version.holds);
+      const twin = twins.find((each) => each.trimmed === trimmed) ?? version;
+      if (twin === version) this.#twins.set(`${key} ${keyOfContents(version.holds)}`, [...twins, version]);
       const texts = this.#broken(version, spec).map((text) => `breaks the specification: ${text}`);
       if (twin.hash === version.hash) return texts.length === 0 ? null : { text: texts[0]!, news, sides: [version] };
       const other = twin.host === host ? `${host} before` : twin.host;
@@ -78,6 +92,34 @@ export class Audit {
       return { text, news, sides: [version, twin] };
     });
     return [...ofEncoding, ...ofState];
+  }
+
+  /** Compares a disk with what its replica counts as synced, and with the states that replicas have had. */
+  checkDisk(host: string, key: string, synced: Contents, { probe }: Started): readonly Sentence[] {
+    return this.check(() => {
+      const disk = DISKS.get(probe)?.() ?? null;
+      if (disk === null) return null;
+      const lacking = firstMissing(disk.holds, synced);
+      if (lacking !== null) {
+        const held = describeContents(new Map([...disk.holds].filter(([actor]) => synced.has(actor))));
+        const text = `counts ${nameOf(lacking)} as synced, but a power loss now would leave it ${held}, in the files ${disk.paths.join(" ")}`;
+        return { text, news: [nameOf(lacking)], sides: [this.latest(host, key)], folder: FOLDER };
+      }
+      for (const { key, seen, stateHash, bytes } of disk.stored) {
+        const contents = contentsOf(seen, key);
+        const twins = this.#twinsOf(key, contents);
+        if (twins.length === 0 || twins.some(({ hash }) => hash === stateHash)) continue;
+        const stored = plainDecoded(() => decodeState(probe.service.type, bytes));
+        const differing = differences(stored, twins.at(-1)!.state, ["on disk", `at ${twins.at(-1)!.host}`]);
+        const text = `has stored a whole state with ${describeContents(contents)} that no replica had: ${differing}`;
+        return { text, news: [], sides: [twins.at(-1), this.latest(host, key)], folder: FOLDER };
+      }
+      return null;
+    });
+  }
+
+  #twinsOf(key: string, contents: Contents): readonly Version[] {
+    return this.#twins.get(`${key} ${keyOfContents(contents)}`) ?? [];
   }
 
   /** The sentence of the flaw that `find` returns, unless an earlier step was wrong. */

@@ -18,7 +18,7 @@ import { watchMonitors } from "../../run/monitors.ts";
 import type { CrdtContext } from "./settings.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
-type Image = DiskImage & { readonly paths: readonly string[] };
+type Image = DiskImage & { readonly paths: readonly string[]; readonly stored: readonly DurableState[] };
 type LastRead = { readonly version: number; readonly image: Image; readonly reader: DurableImageReader };
 type Taken = { readonly id: UpdateId; readonly copies: number; readonly claim: Contents };
 
@@ -127,6 +127,7 @@ class DiskWatch {
     const image = {
       holds,
       paths: files.map(({ path }) => path),
+      stored: states,
       states: this.#isClose ? states.map((state) => this.#stateOf(state)) : [],
     };
     this.#images.set(host, { version, image, reader });

@@ -1,13 +1,5 @@
 /** The observations of CRDT replicas in explanations: each update, and what every replica makes of it. */
-import {
-  type Contents,
-  covers,
-  describeContents,
-  FOLDER,
-  firstMissing,
-  nameOf,
-  namesOf,
-} from "../../checkers/crdt/contents.ts";
+import { type Contents, covers, describeContents, nameOf, namesOf } from "../../checkers/crdt/contents.ts";
 import { judgeDeclined } from "../../checkers/crdt/declined.ts";
 import type { Step } from "../../checkers/crdt/protocol/step.ts";
 import { UpdateIndex } from "../../checkers/crdt/record.ts";
@@ -16,7 +8,6 @@ import type { Sentence, Sentences, Wording } from "../../run/sentences.ts";
 import type { ReplicaRecord } from "../../systems/crdt/index.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { Audit } from "./audit.ts";
-import { DISKS } from "./disk-watch.ts";
 import { Exchanges } from "./exchanges.ts";
 import { contentsOf, contentsOfCounts, declinedOf, updateOf } from "./history.ts";
 import type { CrdtRecords } from "./records.ts";
@@ -120,14 +111,7 @@ class Replicas {
     if (cause !== "durable") return this.#version(record, store, before, values);
     const news = added(synced, before);
     const text = `counts ${describeContents(news)} as synced`;
-    const wrong = this.#audit.check(() => {
-      const { holds: disk, paths } = DISKS.get(store.probe)?.() ?? { holds: synced, paths: [] };
-      if (covers(disk, synced)) return null;
-      const held = describeContents(new Map([...disk].filter(([actor]) => synced.has(actor))));
-      const lacking = nameOf(firstMissing(disk, synced)!);
-      const flaw = `${news.size === 0 ? `counts ${lacking} as synced` : text}, but a power loss now would leave it ${held}, in the files ${paths.join(" ")}`;
-      return { text: flaw, news: [lacking], sides: [this.#audit.latest(host, key)], folder: FOLDER };
-    });
+    const wrong = this.#audit.checkDisk(host, key, synced, store);
     return wrong.length > 0 || news.size === 0 ? wrong : this.#updates.step(host, text, namesOf(news), { values });
   }
 

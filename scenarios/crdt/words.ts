@@ -3,10 +3,13 @@ import { type Contents, describeContents, uniteInto } from "../../checkers/crdt/
 import type { Call, DeclinedRecord } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import { actorName } from "../../systems/crdt/replication/observation.ts";
+import { toHex } from "../../systems/crdt/types/sha256.ts";
 import { contentsOf } from "./history.ts";
 import type { Message } from "./tap.ts";
 
 const LISTED_MAX = 4;
+/** Enough to see whether two digests are equal. */
+const HASH_DIGITS = 6;
 
 /** What a call on a list asks for, and what its replica makes of it. */
 type ListFields = Partial<Record<"left" | "right" | "count" | "place", number | null>> &
@@ -80,8 +83,12 @@ function detailsOf(message: Message, sender: string, receiving: string): readonl
       const seen = describeContents(contentsOf(message.seen));
       return [`holding ${seen}, no more updates up to time ${message.time}, known boots ${boots}`];
     }
+    case "digest":
+      return [`hash ${toHex(message.bytes).slice(0, HASH_DIGITS)}`];
     case "nodes":
-      return [`hashes at level ${message.level} of the Merkle tree: ${message.nodes.length}`];
+      return message.level === 0
+        ? message.nodes.map(({ digest }) => `root hash ${digest.slice(0, HASH_DIGITS)}`)
+        : [`${message.nodes.length} hashes at level ${message.level} of the Merkle tree`];
     case "bucket": {
       const keys = [message.isFirst ? [] : "…", message.entries.map(({ key }) => key), message.isLast ? [] : "…"];
       return [`hashes of the objects [${keys.flat().join(" ")}]`];

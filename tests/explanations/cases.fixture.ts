@@ -75,6 +75,10 @@ export const CASES: { readonly [name: string]: Case } = {
     subject: catalogued("DUR-2"),
     cause: [/n3 writes .*snapshot-2/, "n3 merges n1#1/1", /n3 counts n1#1\/1 as synced, but .*<- first wrong step/],
   },
+  "crdt-snapshot-empty": {
+    subject: subjects.onPatched("crdt-counters"),
+    cause: [/n1 writes .*snapshot-2/, /n1 has stored a whole state .*n1#1 is absent on disk, but 20/],
+  },
   "crdt-object-not-resent": {
     subject: catalogued("ACK-1"),
     cause: [

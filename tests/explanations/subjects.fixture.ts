@@ -34,13 +34,19 @@ const STORAGE = `+++ b/systems/crdt/lists/origin-encoding.ts
 -  type.merge(object.state, decodeState(type, record.bytes));
 +  if (!objects.has(record.key)) type.merge(object.state, decodeState(type, record.bytes));
 `;
+/** The snapshots of a grow-only counter are empty. */
+const SNAPSHOT = `+++ b/systems/crdt/replication/contents.ts
+@@
+-    snapshot: () => [encodeRecord(stateRecord(type, state, seen))],
++    snapshot: () => [encodeRecord(stateRecord(type, type.name === "g-counter" ? type.create() : state, seen))],
+`;
 let patched: Promise<LoadedMutant> | undefined;
 
 async function loadPatched(): Promise<LoadedMutant> {
   const patch = BUGS.flatMap((bug) => (PATCHED.includes(bug.id) ? patchText(bug) : [])).join("");
   const { folder } = buildPatched(
     "explanations",
-    patch + REFUSAL + STORAGE,
+    patch + REFUSAL + STORAGE + SNAPSHOT,
     path.join(toolRoot(), ".seedbed", "mutants"),
   );
   const load = (file: string) => importNatively(pathToFileURL(path.join(folder, file)).href);

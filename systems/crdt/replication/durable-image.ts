@@ -16,7 +16,12 @@ import { decodeRecord, JOURNAL, raise, type StoreRecord } from "./record.ts";
 export type DurableFile = { readonly path: string; readonly bytes: Uint8Array };
 
 /** A whole state on the disk; `stateHash` as in observations. */
-export type DurableState = { readonly key: string; readonly seen: Clock; readonly stateHash: string };
+export type DurableState = {
+  readonly key: string;
+  readonly seen: Clock;
+  readonly stateHash: string;
+  readonly bytes: Uint8Array;
+};
 
 export type DurableImage = {
   /** The updates of each object that a boot would find. */
@@ -71,7 +76,7 @@ export class DurableImageReader {
       end += FRAME_HEADER + payload.length;
       file.hasGap ||= !bringIn(this.#seen, record);
       if (!file.hasGap && record.kind === "state")
-        this.#states.push({ key: record.key, seen: record.seen, stateHash: hash64(record.bytes) });
+        this.#states.push({ key: record.key, seen: record.seen, stateHash: hash64(record.bytes), bytes: record.bytes });
     }
     file.bytes = bytes.subarray(0, end);
   }
