@@ -13,7 +13,7 @@ import { toJson } from "./participant.ts";
 /** For each participant. */
 const OPERATIONS = 60;
 const KEYS = ["k0", "k1", "k2"];
-/** The keys of a bulk that are read at the end. Every bulk has them. */
+/** The keys of a bulk that are read at the end. Even the smaller bulk has them. */
 const BULK_KEYS = ["b0", "b100", "b512", "b1000", "b1024", "b1099"];
 const READ: Step = { f: "read", value: null };
 

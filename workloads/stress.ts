@@ -13,23 +13,30 @@ export type Stressed = {
 };
 
 const BURSTS = { runsPerMillion: 400_000, beginsPerMillion: 400_000, lengthMax: 8 };
-/** Pages, batches and compaction thresholds are mostly round numbers up to a few thousand. */
-const BULK = { runsPerMillion: 60_000, itemsMin: 1_100, itemsMax: 6_000 };
+const BULK_RUNS_PER_MILLION = 50_000;
+/**
+ * Pages, batches and compaction thresholds are mostly round numbers up to a few thousand. Many libraries need quadratic
+ * time and memory for a bulk, and a larger one would exceed the limits of a run.
+ */
+const BULK_ITEMS = { kind: "choice", of: [1_100, 3_300], about: "number of calls in a bulk" } as const;
 
 export function stressSettings({ isSerial, bulks }: Stressed): SettingsSpec {
   const setting = (truePerMillion: number, about: string) =>
     ({ kind: "boolean", truePerMillion, inOlderRepros: false, about }) as const;
   return {
     ...(!isSerial && { hasBursts: setting(BURSTS.runsPerMillion, "a participant gets several calls at once") }),
-    ...(bulks && { hasBulk: setting(BULK.runsPerMillion, "a participant gets thousands of calls at once") }),
+    ...(bulks && {
+      hasBulk: setting(BULK_RUNS_PER_MILLION, "a participant gets thousands of calls at once"),
+      bulkItems: BULK_ITEMS,
+    }),
   };
 }
 
 export function stressed(operations: Scenario["operations"], { bulks = [] }: Stressed): Scenario["operations"] {
   return (random, context) => {
-    const { hasBursts, hasBulk, chaosUs } = context.settings;
+    const { hasBursts, hasBulk, bulkItems, chaosUs } = context.settings;
     const planned = operations(random, context);
-    if (hasBulk) return withBulks(random.fork("bulk"), planned, { bulks, chaosUs });
+    if (hasBulk) return withBulks(planned, { bulks, length: Number(bulkItems), chaosUs });
     return hasBursts ? inBursts(random.fork("bursts"), planned) : planned;
   };
 }
@@ -49,11 +56,9 @@ function inBursts(random: Random, operations: readonly PlannedOperation[]): Plan
 
 /** The first participant makes the bulks and nothing else, so that they come on time, with room to spread in between. */
 function withBulks(
-  random: Random,
   operations: readonly PlannedOperation[],
-  { bulks, chaosUs }: Required<Pick<Stressed, "bulks">> & { readonly chaosUs: number },
+  { bulks, length, chaosUs }: Required<Pick<Stressed, "bulks">> & { readonly length: number; readonly chaosUs: number },
 ): PlannedOperation[] {
-  const length = random.between(BULK.itemsMin, BULK.itemsMax);
   const own = bulks.flatMap((stepOf, i) => {
     const afterUs = Math.ceil(i === 0 ? chaosUs / 8 : chaosUs / bulks.length);
     const timeOf = (item: number) => (item === 0 ? { afterUs } : { afterUs: 0, isConcurrent: true });
