@@ -137,7 +137,7 @@ export function sentenceSteps(
       }),
   });
   const isTriggerSilent =
-    trigger >= 0 && !all.some(({ event, text }) => event === trace[trigger]!.event && /\bsends\b/.test(text));
+    trigger >= 0 && !all.some(({ event, text }) => event === trace[trigger]!.event && isNamedIn(text, record!.host!));
   const steps = [
     ...candidates
       .filter((line) => chosen.includes(line))

@@ -10,6 +10,8 @@ type Choice = {
   readonly focus: Focus;
   /** Where the faults begin and end, and where the violation is. */
   readonly places: readonly number[];
+  /** Before this place, the programs only start. */
+  readonly started: number;
   /** The shapes in the same run without its fault. */
   readonly usualShapes: ReadonlySet<string> | undefined;
 };
@@ -70,7 +72,8 @@ const ID_SERIES_MAX = 12;
 const CARRIERS_MAX = 12;
 const START_UP_MAX = 4;
 
-export function chosenOf(series: readonly Series[], { focus, places, usualShapes }: Choice, count: number): Series[] {
+export function chosenOf(series: readonly Series[], choice: Choice, count: number): Series[] {
+  const { focus, places, started, usualShapes } = choice;
   const { points, factors } = WEIGHTS;
   const kept = series.filter(({ isPinned }) => isPinned);
   const shapes = groupedBy(
@@ -80,34 +83,8 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
   const firsts = new Set(
     [...groupedBy(series, (each) => `${each.hosts[0]} ${each.shape}`).values()].map(([first]) => first),
   );
-  const carriers = series.filter(({ carries }) => carries.length > 0);
-  const counts = groupedBy(
-    carriers.flatMap(({ carries }) => carries),
-    (value) => value,
-  );
-  const isOrderly = ({ sort, isTrouble, opens }: Line): boolean =>
-    sort === "connection" && !isTrouble && opens !== "again";
-  // Of other hosts' messages, only those with the violation's values can be told from other operations' messages.
-  const isInCall = (each: Series): boolean =>
-    !isOrderly(each) &&
-    focus.calls.some(
-      ({ host, from, to }) =>
-        each.at >= from &&
-        each.at <= to &&
-        (each.hosts.includes(host) || each.carries.length > 0 || each.sort === "log"),
-    );
-  const idsOf = ({ data }: Line): string[] => [...new Set(data.match(/[\w:|.-]{4,}/g))].filter(isId);
-  const spread = groupedBy(series.flatMap(idsOf), (id) => id);
-  const ids = new Set(
-    [...carriers.slice(0, 3), ...series.filter(isInCall)]
-      .flatMap(idsOf)
-      .filter((id) => spread.get(id)!.length <= ID_SERIES_MAX),
-  );
-  const resumed = kept.flatMap(({ opens, at, hosts: [host, peer] }) =>
-    opens === "again"
-      ? (series.find((each) => each.at > at && each.request && each.hosts[0] === host && each.hosts[1] === peer) ?? [])
-      : [],
-  );
+  const isOfStart = (each: Series): boolean => (each.repeats.at(-1) ?? each).at < started && !each.isTrouble;
+  const carriers = series.filter((each) => each.carries.length > 0 && !isOfStart(each));
   // A burst of messages counts as one instant.
   const instants = [...new Map(series.map(({ timeUs, at }) => [timeUs, at])).values()];
   const instantOf = (at: number): number => instants.findLastIndex((last) => last < at) + 1;
@@ -115,21 +92,11 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
     ...places.map((at) => instantOf(at) - 0.5),
     ...[...kept, ...carriers.slice(0, 2), ...carriers.slice(-1)].map(({ at }) => instantOf(at)),
   ];
-  const isOfStart = (each: Series): boolean =>
-    (each.repeats.at(-1) ?? each).at < focus.started && each.carries.length === 0 && !each.isTrouble;
+  const relevanceOf = relevanceIn(series, carriers, focus);
   let left = series.flatMap((each) => {
     if (each.isPinned) return [];
     const i = instantOf(each.at);
     const nearness = 1 / (1 + Math.min(...anchors.map((anchor) => Math.abs(anchor - i))) / WEIGHTS.nearInstants);
-    const carried = each.carries.map((value) => Math.min(1, Math.sqrt(CARRIERS_MAX / counts.get(value)!.length)));
-    const isOld = focus.calls.length > 0 && focus.calls.every(({ from }) => each.at < from);
-    const about =
-      Math.max(
-        points.carries * Math.max(0, ...carried) * (isOld ? factors.old : 1),
-        idsOf(each).some((id) => ids.has(id)) ? points.sharesId : 0,
-      ) +
-      (isInCall(each) ? points.inCall : 0) +
-      (resumed.includes(each) ? points.resumed : 0);
     // The decoders give undecoded bytes in angle brackets, and their shape is chance.
     const isUnusual = usualShapes?.has(each.shape) === false && !each.data.startsWith("<");
     const news =
@@ -143,7 +110,12 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
       (focus.hosts.size === 0 || each.hosts.some((host) => focus.hosts.has(host)) ? 1 : factors.bystander) *
       (isOrderly(each) ? factors.orderly : 1) *
       (isOfStart(each) && series.length > count ? factors.startUp : 1);
-    return { each, weight, linked: 0, score: about + general * (factors.routine + (1 - factors.routine) * rarity) };
+    return {
+      each,
+      weight,
+      linked: 0,
+      score: relevanceOf(each) + general * (factors.routine + (1 - factors.routine) * rarity),
+    };
   });
   const link = (shown: Line): void => {
     for (const other of left)
@@ -163,6 +135,54 @@ export function chosenOf(series: readonly Series[], { focus, places, usualShapes
     for (const other of left) other.weight *= shareLeft(other.each, best.each);
   }
   return chosen;
+}
+
+/** Returns the points that a line has for belonging to the violation, however routine it is. */
+function relevanceIn(series: readonly Series[], carriers: readonly Series[], focus: Focus): (each: Series) => number {
+  const { points, factors } = WEIGHTS;
+  const counts = groupedBy(
+    carriers.flatMap(({ carries }) => carries),
+    (value) => value,
+  );
+  // Of other hosts' messages, only those with the violation's values can be told from other operations' messages.
+  const isInCall = (each: Series): boolean =>
+    !isOrderly(each) &&
+    focus.calls.some(
+      ({ host, from, to }) =>
+        each.at >= from &&
+        each.at <= to &&
+        (each.hosts.includes(host) || each.carries.length > 0 || each.sort === "log"),
+    );
+  const idsOf = ({ data }: Line): string[] => [...new Set(data.match(/[\w:|.-]{4,}/g))].filter(isId);
+  const spread = groupedBy(series.flatMap(idsOf), (id) => id);
+  const ids = new Set(
+    [...carriers.slice(0, 3), ...series.filter(isInCall)]
+      .flatMap(idsOf)
+      .filter((id) => spread.get(id)!.length <= ID_SERIES_MAX),
+  );
+  const resumed = series.flatMap(({ isPinned, opens, at, hosts: [host, peer] }) =>
+    isPinned && opens === "again"
+      ? (series.find((each) => each.at > at && each.request && each.hosts[0] === host && each.hosts[1] === peer) ?? [])
+      : [],
+  );
+  return (each) => {
+    const carried = each.carries.map((value) =>
+      Math.min(1, Math.sqrt(CARRIERS_MAX / (counts.get(value)?.length ?? 1))),
+    );
+    const isOld = focus.calls.length > 0 && focus.calls.every(({ from }) => each.at < from);
+    return (
+      Math.max(
+        points.carries * Math.max(0, ...carried) * (isOld ? factors.old : 1),
+        idsOf(each).some((id) => ids.has(id)) ? points.sharesId : 0,
+      ) +
+      (isInCall(each) ? points.inCall : 0) +
+      (resumed.includes(each) ? points.resumed : 0)
+    );
+  };
+}
+
+function isOrderly({ sort, isTrouble, opens }: Line): boolean {
+  return sort === "connection" && !isTrouble && opens !== "again";
 }
 
 /** What is left of a line's worth once `shown` is chosen. */

@@ -18,8 +18,6 @@ export type Focus = {
   readonly proof: readonly number[];
   /** When each of these operations ran, and on which client. */
   readonly calls: readonly { readonly host: string; readonly from: number; readonly to: number }[];
-  /** Before this index, the programs only start. */
-  readonly started: number;
   /** Records from this index on came after the violation. */
   readonly until: number;
 };
@@ -70,17 +68,13 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
   const clients = calls.map(({ host }) => host);
   const named = [...wordsIn([...about, lines[0], ...differences.map(({ text }) => text)].join(" ")), ...clients];
   const after = timeUs === undefined ? -1 : trace.findIndex((record) => record.timeUs > timeUs);
-  const until = end ?? (after < 0 ? trace.length : after);
-  const started = trace.findIndex(({ action }) => /^(client\.invoke|nemesis\.strike|host\.observe)$/.test(action));
   return {
     values: values.slice(0, VALUES_MAX),
     hosts: new Set(named.filter((word) => names.has(word))),
     isOfOrder: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)),
     proof: ofProof.flat(),
     calls,
-    // If the violation came first, the start is its whole story.
-    started: started < until ? started : 0,
-    until,
+    until: end ?? (after < 0 ? trace.length : after),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Everything that guests did, as lines: messages with their fates, connections, records and operations. */
 import type { Recording, Report } from "../reruns/recording.ts";
+import { REPLY_OF } from "../../runtime/undecided.ts";
 import { shownOf } from "../../servers/decoders.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { lossReasons, reconnectionsIn } from "../trace/breaks.ts";
@@ -78,7 +79,10 @@ export function trafficLines(
   );
   const steps = stepsOf({ outcome, reports: reports.filter(({ kind }) => !worded.has(kind)) }, habits).steps;
   const records = steps.flatMap((step) => {
-    const facts = step.facts.filter(({ record }) => record?.action.startsWith("net.") !== true);
+    // Connections have lines of their own, and the checksum of a reply is there only to compare runs.
+    const facts = step.facts.filter(
+      ({ record }) => !record?.action.startsWith("net.") && !String(record?.data?.["message"]).startsWith(REPLY_OF),
+    );
     // What a program prints at its first start is the same in every run.
     if (facts.length === 0 || (step.timeUs === 0 && facts.every(({ sort }) => sort === "notice"))) return [];
     const { text, origin } = stepText({ ...step, facts, received: null, operation: null, sent: [] }, WORDING);
@@ -214,8 +218,9 @@ function withTransactions(trace: readonly TraceRecord[], messages: readonly Mess
   return joined;
 }
 
+/** An HTTP status, or an error's code with its sentence. The tag of an SQL command, such as "DELETE 0", is neither. */
 function isError(reply: string): boolean {
-  return /^(?:[45]\d\d\b|[A-Z]{3,}:? [\dA-Za-z])|\b[Ee]rror\b/.test(reply);
+  return /^(?:[45]\d\d\b|ERROR\b|[A-Z]{3,}:? [A-Za-z].*[a-z])|\b[Ee]rror\b/.test(reply);
 }
 
 /** What a driver sends on each new connection, if it was answered. */

@@ -58,11 +58,15 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   const told = new Set([last?.event, ...faults.map(({ places }) => trace[places[0]!]!.event)]);
   const lines = all.filter(({ sort, event }) => sort !== "machine" || !told.has(event));
   const places = [...faults.flatMap(({ places }) => places), ...(end === null ? [] : [end])];
-  const pinned = new Set(pinnedIn(lines, focus, places, faults.length === 0 ? 0 : Math.min(...places)));
+  // Start-up ends with the first operation, fault or sentence. If the violation came first, it is the whole story.
+  const begun = trace.findIndex(({ action }) => action === "client.invoke" || action === "nemesis.strike");
+  const first = Math.min(begun < 0 ? Infinity : begun, lines.find(({ sort }) => sort === "sentence")?.at ?? Infinity);
+  const started = first < focus.until ? first : 0;
+  const pinned = new Set(pinnedIn(lines, focus, places, faults.length === 0 ? started : Math.min(...places)));
   const series = seriesOf(lines, focus, pinned, faults);
   const usualShapes = usual && new Set(trafficLines(usual, habits, []).map(({ shape }) => shape));
   const kept = series.filter(({ isPinned }) => isPinned);
-  const chosen = chosenOf(series, { focus, places, usualShapes }, STEPS_MAX - kept.length - faults.length);
+  const chosen = chosenOf(series, { focus, places, started, usualShapes }, STEPS_MAX - kept.length - faults.length);
   const step = (
     at: number,
     { event, timeUs }: Pick<Line, "event" | "timeUs">,
