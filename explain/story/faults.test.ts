@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { variantOf } from "./faults.ts";
 import { execute } from "../../run/execute.ts";
 import { organizer } from "../../scenarios/organizer/organizer.ts";
 import { deedsOf, neededSentence } from "./faults.ts";
@@ -14,4 +15,19 @@ test.each([
   expect(neededSentence([0], explanation, outcome)).toMatch(sentence);
   const near = { before: outcome.trace.length, host: null, events: new Set() };
   expect(deedsOf(outcome.trace, [0], near)[0].text).toMatch(deed);
+});
+
+test.each([
+  [{ kind: "reset" }, "instant", ""],
+  [{ kind: "reset", refuses: true }, "span", " (new connections are refused)"],
+  [{ kind: "blackhole", isSilent: true }, "forever", " (the connection stays open, and never delivers again)"],
+  [{ kind: "disk-slow", factor: 2, minUs: 50_000 }, "span", " (each operation takes at least 50.000 ms)"],
+  [
+    { kind: "kill", when: { on: "command", name: "SETNX > EXPIRE" } },
+    "span",
+    " (between the commands SETNX and EXPIRE)",
+  ],
+  [{ kind: "kill", when: { on: "command", name: "SETNX > EXPIRE", delayUs: 9 } }, "span", ""],
+])("the options of %j are in its words", (fault, lasts, remarks) => {
+  expect(variantOf(fault as never)).toEqual({ lasts, remarks });
 });

@@ -2,6 +2,7 @@
 import type { Explanation } from "../reruns/explain.ts";
 import type { Share } from "../reruns/futures.ts";
 import { isTelling, type Suspect, struckBeforeFailure } from "../reruns/without.ts";
+import type { Fault } from "../../nemesis/index.ts";
 import { KEPT_DOWN } from "../../nemesis/stage.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { violationUs } from "../../run/violation-time.ts";
@@ -126,18 +127,36 @@ function faultText(strike: TraceRecord, { trace, result }: RunOutcome): string {
     record.action === action && record.data!["fault"] === fault;
   const heal = trace.find((record) => isOwn(record, "nemesis.heal"));
   const where = whereText(strike, trace);
-  const span = heal === undefined ? `from ${ms(timeUs)} on` : `at ${ms(timeUs)} for ${ms(heal.timeUs - timeUs)}`;
-  // A reset may wait for data, but has no duration.
+  const planned = result.input.plan!.faults[Number(fault)]!;
+  const { remarks, lasts } = variantOf(planned);
+  const span =
+    heal === undefined || lasts === "forever"
+      ? `from ${ms(timeUs)} on`
+      : `at ${ms(timeUs)} for ${ms(heal.timeUs - timeUs)}`;
   const when =
-    kind === "reset" ? `at ${ms(trace.find((each) => isOwn(each, "nemesis.effect"))?.timeUs ?? timeUs)}` : span;
+    lasts === "instant" ? `at ${ms(trace.find((each) => isOwn(each, "nemesis.effect"))?.timeUs ?? timeUs)}` : span;
   const effects = trace.flatMap((record, at) => (isOwn(record, "nemesis.effect") ? [trace[shownAt(trace, at)]!] : []));
   const quarantined = trace.filter((record) => record.action === "nemesis.quarantine" && record.timeUs === timeUs);
   const quarantine =
     quarantined.length === 0 ? "" : `; Seedbed quarantined ${listed(quarantined.map(({ host }) => host!))} for it`;
-  const planned = result.input.plan!.faults[Number(fault)]!;
   const isRollback = planned.kind === "upgrade" && planned.to === "old";
   const form = planned.kind === "upgrade" ? planned.how : (planned as { readonly shape?: string }).shape;
-  return `the ${isRollback ? "rollback" : kind}${form === undefined ? "" : ` (${form})`}${where} ${when}${effectsText(effects)}${quarantine}`;
+  return `the ${isRollback ? "rollback" : kind}${form === undefined ? "" : ` (${form})`}${where} ${when}${remarks}${effectsText(effects)}${quarantine}`;
+}
+
+/** What a fault's options and trigger add to its kind. A reset may wait for data, but has no duration. */
+export function variantOf(fault: Fault): { readonly remarks: string; readonly lasts: "instant" | "span" | "forever" } {
+  const isRefusing = fault.kind === "reset" && fault.refuses === true;
+  const isSilent = fault.kind === "blackhole" && fault.isSilent === true;
+  const { on, name = "", delayUs = 0 } = fault.when ?? {};
+  const remarks = [
+    isRefusing && "new connections are refused",
+    isSilent && "the connection stays open, and never delivers again",
+    fault.kind === "disk-slow" && fault.minUs !== undefined && `each operation takes at least ${ms(fault.minUs)}`,
+    on === "command" && delayUs === 0 && `between the commands ${name.replace(" > ", " and ")}`,
+  ].filter(Boolean);
+  const lasts = isSilent ? "forever" : fault.kind === "reset" && !isRefusing ? "instant" : "span";
+  return { remarks: remarks.length === 0 ? "" : ` (${remarks.join("; ")})`, lasts };
 }
 
 function effectsText(effects: readonly TraceRecord[]): string {

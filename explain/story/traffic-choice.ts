@@ -12,6 +12,8 @@ type Choice = {
   readonly places: readonly number[];
   /** Before this place, the programs only start. */
   readonly started: number;
+  /** In a run that waits in vain, the messages that are repeated until its end. */
+  readonly endless: readonly Series[];
   /** The shapes in the same run without its fault. */
   readonly usualShapes: ReadonlySet<string> | undefined;
 };
@@ -73,7 +75,7 @@ const CARRIERS_MAX = 12;
 const START_UP_MAX = 4;
 
 export function chosenOf(series: readonly Series[], choice: Choice, count: number): Series[] {
-  const { focus, places, started, usualShapes } = choice;
+  const { focus, places, started, usualShapes, endless } = choice;
   const { points, factors } = WEIGHTS;
   const kept = series.filter(({ isPinned }) => isPinned);
   const shapes = groupedBy(
@@ -85,12 +87,13 @@ export function chosenOf(series: readonly Series[], choice: Choice, count: numbe
   );
   const isOfStart = (each: Series): boolean => (each.repeats.at(-1) ?? each).at < started && !each.isTrouble;
   const carriers = series.filter((each) => each.carries.length > 0 && !isOfStart(each));
+  const onsets = onsetsOf(series, endless).filter((each) => !isOfStart(each));
   // A burst of messages counts as one instant.
   const instants = [...new Map(series.map(({ timeUs, at }) => [timeUs, at])).values()];
   const instantOf = (at: number): number => instants.findLastIndex((last) => last < at) + 1;
   const anchors = [
     ...places.map((at) => instantOf(at) - 0.5),
-    ...[...kept, ...carriers.slice(0, 2), ...carriers.slice(-1)].map(({ at }) => instantOf(at)),
+    ...[...kept, ...onsets, ...carriers.slice(0, 2), ...carriers.slice(-1)].map(({ at }) => instantOf(at)),
   ];
   const relevanceOf = relevanceIn(series, carriers, focus);
   let left = series.flatMap((each) => {
@@ -110,12 +113,8 @@ export function chosenOf(series: readonly Series[], choice: Choice, count: numbe
       (focus.hosts.size === 0 || each.hosts.some((host) => focus.hosts.has(host)) ? 1 : factors.bystander) *
       (isOrderly(each) ? factors.orderly : 1) *
       (isOfStart(each) && series.length > count ? factors.startUp : 1);
-    return {
-      each,
-      weight,
-      linked: 0,
-      score: relevanceOf(each) + general * (factors.routine + (1 - factors.routine) * rarity),
-    };
+    const about = relevanceOf(each) + (onsets.includes(each) ? points.carries : 0);
+    return { each, weight, linked: 0, score: about + general * (factors.routine + (1 - factors.routine) * rarity) };
   });
   const link = (shown: Line): void => {
     for (const other of left)
@@ -153,7 +152,6 @@ function relevanceIn(series: readonly Series[], carriers: readonly Series[], foc
         each.at <= to &&
         (each.hosts.includes(host) || each.carries.length > 0 || each.sort === "log"),
     );
-  const idsOf = ({ data }: Line): string[] => [...new Set(data.match(/[\w:|.-]{4,}/g))].filter(isId);
   const spread = groupedBy(series.flatMap(idsOf), (id) => id);
   const ids = new Set(
     [...carriers.slice(0, 3), ...series.filter(isInCall)]
@@ -179,6 +177,17 @@ function relevanceIn(series: readonly Series[], carriers: readonly Series[], foc
       (resumed.includes(each) ? points.resumed : 0)
     );
   };
+}
+
+/** An id that is repeated until the end, such as the owner of a lock, got stuck at its last use of another kind. */
+function onsetsOf(series: readonly Series[], endless: readonly Series[]): Series[] {
+  const stuck = endless.flatMap((each) => idsOf(each).filter((id) => each.repeats.at(-1)!.data.includes(id)));
+  const others = series.filter(({ exchange }) => exchange && !endless.some((each) => each.exchange === exchange));
+  return [...new Set(stuck)].flatMap((id) => others.findLast(({ data }) => data.includes(id)) ?? []);
+}
+
+function idsOf({ data }: Line): string[] {
+  return [...new Set(data.match(/[\w:|.-]{4,}/g))].filter(isId);
 }
 
 function isOrderly({ sort, isTrouble, opens }: Line): boolean {

@@ -1,10 +1,11 @@
 /** What a failure of guests is about, and the lines of its faults. */
 import type { Suspect } from "../reruns/without.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
+import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type ChainLine, inWords } from "../trace/chain.ts";
 import { wordsIn } from "./carriers.ts";
-import { strikesOf } from "./faults.ts";
+import { strikesOf, variantOf } from "./faults.ts";
 import type { Line } from "./traffic-lines.ts";
 import { listed, ms } from "./words.ts";
 
@@ -98,7 +99,7 @@ export function receiptsOf(
 
 /** `places`: the indexes of the records with which a fault begins and ends. */
 export function faultLinesOf(
-  trace: readonly TraceRecord[],
+  { trace, result }: RunOutcome,
   suspects: readonly Suspect[],
   until: number,
 ): { readonly places: readonly number[]; readonly text: string }[] {
@@ -110,12 +111,13 @@ export function faultLinesOf(
       const { fault, kind, hosts, links } = strike.data!;
       const find = (action: string): number =>
         trace.findIndex((each) => each.action === action && each.data!["fault"] === fault);
-      // A reset may wait for data, but has no duration.
       const [effect, heal] = [find("nemesis.effect"), find("nemesis.heal")];
+      const { remarks, lasts } = variantOf(result.input.plan!.faults[Number(fault)]!);
       const where = listed([hosts ?? [], links ?? []].flat().map(String), 6);
       const text = `${kind}${where === "" ? "" : ` of ${where}`}`;
-      if (kind === "reset" || heal < 0) return { places: [kind === "reset" && effect >= 0 ? effect : at], text };
-      return { places: [at, heal], text: `${text} until ${ms(trace[heal]!.timeUs)}` };
+      if (lasts === "span" && heal >= 0)
+        return { places: [at, heal], text: `${text} until ${ms(trace[heal]!.timeUs)}${remarks}` };
+      return { places: [lasts === "instant" && effect >= 0 ? effect : at], text: text + remarks };
     })
     .filter(({ places }) => places[0]! < until)
     .slice(-FAULTS_MAX);

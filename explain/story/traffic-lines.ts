@@ -36,7 +36,9 @@ export type Line = {
   readonly request?: { readonly head: string; readonly shape: string; readonly events: readonly number[] };
   /** An error, or a message that was lost or late. */
   readonly isTrouble: boolean;
-  readonly isLate?: boolean;
+  /** For a message: its shape with its reply, but without its fate. */
+  readonly exchange?: string;
+  readonly fates?: readonly ("lost" | "late")[];
 };
 
 const REQUEST_MAX = 200;
@@ -176,7 +178,7 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
     const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
     // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
     const sizes = text!.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
-    const shape = `${shapeOf(text!)}${sizes}${outcome} ${[...new Set(fates)]}`;
+    const exchange = `${shapeOf(text!)}${sizes}${outcome}`;
     const isTrouble = fates.length > 0 || (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text!));
     return {
       at,
@@ -188,14 +190,15 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
       data: `${text} ${answer ?? ""}`,
       // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
       ...(!isRequest && sender === from && { origin: {} }),
-      shape,
+      shape: `${exchange} ${[...new Set(fates)]}`,
+      exchange,
       request: {
         head: brief(text!, HEAD_MAX, []),
         shape: shapeOf(text!),
         events: arrivals.map((each) => trace[each]!.event),
       },
       isTrouble,
-      isLate: fates.includes("late"),
+      fates,
     };
   });
 }

@@ -52,7 +52,7 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   const { trace } = recording.outcome;
   const focus = focusOf(evidence, trace, end);
   const all = trafficLines(recording, habits, focus.values).filter(({ at }) => at < focus.until);
-  const faults = faultLinesOf(trace, suspects, focus.until);
+  const faults = faultLinesOf(recording.outcome, suspects, focus.until);
   const last = end === null ? undefined : trace[end]!;
   // The lines of the faults and of the violation already have these.
   const told = new Set([last?.event, ...faults.map(({ places }) => trace[places[0]!]!.event)]);
@@ -65,8 +65,19 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   const pinned = new Set(pinnedIn(lines, focus, places, faults.length === 0 ? started : Math.min(...places)));
   const series = seriesOf(lines, focus, pinned, faults);
   const usualShapes = usual && new Set(trafficLines(usual, habits, []).map(({ shape }) => shape));
+  const endUs = trace.at(-1)!.timeUs;
+  const endless = series.filter(({ sort, timeUs, repeats }) => {
+    const lastUs = repeats.at(-1)?.timeUs ?? 0;
+    return (
+      focus.until === trace.length && sort === "message" && repeats.length > 1 && endUs - lastUs < (lastUs - timeUs) / 2
+    );
+  });
   const kept = series.filter(({ isPinned }) => isPinned);
-  const chosen = chosenOf(series, { focus, places, started, usualShapes }, STEPS_MAX - kept.length - faults.length);
+  const chosen = chosenOf(
+    series,
+    { focus, places, started, usualShapes, endless },
+    STEPS_MAX - kept.length - faults.length,
+  );
   const step = (
     at: number,
     { event, timeUs }: Pick<Line, "event" | "timeUs">,
@@ -96,7 +107,7 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   const note = `Left out: ${counted(left, "other step")}. \`explain --all\` lists them.`;
   return [
     ...steps.map(({ line }) => line),
-    ...(focus.until < trace.length ? [] : endLines(series, shown, focus, trace.at(-1)!.timeUs, turn)),
+    ...(focus.until < trace.length ? [] : endLines(series, { shown, endless }, focus, endUs, turn)),
     ...scriptNotes(trace, shown),
     ...(left === 0 ? [] : [{ part: "note", text: note, step: null } as const]),
   ];
@@ -191,7 +202,8 @@ function seriesOf(
     }
     // Two lines are no routine, unless they are equal.
     for (const part of parts)
-      for (const [first, ...repeats] of part.length === 2 && (part[0]!.data !== part[1]!.data || part[0]!.isLate)
+      for (const [first, ...repeats] of part.length === 2 &&
+      (part[0]!.data !== part[1]!.data || part[0]!.fates?.includes("late"))
         ? part.map((line) => [line])
         : [part])
         series.set(first!, {
@@ -207,7 +219,7 @@ function seriesOf(
 /** In a run that waits in vain: what each host goes on sending, and what it has not sent since the fault. */
 function endLines(
   series: readonly Series[],
-  shown: readonly Series[],
+  { shown, endless }: { readonly shown: readonly Series[]; readonly endless: readonly Series[] },
   { hosts }: Focus,
   endUs: number,
   fault: { readonly at: number; readonly name: string },
@@ -217,20 +229,27 @@ function endLines(
     series.filter(({ sort }) => sort === "message"),
     (each) => each.hosts[0]!,
   );
+  const resets = series.filter(({ at, opens, loses }) => at >= fault.at && (opens === "again" || loses !== undefined));
+  // Only a message that was lost, or whose receiver may have forgotten it, needs repeating. Bytes cannot be compared.
+  const isDue = ({ hosts: [from, ...to], fates, data }: Line): boolean =>
+    !data.startsWith("<") &&
+    (fates?.includes("lost") === true ||
+      resets.some(({ hosts: [host, peer], opens }) =>
+        opens ? host === from && to.includes(peer!) : to.includes(host!),
+      ));
   const heads = (some: readonly Line[]): string =>
     [...new Map(some.map(({ request }) => [request!.shape, request!.head])).values()].slice(-HEADS_MAX).join("; ");
   const texts = [...byHost]
     .sort(([x], [y]) => Number(hosts.has(y)) - Number(hosts.has(x)))
     .flatMap(([host, own]) => {
-      const isGoing = (each: Series): boolean =>
-        each.repeats.length > 1 && endUs - lastOf(each).timeUs < (lastOf(each).timeUs - each.timeUs) / 2;
+      const isGoing = (each: Series): boolean => endless.includes(each);
       const going = own
         .filter((each) => isGoing(each) && !(shown.includes(each) && lastOf(each).data === each.data))
         .slice(-2)
         .map((each) => `${lastOf(each).text} (${each.repeats.length + 1} like it since ${ms(each.timeUs)})`);
-      const later = new Set(own.flatMap((each) => (lastOf(each).at > fault.at ? each.request!.shape : [])));
+      const later = [...new Set(own.flatMap((each) => (lastOf(each).at > fault.at ? each.request!.shape : [])))];
       const ceased = own
-        .filter(({ request }) => !later.has(request!.shape))
+        .filter((each) => isDue(each) && !later.some((shape) => isLike(shape, each.request!.shape)))
         .sort((x, y) => lastOf(x).at - lastOf(y).at);
       const silentUs = Math.max(...own.map((each) => lastOf(each).timeUs));
       return [
@@ -240,4 +259,11 @@ function endLines(
       ];
     });
   return texts.slice(0, END_LINES_MAX).map((text) => ({ part: "end", text, step: null }));
+}
+
+/** One shape has all the words of the other, as when a message is sent again with a further field. */
+function isLike(later: string, earlier: string): boolean {
+  const [now, before] = [later.split(" "), earlier.split(" ")];
+  const shared = before.filter((word) => now.includes(word)).length;
+  return shared === before.length || (shared === now.length && 2 * shared > before.length);
 }

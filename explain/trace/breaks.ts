@@ -23,28 +23,30 @@ const PER_REQUEST = { endsMin: 3, writesMax: 3 } as const;
 /** Returns the function that words the reason. A connection resends what is dropped, so there it also names its end. */
 export function lossReasons(trace: readonly TraceRecord[]): (message: Message) => string {
   const breaks = trace.flatMap((record, at) =>
-    /^net\.(drop|close)$/.test(record.action) || CRASH.test(record.action) ? { ...record, at } : [],
+    /^net\.(drop|close|blackhole)$/.test(record.action) || CRASH.test(record.action) ? { ...record, at } : [],
   );
   return ({ at, from, to }) => {
     const { action, data: sent } = trace[at]!;
     const isStream = action === "net.write";
-    let dropped: string | undefined;
-    for (const { at: later, action, host, data = {} } of breaks) {
-      if (later < at || (host !== from && host !== to)) continue;
+    const causes = new Set<string>();
+    for (const { at: place, action, host, data = {} } of breaks) {
+      if (host !== from && host !== to) continue;
+      const [own, other] = host === from ? ["port", "peerPort"] : ["peerPort", "port"];
+      const isOfConnection = isStream && data[own] === sent!["port"] && data[other] === sent!["peerPort"];
+      if (action === "net.blackhole" && isOfConnection) causes.add("blackhole");
+      if (place < at) continue;
       if (action === "net.drop") {
         const isOwn = isStream ? data["fromPort"] === sent!["port"] : data["ordinal"] === sent!["ordinal"];
         if (host !== from || data["to"] !== to || "segment" in data !== isStream || !isOwn) continue;
-        if (!isStream) return DROPS[data["reason"] as DropReason];
-        if (data["reason"] !== "broken") dropped ??= DROPS[data["reason"] as DropReason];
-      } else if (isStream) {
-        const [own, other] = host === from ? ["port", "peerPort"] : ["peerPort", "port"];
-        if (action === "net.close" && (data[own] !== sent!["port"] || data[other] !== sent!["peerPort"])) continue;
+        if (data["reason"] !== "broken") causes.add(DROPS[data["reason"] as DropReason]);
+        if (!isStream) break;
+      } else if (isStream && (CRASH.test(action) || (action === "net.close" && isOfConnection))) {
         const how = data["error"] === "ECONNRESET" ? "is reset" : "ends";
-        const end = action === "net.close" ? `its connection ${how}` : `${host} crashes`;
-        return dropped === undefined ? end : `${dropped}, then ${end}`;
+        if (!causes.has("blackhole")) causes.add(CRASH.test(action) ? `${host} crashes` : `its connection ${how}`);
+        break;
       }
     }
-    return dropped ?? `${to} does not read it`;
+    return [...causes].slice(-2).join(", then ") || `${to} does not read it`;
   };
 }
 
