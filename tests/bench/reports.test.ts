@@ -5,7 +5,7 @@ import { summarize } from "./reports/search.ts";
 
 /** What a user states about a system. Anything else, such as `settings` or `network`, could steer the search. */
 const OPTIONS = `server servers participant participants faults guarantee stress withinUs overlapUs holdUs keptUs
-  grantedWithinUs hasSilentConnections hasHangingJobs`.split(/\s+/);
+  grantedWithinUs limit windowUs hasSilentConnections hasHangingJobs`.split(/\s+/);
 
 test("the benchmark has at least 20 reports", () => {
   expect(reportNames().length).toBeGreaterThanOrEqual(20);
