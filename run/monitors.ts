@@ -150,14 +150,18 @@ function verdictOf(
   const judged = monitor.judged?.() ?? heard;
   const [first] = violations;
   const kinds = [...new Set(violations.flatMap((each) => each.kinds ?? []))];
-  if (first !== undefined)
-    return violatedVerdict(
+  if (first !== undefined) {
+    const verdict = violatedVerdict(
       first.property ?? name,
       judged,
       first.message,
       violations.slice(0, SHOWN_MAX).flatMap(linesOf),
       { ...(comparisons.get(first) ?? compare(first)), ...(first.kinds?.length && { kinds }) },
     );
+    // Found only at the end: no later fault or step can be its cause.
+    const isEarlier = verdict.kind === "invalid" && !comparisons.has(first) && (first.timeUs ?? timeUs) < timeUs;
+    return isEarlier ? { ...verdict, evidence: { ...verdict.evidence, timeUs: first.timeUs! } } : verdict;
+  }
   const idle = monitor.idle?.() ?? null;
   return idle === null ? validVerdict(name, judged) : unknownVerdict(name, judged, idle);
 }
