@@ -11,7 +11,7 @@ export type NeverReport = {
   readonly notes?: readonly string[];
   readonly connectionBroke?: true;
   readonly clientWasHit?: true;
-  /** What the scenario says that it does not test. */
+  /** What no run has tested of the scenario's `leftOut`. */
   readonly leftOut?: readonly string[];
 };
 
@@ -22,11 +22,11 @@ export class Never {
   readonly #channels: Map<string, boolean> = new Map();
   readonly #faults: Map<string, boolean> = new Map();
   #notes: readonly string[] = [];
-  readonly #leftOut: Set<string> = new Set();
+  #leftOut: readonly string[] | undefined;
 
   add({ happened = {}, isCorpus }: RunLine): void {
-    const { monitors = {}, channels = {}, notes = [], connectionBroke, clientWasHit, leftOut = [] } = happened;
-    for (const each of leftOut) this.#leftOut.add(each);
+    const { monitors = {}, channels = {}, notes = [], connectionBroke, clientWasHit, leftOut } = happened;
+    if (leftOut !== undefined) this.#leftOut = leftOut.filter((each) => this.#leftOut?.includes(each) ?? true);
     const unite = (sum: Map<string, boolean>, seen: { readonly [name: string]: boolean | undefined }): void => {
       // A repro of the corpus is shrunk to what one failure needed, so only what it does counts.
       for (const [name, did] of Object.entries(seen))
@@ -47,7 +47,7 @@ export class Never {
       ...(channels.length > 0 && { channels }),
       ...(monitors.length + channels.length > 0 && this.#notes.length > 0 && { notes: this.#notes }),
       ...Object.fromEntries(missing(this.#faults).map((name) => [name, true])),
-      ...(this.#leftOut.size > 0 && { leftOut: [...this.#leftOut] }),
+      ...(this.#leftOut?.[0] !== undefined && { leftOut: this.#leftOut }),
     };
     return Object.keys(never).length === 0 ? {} : { never };
   }

@@ -17,8 +17,9 @@ type Facts = {
 };
 
 export function happenedIn(scenario: Scenario, facts: Facts): { happened?: Happened } {
-  const { leftOut = [] } = scenario;
-  const happened = { ...watched(scenario, facts), ...faulted(scenario, facts), ...(leftOut.length > 0 && { leftOut }) };
+  const { settings } = facts.context;
+  const leftOut = scenario.leftOut?.flatMap(({ what, unless = "" }) => (settings[unless] === true ? [] : what));
+  const happened = { ...watched(scenario, facts), ...faulted(scenario, facts), ...(leftOut && { leftOut }) };
   return Object.keys(happened).length === 0 ? {} : { happened };
 }
 

@@ -74,7 +74,7 @@ export type Happened = {
   readonly notes?: readonly string[];
   readonly connectionBroke?: boolean;
   readonly clientWasHit?: boolean;
-  /** The scenario's `leftOut`. */
+  /** What this run has not tested of the scenario's `leftOut`. */
   readonly leftOut?: readonly string[];
 };
 

@@ -83,7 +83,7 @@ const scenarioSchema = z.strictObject({
   checks: z.array(check).optional(),
   checksNeedFinal: z.boolean().optional(),
   optionalMonitors: z.union([z.literal(true), texts], "expected true or a list of names").optional(),
-  leftOut: texts.optional(),
+  leftOut: z.array(z.strictObject({ what: text, unless: text.optional() })).optional(),
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),

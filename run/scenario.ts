@@ -227,8 +227,11 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly checksNeedFinal?: boolean;
   /** The monitors that may judge nothing in a whole campaign, or true for all. Any other makes it unknown. */
   readonly optionalMonitors?: readonly string[] | true;
-  /** What the scenario could test and does not, each with the option that would. A campaign's summary lists them. */
-  readonly leftOut?: readonly string[];
+  /**
+   * What the scenario could test and does not, or only in the runs where the Boolean setting `unless` is true. A
+   * campaign's summary lists what no run has tested.
+   */
+  readonly leftOut?: readonly { readonly what: string; readonly unless?: string }[];
   readonly specification?: Specification<S>;
   /** Returns the system's wording of its observations. Called once for each explanation, never in other runs. */
   readonly sentences?: () => Sentences | Promise<Sentences>;

@@ -20,12 +20,14 @@ import { faultsOf, isRedis, type Kills } from "./faults.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
-import { type Step, type Stressed, stressed, stressSettings } from "./stress.ts";
+import { type Step, type Stressed, stressed, stressSettings, unstressed } from "./stress.ts";
 
 export type { Step };
 
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
+
+const SILENT = { what: "a TCP connection that stays open and silent (hasSilentConnections: true)" };
 
 /** A library may need a minute of real time for thousands of items. */
 const BULK_RUN_MS = 180_000;
@@ -46,7 +48,7 @@ export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signature
 export function assemble<Functions>(definition: Definition<Functions>, parts: Parts<Functions>): Scenario {
   requireDefinition(parts.workload, definition as Definition<never>, parts.fields);
   const { server, servers = 1, participants = 3, latency, timeoutUs = TIMEOUT_US, withinUs = WITHIN_US } = definition;
-  const { stress = false } = definition;
+  const { stress = false, hasSilentConnections } = definition;
   const isCluster = !hasServers(definition);
   const named = typeof servers === "object" && !isCluster ? Object.entries(servers) : null;
   const programOf = (each: Server): ReturnType<typeof serverOf> =>
@@ -77,7 +79,11 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     network: ({ settings }) => ({ link: linkOf(settings), stream: { userTimeoutUs: USER_TIMEOUT_US } }),
     ...parts.scenario,
     ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
-    leftOut: [...leftOutOf(definition), ...(parts.scenario.leftOut ?? [])],
+    leftOut: [
+      ...unstressed(stress, parts),
+      ...(hasSilentConnections ? [] : [SILENT]),
+      ...(parts.scenario.leftOut ?? []),
+    ],
     ...given,
     settings: {
       nodes: only(isCluster ? participants : typeof servers === "number" ? servers : programs.size, "number of nodes"),
@@ -97,16 +103,6 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       ...given.limits,
     },
   });
-}
-
-function leftOutOf({
-  stress,
-  hasSilentConnections,
-}: Pick<Definition<never>, "stress" | "hasSilentConnections">): string[] {
-  return [
-    ...(stress ? [] : ["concurrent calls, bulks and restarts of databases (stress: true)"]),
-    ...(hasSilentConnections ? [] : ["a connection that stays open and silent (hasSilentConnections: true)"]),
-  ];
 }
 
 function overtimeFor(withinUs: number): number {

@@ -199,9 +199,12 @@ test("a job hangs only if the queue claims to survive that, and the summary name
   expect((await failure({ expires: false }, hanging))?.reason).toContain("hangs on purpose");
   expect(await failure({ expires: true }, hanging)).toBeNull();
   expect(await failure({ expires: false })).toBeNull();
-  const leftOut = async (options) => (await run(jobs({}, options), { seed: "1" })).happened.leftOut?.join();
+  const leftOut = async (options, settings) =>
+    (await run(jobs({}, options), { seed: "1", settings })).happened.leftOut.join();
   expect(await leftOut({})).toMatch(/stress: true.*hasSilentConnections: true.*hasHangingJobs: true/);
-  expect(await leftOut({ stress: true, hasSilentConnections: true, ...hanging })).toBeUndefined();
+  const all = { stress: true, hasSilentConnections: true, ...hanging };
+  expect(await leftOut(all, { hasBursts: false })).toBe("concurrent calls (more seeds, or --set hasBursts=true)");
+  expect(await leftOut(all, { hasBursts: true })).toBe("");
 });
 
 test("stress restarts the servers that keep their data, unless the user has listed the kinds", () => {

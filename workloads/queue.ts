@@ -68,7 +68,7 @@ export function queue(definition: QueueDefinition): Scenario {
       title: `each job is handled ${guarantee.replaceAll("-", " ")}`,
       // Healthy workers hide one that is stuck, so some runs have only one.
       ...(hasServers(definition ?? {}) && definition.participants === undefined && { settings: { clients: WORKERS } }),
-      leftOut: hasHangingJobs ? [] : ["a job handler that hangs (hasHangingJobs: true)"],
+      leftOut: hasHangingJobs ? [] : [{ what: "a job handler that hangs (hasHangingJobs: true)" }],
       operations: (random, context) => {
         const planned = spread(10, (_, id) => ({ f: "enqueue", value: `j${id}` }))(random, context);
         const hanging = hasHangingJobs && random.chance(HANGING_PER_MILLION) ? random.pick(planned) : null;

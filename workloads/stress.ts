@@ -32,6 +32,16 @@ export function stressSettings({ isSerial, bulks }: Stressed): SettingsSpec {
   };
 }
 
+/** What a campaign reports as untested: `stress` itself, or the parts of it that none of its seeds drew. */
+export function unstressed(isOn: boolean, { isSerial, bulks }: Stressed): NonNullable<Scenario["leftOut"]> {
+  const parts = [
+    ...(isSerial ? [] : [{ what: "concurrent calls", unless: "hasBursts" }]),
+    ...(bulks ? [{ what: "thousands of items at once", unless: "hasBulk" }] : []),
+  ];
+  if (isOn) return parts.map(({ what, unless }) => ({ what: `${what} (more seeds, or --set ${unless}=true)`, unless }));
+  return [{ what: `${[...parts.map(({ what }) => what), "restarts of Postgres and etcd"].join(", ")} (stress: true)` }];
+}
+
 export function stressed(operations: Scenario["operations"], { bulks = [] }: Stressed): Scenario["operations"] {
   return (random, context) => {
     const { hasBursts, hasBulk, bulkItems, chaosUs } = context.settings;

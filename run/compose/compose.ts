@@ -78,7 +78,6 @@ export function compose(composition: Definition): Scenario {
       sentences: async () => Object.assign({}, ...(await Promise.all(scenarios.map((it) => it.sentences?.())))),
     }),
     optionalMonitors: optionalMonitorsOf(parts),
-    ...(scenarios.some(({ leftOut }) => leftOut) && { leftOut: scenarios.flatMap(({ leftOut = [] }) => leftOut) }),
     floors: floorsOf(parts),
     limits: { ...unite(scenarios.map((it) => ({ ...LIMITS, ...it.limits }))), ...limits },
     uncaughtIsFailure: scenarios.some((it) => it.uncaughtIsFailure !== false),
