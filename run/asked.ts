@@ -102,7 +102,7 @@ function guardedPlanning({ livenessOperations, finalOperations, plan }: Scenario
   };
 }
 
-const NETWORK_FIELDS = { link: Object.keys(LINK_DEFAULT), stream: Object.keys(STREAM_DEFAULT) };
+const NETWORK_FIELDS = { link: Object.keys(LINK_DEFAULT), stream: Object.keys(STREAM_DEFAULT), acceptsInOrder: null };
 const DISK_FIELDS = Object.fromEntries(Object.keys(DEFAULT_DISK_OPTIONS).map((name) => [name, null]));
 
 function guardedWorld({ network, disk, clocks, groups }: Scenario): Partial<Scenario> {

@@ -27,6 +27,13 @@ export type { Step };
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
 
+const ACCEPTS_IN_ORDER: Setting = {
+  kind: "boolean",
+  truePerMillion: 1_000_000,
+  inOlderRepros: false,
+  about: "a server accepts waiting connections oldest first; off in repros of 0.3.0",
+};
+
 const SILENT = { what: "a TCP connection that stays open and silent (hasSilentConnections: true)" };
 
 /** A library may need a minute of real time for thousands of items. */
@@ -76,7 +83,11 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       timing: "auto",
       intensityPerMille: 1_500,
     },
-    network: ({ settings }) => ({ link: linkOf(settings), stream: { userTimeoutUs: USER_TIMEOUT_US } }),
+    network: ({ settings }) => ({
+      link: linkOf(settings),
+      stream: { userTimeoutUs: USER_TIMEOUT_US },
+      acceptsInOrder: settings["acceptsInOrder"] === true,
+    }),
     ...parts.scenario,
     ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
     leftOut: [
@@ -89,6 +100,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       nodes: only(isCluster ? participants : typeof servers === "number" ? servers : programs.size, "number of nodes"),
       clients: only(participants, "number of participants"),
       healing: { kind: "choice", of: ["all"], about: "all hosts run after the chaos phase" },
+      acceptsInOrder: ACCEPTS_IN_ORDER,
       ...(stress && stressSettings(parts)),
       ...parts.scenario.settings,
       ...(latency && { latencyUs: LATENCIES[latency] }),

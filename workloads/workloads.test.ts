@@ -109,3 +109,25 @@ test("servers are killed by default only where that loses nothing that the guara
   expect(kills(queue({ server: { file: redisServer, argv: ["--appendonly", "no"] }, participant }))).toBe(false);
   expect(kills(queue({ server: redisServer, participant, faults: { servers: ["pause"] } }))).toBe(false);
 });
+
+test("a server that resumes accepts the oldest connection first, except in older repros", async () => {
+  const orderOf = async (input) => {
+    const order = [];
+    const server = (host: Host) => void host.net.listen(1, ({ remote }) => order.push(remote.port) && { onData() {} });
+    const participant = (host: Host) => {
+      for (let i = 1; i <= 6; i++)
+        host.timers.after(1e6 + i * 200_000, () =>
+          host.net.connect({ host: "n1", port: 1 }, () => ({ onData() {} })).then(),
+        );
+      return functions;
+    };
+    const plan = { format: 1, faults: [{ kind: "pause", hosts: ["n1"], atUs: 1e6, forUs: 2e6 }] };
+    await run(keyValue({ server, participant, participants: 1 }), { seed: "1", plan, workload: [], ...input });
+    return order.slice(-6).map((port) => port - 49_152);
+  };
+  const settings = { chaosUs: 4e6, ties: "random" };
+  expect(await orderOf({ settings: { ...settings, acceptsInOrder: true } })).toEqual([0, 1, 2, 3, 4, 5]);
+  expect(await orderOf({ settings, workload: undefined })).toEqual([0, 1, 2, 3, 4, 5]);
+  const older = await orderOf({ settings });
+  expect(older).not.toEqual(older.toSorted());
+});

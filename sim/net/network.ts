@@ -23,6 +23,8 @@ export type NetworkOptions = {
   readonly link?: Partial<LinkProperties>;
   /** The buffers and timers of connections. Omitted ones come from STREAM_DEFAULT. */
   readonly stream?: Partial<StreamOptions>;
+  /** A process accepts waiting connections oldest first, as on Linux. Default: false, so the seed decides. */
+  readonly acceptsInOrder?: boolean;
 };
 
 export class Network {
@@ -38,6 +40,7 @@ export class Network {
     const wire = new Wire(kernel, this.#topology);
     this.#datagrams = new Datagrams(kernel, this.#topology, wire);
     this.#streams = new Streams(kernel, this.#topology, wire, options.stream ?? {});
+    this.#streams.acceptsInOrder = options.acceptsInOrder === true;
   }
 
   /** For deep checks: throws when the records of the network contradict each other. */

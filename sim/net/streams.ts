@@ -46,6 +46,7 @@ export class Streams implements Protocol, EndpointContext {
   readonly breaks: Breaks;
   /** The connection whose data or command the triggers are being offered. */
   offered: Endpoint | null = null;
+  acceptsInOrder = false;
   readonly #topology: Topology;
   readonly #wire: Wire;
   /** The upper limit of what a listener may ask for. */
@@ -212,8 +213,12 @@ export class Streams implements Protocol, EndpointContext {
         endpoint.reset();
         return;
       }
+      // Those that are open then stand in the order of their handshakes.
+      if (this.acceptsInOrder && listener.pending.delete(endpoint)) listener.pending.add(endpoint);
       endpoint.process = makeProcessSide(this.kernel, endpoint, listener.incarnation, (connection) => {
         listener.pending.delete(endpoint);
+        const next = this.acceptsInOrder ? oldestOpen(listener) : undefined;
+        if (next !== undefined) this.wake(next);
         return listener.accept(connection);
       });
     }
@@ -272,6 +277,11 @@ export class Streams implements Protocol, EndpointContext {
     if (side === null) return;
     side.isScheduled = false;
     let telling = nextTelling(endpoint, side);
+    if (telling === "open" && this.acceptsInOrder) {
+      const listener = endpoint.start.host.listeners.get(endpoint.start.localPort);
+      // It is woken again when the one before it is accepted.
+      if (listener?.pending.has(endpoint) && oldestOpen(listener) !== endpoint) return;
+    }
     if (telling === "data") {
       this.offered = endpoint;
       this.kernel.point("message", "stream", side.incarnation, endpoint.start.peer.name);
@@ -412,6 +422,11 @@ export class Streams implements Protocol, EndpointContext {
     if (port !== null) host.nextStreamPort = port + 1;
     return port;
   }
+}
+
+function oldestOpen({ pending }: ListenerState): Endpoint | undefined {
+  for (const endpoint of pending) if (endpoint.process !== null) return endpoint;
+  return undefined;
 }
 
 function otherEnd({ start }: Endpoint): Endpoint | undefined {
