@@ -44,3 +44,8 @@ it("rejects a state that is none", () => {
   };
   expect(findBrokenLaw({ join }, states)).toContain("cannot be joined: byte 7 is wrong");
 });
+
+it("shows the operands and both results", () => {
+  const lines = findBrokenLaw({ ...pointwise((a) => a), show: (state) => state.join() }, states).split("\n");
+  expect(lines.slice(1)).toEqual(["state 0 is 1,4", "state 1 is 3,2", "join(0, 1) is 1,4", "join(1, 0) is 3,2"]);
+});

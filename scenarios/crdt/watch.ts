@@ -1,7 +1,7 @@
 /** Watches a group of stores from inside: everything that each held, took, promised and showed. */
 import { keyOfContents, sizeOfContents, type UpdateId } from "../../checkers/crdt/contents.ts";
 import { DurabilityMonitor } from "../../checkers/crdt/durability.ts";
-import { findBrokenLaw } from "../../checkers/crdt/lattice.ts";
+import { findBrokenLaw, type Lattice } from "../../checkers/crdt/lattice.ts";
 import { judgeDeclined } from "../../checkers/crdt/declined.ts";
 import {
   type CrdtSpec,
@@ -26,12 +26,13 @@ import { contentsOf, contentsOfCounts, declinedOf, updateOf } from "./history.ts
 import { withNameMonitor } from "./name-watch.ts";
 import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
-import { plainDecoded } from "./states.ts";
+import { plainDecoded, shown } from "./states.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
 /** What plans may name: the store that holds the least, and the one that took the most updates. */
 export const STORE_TARGETS = ["laggard", "writer"] as const;
 
+const STATE_LENGTH_MAX = 300;
 /** Every this many reads the state is kept, and the laws of joins are tried on the last few. */
 const STATES_EVERY = 8;
 const STATES_MAX = 3;
@@ -53,7 +54,7 @@ class StoreWatch {
   readonly #steps: ReplicaMonitor = new ReplicaMonitor();
   /** Some states that reads met, spread over the run: the last few of them, one in this many. */
   readonly #states: Uint8Array[] = [];
-  #join: ((a: Uint8Array, b: Uint8Array) => Uint8Array) | null = null;
+  #lattice: Lattice | null = null;
   readonly #updates: UpdateRecord[] = [];
   readonly #reads: ReadRecord[] = [];
   readonly #declined: DeclinedRecord[] = [];
@@ -140,7 +141,12 @@ class StoreWatch {
       else this.#wereHarmed.delete(replica);
       if (this.#harm.has(replica)) this.#reboots += 1;
       this.#harm.set(replica, harm);
-      this.#join = record.join;
+      const show = (state: Uint8Array): string =>
+        shown(
+          plainDecoded(() => record.decode(state)),
+          STATE_LENGTH_MAX,
+        );
+      this.#lattice = record.join && { join: record.join, show };
       this.#durability.observe({ kind: "boot", replica, holds, isHarmed });
     } else if (record.kind === "update") {
       const update = updateOf(replica, record);
@@ -180,8 +186,8 @@ class StoreWatch {
   }
 
   #judgeLattice(): Verdict {
-    const broken = this.#join === null ? null : findBrokenLaw({ join: this.#join }, this.#states);
-    if (broken !== null) return invalidVerdict("crdt-lattice", this.#states.length, [broken]);
+    const broken = this.#lattice && findBrokenLaw(this.#lattice, this.#states);
+    if (broken !== null) return invalidVerdict("crdt-lattice", this.#states.length, broken.split("\n"));
     return validVerdict("crdt-lattice", this.#states.length);
   }
 

@@ -5,6 +5,7 @@
  * Every answer names the update that was made and says what the replica held. A request is done at most once: it names
  * the boot that it means, and within a boot each client's requests count up.
  */
+import { decodeState } from "../crdt/crdt.ts";
 import { type Clock, CrdtError, type UpdateId } from "../crdt/index.ts";
 import { countsOf } from "../crdt/replication/observation.ts";
 import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
@@ -23,7 +24,12 @@ export type StoreOptions = ReplicationOptions & {
 
 /** Observed as "crdt-store": every step that says what is held, what was promised and what was shown. */
 export type StoreRecord =
-  | { readonly kind: "boot"; readonly held: Clock; readonly join: Backend["join"] }
+  | {
+      readonly kind: "boot";
+      readonly held: Clock;
+      readonly join: Backend["join"];
+      readonly decode: (state: Uint8Array) => unknown;
+    }
   | {
       readonly kind: "update";
       readonly id: UpdateId;
@@ -63,7 +69,8 @@ type Answer = (reply: Omit<StoreReply, "request" | "boot" | "client">) => void;
 /** Serves what a backend holds to clients. */
 export function serveStore(host: Host, backend: Backend, { clientPort, onStart }: StoreOptions): void {
   onStart?.(backend);
-  observe(host, () => ({ kind: "boot", held: backend.held(), join: backend.join }));
+  const decode = (state: Uint8Array): unknown => decodeState(backend.service.type, state);
+  observe(host, () => ({ kind: "boot", held: backend.held(), join: backend.join, decode }));
   new Store(host, backend, clientPort);
 }
 
