@@ -38,7 +38,7 @@ export async function search(report: Report, { main, folder, base, budgetSeconds
   const flags = ["--workers", "1", "--no-shrink", "--seeds", `${SEEDS}`, "--base", base, "--out", "out", "--quiet"];
   const child = spawn(process.execPath, [main, "campaign", SCENARIO, ...flags], {
     cwd: folder,
-    env: plainEnv(),
+    env: { ...plainEnv(), SEEDBED_POSTGRES_BIN: process.env["SEEDBED_POSTGRES_BIN"] ?? "" },
     stdio: ["ignore", "ignore", "pipe"],
   });
   let errors = "";
