@@ -30,7 +30,9 @@ export type Conditioning = {
   readonly bulksUs?: readonly number[];
 };
 
-type Stage = Cluster & Conditioning & Pick<DrawContext, "startUs" | "endUs" | "targets">;
+type Stage = Cluster &
+  Conditioning &
+  Pick<DrawContext, "startUs" | "endUs" | "targets"> & { readonly clientTargets?: readonly string[] };
 type Draw = (random: Random, stage: Stage) => Fault[];
 
 /** From a local disk under load to a network volume that is failing. */
@@ -59,7 +61,7 @@ const DRAWS: { readonly [name in Condition]: Draw } = {
   "silent-connections": silentConnections,
 };
 
-/** Adds conditions to `faults`. An extended run and one with a bulk are costly, and get only what they are for. */
+/** Adds conditions to `faults`. An extended run and one with a bulk are costly, and get only what they are for, if allowed. */
 export function withConditions(random: Random, faults: readonly Fault[], stage: Stage): Fault[] {
   const { conditions = [], isExtended = false, bulksUs = [] } = stage;
   const draw = (name: Condition): Fault[] => (conditions.includes(name) ? DRAWS[name](random.fork(name), stage) : []);
@@ -67,7 +69,9 @@ export function withConditions(random: Random, faults: readonly Fault[], stage: 
   if (own.length > 0) return own;
   if (isExtended) {
     const aimed = aimAtPeriods(random.fork("extended"), stage, stage.endUs - 2 * TAIL_US.max);
-    return aimed.length > 0 ? aimed : [...draw("refused-connections"), ...draw("silent-connections")];
+    if (aimed.length > 0) return aimed;
+    const refusals = draw("refused-connections");
+    if (refusals.length > 0) return [...refusals, ...draw("silent-connections")];
   }
   const isOn = (name: Condition): boolean => random.fork(`${name}/on`).chance(CHANCES.conditions[name]);
   return [...faults, ...conditions.filter(isOn).flatMap(draw)];
@@ -195,9 +199,10 @@ function betweenCommands(random: Random, stage: Stage): Fault[] {
 
 /** The holder of a lock or a leader is suspended again and again, often for long enough to be replaced. */
 function pausedRole(random: Random, stage: Stage): Fault[] {
-  const { targets, clients, nodes, startUs, endUs } = stage;
-  const hosts = clients.length > 0 ? clients : nodes;
-  if (targets.length === 0 || !hosts.some((host) => canAffect(stage, "pause", host))) return [];
+  const { clientTargets = [], clients, nodes, startUs, endUs } = stage;
+  const hostsOf = (target: string): readonly string[] => (clientTargets.includes(target) ? clients : nodes);
+  const targets = stage.targets.filter((target) => hostsOf(target).some((host) => canAffect(stage, "pause", host)));
+  if (targets.length === 0) return [];
   const count = random.between(ROLE_PAUSES.min, ROLE_PAUSES.max);
   const slotUs = Math.ceil((endUs - startUs) / count);
   return Array.from({ length: count }, (_, i) => {

@@ -29,8 +29,15 @@ const stage = {
 };
 const ALL = ["kill", "pause", "partition", "reset", "blackhole", "delay", "hold", "disk-slow"];
 
-function plans({ kinds = ALL, clientKinds = ALL, spared, conditions } = {}) {
-  const fitting = { profile, busyUntilUs: stage.endUs, mayHarm: false, conditions };
+function plans({ kinds = ALL, clientKinds = ALL, spared, conditions, isExtended } = {}) {
+  const fitting = {
+    profile,
+    busyUntilUs: stage.endUs,
+    mayHarm: false,
+    clientTargets: ["holder"],
+    conditions,
+    isExtended,
+  };
   const options = { ...stage, kinds, clientKinds, spared, fitting };
   return Array.from({ length: PLANS }, (_, seed) => generatePlan(new Random(`${seed}`, "plan"), options).faults);
 }
@@ -77,5 +84,10 @@ test("plans are valid, start after start-up, and use only the allowed kinds on h
     const [target] = hosts[0] === "trigger" ? [when.target] : hosts;
     return `${refuses ? "refusal" : kind} ${target}`;
   });
-  expect([...new Set(hits)].sort()).toEqual(["kill c1", "pause db", "reset c1"]);
+  expect([...new Set(hits)].sort()).toEqual(["kill c1", "kill holder", "pause db", "reset c1", "reset holder"]);
+});
+
+test("an extended run that may have no outage keeps its usual faults", () => {
+  const calm = { kinds: ["delay"], clientKinds: ["delay"] };
+  expect(plans({ ...calm, conditions: CONDITIONS, isExtended: true })).toEqual(plans(calm));
 });
