@@ -99,11 +99,14 @@ test("what a package does when the program awaits it has the line of that await"
 test("a stack is the same in a run that traces call sites", async () => {
   const entry = write({
     "main.js": `const deep = (n) => (n > 0 ? deep(n - 1) : console.log(new Error().stack));
+      new (require("node:async_hooks").AsyncLocalStorage)().run(0, () => {});
       for (let n = 0; n < 10; n++)
         for (const later of [setImmediate, process.nextTick]) later(() => deep(n)), later(function named() { deep(n); });
       setInterval(() => {}, 1000);`,
   });
   const run = (isTracingContents) =>
     simulate({ n1: guest(entry) }, (control) => control.run(1_000), { engine: { isTracingContents } });
-  expect((await run(true)).lines).toEqual((await run(false)).lines);
+  const { lines } = await run(false);
+  expect(lines.join()).not.toContain("runInAsyncScope");
+  expect((await run(true)).lines).toEqual(lines);
 });

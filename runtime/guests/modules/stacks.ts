@@ -52,7 +52,11 @@ function install({ internalBinding, requireBuiltin }: Internals): void {
     const isGuest = (site: NodeJS.CallSite): boolean => latest.has(site.getFileName() ?? "");
     if (boot === undefined && !sites.some(isGuest)) return format(global, error, sites);
 
-    const kept = sites.filter((site) => isGuest(site) || !HIDDEN.test(site.getFileName() ?? ""));
+    const isShown = (site: NodeJS.CallSite): boolean => isGuest(site) || !HIDDEN.test(site.getFileName() ?? "");
+    // Seedbed restores a context around its own callbacks, but only once some run of this process has used one.
+    const isOwnScope = (site: NodeJS.CallSite, i: number): boolean =>
+      site.getFunctionName() === "runInAsyncScope" && i > 0 && !isShown(sites[i - 1]!);
+    const kept = sites.filter((site, i) => isShown(site) && !isOwnScope(site, i));
     const stack = format(global, error, kept);
     if (typeof stack !== "string") return stack;
     const mapped = kept.filter(isGuest).reduce((text, site) => withSourcePlace(text, site, boot), stack);
