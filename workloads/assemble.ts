@@ -22,8 +22,6 @@ import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
 import { type Step, type Stressed, stressed, stressSettings, unstressed } from "./stress.ts";
 
-export type { Step };
-
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
 

@@ -102,7 +102,7 @@ function divergence({ add, remove }: Ledger, reports: readonly Named[]): Problem
   return differences.length === 0 ? null : { text: "the replicas differ.", differences, kinds: ["the states differ"] };
 }
 
-/** How far an edit has travelled, which tells a loss on its way from the author from one on its way to the others. */
+/** How far an edit has travelled, which distinguishes a loss near its author from one on its way to the others. */
 function reachOf(
   edit: string,
   authors: readonly (Entry | undefined)[],

@@ -5,10 +5,11 @@ import { linearizable, satisfies } from "../run/checks.ts";
 import type { Outcome, Scenario } from "../run/scenario.ts";
 import type { Random } from "../sim/random.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { assemble, byEach, type Step, spread, stepsOf } from "./assemble.ts";
+import { assemble, byEach, spread, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
 import { eventualKeys } from "./eventual-keys.ts";
 import { toJson } from "./participant.ts";
+import type { Step } from "./stress.ts";
 
 /** For each participant. */
 const OPERATIONS = 60;

@@ -64,7 +64,7 @@ function inBursts(random: Random, operations: readonly PlannedOperation[]): Plan
   });
 }
 
-/** The first participant makes the bulks and nothing else, so that they come on time, with room to spread in between. */
+/** The first participant makes the bulks and nothing else, so that they come on time, and each has time to spread. */
 function withBulks(
   operations: readonly PlannedOperation[],
   { bulks, length, chaosUs }: Required<Pick<Stressed, "bulks">> & { readonly length: number; readonly chaosUs: number },

@@ -55,7 +55,7 @@ const WEIGHTS = {
   sender: 0.2,
   /** Every run forms its cluster in the same way. */
   setup: 0.45,
-  /** Below this, a step distracts more than it explains, even if there is room. */
+  /** Below this, a step distracts more than it explains, even if more steps would fit. */
   scoreMin: 0.45,
 } as const;
 const CANDIDATES_MAX = 2000;

@@ -48,7 +48,7 @@ const WEIGHTS = {
     bystander: 0.6,
     /** A connection that opens or ends without an error says less than the messages on it. */
     orderly: 0.6,
-    /** Every run starts in the same way, so the start gives way if there is no room for everything. */
+    /** Every run starts in the same way, so the start gives way if not all lines fit. */
     startUp: 0.7,
     /** Before the operations of the proof, a line with their key is usually about an operation that is over. */
     old: 0.5,
@@ -64,7 +64,7 @@ const WEIGHTS = {
   routineSlope: 0.35,
   /** About one round trip. */
   nearInstants: 3,
-  /** Below this, a line distracts more than it explains, even if there is room. */
+  /** Below this, a line distracts more than it explains, even if more lines would fit. */
   worthMin: 0.15,
 } as const;
 

@@ -86,7 +86,7 @@ function inputsOf(report: Report, side: Side): string {
   return hashOf(JSON.stringify([report.files, report.kinds, report.evidence, dependenciesOf(report, side)]));
 }
 
-/** A result no longer counts when its folder has changed. */
+/** A result counts only while its folder is unchanged. */
 function storedOf(results: string, report: Report, side: Side): Stored | undefined {
   const file = path.join(results, `${report.name}-${side}.json`);
   const stored: Stored | undefined = fs.existsSync(file) ? JSON.parse(fs.readFileSync(file, "utf8")) : undefined;

@@ -1,7 +1,7 @@
 /** What each of Maelstrom's workloads defines. */
 import type { Check, Client, PlannedOperation } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
-import type { Step } from "../assemble.ts";
+import type { Step } from "../stress.ts";
 import type { Caller } from "./client.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Body } from "./messages.ts";
