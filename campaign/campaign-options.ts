@@ -60,7 +60,7 @@ export type CampaignOptions = {
   readonly execPath?: string;
   /** Executes the runs on other machines. Determinism checks and traces still use local workers. */
   readonly elsewhere?: Elsewhere;
-  /** Called for each result, failure, determinism violation and notice. */
+  /** Called for each result, failure, determinism violation and notice, and for progress in the corpus. */
   readonly onEvent?: (event: CampaignEvent) => void;
   /** Stops the campaign. The results so far are kept. */
   readonly signal?: AbortSignal;
@@ -101,6 +101,18 @@ export type CampaignEvent =
       readonly total: number;
       /** Every property that was checked. The line has only those that are not valid. */
       readonly properties?: RunLine["properties"];
+    }
+  /** Follows each replay of an entry of the corpus, and each run near one. An entry has one `run` event, at its end. */
+  | {
+      readonly type: "search";
+      /** As in the last `run` event. They count each entry once, and no run near it. */
+      readonly done: number;
+      readonly total: number;
+      readonly nearRuns: number;
+      /** The most that `nearRuns` can reach. It falls when the search near an entry ends early. */
+      readonly nearRunsMax: number;
+      /** The time of these replays and runs so far, summed over the workers, like `wallMs` of the lines. */
+      readonly wallMs: number;
     }
   | {
       readonly type: "failure";

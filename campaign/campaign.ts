@@ -138,6 +138,7 @@ export class Campaign {
     const load = { runs: this.#plan.size - this.#done, scenarios: scenarios.length, runners: workers, timeLimitMs };
     const take = (task: Task, result: PoolResult): void => {
       if (!this.#search.take(task, result)) this.#take(task, result);
+      else this.#options.onEvent?.({ type: "search", ...this.#progress, ...this.#search.progress() });
     };
     if (elsewhere === undefined)
       await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement }, this.#rounds(first), take);
@@ -232,8 +233,7 @@ export class Campaign {
     const marked = { ...given, ...this.#search?.known(task.run, given.kinds) };
     const line = this.#records.write(task, marked, details, this.aggregate.kinds.wants(marked));
     this.#count(task.index, line);
-    const total = this.#options.isEndless === true ? Number.POSITIVE_INFINITY : this.#plan.size;
-    this.#options.onEvent?.({ type: "run", line, done: this.#done, total, properties });
+    this.#options.onEvent?.({ type: "run", line, ...this.#progress, properties });
     if (line.verdict !== "failed" || isKnown(line)) return;
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);
@@ -242,6 +242,10 @@ export class Campaign {
     }
     if (this.#repeatedError(task.job.scenario) !== null) this.#crew.withdraw((each) => this.#leavesOut(each));
     this.#stopAtFailures();
+  }
+
+  get #progress(): { readonly done: number; readonly total: number } {
+    return { done: this.#done, total: this.#options.isEndless === true ? Number.POSITIVE_INFINITY : this.#plan.size };
   }
 
   #stopAtFailures(): void {

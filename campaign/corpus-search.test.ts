@@ -20,13 +20,14 @@ function resultOf(kinds = []) {
     verdicts: [{ name: "p", verdict: { kind: "invalid", evidence } }],
     history: [],
   };
-  return { type: "done", summary, details: kinds.length === 0 ? null : details, kinds };
+  return { type: "done", summary, details: kinds.length === 0 ? null : details, kinds, wallMs: 2 };
 }
 
 /** Returns the results of each round last to first, as workers may. */
 function search(runs, { workers = 1, neighboursMax = 20, cutAfter = Infinity, stopAfter = Infinity } = {}) {
   const numbers = new Map();
   const entries = {};
+  const progress = [];
   let done = 0;
   let id = 0;
   const subject = new CorpusSearch(
@@ -48,15 +49,26 @@ function search(runs, { workers = 1, neighboursMax = 20, cutAfter = Infinity, st
   for (const round of subject.rounds())
     for (const task of [...round].reverse()) {
       expect(subject.take(task, resultOf(task.run.fails[task.number]))).toBe(true);
+      progress.push(subject.progress());
       if (++done >= cutAfter) subject.cut();
     }
-  return { entries, done, excuses: (kind) => subject.known({ entry }, [kind]).known !== undefined };
+  return { entries, done, progress, excuses: (kind) => subject.known({ entry }, [kind]).known !== undefined };
 }
 
 test("an entry that fails as recorded needs no search, and one that holds uses its whole budget", () => {
   const { entries, done } = search([kept("a", { 0: ["p: own"] }), kept("b", {})]);
   expect(entries).toEqual({ a: { nearRuns: 0, kinds: ["p: own"] }, b: { nearRuns: 20, kinds: [] } });
   expect(done).toBe(22);
+});
+
+test("progress moves with every run, and an entry that fails gives up the rest of its budget", () => {
+  const { progress } = search([kept("a", { 0: ["p: own"] }), kept("b", {})], { neighboursMax: 2 });
+  expect(progress.map(({ nearRuns, nearRunsMax, wallMs }) => `${nearRuns}/${nearRunsMax} ${wallMs} ms`)).toEqual([
+    "0/4 2 ms",
+    "0/2 4 ms",
+    "1/2 6 ms",
+    "2/2 8 ms",
+  ]);
 });
 
 test("the other recorded run comes before the neighbours", () => {

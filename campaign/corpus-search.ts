@@ -58,6 +58,7 @@ export class CorpusSearch {
   /** The reasons of the known kinds, by scenario and kind. */
   readonly #reasons: Map<string, string> = new Map();
   #isCut = false;
+  #wallMs = 0;
 
   constructor(entries: readonly PlacedEntry[], options: SearchOptions) {
     this.#options = options;
@@ -87,10 +88,22 @@ export class CorpusSearch {
     if (search === undefined || number === undefined) return false;
     this.#inHand.delete(task.job.id);
     search.results++;
+    if (result.type === "done") this.#wallMs += result.wallMs;
     const kinds = result.type === "done" && result.details !== null ? describeKinds(result.details) : [];
     const hasHeld = result.type === "done" && result.summary.verdict === "held";
     if (!hasHeld || number < search.recorded.length) search.attempts.set(number, { task, result, kinds });
     return true;
+  }
+
+  progress(): { readonly nearRuns: number; readonly nearRunsMax: number; readonly wallMs: number } {
+    const near = (runs: (search: Search) => number): number =>
+      this.#searches.reduce((sum, search) => sum + Math.max(0, runs(search) - search.recorded.length), 0);
+    const hasEnded = (search: Search): boolean => this.#isCut || this.#endOf(search) !== undefined;
+    return {
+      nearRuns: near(({ results }) => results),
+      nearRunsMax: near((search) => (hasEnded(search) ? search.handedOut : this.#runsMax(search))),
+      wallMs: this.#wallMs,
+    };
   }
 
   /** For a task that will get no result. Returns whether the caller is to record it, in place of its entry. */
