@@ -16,7 +16,7 @@ const MARGIN_US = 1_000_000;
 export function seedsOfEachSize(scenario: Scenario, seeds: SeedList, fixed: Fixed): string[] {
   const bySize = new Map<string, string>();
   for (let i = 0; i < Math.min(seeds.length, SEEDS_CHECKED_MAX); i++) {
-    const { nodes, clients } = resolveSettings(scenario, seeds.at(i), fixed);
+    const { nodes, clients } = resolveSettings(scenario, seeds.at(i), fixed, "plan");
     bySize.set(`${nodes} ${clients}`, seeds.at(i));
   }
   return [...bySize.values()];

@@ -10,7 +10,8 @@ import type { PlannedRun } from "./run-plan.ts";
 import type { Cataloged } from "./catalog.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { contextOf, planContext } from "../run/resolve.ts";
-import { resolveSettings, type SettingValue } from "../run/settings.ts";
+import { type FaultVariant, policyOf } from "../run/fault-policy.ts";
+import { resolveSettings, type Settings, type SettingValue } from "../run/settings.ts";
 
 const STRIKE_US = 1_200_000;
 
@@ -22,7 +23,7 @@ export function directedRuns(selected: readonly Cataloged[], base: string): Plan
     if (entry === undefined) continue;
     const seed = `${base}/directed-${kind}`;
     const settings = settingsFor(entry, seed);
-    const context = contextOf(resolveSettings(entry.scenario, seed, settings), entry.scenario);
+    const context = contextOf(resolveSettings(entry.scenario, seed, settings, "plan"), entry.scenario);
     const { groups, targets } = planContext(entry.scenario, context);
     const options = {
       nodes: context.nodes,
@@ -39,7 +40,7 @@ export function directedRuns(selected: readonly Cataloged[], base: string): Plan
 
 /** A group of one survives no lasting harm and says little on the network: there a kind might have nothing to show. */
 function settingsFor(entry: Cataloged, seed: string): { readonly [name: string]: SettingValue } {
-  const drawn = resolveSettings(entry.scenario, seed, {});
+  const drawn = resolveSettings(entry.scenario, seed, {}, "plan");
   return drawn.nodes < 3 && entry.scenario.faults.lastingHarmMax !== undefined ? { nodes: 3 } : {};
 }
 
@@ -75,8 +76,12 @@ export function restrictKinds(entry: Cataloged, kinds: readonly string[]): Catal
   const { faults } = scenario;
   const isKept = (kind: FaultKind): boolean => kinds.includes(kind);
   const ofClients = faults.clientKinds === undefined ? {} : { clientKinds: faults.clientKinds.filter(isKept) };
+  const variant = (settings: Settings): FaultVariant => ({
+    ...faults.variant?.(settings),
+    kinds: policyOf(faults, settings).kinds.filter(isKept),
+  });
   return {
     ref: entry.ref,
-    scenario: { ...scenario, faults: { ...faults, kinds: faults.kinds.filter(isKept), ...ofClients } },
+    scenario: { ...scenario, faults: { ...faults, kinds: faults.kinds.filter(isKept), variant, ...ofClients } },
   };
 }

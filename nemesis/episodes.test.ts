@@ -96,3 +96,26 @@ test.each([
   expect(plans.length).toBeGreaterThan(5);
   for (const { added, kept, swarm } of plans) expect([added, kept.length]).toEqual([[], swarm]);
 });
+
+test("damage hits one node, which restarts at once", () => {
+  const plans = drawn({ damage: ["disk-rot"] }).filter(({ added }) => added.length > 0);
+  expect(plans.length).toBeGreaterThan(5);
+  for (const { added } of plans) {
+    expect(new Set(added.map(({ hosts }) => String(hosts))).size).toBe(1);
+    const times = (kind) => added.filter((fault) => fault.kind === kind).map(({ atUs }) => atUs);
+    expect(times("kill")).toEqual(times("disk-rot").map((atUs) => atUs + 1));
+  }
+});
+
+test("late copies are on the links from clients, and leave the other faults as they are", () => {
+  const plans = drawn({ lateCopiesUs: 500_000 }).filter(({ added }) => added.length > 0);
+  expect(plans.length).toBeGreaterThan(5);
+  for (const { added, kept, swarm } of plans) {
+    const scope = { links: ["clients>all"], atUs: added[0].atUs, forUs: added[0].forUs };
+    expect(added).toMatchObject([
+      { kind: "duplicate", ...scope },
+      { kind: "reorder", ...scope },
+    ]);
+    expect(kept.length).toBe(swarm);
+  }
+});

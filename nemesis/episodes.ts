@@ -24,6 +24,10 @@ export type Episodes = {
    * names of messages or roles. They need a chaos phase of about eight times this.
    */
   readonly failoverUs?: number;
+  /** A node's disk suffers one of these again and again, and each time the node boots before it has replaced the files. */
+  readonly damage?: readonly ("disk-rot" | "wipe")[];
+  /** For a while, clients' datagrams arrive twice, and one copy is up to this late. Comes in addition to an episode. */
+  readonly lateCopiesUs?: number;
   /** The share of plans with a failover episode, and of the other plans with another episode. Default: 400,000. */
   readonly perMillion?: number;
 };
@@ -38,6 +42,8 @@ type Stage = DrawContext & { readonly kinds: readonly FaultKind[] };
 type Time = ({ readonly atUs: number } | { readonly when: When }) & { readonly forUs: number };
 
 const EPISODE_PER_MILLION = 400_000;
+const DAMAGE_PER_MILLION = 300_000;
+const LATE_COPIES_PER_MILLION = 300_000;
 export type Interruption = "kill" | "power-loss" | "pause" | "partition";
 const INTERRUPTIONS: readonly Interruption[] = ["kill", "power-loss", "pause", "partition"];
 
@@ -49,13 +55,47 @@ const EXCESS_PER_MILLE = { min: 1_100, max: 1_800 };
 
 /** The plan's faults with an episode among them, or unchanged if none is drawn. */
 export function withEpisode(random: Random, faults: readonly Fault[], episodes: Episodes, stage: Stage): Fault[] {
-  const episode = drawFailover(random.fork("failover"), episodes, stage) ?? drawOther(random, episodes, stage);
-  if (episode === null) return [...faults];
-  const { faults: chain, calmFromUs } = episode;
+  const episode =
+    drawDamage(random.fork("damage"), episodes, stage) ??
+    drawFailover(random.fork("failover"), episodes, stage) ??
+    drawOther(random, episodes, stage);
+  const { faults: chain, calmFromUs } = episode ?? { faults: [], calmFromUs: null };
   // A triggered fault may fire at any later time.
   const isKept = ({ atUs, forUs }: Fault): boolean =>
     calmFromUs === null || (atUs !== undefined && atUs + forUs <= calmFromUs);
-  return [...faults.filter(isKept), ...chain];
+  return [...faults.filter(isKept), ...chain, ...drawLateCopies(random.fork("late-copies"), episodes, stage)];
+}
+
+/** `reorder` delays the original, but not its copy. So a request arrives again after its response, and after later ones. */
+function drawLateCopies(random: Random, { lateCopiesUs }: Episodes, stage: Stage): Fault[] {
+  const isPossible = stage.clients.length > 0 && stage.kinds.includes("duplicate") && stage.kinds.includes("reorder");
+  if (lateCopiesUs === undefined || !isPossible || !random.chance(LATE_COPIES_PER_MILLION)) return [];
+  const spanUs = stage.endUs - stage.startUs;
+  const forUs = random.between(Math.ceil(spanUs / 4), spanUs);
+  const scope = { links: ["clients>all"], atUs: stage.startUs + random.below(spanUs - forUs + 1), forUs };
+  const delayUsMax = random.logarithmic(Math.ceil(lateCopiesUs / 16), lateCopiesUs);
+  return [
+    { kind: "duplicate", ...scope, perMillion: 1_000_000 },
+    { kind: "reorder", ...scope, perMillion: random.between(200_000, 800_000), delayUsMax },
+  ];
+}
+
+function drawDamage(random: Random, { damage = [] }: Episodes, stage: Stage): Episode | null {
+  const kinds = damage.filter((kind) => stage.kinds.includes(kind) && stage.kinds.includes("kill"));
+  if (kinds.length === 0 || !random.chance(DAMAGE_PER_MILLION)) return null;
+  const { startUs, endUs } = stage;
+  const [kind, hosts] = [random.pick(kinds), [random.pick(stage.nodes)]];
+  const faults: Fault[] = [];
+  // Without its disk, a node can tell its boots apart only by its clock.
+  if (kind === "wipe" && stage.kinds.includes("clock-backward") && random.chance(500_000))
+    faults.push({ kind: "clock-backward", hosts, atUs: startUs, forUs: endUs - startUs });
+  const gapUs = (): number => random.between(OUTAGE_US.min, Math.max(OUTAGE_US.min, (endUs - startUs) >> 1));
+  for (let atUs = startUs + gapUs(); atUs + 1 < endUs; atUs += gapUs()) {
+    if (kind === "disk-rot") faults.push({ kind, hosts, atUs, forUs: 1, sectors: random.between(1, 3), bits: 32 });
+    const forUs = Math.min(random.logarithmic(INTERRUPTION_US.min, INTERRUPTION_US.max), endUs - atUs - 1);
+    faults.push({ kind: kind === "wipe" ? kind : "kill", hosts, atUs: atUs + 1, forUs });
+  }
+  return { faults, calmFromUs: null };
 }
 
 function drawFailover(random: Random, { failoverUs, perMillion }: Episodes, stage: Stage): Episode | null {

@@ -133,7 +133,7 @@ function requireClocks<T extends { readonly offsetUsMax: number }>(answer: T, pa
 }
 
 function guardedFaults(faults: FaultPolicy): FaultPolicy {
-  const { lastingHarmMax, episodes, timing } = faults;
+  const { lastingHarmMax, episodes, timing, variant } = faults;
   return {
     ...faults,
     ...(lastingHarmMax === undefined
@@ -141,6 +141,7 @@ function guardedFaults(faults: FaultPolicy): FaultPolicy {
       : { lastingHarmMax: guard("faults.lastingHarmMax()", lastingHarmMax, answers.requireCount) }),
     ...(episodes === undefined ? {} : { episodes: guard("faults.episodes()", episodes, requireEpisodes) }),
     ...(timing === undefined ? {} : { timing: guard("faults.timing()", timing, requireTiming) }),
+    ...(variant === undefined ? {} : { variant: guard("faults.variant()", variant) }),
   };
 }
 

@@ -4,7 +4,7 @@ import { contextOf } from "./resolve.ts";
 import type { RunOutcome } from "./result.ts";
 import type { Scenario, Specification } from "./scenario.ts";
 import type { Settings } from "./settings.ts";
-import { specificationModel } from "./validate.ts";
+import { specificationModel, variantOf } from "./validate.ts";
 
 /**
  * The scenario, and what its runs tell of their steps. The steps are kept as the validation hears them, so a run must
@@ -30,14 +30,13 @@ export function toItf(
   observations: readonly Observation[],
   naming: Pick<Scenario, "nodeNames"> = {},
 ): string | null {
-  const behaviour = behaviourOf(
-    specificationModel(specification, contextOf(result.input.settings as Settings, naming)),
-    observations,
-  );
+  const context = contextOf(result.input.settings as Settings, naming);
+  const variant = variantOf(specification, context);
+  const behaviour = behaviourOf(specificationModel(variant, context), observations);
   if (behaviour === null) return null;
   const document = counterexampleToItf(behaviour) as { readonly "#meta": object };
   const { scenario, seed, digest } = result;
-  const meta = { ...document["#meta"], source: `${specification.module}.tla`, scenario, seed, digest };
+  const meta = { ...document["#meta"], source: `${variant.module}.tla`, scenario, seed, digest };
   const end = behaviour.mismatch === undefined ? {} : { mismatch: behaviour.mismatch };
   return `${JSON.stringify({ ...document, "#meta": { ...meta, ...end } })}\n`;
 }

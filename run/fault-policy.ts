@@ -36,11 +36,22 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly timing?: (settings: Settings<S>) => Timing;
   /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/timing.md). Default: none. */
   readonly conditions?: readonly Condition[];
+  /** Returns the fields that are different in a run with these settings, such as the kinds that a feature survives. */
+  readonly variant?: (settings: Settings<S>) => FaultVariant<S>;
   /** Set by `scenario()` in the place of `timing: "auto"`. A `timing` function takes precedence. */
   readonly learnsTiming?: boolean;
   /** Set by `learnTiming`. */
   readonly profile?: Profile;
 };
+
+export type FaultVariant<S extends SettingsSpec = SettingsSpec> = Partial<
+  Pick<FaultPolicy<S>, "kinds" | "points" | "killsClients" | "intensityPerMille" | "episodes" | "timing">
+>;
+
+/** The policy of a run with these settings. */
+export function policyOf(faults: FaultPolicy, settings: Settings): FaultPolicy {
+  return { ...faults, ...faults.variant?.(settings) };
+}
 
 /** `faults` as `scenario()` takes it. */
 export type FaultsDefinition<S extends SettingsSpec = SettingsSpec> = Omit<FaultPolicy<S>, "timing"> & {

@@ -15,6 +15,8 @@ const episodesSchema = z.strictObject({
   deposedUs: durationUs.optional(),
   stalledUs: durationUs.optional(),
   failoverUs: durationUs.optional(),
+  lateCopiesUs: durationUs.optional(),
+  damage: z.array(z.enum(["disk-rot", "wipe"])).optional(),
   perMillion: z.int().min(0).max(1_000_000).optional(),
 });
 

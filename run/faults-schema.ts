@@ -41,6 +41,7 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   conditions: z.array(z.enum(CONDITIONS)).optional(),
   killsClients: z.boolean().optional(),
   intensityPerMille: z.int().min(0).max(1_000_000).optional(),
+  variant: anyFunction.optional(),
   learnsTiming: z.boolean().optional(),
   profile: z.looseObject({}).optional(),
 });

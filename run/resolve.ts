@@ -14,6 +14,7 @@ import { installGuards } from "../runtime/guards.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
 import { requireOperations } from "./answers.ts";
 import { guarded } from "./asked.ts";
+import { policyOf } from "./fault-policy.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import { HOSTS_MAX } from "./setting-rules.ts";
 import { olderSettings, resolveSettings, SettingError, type Settings, settingsSpec } from "./settings.ts";
@@ -70,28 +71,26 @@ export function resolveInput(scenario: Scenario, input: RunInput): WholeInput {
   }
 }
 
-/** The plan of a run alone: that of `resolveInput`, without drawing a workload. */
+/** The plan of a run alone, without drawing a workload. It fits the settings of a run that is given this plan. */
 export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   const removeGuards = installGuards();
   try {
     const sound = guarded(underGuards(scenario, input.seed));
-    return planOf(sound, input, contextOf(settingsOf(sound, input), sound));
+    return planOf(sound, input, contextOf(settingsOf(sound, input, true), sound));
   } finally {
     removeGuards();
   }
 }
 
-function settingsOf(scenario: Scenario, input: RunInput): Settings {
+function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !== undefined): Settings {
   const { seed, settings, plan, workload } = input;
   if (needsProfile(scenario) && drawsFromProfile(input))
     throw new UsageError(
       `scenario ${scenario.name} has timing: "auto". Pass the result of await learnTiming(scenario) instead.`,
     );
   const isStored = settings !== undefined && plan !== undefined && workload !== undefined;
-  return resolveSettings(scenario, seed, {
-    ...(isStored ? olderSettings(scenario) : extension(scenario, seed)),
-    ...settings,
-  });
+  const held = { ...(isStored ? olderSettings(scenario) : extension(scenario, seed)), ...settings };
+  return resolveSettings(scenario, seed, held, isStored ? "stored input" : hasPlan ? "plan" : "nothing");
 }
 
 /** The seed's chaos phase, if it is longer than usual. */
@@ -175,7 +174,7 @@ export function planContext(scenario: Scenario, context: ScenarioContext): Param
     hosts: [...context.nodes, ...clientHostsOf(context)],
     groups: [...new Set(Object.values(groupsOf(scenario, context)).flat())],
     targets: scenario.targets ?? [],
-    kinds: allKindsOf(scenario.faults),
+    kinds: allKindsOf(policyOf(scenario.faults, context.settings)),
     ...versionsOf(scenario, context),
     scenario: scenario.name,
     settingFor: (host) => settingFor(scenario, host),
@@ -249,11 +248,12 @@ export function faultOptions(
   context: ScenarioContext,
 ): GenerateOptions & { readonly intensityPerMille: number } {
   const { settings } = context;
-  const timing = scenario.faults.timing?.(settings);
-  const { profile, clientKinds, spared } = scenario.faults;
+  const faults = policyOf(scenario.faults, settings);
+  const timing = faults.timing?.(settings);
+  const { profile, clientKinds, spared } = faults;
   const endUs = chaosEndUs(settings);
   return {
-    kinds: scenario.faults.kinds,
+    kinds: faults.kinds,
     ...versionsOf(scenario, context),
     nodes: context.nodes,
     clients: clientHostsOf(context),
@@ -262,11 +262,11 @@ export function faultOptions(
     startUs: Math.min(Math.max(SETUP_US, timing?.startUs ?? profile?.startUs ?? 0), endUs - 1),
     endUs,
     ...(timing === undefined ? {} : { timing }),
-    intensityPerMille: scenario.faults.intensityPerMille ?? 1000,
-    ...(scenario.faults.points === undefined ? {} : { points: scenario.faults.points }),
-    ...(scenario.faults.episodes === undefined ? {} : { episodes: scenario.faults.episodes(settings) }),
+    intensityPerMille: faults.intensityPerMille ?? 1000,
+    ...(faults.points === undefined ? {} : { points: faults.points }),
+    ...(faults.episodes === undefined ? {} : { episodes: faults.episodes(settings) }),
     ...(clientKinds === undefined ? {} : { clientKinds }),
     ...(spared === undefined ? {} : { spared }),
-    killsClients: scenario.faults.killsClients ?? false,
+    killsClients: faults.killsClients ?? false,
   };
 }

@@ -33,6 +33,7 @@ const setting = z.discriminatedUnion("kind", [
     kind: z.literal("boolean"),
     truePerMillion: z.int().min(0).max(1_000_000).optional(),
     inOlderRepros: z.boolean().optional(),
+    requires: z.record(text, choices).optional(),
     ...about,
   }),
   z.strictObject({
@@ -52,6 +53,7 @@ const oneSpecification = z.strictObject({
   mapping: z.custom<object>((value) => typeof value === "object" && value !== null),
   observe: anyFunction,
   isBatched: z.boolean().optional(),
+  variant: anyFunction.optional(),
 });
 
 const specification = oneSpecification.extend({ also: z.array(oneSpecification).optional() });

@@ -181,6 +181,8 @@ export type Specification<S extends SettingsSpec = SettingsSpec> = {
    * run with a mismatch is executed a second time without batches, so that it ends at the mismatch. Default: false.
    */
   readonly isBatched?: boolean;
+  /** Returns the fields that are different in this run, such as the module for a feature that its settings switch on. */
+  readonly variant?: (context: ScenarioContext<S>) => Partial<Pick<Specification<S>, "module" | "config" | "mapping">>;
   /** Further specifications that the same run must satisfy. */
   readonly also?: readonly Omit<Specification<S>, "also">[];
 };

@@ -1,6 +1,7 @@
 /** Settings: the parameters of a scenario, chosen by the seed or fixed by `--set`. */
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { Random } from "../sim/random.ts";
+import { fitFeatures, type Given } from "./features.ts";
 import { isGiven } from "./optional-parts.ts";
 import { LATENCIES, type LatencyPreset } from "./latencies.ts";
 import { COMMON_RULES } from "./setting-rules.ts";
@@ -23,6 +24,8 @@ export type Setting =
       readonly truePerMillion?: number;
       /** The value in repros that were stored before the setting existed. Default: drawn. */
       readonly inOlderRepros?: boolean;
+      /** Makes it a feature: the values of other settings that it needs. With `[]`, one must not be fixed. */
+      readonly requires?: { readonly [name: string]: readonly SettingValue[] };
       readonly about: string;
     }
   | {
@@ -142,12 +145,13 @@ export function settingsSpec(scenario: Declaration): SettingsSpec {
 
 /**
  * Draws every setting that `held` does not fix. Throws SettingError for a name or value that the scenario does not
- * have.
+ * have. `given` is what else the run does not draw (features.ts).
  */
 export function resolveSettings(
   scenario: Declaration,
   seed: string,
   held: { readonly [name: string]: unknown },
+  given: Given = "nothing",
 ): Settings {
   const spec = settingsSpec(scenario);
   for (const name of Object.keys(held)) {
@@ -160,16 +164,18 @@ export function resolveSettings(
   const { clients = 0, ...others } = held;
   if (lacksClient(scenario) && String(clients) !== "0")
     throw new SettingError(`clients cannot be ${showValue(clients)}: scenario ${scenario.name} has no client.`);
-  const given = lacksClient(scenario) ? others : held;
+  const fixedValues = lacksClient(scenario) ? others : held;
   const settings: Record<string, SettingValue> = {};
   for (const [name, setting] of Object.entries(spec)) {
-    const fixed = given[name];
+    const fixed = fixedValues[name];
     const preset = name === "latencyUs" ? latencyPreset(fixed) : undefined;
     settings[name] =
       fixed === undefined || preset !== undefined
         ? drawSetting(preset ?? setting, new Random(seed, `settings/${name}`))
         : checkCommon(name, checkSetting(name, setting, fixed));
   }
+  const conflict = fitFeatures(settings, spec, (name) => fixedValues[name] !== undefined, given);
+  if (conflict !== null) throw new SettingError(conflict);
   if (scenario.nodesAreClients === true) settings["clients"] = settings["nodes"]!;
   return settings as Settings;
 }

@@ -89,6 +89,11 @@ export function specificationModel(specification: Specification, context: Scenar
   }
 }
 
+/** The specification of a run with this context. */
+export function variantOf(specification: Specification, context: ScenarioContext): Specification {
+  return { ...specification, ...specification.variant?.(context) };
+}
+
 /** Any other error is a bug in Seedbed, and stays as it is. */
 function asSpecificationError(specification: Specification, error: unknown, warnings: readonly string[]): unknown {
   if (error instanceof TlaError)
@@ -107,7 +112,7 @@ export function validateRun(
   context: ScenarioContext,
   onMismatch: () => void,
 ): RunValidation {
-  const specifications = [specification, ...(specification.also ?? [])];
+  const specifications = [specification, ...(specification.also ?? [])].map((part) => variantOf(part, context));
   const hash = hashSpecification({ specification });
   const isOwn = hash !== undefined;
   const behaviours: Behaviour[] = [];
@@ -159,7 +164,7 @@ export function validateRun(
     const last = stop?.behaviour.validation.result();
     const mismatch = last?.mismatch === undefined ? null : describe(stop!.behaviour, last.mismatch, stop!);
     const module = specifications.map((part) => part.module).join(" + ");
-    const counts = countSteps(behaviours, specification);
+    const counts = countSteps(behaviours, specifications[0]!);
     const verdict = last?.verdict ?? (isOwn && counts.steps === 0 ? "unknown" : "valid");
     return {
       module,

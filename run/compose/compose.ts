@@ -1,7 +1,7 @@
 /** Runs several scenarios on the same nodes, under one fault plan. See docs/simulation/composing.md. */
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
-import type { FaultPolicy, FaultsDefinition } from "../fault-policy.ts";
+import type { FaultPolicy, FaultsDefinition, FaultVariant } from "../fault-policy.ts";
 import { isGiven } from "../optional-parts.ts";
 import { LIMITS } from "../phases.ts";
 import {
@@ -13,6 +13,7 @@ import {
   scenario,
 } from "../scenario.ts";
 import { requireScenario } from "../scenario-schema.ts";
+import type { Settings } from "../settings.ts";
 import { composeFaults, unite } from "./faults.ts";
 import { createNamer, Part } from "./part.ts";
 import { composePrograms } from "./program.ts";
@@ -57,7 +58,9 @@ export function compose(composition: Definition): Scenario {
   const parts = partsOf(composition, refuse);
   const { parts: _, settings = {}, faults, checks = [], limits, ...own } = composition;
   const scenarios = parts.map((part) => part.scenario);
-  const policy = { ...composeFaults(parts), ...faults };
+  const variant = (values: Settings): FaultVariant => ({ ...composeFaults(parts, values), ...faults }) as FaultVariant;
+  const hasVariants = scenarios.some((it) => it.faults.variant !== undefined);
+  const policy = { ...composeFaults(parts), ...(hasVariants && { variant }), ...faults };
   if (faults?.kinds === undefined && policy.kinds.length === 0 && scenarios.some((it) => it.faults.kinds.length > 0))
     refuse("the parts have no fault kind in common. List the kinds in the composition's faults.kinds.");
   const targetOf = createNamer();
@@ -185,6 +188,10 @@ function specificationsOf(part: Part): Omit<Specification, "also">[] {
     // The first specification decides for all, and another part may modify its observations.
     isBatched: false,
     config: (context) => it.config(part.context(context)),
+    variant: (context) => {
+      const { config, ...rest } = it.variant?.(part.context(context)) ?? {};
+      return { ...rest, ...(config && { config: () => config(part.context(context)) }) };
+    },
     observe: (control, context, tell) => it.observe(control, part.context(context), tell),
   }));
 }

@@ -4,14 +4,17 @@ import type { Points } from "../../nemesis/kinds/record.ts";
 import { type FaultKind, KNOWN_KINDS, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { isSpared, type Spared, sparedHostsOf } from "../../nemesis/reach.ts";
 import type { Timing } from "../../nemesis/timing.ts";
-import type { FaultPolicy } from "../scenario.ts";
+import { type FaultPolicy, policyOf } from "../fault-policy.ts";
 import type { Settings } from "../settings.ts";
 import type { Part } from "./part.ts";
 
-export function composeFaults(parts: readonly Part[]): FaultPolicy {
-  const policies = parts.map(({ scenario }) => scenario.faults);
+/** With `values`, it is the policy of a run that has these settings. */
+export function composeFaults(parts: readonly Part[], values?: Settings): FaultPolicy {
+  const policies = parts.map((part) =>
+    values === undefined ? part.scenario.faults : policyOf(part.scenario.faults, part.settings(values)),
+  );
   const each = <T>(settings: Settings, ask: (policy: FaultPolicy, own: Settings) => T | undefined): T[] =>
-    parts.flatMap((part) => ask(part.scenario.faults, part.settings(settings)) ?? []);
+    parts.flatMap((part, i) => ask(policies[i]!, part.settings(settings)) ?? []);
   const handling = (kind: FaultKind): number => policies.filter((it) => it.selfQuarantined?.includes(kind)).length;
   // A quarantine applies to the whole node, so the parts must agree on whether the node comes back.
   const isAgreed = (kind: FaultKind): boolean =>

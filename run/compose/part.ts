@@ -2,7 +2,7 @@
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { guarded } from "../asked.ts";
 import type { Client, PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
-import { COMMON_SETTINGS, type Settings, type SettingsSpec } from "../settings.ts";
+import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../settings.ts";
 
 export class Part {
   readonly name: string;
@@ -26,7 +26,18 @@ export class Part {
 
   /** Its own settings, as the composition names them. */
   settingsSpec(): SettingsSpec {
-    return Object.fromEntries(this.#ownSettings.map((key) => [`${this.name}.${key}`, this.scenario.settings![key]!]));
+    const renamed = <T>(key: string, value: T): [string, T] => [
+      this.#ownSettings.includes(key) ? `${this.name}.${key}` : key,
+      value,
+    ];
+    return Object.fromEntries(
+      this.#ownSettings.map((key) => {
+        const setting = this.scenario.settings![key]!;
+        if (setting.kind !== "boolean" || setting.requires === undefined) return renamed<Setting>(key, setting);
+        const requires = Object.entries(setting.requires).map(([other, values]) => renamed(other, values));
+        return renamed(key, { ...setting, requires: Object.fromEntries(requires) });
+      }),
+    );
   }
 
   settings(all: Settings): Settings {

@@ -11,34 +11,33 @@ import { balancerFinal, balancerLiveness, balancerOperations, slowNode } from ".
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
+import { balancerTcp } from "./tcp.ts";
+import { feature, withOtherProgram } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
 /** Longer than two rounds of anti-entropy after the longest way back into an overlay. */
 const REST_US = 3_500_000;
 
-export const balancer: Scenario = balancerScenario({
-  ...listed("balancer"),
-  kinds: FAULT_KINDS,
-  isGrey: false,
-});
+/** A slow task needs others that can take its share. */
+const SIZES = { nodes: [3, 4, 5, 6], clients: [2, 3, 4] };
 
-export const balancerGrey: Scenario = balancerScenario({
-  ...listed("balancer-grey"),
-  kinds: [
-    "partition",
-    "loss",
-    "delay",
-    "hold",
-    "slow-link",
-    "reorder",
-    "duplicate",
-    "pause",
-    "disk-slow",
-    "disk-stall",
-  ],
-  isGrey: true,
-});
+const GREY_KINDS: readonly FaultKind[] = [
+  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder", "duplicate"] as const),
+  ...(["pause", "disk-slow", "disk-stall"] as const),
+];
+
+export const balancer: Scenario = withOtherProgram(
+  balancerScenario({ ...listed("balancer"), kinds: FAULT_KINDS, isGrey: false }),
+  {
+    name: "isProxy",
+    setting: feature(250_000, "runs balancer-tcp, with the settings tcp.*", SIZES),
+    prefix: "tcp",
+    other: balancerTcp,
+  },
+);
+
+export const balancerGrey: Scenario = balancerScenario({ ...listed("balancer-grey"), kinds: GREY_KINDS, isGrey: true });
 
 function balancerScenario(variant: {
   readonly name: string;
@@ -46,18 +45,25 @@ function balancerScenario(variant: {
   readonly kinds: readonly FaultKind[];
   readonly isGrey: boolean;
 }): Scenario {
+  const isGrey = (settings: { readonly [name: string]: unknown }): boolean =>
+    variant.isGrey || settings["hasSlowBackend"] === true;
+  const hasSlowBackend = feature(200_000, "the faults of balancer-grey, and a task that stays slow after healing", {
+    ...SIZES,
+    latencyUs: [],
+  });
   return scenario({
     name: variant.name,
     title: variant.title,
     ...BUILT_IN,
-    settings: BALANCER_SETTINGS,
+    settings: { ...BALANCER_SETTINGS, ...(!variant.isGrey && { hasSlowBackend }) },
     node: balancerNode,
     client: balancerClient,
     operations: balancerOperations,
-    livenessOperations: (process, context) => balancerLiveness(process, context, variant.isGrey),
-    finalOperations: (context) => balancerFinal(context, { restUs: REST_US, isGrey: variant.isGrey }),
+    livenessOperations: (process, context) => balancerLiveness(process, context, isGrey(context.settings)),
+    finalOperations: (context) => balancerFinal(context, { restUs: REST_US, isGrey: isGrey(context.settings) }),
     faults: {
       kinds: variant.kinds,
+      variant: (settings) => (isGrey(settings) ? { kinds: GREY_KINDS } : {}),
       lastingHarmMax: ({ nodes }) => Math.floor((nodes - 1) / 2),
       // Entries are facts of the node that wrote them: what its disk loses or makes up, its publisher puts right.
       selfQuarantined: UNDETECTABLE_KINDS,
@@ -70,6 +76,7 @@ function balancerScenario(variant: {
       episodes: () => ({
         recovery: { state: BALANCER_STATES, message: ["kv-entry", "syn-ack", "answer"] },
         transfers: ["kv-page", "kv-answer", "kv-entry"],
+        lateCopiesUs: 1_000_000,
       }),
     },
     targets: BALANCER_TARGETS,
@@ -78,7 +85,10 @@ function balancerScenario(variant: {
     checks: [
       { name: "service-before-name", check: ({ history }) => serviceBeforeName(history) },
       { name: "connection-keeps-backend", check: ({ history }) => keepsBackend(history) },
-      ...(variant.isGrey ? [{ name: "slow-gets-little", check: slowGetsLittle }] : []),
+      {
+        name: "slow-gets-little",
+        check: (run) => (isGrey(run.settings) ? slowGetsLittle(run) : validVerdict("slow-gets-little", 0)),
+      },
     ],
     floors: floorsOf(40),
   });

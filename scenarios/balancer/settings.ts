@@ -33,6 +33,12 @@ const OWN_SETTINGS = {
     truePerMillion: 200_000,
     about: "adds malformed and borderline labels and map entries",
   },
+  hasLongRecovery: {
+    kind: "boolean",
+    truePerMillion: 350_000,
+    inOlderRepros: true,
+    about: "after healing, clients go on until every backend must have been probed and used again",
+  },
   decayUs: { kind: "integer", min: 15_000, max: 40_000, about: "time constant of the latency average" },
   failuresMax: { kind: "integer", min: 2, max: 5, about: "consecutive failures that open a circuit breaker" },
   backoffUs: {

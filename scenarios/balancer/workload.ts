@@ -190,7 +190,7 @@ function wellOperations(process: number, context: BalancerContext, isGrey: boole
 /**
  * After healing: every task that always runs is made well, then requests for long enough that what had failed is probed
  * and used again: a trickle over the time in which costs fade, then many at once. In grey runs one task stays slow
- * meanwhile.
+ * meanwhile. This takes more events than the chaos phase, so most other runs have only the start of the trickle.
  */
 export function balancerLiveness(process: number, context: BalancerContext, isGrey: boolean): PlannedOperation[] {
   const operations = wellOperations(process, context, isGrey);
@@ -203,7 +203,8 @@ export function balancerLiveness(process: number, context: BalancerContext, isGr
       value: { threads, requests: 1 },
     });
   };
-  for (let i = 0; i < 30; i += 1) {
+  const isLong = isGrey || context.settings.hasLongRecovery;
+  for (let i = 0; i < (isLong ? 30 : 12); i += 1) {
     request(60_000, process < 2 ? 2 : 1);
     // Again: a command of the chaos phase may have been on its way for long.
     if (i === 10) operations.push(...wellOperations(process, context, isGrey));
@@ -212,7 +213,7 @@ export function balancerLiveness(process: number, context: BalancerContext, isGr
   // time's sake. Of many at once a slow task gets its share before it has answered any, so there are fewer of them in
   // grey runs.
   const [bursts, threads] = isGrey ? [3 * context.nodes.length, 6] : [context.nodes.length + 2, 20];
-  for (let i = 0; i < bursts && process < 2; i += 1) request(5_000, threads);
+  for (let i = 0; i < bursts && process < 2 && isLong; i += 1) request(5_000, threads);
   return operations;
 }
 

@@ -8,17 +8,18 @@ import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts
 import type { KvOperation } from "../../systems/kv/operation.ts";
 import { KV_CLIENT_DEFAULTS, KV_SERVER_DEFAULTS, type KvServerSettings } from "../../systems/kv/options.ts";
 import { type KvMember, type KvServerOptions, kvServer } from "../../systems/kv/server.ts";
-import { acceptStreams, dialStreams } from "../../systems/kv/transport.ts";
+import { acceptStreams, datagrams, dialStreams } from "../../systems/kv/transport.ts";
 import { durableWrites, linearizable } from "../../run/checks.ts";
-import { RAFT_STATES, RAFT_TARGETS, watchRaft } from "../raft/watch.ts";
-import { membershipSpecification } from "../raft/membership-specification.ts";
+import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
+import { foundersOf, type KV_FEATURES, type KvFeatures, specificationOf, watchFeatures } from "./features.ts";
+import { operateGroup } from "./group-operator.ts";
 import { operate } from "./operator.ts";
 import { raftOptions } from "../raft/options.ts";
 import { type Strays, sendStrays } from "../raft/strays.ts";
 import { KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withStoreMonitor } from "./store-watch.ts";
 import { kvKeys, kvOperations } from "./workload.ts";
-import { LEASE_SPECIFICATION, RAFT_SPECIFICATION } from "../raft/specification.ts";
+import { drillStorage } from "./storage.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
@@ -35,6 +36,8 @@ const LOYAL = 2;
 const DEPOSED_US = 1_500_000;
 /** Long enough for the leader to compact away what the stalled reader has missed. */
 const STALLED_US = 1_000_000;
+/** Long enough for several further operations of the client, or for a short-lived session to expire. */
+const LATE_COPIES_US = 1_000_000;
 const SMALL_CHUNK_BYTES = 100;
 
 type KvScenario = Scenario<typeof KV_SETTINGS>;
@@ -44,29 +47,26 @@ export type KvVariant = {
   readonly title: string;
   readonly default: boolean;
   readonly kinds: readonly FaultKind[];
-  readonly settings?: KvSettingsOverride;
+  readonly settings?: KvSettingsOverride & Partial<typeof KV_FEATURES>;
   readonly intensityPerMille?: number;
   readonly plan?: KvScenario["plan"];
-  /** Instead of watchRaft; to call it, and watch more. */
-  readonly watch?: KvScenario["watch"];
+  /** For a scenario without features: to call watchRaft, and watch more. */
+  readonly watch?: typeof watchFeatures;
   /** Fault targets that `watch` adds. */
   readonly targets?: readonly string[];
   readonly operations?: KvScenario["operations"];
   readonly operationsMin?: number;
-  /** Leaders read by a lease. Only for a group that stays as it is: no specification has both. */
-  readonly hasLeaseReads?: boolean;
-  /** Members come and go: this many nodes form the group, the others wait for the operator of `operate`. */
-  readonly founders?: number;
-  /** Runs on the host of each client, next to the operator who hands over the lead. */
-  readonly operate?: (host: Host, context: KvContext) => void;
-  /** Nodes whose disks may be harmed for good; default: a minority. */
-  readonly lastingHarmMax?: number;
+  /** Those that every run has. Others are on if the scenario draws them as settings (KV_FEATURES). */
+  readonly features?: KvFeatures;
   readonly checks?: readonly Check[];
   /** Servers speak TCP, and clients know only the proxies that listen on this port of the nodes. */
   readonly proxy?: { readonly port: number } & Required<Pick<KvServerOptions, "onServing">>;
 };
 
 export function kvScenario(variant: KvVariant): Scenario {
+  const featuresOf = (settings: object): KvFeatures => ({ ...settings, ...variant.features });
+  const specificationFor = (context: KvContext): Specification =>
+    specificationOf(featuresOf(context.settings), context);
   return scenario({
     name: variant.name,
     title: variant.title,
@@ -74,20 +74,26 @@ export function kvScenario(variant: KvVariant): Scenario {
     aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },
-    node: (_name, context) =>
-      kvServer({
+    node: (_name, context) => {
+      const features = featuresOf(context.settings);
+      const founders = foundersOf(features, context.nodes.length);
+      return kvServer({
         members: membersOf(context),
-        settings: serverSettings(context.settings, variant.hasLeaseReads),
-        ...(variant.founders === undefined ? {} : { founders: variant.founders }),
+        settings: serverSettings(context.settings, features),
+        ...(founders === null ? {} : { founders }),
         ...(variant.proxy && { transport: acceptStreams, onServing: variant.proxy.onServing }),
-      }),
+      });
+    },
     client: (host, context) => {
       const isLoyal =
         context.settings.hasLoyalClients && variant.plan === undefined && context.clients.indexOf(host.name) < LOYAL;
       const client = createKvClient(host, clientOptions(context, variant, isLoyal ? DEPOSED_US : 0));
       if (context.settings.hasStrays && host.name === context.clients.at(-1)) sendStrays(host, straysOf(host, context));
       operate(host, context, (random) => createKvClient(host, { ...clientOptions(context, variant), random }));
-      variant.operate?.(host, context);
+      const { hasMembershipChanges, hasStorageDrills } = featuresOf(context.settings);
+      if (hasMembershipChanges)
+        operateGroup(host, context, { port: CLIENT_PORT, transport: variant.proxy ? dialStreams : datagrams });
+      if (hasStorageDrills && host.name === context.clients.at(-1)) drillStorage(host);
       return { invoke: (operation) => client.invoke(asKv(operation)) };
     },
     operations: variant.operations ?? kvOperations,
@@ -102,7 +108,10 @@ export function kvScenario(variant: KvVariant): Scenario {
       })),
     faults: {
       kinds: variant.kinds,
-      lastingHarmMax: ({ nodes }) => variant.lastingHarmMax ?? Math.floor((nodes - 1) / 2),
+      variant: (settings) => (featuresOf(settings).hasLeaseReads ? { kinds: leaseKinds(variant.kinds) } : {}),
+      // In a changing group, a host may lose its disk again once another member has its place.
+      lastingHarmMax: (settings) =>
+        Math.floor(((foundersOf(featuresOf(settings), settings.nodes) ?? settings.nodes) - 1) / 2),
       // A member whose disk is empty at a later boot refuses to vote.
       selfQuarantined: ["wipe"],
       intensityPerMille: variant.intensityPerMille ?? 1000,
@@ -111,7 +120,11 @@ export function kvScenario(variant: KvVariant): Scenario {
         mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],
         state: RAFT_STATES,
       },
-      episodes: (settings) => episodesOf(settings, variant),
+      episodes: (settings) => ({
+        ...episodesOf(settings, variant),
+        damage: damageOf(featuresOf(settings)),
+        lateCopiesUs: LATE_COPIES_US,
+      }),
     },
     network: ({ settings }) => ({
       link: linkOf(settings),
@@ -119,12 +132,19 @@ export function kvScenario(variant: KvVariant): Scenario {
     }),
     targets: [...RAFT_TARGETS, ...(variant.targets ?? [])],
     watch: (control, context, watchOptions) => {
-      const watch = (variant.watch ?? watchRaft)(control, context, watchOptions);
+      const watch = (variant.watch ?? watchFeatures)(control, context, watchOptions, featuresOf(context.settings));
       return withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
     },
     checks: [linearizable("kv"), durableWrites(), ...(variant.checks ?? [])],
     sentences: async () => (await import("./sentences.ts")).kvSentences(),
-    specification: specificationOf(variant),
+    specification: {
+      ...specificationOf(variant.features ?? {}, { nodes: ["n1", "n2", "n3"] }),
+      variant: (context) => {
+        const { module, config, mapping } = specificationFor(context);
+        return { module, config, mapping };
+      },
+      observe: (control, context, tell) => specificationFor(context).observe(control, context, tell),
+    },
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     floors: floorsOf(variant.operationsMin ?? 40),
   });
@@ -144,9 +164,15 @@ function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): Epis
   };
 }
 
-function specificationOf({ founders, hasLeaseReads = false }: KvVariant): Specification {
-  if (founders !== undefined) return membershipSpecification(founders);
-  return hasLeaseReads ? LEASE_SPECIFICATION : RAFT_SPECIFICATION;
+/** What a node recovers from. After any other damage it stays out of the group. */
+function damageOf({ hasRepair, hasMembershipChanges }: KvFeatures): Required<Episodes>["damage"] {
+  if (hasMembershipChanges) return ["disk-rot", "wipe"];
+  return hasRepair ? ["disk-rot"] : [];
+}
+
+/** Beyond the declared drift no lease holds. */
+export function leaseKinds(kinds: readonly FaultKind[]): readonly FaultKind[] {
+  return kinds.filter((kind) => kind !== "clock-rho");
 }
 
 function membersOf({ nodes }: KvContext): KvMember[] {
@@ -177,7 +203,10 @@ function clientOptions(context: KvContext, { proxy }: KvVariant, patienceUs = 0)
   };
 }
 
-function serverSettings(settings: KvContext["settings"], hasLeaseReads = false): KvServerSettings {
+function serverSettings(
+  settings: KvContext["settings"],
+  { hasLeaseReads = false, hasRepair = false }: KvFeatures = {},
+): KvServerSettings {
   return {
     ...KV_SERVER_DEFAULTS,
     sessionTtlUs: Math.floor(settings.sessionTtlUs / (settings.sessions === "short-lived" ? SHORT_LIVED : 1)),
@@ -186,6 +215,7 @@ function serverSettings(settings: KvContext["settings"], hasLeaseReads = false):
     raft: {
       ...raftOptions(settings),
       hasLeaseReads,
+      hasRepair,
       batchBytesMax: settings.batchBytesMax,
       readsMax: settings.readsMax,
     },

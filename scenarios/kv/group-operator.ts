@@ -9,10 +9,10 @@
 import { Random } from "../../sim/random.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import { createKvAdmin, type GroupView, type KvAdmin } from "../../systems/kv/admin.ts";
+import type { KvTransport } from "../../systems/kv/transport.ts";
 import { hostOf } from "../../systems/raft/identities.ts";
 import type { MembershipChange } from "../../systems/raft/changes.ts";
 import type { NodeId } from "../../systems/raft/message.ts";
-import { CLIENT_PORT } from "./base.ts";
 import type { KvContext } from "./settings.ts";
 
 const VOTERS_MIN = 3;
@@ -28,11 +28,15 @@ const MISTAKE_PER_MILLION = 120_000;
 const UNKNOWN_ID = 9_999;
 
 /** Runs on the host of the first client. */
-export function operateGroup(host: Host, { settings, nodes, clients }: KvContext): void {
+export function operateGroup(
+  host: Host,
+  { settings, nodes, clients }: KvContext,
+  { port, transport }: { readonly port: number; readonly transport: KvTransport },
+): void {
   if (host.name !== clients[0]) return;
   const random = new Random(String(settings.transferDraw), `group/${host.boot.incarnation}`);
-  const admin = createKvAdmin(host, { timeoutUs: ANSWER_US_MAX, random });
-  const servers = nodes.map((name) => ({ host: name, port: CLIENT_PORT }));
+  const admin = createKvAdmin(host, { timeoutUs: ANSWER_US_MAX, random, transport });
+  const servers = nodes.map((name) => ({ host: name, port }));
   host.spawn("group-operator", async () => {
     for (let turn = 0; turn < TURNS_MAX && host.clock.monotonicUs() < settings.chaosUs; turn += 1) {
       await host.timers.sleep(random.between(1, random.chance(LINGER_PER_MILLION) ? LINGER_US_MAX : PAUSE_US_MAX));

@@ -1,12 +1,15 @@
 /** The KV store on Raft under every kind of fault, and under each family alone. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import { kvScenario } from "./base.ts";
+import { KV_FEATURES } from "./features.ts";
+import { FREQUENT_INPUT_CHECKS } from "./settings.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
 export const kv: Scenario = kvScenario({
   ...listed("kv"),
   kinds: [...FAULT_KINDS, "reader-stall"],
+  settings: { ...KV_FEATURES, ...FREQUENT_INPUT_CHECKS },
   intensityPerMille: 1700,
 });
 

@@ -2,16 +2,11 @@
  * Leaders answer reads by a lease, without asking anybody, while clocks drift as much as they may. Directed: what followers
  * answer is late, and then they hear the leader no more. They elect another while their answers still reach the old one.
  */
-import { RaftPromisesMonitor } from "../../checkers/raft/promises-monitor.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
-import { watchMonitors } from "../../run/monitors.ts";
-import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
-import type { Control } from "../../sim/control.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
-import { kvScenario } from "./base.ts";
-import { raftOptions } from "../raft/options.ts";
-import { FREQUENT_INPUT_CHECKS, type KvContext } from "./settings.ts";
-import { watchRaft } from "../raft/watch.ts";
+import { kvScenario, leaseKinds } from "./base.ts";
+import { FREQUENT_INPUT_CHECKS } from "./settings.ts";
 
 const LATE_US = 1_000_000;
 const ELECTION_TIMEOUT_US = 150_000;
@@ -52,30 +47,16 @@ export const kvLateAnswers: Scenario = kvScenario({
       },
     ],
   }),
-  hasLeaseReads: true,
-  watch: watchPromises,
+  features: { hasLeaseReads: true },
 });
 
 export const kvLeaseReads: Scenario = kvScenario({
   ...listed("kv-lease-reads"),
-  // Beyond the declared drift no lease holds.
-  kinds: FAULT_KINDS.filter((kind) => kind !== "clock-rho"),
+  kinds: leaseKinds(FAULT_KINDS),
   settings: {
     ...FREQUENT_INPUT_CHECKS,
     hasCheckQuorum: { kind: "choice", of: [true], about: "followers ignore candidates while they have a live leader" },
   },
-  hasLeaseReads: true,
-  watch: watchPromises,
+  features: { hasLeaseReads: true },
   intensityPerMille: 1500,
 });
-
-function watchPromises(control: Control, context: KvContext, options: WatchOptions): Watch {
-  const watch = watchRaft(control, context, options);
-  // A single node has no followers that could promise anything.
-  if (!options.hasMonitors || context.nodes.length === 1) return watch;
-  const { electionTimeoutUsMin, clockDriftPpmMax } = raftOptions(context.settings);
-  // A clock rounds to microseconds.
-  const promiseUs = Math.floor((electionTimeoutUsMin * 1_000_000) / (1_000_000 + clockDriftPpmMax)) - 1;
-  const { monitors } = watchMonitors(control, context.nodes, options, [new RaftPromisesMonitor(promiseUs)]);
-  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
-}

@@ -66,11 +66,11 @@ export type KvContext = ScenarioContext<typeof KV_SETTINGS>;
 /** What a scenario of its own narrows. */
 export type KvSettingsOverride = SettingsOverride<typeof KV_SETTINGS>;
 
-/** For the scenarios that alone reach a part of the protocol. */
+/** For `kv`, and the scenarios that concentrate on a part of the protocol. */
 export const FREQUENT_INPUT_CHECKS = {
   hasInputChecks: {
     kind: "boolean",
-    truePerMillion: 700_000,
+    truePerMillion: 800_000,
     about: "monitors verify each node's response to each input",
   },
 } as const;

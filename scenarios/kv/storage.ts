@@ -24,6 +24,10 @@ const WEIGHTS: { readonly [write in Write]: number } = {
   drill: 5,
 };
 
+const WEIGHTED: readonly Write[] = WRITES.flatMap((write) => new Array<Write>(WEIGHTS[write]).fill(write));
+/** Of `drillStorage`. */
+const WRITES_ALONE = 80;
+
 /** A request, and its echo when the write is done. */
 type Request = { readonly id: number; readonly write: Write };
 
@@ -44,10 +48,7 @@ export const kvStorage: Scenario = scenario({
   },
   node: (_name, { settings }) => storageWriter(settings.segmentBytes, serve),
   client: (host, { nodes }) => clientOf(host, nodes[0]!),
-  operations: (random) => {
-    const writes = WRITES.flatMap((write) => new Array<Write>(WEIGHTS[write]).fill(write));
-    return Array.from({ length: OPERATIONS }, () => operation(random.pick(writes)));
-  },
+  operations: (random) => Array.from({ length: OPERATIONS }, () => operation(random.pick(WEIGHTED))),
   livenessOperations: () => (["save", "reopen", "drill"] as const).map(operation),
   faults: {
     kinds: ["power-loss", "kill", "disk-torn", "disk-eio", "disk-full", "disk-short-read"],
@@ -58,6 +59,19 @@ export const kvStorage: Scenario = scenario({
   checks: [{ name: DRILLED, check: ({ history }) => drilled(history) }],
   floors: floorsOf(20),
 });
+
+/** The writes and drills of this scenario on a host that no fault hits. The writer's model lasts for one boot. */
+export function drillStorage(host: Host): void {
+  if (!host.boot.isClusterFirst) return;
+  const writeAll = async (perform: (write: Write) => Promise<void>): Promise<void> => {
+    for (let i = 0; i < WRITES_ALONE; i++) await perform(host.random.pick(WEIGHTED));
+    host.mark("kv.storage-drilled");
+  };
+  const writer = storageWriter(host.random.between(512, 4_096), (_, perform) =>
+    host.spawn("drills", () => writeAll(perform)),
+  );
+  host.spawn("storage", async () => writer(host));
+}
 
 /** The node makes the assertions. A run without a drill has left most of them out. */
 function drilled(history: readonly HistoryEvent[]): Verdict {

@@ -13,6 +13,8 @@ type Kind = (typeof KINDS)[number];
 /** Usual weights; a run doubles, keeps or drops each, but never both ways to write. */
 const WEIGHTS: { readonly [kind in Kind]: number } = { get: 40, put: 35, cas: 18, delete: 7 };
 const HOT_KEY_PER_MILLION = 500_000;
+/** Clients drift apart from the plan, so a compare-and-set seldom swaps unless its client has just written the key. */
+const PREPARED_PER_MILLION = 750_000;
 /** More than the chaos phase has room for: a run never falls silent for want of work. */
 const OPERATIONS_PER_PROCESS = 220;
 
@@ -35,9 +37,14 @@ export function kvOperations(
       const key = random.chance(HOT_KEY_PER_MILLION) ? keys[0]! : random.pick(keys);
       const kind = random.pick(kinds);
       const value = `p${process}.${turn}`;
-      const before = latest.get(key) ?? null;
+      let before = latest.get(key) ?? null;
       if (kind === "put" || kind === "cas") latest.set(key, value);
-      const afterUs = random.between(0, thinkUsMax);
+      let afterUs = random.between(0, thinkUsMax);
+      if (kind === "cas" && random.chance(PREPARED_PER_MILLION)) {
+        before = `${value}.expected`;
+        operations.push({ process, afterUs, f: "put", key, value: before });
+        afterUs = 0;
+      }
       operations.push({ process, afterUs, f: kind, key, value: argumentOf(kind, value, before) });
     }
   }
@@ -64,7 +71,6 @@ export function kvPace({ settings }: KvContext): PaceOptions {
 }
 
 function argumentOf(kind: Kind, value: string, before: string | null): PlannedOperation["value"] {
-  // Expects what the plan wrote last: often right, often overtaken.
   if (kind === "cas") return [before, value];
   return kind === "put" ? value : null;
 }

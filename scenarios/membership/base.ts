@@ -31,6 +31,7 @@ import {
 } from "./workload.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
+import type { Setting } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
@@ -59,7 +60,7 @@ export type MembershipVariant = {
   readonly name: string;
   readonly title: string;
   readonly kinds: readonly FaultKind[];
-  readonly settings?: MembershipSettingsOverride;
+  readonly settings?: MembershipSettingsOverride & { readonly hasBoundedDrift?: Setting; readonly isSmall?: Setting };
   readonly intensityPerMille?: number;
   readonly plan?: Scenario<typeof MEMBERSHIP_SETTINGS>["plan"];
   readonly operationsMin?: number;
@@ -69,6 +70,8 @@ export type MembershipVariant = {
 };
 
 export function membershipScenario(variant: MembershipVariant): Scenario {
+  const kindsOf = (settings: { readonly [name: string]: unknown }): readonly FaultKind[] =>
+    variant.kinds.filter((kind) => kind !== "clock-rho" || settings["hasBoundedDrift"] !== true);
   return scenario({
     name: variant.name,
     title: variant.title,
@@ -87,6 +90,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     finalOperations: membershipFinalOperations,
     faults: {
       kinds: variant.kinds,
+      variant: (settings) => ({ kinds: kindsOf(settings) }),
       // A replica of a map without quorums: any node may lose its disk, and what it alone had.
       lastingHarmMax: ({ nodes }) => nodes,
       selfQuarantined: variant.kinds,
@@ -102,6 +106,8 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
           mark: ["gm.epoch-lost", "kv.peer-booted"],
         },
         transfers: ["gm-digest", "gm-records", "kv-page", "kv-answer", "kv-entry", "multicast-packet"],
+        damage: ["wipe"],
+        lateCopiesUs: 1_000_000,
       }),
     },
     targets: MEMBERSHIP_TARGETS,
@@ -110,7 +116,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         ...options,
         membership: optionsOf(context),
         healUs: healUsOf(optionsOf(context)),
-        judgesDetection: !variant.kinds.includes("clock-rho"),
+        judgesDetection: !kindsOf(context.settings).includes("clock-rho"),
         judgesProtocol: isObserved(context),
         // A small passive view may displace the last name of a running node. Then only the contacts are left.
         needsContacts: context.settings.isTight,

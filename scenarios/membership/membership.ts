@@ -1,19 +1,42 @@
 /** The scenarios of membership; see membership-base.ts. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
+import { feature, withOtherProgram } from "../features.ts";
 import { membershipScenario } from "./base.ts";
+import { membershipServed } from "./served.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
 /**
- * Everything at once. Clocks may break their bound, so how soon a crash is detected is counted here, and judged in the
- * others. An unreadable sector ends every boot of its node (docs/systems/membership.md), and of such a node nothing can
- * be said after healing.
+ * Everything at once. Where clocks may break their bound, how soon a crash is detected is only counted. An unreadable
+ * sector ends every boot of its node (docs/systems/membership.md), and of such a node nothing can be said after healing.
  */
-export const membership: Scenario = membershipScenario({
-  ...listed("membership"),
-  kinds: FAULT_KINDS.filter((kind) => kind !== "disk-latent"),
-});
+export const membership: Scenario = withOtherProgram(
+  membershipScenario({
+    ...listed("membership"),
+    kinds: FAULT_KINDS.filter((kind) => kind !== "disk-latent"),
+    settings: {
+      isSmall: feature(500_000, "at most six nodes and the shortest chaos phase, for more runs in the same time", {
+        nodes: [5, 3, 4, 6],
+        chaosUs: [4_000_000],
+      }),
+      hasBoundedDrift: feature(700_000, "no clock-rho, so that the time to detect a crash is checked", {
+        latencyUs: [],
+      }),
+    },
+    intensityPerMille: 1_600,
+  }),
+  {
+    name: "isServed",
+    setting: feature(120_000, "runs membership-served, with the settings served.*", {
+      nodes: [3, 2],
+      clients: [2],
+      healing: ["all"],
+    }),
+    prefix: "served",
+    other: membershipServed,
+  },
+);
 
 /** Halves that are apart for long enough to forget each other as neighbours must find each other again. */
 export const membershipPartitions: Scenario = membershipScenario({

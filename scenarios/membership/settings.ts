@@ -80,7 +80,7 @@ const OWN_SETTINGS = {
   },
   isObserved: {
     kind: "boolean",
-    truePerMillion: 50_000,
+    truePerMillion: 200_000,
     about: "check membership-protocol also in a cluster of more than six nodes",
   },
   isTight: {

@@ -6,7 +6,7 @@ import type { NodeId } from "../../systems/raft/message.ts";
 import type { RaftStep } from "../../systems/raft/step.ts";
 import type { Observation } from "../../tla/index.ts";
 import { memberReader, membershipSpecification } from "./membership-specification.ts";
-import { groupOf, LEASE_SPECIFICATION } from "./specification.ts";
+import { groupOf, RAFT_SPECIFICATION, withLeaseReads } from "./specification.ts";
 
 export type GroupsSpecificationOptions = {
   /** The number of founders of every group that has no `firstState`. Default: all groups have one. */
@@ -22,7 +22,7 @@ export function groupsSpecification(options: GroupsSpecificationOptions = {}): S
   const { founders = 0, hasLeaseReads = false } = options;
   const base = membershipSpecification(founders);
   const events = {
-    ...(hasLeaseReads ? LEASE_SPECIFICATION.mapping.events : {}),
+    ...(hasLeaseReads ? withLeaseReads(RAFT_SPECIFICATION).mapping.events : {}),
     ...base.mapping.events,
     found: { kind: "action", action: "Found" },
     "too-many-members": { kind: "skip" },

@@ -120,13 +120,10 @@ export const RAFT_SPECIFICATION: Specification = {
 };
 
 /** For a group with `hasLeaseReads`. */
-export const LEASE_SPECIFICATION: Specification = {
-  ...RAFT_SPECIFICATION,
-  mapping: {
-    ...RAFT_MAPPING,
-    events: { ...RAFT_MAPPING.events, "lease-read": { kind: "action", action: LEASE_READ.action } },
-  },
-};
+export function withLeaseReads({ mapping, ...rest }: Specification): Specification {
+  const events = { ...mapping.events, "lease-read": { kind: "action", action: LEASE_READ.action } } as const;
+  return { ...rest, mapping: { ...mapping, events } };
+}
 
 function observeRaft(control: Control, context: ScenarioContext, tell: (observation: Observation) => void): void {
   const read = stepReader(context.nodes.length);

@@ -8,6 +8,8 @@ import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { crdtSets } from "../crdt/sets.ts";
 import { kvScenario } from "../kv/base.ts";
+import { KV_FEATURES } from "../kv/features.ts";
+import { FREQUENT_INPUT_CHECKS } from "../kv/settings.ts";
 import { healUsOf, membershipScenario } from "../membership/base.ts";
 import { VALUE_BYTES_MAX } from "../membership/workload.ts";
 import { PROXY_PORT, reportHealth, startBalancer, withBalancerMonitors } from "./balancing.ts";
@@ -21,7 +23,17 @@ const { keys, keysDrift, thinkUsMax, clientPace } = MEMBERSHIP_SETTINGS;
 
 const QUICK_SWIM = { startUs: 200_000, directUs: 220_000, indirectUs: 220_000, suspectUs: 400_000 };
 
-const kv = kvScenario({ ...listed("stack"), kinds, proxy: { port: PROXY_PORT, onServing: reportHealth } });
+const kv = kvScenario({
+  ...listed("stack"),
+  kinds,
+  settings: {
+    ...KV_FEATURES,
+    ...FREQUENT_INPUT_CHECKS,
+    // Five machines cost twice as much as three.
+    hasMembershipChanges: { ...KV_FEATURES.hasMembershipChanges, truePerMillion: 120_000 },
+  },
+  proxy: { port: PROXY_PORT, onServing: reportHealth },
+});
 
 /** The workload and monitors of membership, with the nodes of `serve balancer`. */
 const membership: Scenario = {

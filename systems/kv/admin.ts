@@ -6,6 +6,7 @@ import type { Address, DatagramSocket, Host, HostRandom } from "../../sim/host.t
 import type { ChangeRefusal, MembershipChange } from "../raft/changes.ts";
 import type { KvAdminReply, KvAdminRequest } from "./admin-protocol.ts";
 import { type KvMessage, kvCodec } from "./protocol.ts";
+import { datagrams, type KvTransport } from "./transport.ts";
 
 /** What a server says of its group. */
 export type GroupView = Omit<KvAdminReply & { readonly kind: "group-reply" }, "kind" | "request">;
@@ -22,11 +23,11 @@ type Waiting = { readonly request: number; readonly answer: (reply: KvAdminReply
 /** Opens a port of its own on the host. One request at a time. `random` keeps numbers of two boots apart. */
 export function createKvAdmin(
   host: Host,
-  options: { readonly timeoutUs: number; readonly random: HostRandom },
+  options: { readonly timeoutUs: number; readonly random: HostRandom; readonly transport?: KvTransport },
 ): KvAdmin {
   let waiting: Waiting | null = null;
   let nextRequest = 1 + options.random.uint32();
-  const socket: DatagramSocket<KvMessage> = host.net.open<KvMessage>({
+  const socket: DatagramSocket<KvMessage> = (options.transport ?? datagrams)(host, {
     port: 0,
     codec: kvCodec,
     onMessage: (message) => {

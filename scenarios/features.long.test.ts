@@ -1,0 +1,51 @@
+/** The README's command for a core system reaches whatever its narrow scenarios do. */
+import { expect, test } from "vitest";
+import { execute } from "../run/execute.ts";
+import { SCENARIOS as BALANCER } from "./balancer/index.ts";
+import { SCENARIOS as KV } from "./kv/index.ts";
+import { SCENARIOS as MEMBERSHIP } from "./membership/index.ts";
+import { stack } from "./stack/stack.ts";
+import { sweep } from "../tests/sweep.ts";
+
+/** These checks hold only under the plan, or the calm, of their scenario. */
+const STAGED = [
+  ...["replaces-the-leader", "keeps-the-leader", "writes-complete"],
+  ...["hands-over", "operations-complete", "storage.drilled"],
+];
+const SEEDS_MAX = 200;
+
+/** The marks of the system, the `sometimes` conditions that were true, and the properties that were checked. */
+async function reachedBy(scenario, seed) {
+  const { result } = await execute(scenario, { seed: `reach/${seed}` });
+  expect(result.verdict, `${scenario.name} ${result.seed}`).toBe("held");
+  return [
+    ...Object.keys(result.marks).filter((mark) => !/^(disk|net)\./.test(mark)),
+    ...Object.keys(result.sometimes).filter((name) => result.sometimes[name]),
+    ...result.properties.map(({ name }) => name),
+  ];
+}
+
+async function missedBy(scenario, wanted) {
+  const missed = new Set(wanted);
+  for (let seed = 0; seed < SEEDS_MAX && missed.size > 0; seed++)
+    for (const name of await reachedBy(scenario, seed)) missed.delete(name);
+  return [...missed];
+}
+
+test.for([KV, MEMBERSHIP, BALANCER].map(([main, ...narrow]) => ({ name: main.name, main, narrow })))(
+  "$name reaches the marks, conditions and properties of its narrow scenarios",
+  { timeout: 600_000 },
+  async ({ main, narrow }) => {
+    const wanted = [];
+    // membership-large is membership with more nodes, and takes minutes.
+    for (const { load } of narrow.filter(({ name }) => name !== "membership-large"))
+      for (let seed = 0; seed < sweep(1, 4); seed++) wanted.push(...(await reachedBy(await load(), seed)));
+    const unstaged = wanted.filter((name) => !STAGED.includes(name));
+    expect(await missedBy(await main.load(), unstaged)).toEqual([]);
+  },
+);
+
+test("stack reaches the features of the KV store", { timeout: 600_000 }, async () => {
+  const features = ["kv.group-changed", "raft.lease-read", "kv.storage-drilled", "raft.repaired"];
+  expect(await missedBy(stack, features)).toEqual([]);
+});

@@ -1,0 +1,64 @@
+/** How the main scenario of a core system reaches all that its narrow scenarios do. */
+import { Part } from "../run/compose/part.ts";
+import { linkOf } from "../run/phases.ts";
+import { validVerdict } from "../run/checks.ts";
+import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
+import { COMMON_SETTINGS, type Setting, type Settings } from "../run/settings.ts";
+
+export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
+
+/** A setting that is on in this share of the runs that allow it (run/features.ts). */
+export function feature(truePerMillion: number, about: string, requires: Feature["requires"] = {}): Feature {
+  return { kind: "boolean", truePerMillion, inOlderRepros: false, requires, about };
+}
+
+/**
+ * `main`, but in the runs with the feature `name`, the programs, workload, faults and monitors of `other`, whose own
+ * settings begin with `prefix`. It must have no checks or specification, and live with the floor and limits of `main`.
+ */
+export function withOtherProgram(
+  main: Scenario,
+  { name, setting, prefix, other }: { name: string; setting: Feature; prefix: string; other: Scenario },
+): Scenario {
+  const part = new Part(prefix, other, { index: 0, count: 1 });
+  const isOther = (settings: Settings): boolean => settings[name] === true;
+  const of = (context: ScenarioContext): readonly [Scenario, ScenarioContext] =>
+    isOther(context.settings) ? [other, part.context(context)] : [main, context];
+  const ask =
+    <T>(question: (chosen: Scenario, own: ScenarioContext) => T) =>
+    (context: ScenarioContext): T =>
+      question(...of(context));
+  const unused = Object.entries(main.settings ?? {}).flatMap(([key, it]) =>
+    key in COMMON_SETTINGS ? [] : [[key, it.kind === "boolean" && it.requires !== undefined ? [false] : []]],
+  );
+  const requires = { ...Object.fromEntries(unused), latencyUs: [], chaosUs: [], ...setting.requires };
+  const { kinds, points = {}, killsClients = false, intensityPerMille = 1000, episodes, timing } = other.faults;
+  const otherFaults = {
+    ...{ kinds, points, killsClients, intensityPerMille },
+    episodes: (settings: Settings) => episodes?.(part.settings(settings)) ?? {},
+    ...(timing && { timing: (settings: Settings) => timing(part.settings(settings)) }),
+  };
+  const noTargets = Object.fromEntries((main.targets ?? []).map((target) => [target, () => []]));
+  return scenario({
+    ...main,
+    settings: { [name]: { ...setting, requires }, ...main.settings, ...part.settingsSpec() },
+    node: (host, context) => ask((it, own) => it.node(host, own))(context),
+    client: (host, context) => ask((it, own) => it.client(host, own))(context),
+    operations: (random, context) => ask((it, own) => it.operations(random, own))(context),
+    livenessOperations: (process, context) => ask((it, own) => it.livenessOperations?.(process, own) ?? [])(context),
+    finalOperations: ask((it, own) => it.finalOperations?.(own) ?? []),
+    network: ask((it, own) => it.network?.(own) ?? { link: linkOf(own.settings) }),
+    faults: {
+      ...main.faults,
+      variant: (settings) => (isOther(settings) ? otherFaults : (main.faults.variant?.(settings) ?? {})),
+    },
+    watch: (control, context, options) => ({
+      targets: noTargets,
+      ...ask((it, own) => it.watch?.(control, own, options))(context),
+    }),
+    checks: main.checks.map((it) => ({
+      ...it,
+      check: (run) => (isOther(run.settings) ? validVerdict(it.name, 0) : it.check(run)),
+    })),
+  });
+}

@@ -1,0 +1,109 @@
+/** The parts of the store that a run may have or lack, with their monitors and specifications. */
+import { RaftPromisesMonitor } from "../../checkers/raft/promises-monitor.ts";
+import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import type { Eventually, ScenarioContext, Specification, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import { type Feature, feature } from "../features.ts";
+import { membershipSpecification } from "../raft/membership-specification.ts";
+import { raftOptions } from "../raft/options.ts";
+import { RAFT_SPECIFICATION, withLeaseReads } from "../raft/specification.ts";
+import { watchRaft } from "../raft/watch.ts";
+import type { KvContext } from "./settings.ts";
+
+export type KvFeatures = {
+  readonly hasMembershipChanges?: boolean;
+  readonly hasLeaseReads?: boolean;
+  readonly hasRepair?: boolean;
+  readonly hasStorageDrills?: boolean;
+};
+
+/** The settings that only `kv` and `stack` draw. The order matters: an earlier one goes first. */
+export const KV_FEATURES: { readonly [name in keyof KvFeatures]-?: Feature } = {
+  hasMembershipChanges: feature(
+    250_000,
+    "three nodes form the group, and an operator adds, replaces and removes members",
+    {
+      nodes: [5, 4, 6, 7],
+      hasPreVote: [true],
+      hasCheckQuorum: [true],
+      // A majority of the hosts may not be a majority of the group.
+      healing: ["all"],
+    },
+  ),
+  hasLeaseReads: feature(250_000, "the leader serves reads under a lease; no clock-rho", { hasCheckQuorum: [true] }),
+  // In a changing group, such a node begins again as a new member.
+  hasRepair: feature(250_000, "a node repairs its damaged log or snapshot from its peers", {
+    hasMembershipChanges: [false],
+  }),
+  hasStorageDrills: feature(200_000, "the last client's host also recovers Raft's storage from damaged files"),
+};
+
+const FOUNDERS = 3;
+/** An election, and two entries. */
+const SETTLED_US_MAX = 15_000_000;
+
+/** How many nodes form the group at its start; null if it stays as it is. */
+export function foundersOf({ hasMembershipChanges }: KvFeatures, nodes: number): number | null {
+  return hasMembershipChanges === true ? Math.min(FOUNDERS, nodes) : null;
+}
+
+export function specificationOf(features: KvFeatures, { nodes }: Pick<ScenarioContext, "nodes">): Specification {
+  const founders = foundersOf(features, nodes.length);
+  const specification = founders === null ? RAFT_SPECIFICATION : membershipSpecification(founders);
+  return features.hasLeaseReads === true ? withLeaseReads(specification) : specification;
+}
+
+export function watchFeatures(
+  control: Control,
+  context: KvContext,
+  options: WatchOptions,
+  features: KvFeatures,
+): Watch {
+  const founders = foundersOf(features, context.nodes.length);
+  const watch =
+    founders === null ? watchRaft(control, context, options) : watchGroup(control, context, options, founders);
+  // A single node has no followers that could promise anything.
+  if (features.hasLeaseReads !== true || !options.hasMonitors || context.nodes.length === 1) return watch;
+  const { electionTimeoutUsMin, clockDriftPpmMax } = raftOptions(context.settings);
+  // A clock rounds to microseconds.
+  const promiseUs = Math.floor((electionTimeoutUsMin * 1_000_000) / (1_000_000 + clockDriftPpmMax)) - 1;
+  const { monitors } = watchMonitors(control, context.nodes, options, [new RaftPromisesMonitor(promiseUs)]);
+  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
+}
+
+/** Counts what the operator has achieved, too. */
+function watchGroup(control: Control, context: KvContext, options: WatchOptions, founders: number): Watch {
+  const watch = watchRaft(control, context, options, founders);
+  const { marks } = control.world.properties;
+  const counts = (): { readonly [name: string]: number } => ({
+    ...watch.counts?.(),
+    groupChanges: marks.get("kv.group-changed") ?? 0,
+    jointChanges: marks.get("raft.joint-left") ?? 0,
+    replacedDisks: marks.get("raft.began-again") ?? 0,
+  });
+  const settles = groupSettles(control);
+  return {
+    ...watch,
+    counts,
+    silently: [...(watch.silently ?? []), settles],
+    eventually: [...(watch.eventually ?? []), settles],
+  };
+}
+
+/** Whatever change was under way comes to its end, though the operator has gone home. */
+function groupSettles(control: Control): Eventually {
+  let newest: RaftStateRecord | null = null;
+  listenTo<RaftRecords>(control, {
+    "raft.state": (record) => {
+      if (record.role === "leader" && record.term >= (newest?.term ?? 0)) newest = record;
+    },
+  });
+  const pending = (): string | null => {
+    const outgoing = newest?.configuration?.outgoing ?? [];
+    return outgoing.length === 0
+      ? null
+      : `${newest?.host} leads, and voters of before (${outgoing.join(" ")}) have a say`;
+  };
+  return { name: "group-settles", withinUs: SETTLED_US_MAX, pending };
+}
