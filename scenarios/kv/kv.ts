@@ -2,14 +2,19 @@
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import { kvScenario } from "./base.ts";
 import { KV_FEATURES } from "./features.ts";
-import { FREQUENT_INPUT_CHECKS } from "./settings.ts";
+import { FREQUENT_INPUT_CHECKS, KV_SETTINGS } from "./settings.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
 export const kv: Scenario = kvScenario({
   ...listed("kv"),
   kinds: [...FAULT_KINDS, "reader-stall"],
-  settings: { ...KV_FEATURES, ...FREQUENT_INPUT_CHECKS },
+  settings: {
+    ...KV_FEATURES,
+    ...FREQUENT_INPUT_CHECKS,
+    isWatchedClosely: { ...KV_SETTINGS.isWatchedClosely, truePerMillion: 600_000 },
+    transferEveryUs: { ...KV_SETTINGS.transferEveryUs, of: [0, 0, 0, 150_000, 150_000, 600_000] },
+  },
   intensityPerMille: 1700,
 });
 
