@@ -59,6 +59,12 @@ test("a run with lease reads and changes of membership is validated against both
   expect(Math.min(specification.matched.LeaseRead, specification.matched.ChangeGroup)).toBeGreaterThan(0);
 });
 
+test("a boot after a repair is validated as one", async () => {
+  const input = { seed: "1", settings: { hasRepair: true, chaosUs: 300_000 } };
+  const { verdict, specification } = await run(kv, input, { isValidating: true });
+  expect([verdict, specification.matched.RepairedRestart]).toEqual(["held", 1]);
+});
+
 test("the crdt scenarios draw every type of the store in every mode", async () => {
   const types = Object.entries({ ...counters, ...lists, ...maps, ...sets, ...tree }).flatMap(([name, kinds]) =>
     name.endsWith("_KINDS") ? Object.keys(kinds) : [],

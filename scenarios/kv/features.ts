@@ -7,7 +7,7 @@ import type { Control } from "../../sim/control.ts";
 import { type Feature, feature } from "../features.ts";
 import { membershipSpecification } from "../raft/membership-specification.ts";
 import { raftOptions } from "../raft/options.ts";
-import { RAFT_SPECIFICATION, withLeaseReads } from "../raft/specification.ts";
+import { RAFT_SPECIFICATION, withLeaseReads, withRepairs } from "../raft/specification.ts";
 import { watchRaft } from "../raft/watch.ts";
 import type { KvContext } from "./settings.ts";
 
@@ -50,7 +50,8 @@ export function foundersOf({ hasMembershipChanges }: KvFeatures, nodes: number):
 
 export function specificationOf(features: KvFeatures, { nodes }: Pick<ScenarioContext, "nodes">): Specification {
   const founders = foundersOf(features, nodes.length);
-  const specification = founders === null ? RAFT_SPECIFICATION : membershipSpecification(founders);
+  const group = founders === null ? RAFT_SPECIFICATION : membershipSpecification(founders);
+  const specification = features.hasRepair === true ? withRepairs(group) : group;
   return features.hasLeaseReads === true ? withLeaseReads(specification) : specification;
 }
 

@@ -125,6 +125,34 @@ export function withLeaseReads({ mapping, ...rest }: Specification): Specificati
   return { ...rest, mapping: { ...mapping, events } };
 }
 
+/** Reads a boot after a repair as RepairedRestart, unless the node has reported the observation `abandoned` since. */
+export function withRepairs(raft: Specification, abandoned?: string): Specification {
+  const events = { ...raft.mapping.events, "repaired-boot": { kind: "action", action: "RepairedRestart" } } as const;
+  return {
+    ...raft,
+    mapping: { ...raft.mapping, events },
+    observe: (control, context, tell) => {
+      const repaired = new Set<string>();
+      let boot: RaftStep | null = null;
+      // These listeners come first, and so hear of a step before it is told.
+      listenTo<{ readonly "raft.step": RaftStep; readonly "raft.repaired": object }>(control, {
+        "raft.repaired": (_, { host }) => void repaired.add(host),
+        ...(abandoned !== undefined && {
+          [abandoned]: (_: object, { host }: { host: string }) => void repaired.delete(host),
+        }),
+        "raft.step": (step, { host }) => {
+          boot = step.name === "boot" && repaired.delete(host) ? step : null;
+        },
+      });
+      raft.observe(control, context, (observation) => {
+        if (boot === null || observation.event !== "boot") return tell(observation);
+        const [baseIndex = 0] = boot.args;
+        tell({ ...observation, event: "repaired-boot", args: [...(observation.args ?? []), baseIndex, boot.term] });
+      });
+    },
+  };
+}
+
 function observeRaft(control: Control, context: ScenarioContext, tell: (observation: Observation) => void): void {
   const read = stepReader(context.nodes.length);
   const silent = new Set<string>();
