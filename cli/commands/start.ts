@@ -4,8 +4,8 @@ import { CORE_SYSTEMS, coreReporter } from "../report/core-summary.ts";
 import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
 
-/** For each scenario. Some seeds draw a run without faults, and this range has none of them. */
-const SEEDS = { range: "11..18", count: "8" };
+/** For each scenario. This range has no run without faults, and every feature of `kv`, `membership` and `balancer`. */
+const SEEDS = { range: "42..49", count: "8" };
 const BASE = "seedbed";
 
 /** Takes the flags of `campaign`, and differs only in its defaults. */
