@@ -1,7 +1,6 @@
 /** How the main scenario of a core system reaches all that its narrow scenarios do. */
 import { Part } from "../run/compose/part.ts";
 import { linkOf } from "../run/phases.ts";
-import { validVerdict } from "../run/checks.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { COMMON_SETTINGS, type Setting, type Settings } from "../run/settings.ts";
 
@@ -14,7 +13,7 @@ export function feature(truePerMillion: number, about: string, requires: Feature
 
 /**
  * `main`, but in the runs with the feature `name`, the programs, workload, faults and monitors of `other`, whose own
- * settings begin with `prefix`. It must have no checks or specification, and live with the floor and limits of `main`.
+ * settings begin with `prefix`. The checks, floor and limits stay those of `main`, so `other` must fit them.
  */
 export function withOtherProgram(
   main: Scenario,
@@ -56,9 +55,5 @@ export function withOtherProgram(
       targets: noTargets,
       ...ask((it, own) => it.watch?.(control, own, options))(context),
     }),
-    checks: main.checks.map((it) => ({
-      ...it,
-      check: (run) => (isOther(run.settings) ? validVerdict(it.name, 0) : it.check(run)),
-    })),
   });
 }

@@ -87,7 +87,8 @@ function balancerScenario(variant: {
       { name: "connection-keeps-backend", check: ({ history }) => keepsBackend(history) },
       {
         name: "slow-gets-little",
-        check: (run) => (isGrey(run.settings) ? slowGetsLittle(run) : validVerdict("slow-gets-little", 0)),
+        check: (run) =>
+          isGrey(run.settings) ? slowGetsLittle(run) : validVerdict("slow-gets-little", run.history.length),
       },
     ],
     floors: floorsOf(40),
