@@ -5,7 +5,7 @@ import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
 
 /** For each scenario. This range has no run without faults, and every feature of `kv`, `membership` and `balancer`. */
-const SEEDS = { range: "42..49", count: "8" };
+const SEEDS = { range: "306..313", count: "8" };
 const BASE = "seedbed";
 
 /** Takes the flags of `campaign`, and differs only in its defaults. */
