@@ -22,11 +22,15 @@ export class Never {
   readonly #channels: Map<string, boolean> = new Map();
   readonly #faults: Map<string, boolean> = new Map();
   #notes: readonly string[] = [];
+  /** What no run has tested, and what has applied to any. */
   #leftOut: readonly string[] | undefined;
+  readonly #applicable: Set<string> = new Set();
 
   add({ happened = {}, isCorpus }: RunLine): void {
     const { monitors = {}, channels = {}, notes = [], connectionBroke, clientWasHit, leftOut } = happened;
-    if (leftOut !== undefined) this.#leftOut = leftOut.filter((each) => this.#leftOut?.includes(each) ?? true);
+    const untested = leftOut?.concat(happened.inapplicable ?? []);
+    if (untested !== undefined) this.#leftOut = untested.filter((each) => this.#leftOut?.includes(each) ?? true).sort();
+    for (const each of leftOut ?? []) this.#applicable.add(each);
     const unite = (sum: Map<string, boolean>, seen: { readonly [name: string]: boolean | undefined }): void => {
       // A repro of the corpus is shrunk to what one failure needed, so only what it does counts.
       for (const [name, did] of Object.entries(seen))
@@ -42,12 +46,13 @@ export class Never {
   report(): { never?: NeverReport } {
     const missing = (sum: Map<string, boolean>): string[] => [...sum.keys()].filter((name) => !sum.get(name)).sort();
     const [monitors, channels] = [missing(this.#monitors), missing(this.#channels)];
+    const leftOut = this.#leftOut?.filter((each) => this.#applicable.has(each)) ?? [];
     const never = {
       ...(monitors.length > 0 && { monitors }),
       ...(channels.length > 0 && { channels }),
       ...(monitors.length + channels.length > 0 && this.#notes.length > 0 && { notes: this.#notes }),
       ...Object.fromEntries(missing(this.#faults).map((name) => [name, true])),
-      ...(this.#leftOut?.[0] !== undefined && { leftOut: this.#leftOut }),
+      ...(leftOut.length > 0 && { leftOut }),
     };
     return Object.keys(never).length === 0 ? {} : { never };
   }

@@ -114,6 +114,7 @@ const lineSchema = z.looseObject({
       connectionBroke: z.boolean().optional(),
       clientWasHit: z.boolean().optional(),
       leftOut: z.array(z.string()).optional(),
+      inapplicable: z.array(z.string()).optional(),
     })
     .optional(),
   episodes: episodesSchema.optional(),

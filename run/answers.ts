@@ -15,7 +15,7 @@ import {
   requireObject,
   requireText,
 } from "./answer-values.ts";
-import type { Client, Eventually, GivenOutcome, PlannedOperation, Watch } from "./scenario.ts";
+import type { Client, Eventually, GivenOutcome, Outcome, PlannedOperation, Watch } from "./scenario.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import type { Traits } from "./states.ts";
 
@@ -81,10 +81,12 @@ export function requireOutcome(value: unknown, part: string): GivenOutcome {
     return copy;
   }
   if (type !== "fail" && type !== "info") return complain(`${part}.type`, '"ok", "fail" or "info"', type);
-  requireFields(found, part, ["type", "error"]);
-  const { error } = found;
-  if (error === undefined) return { type };
-  return { type, error: typeof error === "string" ? error : complain(`${part}.error`, "a string", error) };
+  requireFields(found, part, ["type", "error", "late"]);
+  const { error, late } = found;
+  if (late !== undefined && typeof Object(late).then !== "function") complain(`${part}.late`, "a promise", late);
+  const rest = late === undefined ? {} : { late: late as Promise<Outcome> };
+  if (error === undefined) return { type, ...rest };
+  return { type, error: typeof error === "string" ? error : complain(`${part}.error`, "a string", error), ...rest };
 }
 
 /** Names of hosts that exist. */

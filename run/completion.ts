@@ -3,7 +3,7 @@ import type { Verdict } from "../checkers/verdict.ts";
 import type { Control } from "../sim/control.ts";
 import { invalidVerdict, validVerdict } from "./checks.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
-import { pausesUsOf, type Workload } from "./workload.ts";
+import type { Workload } from "./workload.ts";
 
 export const FINAL_US_MAX = 10_000_000;
 
@@ -22,6 +22,13 @@ type Stage = {
   /** Resolves to false if the run has ended. */
   readonly runUntil: (timeUs: number) => Promise<boolean>;
 };
+
+/** The pauses of the process that pauses longest. */
+export function pausesUsOf(operations: readonly PlannedOperation[]): number {
+  const sums = new Map<number, number>();
+  for (const { process, afterUs } of operations) sums.set(process, (sums.get(process) ?? 0) + afterUs);
+  return Math.max(0, ...sums.values());
+}
 
 /** For a run that has ended early, where the function may lack what it reads. */
 export function hasFinalOperations({ finalOperations }: Scenario, context: ScenarioContext): boolean {

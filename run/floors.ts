@@ -26,7 +26,7 @@ export type Floors = {
    */
   readonly writes?: readonly string[];
   /** Returns what a passing run has left untested, or null. Such a run counts as one that tested little. */
-  readonly gap?: (history: readonly HistoryEvent[]) => string | null;
+  readonly gap?: (history: readonly HistoryEvent[], counts?: { readonly [name: string]: number }) => string | null;
 };
 
 export type Limits = {

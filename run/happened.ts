@@ -3,6 +3,7 @@ import type { Verdict } from "../checkers/verdict.ts";
 import { injectedFaults } from "../nemesis/injected.ts";
 import type { Topic } from "../sim/channel.ts";
 import type { Control } from "../sim/control.ts";
+import { HALF_OPEN, halfOpenNotes } from "./connections.ts";
 import { denialNotes } from "./denials.ts";
 import type { Happened } from "./result.ts";
 import type { Scenario, ScenarioContext, Watch } from "./scenario.ts";
@@ -17,10 +18,23 @@ type Facts = {
 };
 
 export function happenedIn(scenario: Scenario, facts: Facts): { happened?: Happened } {
-  const { settings } = facts.context;
-  const leftOut = scenario.leftOut?.flatMap(({ what, unless = "" }) => (settings[unless] === true ? [] : what));
-  const happened = { ...watched(scenario, facts), ...faulted(scenario, facts), ...(leftOut && { leftOut }) };
+  const happened = { ...watched(scenario, facts), ...faulted(scenario, facts), ...omitted(scenario, facts) };
   return Object.keys(happened).length === 0 ? {} : { happened };
+}
+
+function omitted({ leftOut }: Scenario, { control, context, verdicts }: Facts): Happened {
+  if (leftOut === undefined) return {};
+  const isTested = (unless: string): boolean =>
+    unless === HALF_OPEN
+      ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
+      : context.settings[unless] === true ||
+        verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
+  const untested = leftOut.filter(({ unless = "" }) => !isTested(unless));
+  const moot = untested.filter(({ unless }) => unless === HALF_OPEN && control.network.connectionsOpened === 0);
+  return {
+    leftOut: untested.filter((each) => !moot.includes(each)).map(({ what }) => what),
+    ...(moot.length > 0 && { inapplicable: moot.map(({ what }) => what) }),
+  };
 }
 
 function watched({ optionalMonitors = [] }: Scenario, { control, watch, topics, verdicts }: Facts): Happened {

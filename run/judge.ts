@@ -65,6 +65,8 @@ type Evidence = {
   readonly thrown: readonly Thrown[];
   /** A sentence for each node that was in a crash loop at the end. */
   readonly crashLoops?: readonly string[];
+  /** What else may explain a run that does not hold. */
+  readonly notes?: readonly string[];
   /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
   readonly undecided?: Undecided | undefined;
 };
@@ -98,7 +100,7 @@ export function judge(evidence: Evidence): Judgement {
     // First, as the root of what the checks could not say.
     named.unshift(...loopsIn(evidence), ...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
   }
-  const notes = [...denialNotes(evidence.properties), ...(evidence.crashLoops ?? [])];
+  const notes = [...denialNotes(evidence.properties), ...(evidence.crashLoops ?? []), ...(evidence.notes ?? [])];
   return { ...withNotes(judgedBy(named), notes), counts, sometimes };
 }
 

@@ -16,6 +16,7 @@ import { asked } from "./asked.ts";
 import { remainingOperations, shortfallsOf } from "./catch-up.ts";
 import { simulatedClients } from "./client-stage.ts";
 import { type Bound, completeAll, FINAL_US_MAX, hasFinalOperations } from "./completion.ts";
+import { halfOpenNotes, unansweredNotes } from "./connections.ts";
 import { awaitCrashLoops, crashLoops } from "./crash-loops.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
@@ -377,8 +378,14 @@ export class Run {
     // Final reads count towards the floor, and all of them complete in a run that holds.
     if (catchUpUsMax !== undefined) await this.#catchUp(operationsMin - reads.length, reads, catchUpUsMax);
     const withinUs = this.#limits.finalUsMax ?? FINAL_US_MAX;
+    if (this.#goesOn && reads.length > 0) await this.#awaitLateAnswers(withinUs);
     if (this.#goesOn && reads.length > 0) await this.#completeAll(reads, { name: "final-reads", withinUs });
     this.#hasReadFinally = reads.length === 0 || (this.#goesOn && this.#workload.isIdle);
+    if (this.#goesOn) await this.#awaitLateAnswers(withinUs);
+  }
+
+  #awaitLateAnswers(withinUs: number): Promise<void> {
+    return this.#workload.late.wait(this.#control.world, withinUs, this.#goOnUntil);
   }
 
   /**
@@ -488,8 +495,12 @@ export class Run {
       soleProperty: this.#soleProperty,
       soughtProperty: this.#soughtProperty,
       lacksFinal: !this.#hasReadFinally && !this.#isStopped && hasFinalOperations(this.#scenario, this.#context),
-      thrown: this.#workload.thrown(),
+      thrown: this.#workload.thrown.list(),
       crashLoops: this.#isStopped ? [] : crashLoops(this.#control, this.#context.nodes),
+      notes: [
+        ...(this.#workload.counts.ok === 0 && history.length > 0 ? unansweredNotes(this.#control) : []),
+        ...halfOpenNotes(this.#control),
+      ],
       undecided: this.#undecided() ?? this.#undecidedBound(),
     });
     const result: RunResult = {
@@ -504,7 +515,7 @@ export class Run {
       faults: this.#nemesis.stats(),
       planned: plan.faults.length,
       unstruck: this.#nemesis.notInjected(),
-      thrown: this.#workload.thrown(),
+      thrown: this.#workload.thrown.list(),
       ...this.#unused(),
       ...untestedIn(this.#scenario, {
         isHeld: judged.verdict === "held" && this.#soleProperty === null,
@@ -514,6 +525,7 @@ export class Run {
         faults: this.#nemesis.stats(),
         windows,
         verdicts: judged.verdicts,
+        counts: judged.counts,
       }),
       ...happenedIn(this.#scenario, {
         control: this.#control,
@@ -537,7 +549,7 @@ export class Run {
       result,
       history,
       prints: world.prints,
-      trace: world.traceRecords,
+      trace: this.#workload.late.amendedTrace(world.traceRecords),
       verdicts: judged.verdicts,
       faultWindows: windows,
       fates: world.fates.complete(),

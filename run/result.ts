@@ -76,6 +76,8 @@ export type Happened = {
   readonly clientWasHit?: boolean;
   /** What this run has not tested of the scenario's `leftOut`. */
   readonly leftOut?: readonly string[];
+  /** Those of the scenario's `leftOut` that do not apply to this run, because it opened no connection. */
+  readonly inapplicable?: readonly string[];
 };
 
 export type RunResult = {

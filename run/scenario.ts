@@ -52,11 +52,12 @@ export type PlannedOperation = {
 /**
  * The outcome of an operation. Use `fail` only if it certainly had no effect and never will, and `info` if that is
  * unknown, as after a timeout. `value` is what a read returned, and defaults to the argument. `result` is the return
- * value of an operation that also has an argument, such as compare-and-set.
+ * value of an operation that also has an argument, such as compare-and-set. After a timeout, `late` may resolve to the
+ * real outcome, which then replaces this one in the history.
  */
 export type Outcome =
   | { readonly type: "ok"; readonly value?: PlainJson; readonly result?: PlainJson }
-  | { readonly type: "fail" | "info"; readonly error: string };
+  | { readonly type: "fail" | "info"; readonly error: string; readonly late?: Promise<Outcome> };
 
 /** What the client of a scenario definition may resolve to: `error` is optional. */
 export type GivenOutcome = Outcome | { readonly type: "fail" | "info"; readonly error?: undefined };
@@ -230,8 +231,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   /** The monitors that may judge nothing in a whole campaign, or true for all. Any other makes it unknown. */
   readonly optionalMonitors?: readonly string[] | true;
   /**
-   * What the scenario could test and does not, or only in the runs where the Boolean setting `unless` is true. A
-   * campaign's summary lists what no run has tested.
+   * What the scenario could test and does not, or only in the runs where the Boolean setting `unless` is true, or the
+   * monitor of that name has checked something. A campaign's summary lists what no run has tested.
    */
   readonly leftOut?: readonly { readonly what: string; readonly unless?: string }[];
   readonly specification?: Specification<S>;

@@ -15,6 +15,7 @@ export type RunFacts = {
   readonly faults: FaultCounts;
   readonly windows: readonly FaultWindow[];
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
+  readonly counts: RunResult["counts"];
 };
 
 /** The reason of an exit that is neither a restart nor part of a loop. */
@@ -41,7 +42,8 @@ export function untestedIn(
   };
 }
 
-function reasonsOf(scenario: Scenario, { hasFaults, history, exits, faults, windows, verdicts }: RunFacts): string[] {
+function reasonsOf(scenario: Scenario, facts: RunFacts): string[] {
+  const { hasFaults, history, exits, faults, windows, verdicts, counts } = facts;
   const isUnprovoked = ({ timeUs }: Exit): boolean =>
     !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US);
   const looping = [...countByHost(exits.filter(isUnprovoked))].filter(([, count]) => count >= LOOP_EXITS);
@@ -50,7 +52,7 @@ function reasonsOf(scenario: Scenario, { hasFaults, history, exits, faults, wind
   const blind = verdicts.filter(
     ({ name, verdict }) => verdict.operations === 0 && scenario.checks.some((check) => check.name === name),
   );
-  const gap = scenario.floors?.gap?.(history) ?? null;
+  const gap = scenario.floors?.gap?.(history, counts) ?? null;
   const upgradeUs = Math.min(...windows.filter(({ kind }) => kind === "upgrade").map(({ startUs }) => startUs));
   const isEarly =
     Number.isFinite(upgradeUs) && !history.some(({ type, timeUs }) => type === "ok" && timeUs <= upgradeUs);

@@ -10,8 +10,8 @@ import { resemblesResult } from "../checkers/results.ts";
 import { requireOutcome } from "./answers.ts";
 import type { Client, GivenOutcome, Outcome, PlannedOperation } from "./scenario.ts";
 import type { ClientStage } from "./client-stage.ts";
-import { describeThrown } from "./place.ts";
-import type { Thrown } from "./result.ts";
+import { LateAnswers } from "./late-answers.ts";
+import { ThrownErrors } from "./thrown.ts";
 
 /** An outstanding operation. */
 type Call = { readonly operation: PlannedOperation; readonly process: number };
@@ -42,13 +42,6 @@ type Assignment = {
   readonly deadlineUs?: number | undefined;
 };
 
-/** The pauses of the process that pauses longest. */
-export function pausesUsOf(operations: readonly PlannedOperation[]): number {
-  const sums = new Map<number, number>();
-  for (const { process, afterUs } of operations) sums.set(process, (sums.get(process) ?? 0) + afterUs);
-  return Math.max(0, ...sums.values());
-}
-
 /**
  * The error of an operation that this client declines, as a follower does. Such a liveness or final operation is not
  * repeated once another client has completed one with the same function and key.
@@ -58,15 +51,14 @@ export const REFUSED = "refused by the participant";
 const isIdle = (slot: Slot): boolean => slot.outstanding.size === 0 && slot.next >= slot.queue.length;
 
 const RETRY_PAUSE_US = 20_000;
-/** Different errors that are kept. */
-const THROWN_MAX = 20;
 
 export class Workload {
-  readonly history: HistoryEvent[] = [];
+  readonly late: LateAnswers = new LateAnswers();
+  readonly thrown: ThrownErrors = new ThrownErrors();
   readonly counts: { ok: number; fail: number; info: number } = { ok: 0, fail: 0, info: 0 };
   readonly #stage: ClientStage;
   readonly #slots: Slot[];
-  readonly #thrown: Map<string, { readonly error: string; times: number }> = new Map();
+  readonly #events: HistoryEvent[] = [];
   #deadlineUs: number | undefined;
   /** The functions and keys of the operations that had to succeed and did, since the last assignment. */
   readonly #succeeded: Set<string> = new Set();
@@ -97,12 +89,17 @@ export class Workload {
     }));
   }
 
+  get history(): readonly HistoryEvent[] {
+    return this.late.amended(this.#events);
+  }
+
   /** The client host of a process has booted. What an earlier boot had outstanding stays pending forever. */
   setClient(place: number, client: Client): void {
     const slot = this.#slots[place]!;
     slot.client = client;
     if (slot.outstanding.size > 0) slot.process = this.#newProcess(slot);
     slot.outstanding.clear();
+    this.late.forget(slot.host);
     this.#scheduleNext(slot);
     this.#offerShared();
   }
@@ -206,7 +203,7 @@ export class Workload {
       this.#offerShared();
     }
     const lost = (error: unknown): Outcome => {
-      this.#noteThrown(error);
+      this.thrown.add(error);
       return { type: "info", error: error instanceof Error ? error.name : String(error) };
     };
     let answer: Promise<Outcome>;
@@ -236,28 +233,29 @@ export class Workload {
     this.#complete(slot, call, sound);
   }
 
-  #noteThrown(error: unknown): void {
-    if (this.#thrown.size >= THROWN_MAX && !this.#thrown.has(String(error))) return;
-    const entry = this.#thrown.get(String(error)) ?? { error: describeThrown(error), times: 0 };
-    this.#thrown.set(String(error), entry);
-    entry.times++;
-  }
-
-  /** What `invoke` threw, each error once, the most frequent first. */
-  thrown(): readonly Thrown[] {
-    return [...this.#thrown.values()].sort((x, y) => y.times - x.times || (x.error < y.error ? -1 : 1));
+  #expectLate(slot: Slot, call: Call, said: "fail" | "info", late: Promise<Outcome>): void {
+    const invocation = this.#events.findLast(({ type, process }) => type === "invoke" && process === call.process)!;
+    const timedOut = { host: slot.host, invocation, timeout: this.#events.at(-1)! };
+    const [isInterrupted, uncaught] = [this.#stage.interruptionOf?.(slot.host), this.#stage.uncaughtOf(slot.host)];
+    this.late.expect(timedOut);
+    const take = (answer: Outcome): void => {
+      const outcome = requireOutcome(answer, `client().invoke(${call.operation.f}).late`);
+      if (isInterrupted?.() || outcome.type === "info" || outcome.type === said) return;
+      // After a `fail`, the client has gone on under the same number.
+      const process = said === "fail" ? this.#newProcess(slot) : call.process;
+      this.counts[said]--;
+      this.#recordOutcome(slot, { ...call, process }, outcome);
+      this.late.settle(timedOut, process);
+    };
+    void late.then(take, (error) => this.thrown.add(error)).then(() => this.late.settle(timedOut), uncaught);
   }
 
   #complete(slot: Slot, call: Call, outcome: GivenOutcome): void {
     const { operation } = call;
     slot.outstanding.delete(call);
     slot.lastError = outcome.type === "ok" ? null : (outcome.error ?? null);
-    this.counts[outcome.type]++;
-    if (outcome.type === "ok") {
-      this.#record(slot, call, "ok", outcome.value, outcome.result);
-    } else {
-      this.#record(slot, call, outcome.type, operation.value, undefined, outcome.error);
-    }
+    this.#recordOutcome(slot, call, outcome);
+    if ("late" in outcome && outcome.late !== undefined) this.#expectLate(slot, call, outcome.type, outcome.late);
     if (outcome.type === "info" && call.process === slot.process) slot.process = this.#newProcess(slot);
     if (slot.outstanding.size > 0) return;
     const isAgain =
@@ -265,6 +263,12 @@ export class Workload {
     if (isAgain) slot.next--;
     this.#scheduleNext(slot, isAgain);
     this.#offerShared();
+  }
+
+  #recordOutcome(slot: Slot, call: Call, outcome: GivenOutcome): void {
+    this.counts[outcome.type]++;
+    if (outcome.type === "ok") this.#record(slot, call, "ok", outcome.value, outcome.result);
+    else this.#record(slot, call, outcome.type, call.operation.value, undefined, outcome.error);
   }
 
   #isDone({ lastError }: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
@@ -280,7 +284,7 @@ export class Workload {
     result?: PlainJson,
     error?: string,
   ): void {
-    const index = this.history.length;
+    const index = this.#events.length;
     const timeUs = this.#stage.nowUs();
     const { f, key } = operation;
     const value = reported === undefined ? operation.value : reported;
@@ -290,7 +294,7 @@ export class Workload {
     // The digest hashes only what the client reported, so this null does not change it.
     else if (reported === undefined && resemblesResult(f, value)) event.result = null;
     if (error !== undefined) event.error = error;
-    this.history.push(event);
+    this.#events.push(event);
     this.#stage.record(slot.host, event, result);
   }
 }

@@ -1,5 +1,6 @@
 /** Makes a scenario from a user's definition and the parts of one workload. */
 import type { z } from "zod";
+import { HALF_OPEN } from "../run/connections.ts";
 import { LATENCIES } from "../run/latencies.ts";
 import { linkOf } from "../run/phases.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
@@ -32,7 +33,14 @@ const ACCEPTS_IN_ORDER: Setting = {
   about: "a server accepts waiting connections oldest first; off in repros of 0.3.0",
 };
 
-const SILENT = { what: "a TCP connection that stays open and silent (hasSilentConnections: true)" };
+const CHECKS_LATE_ANSWERS: Setting = {
+  kind: "boolean",
+  truePerMillion: 1_000_000,
+  inOlderRepros: false,
+  about: "an answer after timeoutUs enters the history; off in repros of 0.4.0",
+};
+
+const SILENT = { what: "silent TCP connections (hasSilentConnections: true)", unless: HALF_OPEN };
 
 /** A library may need a minute of real time for thousands of items. */
 const BULK_RUN_MS = 180_000;
@@ -71,7 +79,8 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       (programs.get(name) ?? common)?.({ peers: others(nodes, name), servers: nodes }) ?? (() => {}),
     client: (host, context) => {
       const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
-      const participant = new Participant(host, neighbors, contract);
+      const hasLateAnswers = context.settings["checksLateAnswers"] === true;
+      const participant = new Participant(host, neighbors, { ...contract, hasLateAnswers });
       register(context, participant);
       return { invoke: parts.invoker(participant, context) };
     },
@@ -99,6 +108,8 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       clients: only(participants, "number of participants"),
       healing: { kind: "choice", of: ["all"], about: "all hosts run after the chaos phase" },
       acceptsInOrder: ACCEPTS_IN_ORDER,
+      // The other workloads observe each call to its end, however late that is.
+      ...(parts.scenario.checks && { checksLateAnswers: CHECKS_LATE_ANSWERS }),
       ...(stress && stressSettings(parts)),
       ...parts.scenario.settings,
       ...(latency && { latencyUs: LATENCIES[latency] }),

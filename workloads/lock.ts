@@ -1,7 +1,7 @@
 /** `lock`: participants take turns with a lock or lease. `election`: they choose a leader by themselves. */
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
-import type { Client, Scenario } from "../run/scenario.ts";
+import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { assemble, chaosFor, spread } from "./assemble.ts";
 import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";
@@ -14,6 +14,7 @@ import {
   tokenOf,
   watchHolders,
 } from "./holder-watch.ts";
+import { lostGrantsGap, noteGrant, watchLostGrants } from "./lost-grants.ts";
 import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 import { TURN_SENTENCES, type TurnBounds, type TurnStep, watchTurns } from "./turn-watch.ts";
@@ -70,8 +71,8 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
       killsParticipants: true,
       isSerial: true,
-      invoker: (participant) =>
-        turnTaker(participant, { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds }),
+      invoker: (participant, context) =>
+        turnTaker(participant, context, { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds }),
       scenario: {
         title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
         settings: chaosFor(holdUs / 3),
@@ -88,9 +89,14 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
         livenessOperations: (process) => [{ process, afterUs: 100_000, f: "hold", value: 10_000 }],
         targets: ["holder"],
         optionalMonitors: ["fencing-tokens"],
+        leftOut: [{ what: "fencing tokens (export token)", unless: "fencing-tokens" }],
+        floors: { operationsMin: 1, gap: lostGrantsGap },
         watch: (control, context, options) => {
           const rules = { ...definition, ...options, permits, name: "one-holder" };
-          const watch = watchHolders(control, context, rules);
+          const holders = watchHolders(control, context, rules);
+          const noticeUs = Math.min(overlapUs + tickUsOf(overlapUs), definition.keptUs ?? Number.POSITIVE_INFINITY);
+          const lostAtOnce = watchLostGrants(control, context, noticeUs);
+          const watch = { ...holders, counts: () => ({ ...holders.counts!(), grantsLostAtOnce: lostAtOnce() }) };
           const timely = hasBounds ? watchTurns(control, context, rules) : [];
           return options.hasMonitors ? { ...watch, monitors: [...watch.monitors!, ...timely] } : watch;
         },
@@ -103,6 +109,7 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
 /** An operation is one turn. A participant has one turn at a time: after a timeout, its next operation waits for it. */
 function turnTaker<Grant>(
   participant: Participant<LockFunctions<Grant>>,
+  context: ScenarioContext,
   {
     tickUs,
     patienceUs,
@@ -118,6 +125,7 @@ function turnTaker<Grant>(
     let state: "asks" | "holds" | "over" = "asks";
     const end = (how: "lost" | "released"): void => {
       if (state === "holds") report(participant, { state: how });
+      if (state === "holds" && how === "lost") noteGrant(context, participant.host.name, how);
       state = "over";
     };
     const holds = (grant: Grant): boolean => {
@@ -135,8 +143,10 @@ function turnTaker<Grant>(
     }
     try {
       const token = functions.token && tokenOf(participant, await functions.token(grant));
+      noteGrant(context, participant.host.name, "granted");
       if (!holds(grant)) {
         note("expired");
+        noteGrant(context, participant.host.name, "lost");
         return false;
       }
       state = "holds";

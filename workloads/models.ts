@@ -8,7 +8,7 @@ import { UsageError } from "../runtime/errors.ts";
 import { assemble, byEach, spread, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
 import { eventualKeys } from "./eventual-keys.ts";
-import { toJson } from "./participant.ts";
+import { outcomeOf, toJson } from "./participant.ts";
 import type { Step } from "./stress.ts";
 
 /** For each participant. */
@@ -62,7 +62,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
         if (f === "read") return participant.read((functions) => functions.read(key));
         if (f === "write") return participant.write((functions) => functions.write(key, `${value}`));
         const answer = await participant.call((functions) => functions.cas!(key, ...(value as [string, string])));
-        return answer.type === "ok" ? { type: "ok", result: Boolean(answer.value) } : answer;
+        return outcomeOf(answer, (result) => ({ type: "ok", result: Boolean(result) }));
       },
     scenario: {
       title: `reads and writes are ${guarantee === "sequential" ? "sequentially consistent" : guarantee}`,

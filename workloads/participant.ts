@@ -16,13 +16,17 @@ import type { Loader } from "./programs.ts";
 export type Signatures = { readonly [name: string]: string };
 
 export type Failure = { readonly type: "fail" | "info"; readonly error: string };
-export type Answer<T> = { readonly type: "ok"; readonly value: T } | Failure;
+/** With `hasLateAnswers`, a timeout has `late`: the answer that may follow. */
+export type Answer<T> = { readonly type: "ok"; readonly value: T } | (Failure & { readonly late?: Promise<Answer<T>> });
+
+type Result<T> = Exclude<Awaited<T>, "refused">;
 
 export type Contract<Functions> = {
   readonly workload: string;
   readonly loader: Loader;
   readonly signatures: Signatures;
   readonly timeoutUs: number;
+  readonly hasLateAnswers: boolean;
   /** Returns what is wrong with the functions besides their names, or null. */
   readonly problemWith?: ((functions: Functions) => string | null) | undefined;
 };
@@ -63,13 +67,16 @@ export class Participant<Functions> {
   }
 
   /** Never rejects. A task that has begun and then throws or hangs has an unknown outcome. */
-  call<T>(task: (functions: Functions) => T, extraUs = 0): Promise<Answer<Exclude<Awaited<T>, "refused">>> {
+  call<T>(task: (functions: Functions) => T, extraUs = 0): Promise<Answer<Result<T>>> {
     const timeoutUs = this.#contract.timeoutUs + extraUs;
-    return new Promise((resolve) => {
+    return new Promise((resolveInTime) => {
+      let resolve = resolveInTime;
       let state: "waiting" | "running" | "late" = "waiting";
       const timer = this.host.timers.after(timeoutUs, () => {
+        const late = new Promise<Answer<Result<T>>>((resolveLate) => (resolve = resolveLate));
         const error = `no result within ${timeoutUs / 1000} ms`;
-        resolve(state === "waiting" ? { type: "fail", error: this.#notReady } : { type: "info", error });
+        const timeout = { type: "info", error, ...(this.#contract.hasLateAnswers && { late }) } as const;
+        resolveInTime(state === "waiting" ? { type: "fail", error: this.#notReady } : timeout);
         state = "late";
       });
       void this.ready.then(async (functions) => {
@@ -89,8 +96,7 @@ export class Participant<Functions> {
 
   /** An operation whose result does not matter. */
   async write(task: (functions: Functions) => unknown): Promise<Outcome> {
-    const answer = await this.call(task);
-    return answer.type === "ok" ? { type: "ok" } : answer;
+    return outcomeOf(await this.call(task), () => ({ type: "ok" }));
   }
 
   /** An operation without an effect, so that one without a result has failed. */
@@ -99,7 +105,7 @@ export class Participant<Functions> {
       const value = await task(functions);
       return value === "refused" ? "refused" : { json: convert(value) };
     });
-    return answer.type === "ok" ? { type: "ok", value: answer.value.json } : { ...answer, type: "fail" };
+    return outcomeOf(answer, ({ json }) => ({ type: "ok", value: json }), "fail");
   }
 
   /** The error for a mistake in the user's functions. Thrown in a task, it ends the command with exit code 64. */
@@ -138,6 +144,19 @@ export class Participant<Functions> {
     if (problem !== null) throw this.mistake(problem);
     return functions as Functions & Startable;
   }
+}
+
+type Converted<Ok> = Ok | (Failure & { readonly late?: Promise<Converted<Ok>> });
+
+/** Converts the value of an answer, and of a late one in the same way. `otherwise` replaces the type of a failure. */
+export function outcomeOf<T, const Ok>(
+  answer: Answer<T>,
+  convert: (value: T) => Ok,
+  otherwise?: "fail",
+): Converted<Ok> {
+  if (answer.type === "ok") return convert(answer.value);
+  const late = answer.late?.then((each) => outcomeOf(each, convert, otherwise));
+  return { type: otherwise ?? answer.type, error: answer.error, ...(late && { late }) };
 }
 
 /** A copy as JSON. Bytes become text, and a missing value null. */

@@ -7,7 +7,7 @@ import type { Client, Scenario } from "../run/scenario.ts";
 import { assemble, spread, stepsOf } from "./assemble.ts";
 import { type Entry, type Ledger, problemWith, type Report } from "./convergence.ts";
 import type { Awaitable, Definition } from "./definition.ts";
-import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
+import { outcomeOf, type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { type Poll, polled } from "./polling.ts";
 
 export type ReplicaFunctions = {
@@ -132,7 +132,7 @@ function invoker(participant: Participant<ReplicaFunctions>, isStressed: boolean
       if (isStressed) chosen.add(old);
       return recorded("remove", old, () => functions.remove!(old));
     });
-    return answer.type === "ok" ? { type: "ok", result: answer.value } : answer;
+    return outcomeOf(answer, (result) => ({ type: "ok", result }));
   };
 }
 

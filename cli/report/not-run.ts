@@ -26,7 +26,10 @@ export function notRunLines({ stopped, scenarios, totals, verdict, seeds }: Camp
     runs + corpusRuns === 0 ? `all of ${name}` : `${name} ${grouped(notRun)} of ${grouped(notRun + runs + corpusRuns)}`,
   );
   const broken = cut.filter(({ hasRepeatedError }) => hasRepeatedError).length;
-  const repeated = `after ${REPEATED_ERRORS_MIN} identical scenario errors`;
+  const isFruitless = cut.some(
+    ({ hasRepeatedError, operations: { ok, fail, info } }) => hasRepeatedError && ok === 0 && fail + info > 0,
+  );
+  const repeated = `after ${REPEATED_ERRORS_MIN} ${isFruitless ? "runs without a successful operation" : "identical scenario errors"}`;
   const why =
     broken === cut.length ? `stopped ${repeated}` : STOPPED_BY[stopped] + (broken > 0 ? `, or ${repeated}` : "");
   return [`${why}: ${grouped(totals.notRun)} of ${counted(planned, "run")} were not run (${parts.join(", ")})`];

@@ -64,6 +64,8 @@ export function warningsOf(result: RunResult): string[] {
   for (const { error, times } of thrown) warnings.push(`invoke threw ${counted(times, "time")}: ${error}`);
   if (result.failedWrites)
     warnings.push(`no write succeeded (${result.failedWrites} invoked), so this run shows little`);
+  const { grantsLostAtOnce: lost } = result.counts;
+  if (lost) warnings.push(`${counted(lost, "grant")} lost at once, with no fault since the grant`);
   if (result.verdict === "held") {
     const { monitors = {}, notes = [] } = result.happened ?? {};
     const idle = Object.keys(monitors).filter((name) => !monitors[name]);

@@ -2,8 +2,10 @@
 import { call } from "./rpc.mjs";
 
 export async function acquire(lost) {
+  const askedMs = performance.now();
   const token = await call("n1", "acquire");
-  if (token === null) return false;
+  // A slow reply may carry a lease that has ended.
+  if (token === null || performance.now() - askedMs > 300) return false;
   const timer = setInterval(async () => (await call("n1", "renew", token)) || lost(), 200);
   return { token, timer };
 }

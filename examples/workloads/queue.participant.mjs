@@ -2,12 +2,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "./rpc.mjs";
 
+const JOB_TIMEOUT_MS = 3000;
+
 export const enqueue = (job) => call("n1", "enqueue", job);
 
 export async function work(handle) {
   for (;;) {
     const job = await call("n1", "take");
     if (job === null) await sleep(500);
-    else await handle(job).then(() => call("n1", "acknowledge", job));
+    else await Promise.race([handle(job).then(() => call("n1", "acknowledge", job)), sleep(JOB_TIMEOUT_MS)]);
   }
 }

@@ -5,5 +5,6 @@ export const toy = queue({
   participant: "./queue.participant.mjs",
   stress: true,
   guarantee: "at-least-once",
+  hasHangingJobs: true, // a worker gives a job up after 3 s, and the server delivers it again
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });

@@ -217,10 +217,11 @@ function floorsOf(all: readonly Part[]): Floors {
     ...(floors.every((it) => it.writes !== undefined) && {
       writes: parts.flatMap(({ prefix }, i) => floors[i]!.writes!.map((f) => prefix + f)),
     }),
-    gap: (whole) => {
+    gap: (whole, counts) => {
       for (const [i, part] of parts.entries()) {
         const [history, { gap, writes }] = [part.history(whole), floors[i]!];
-        const reason = noWriteReason(writesOf(history, writes)) === null ? gap?.(history) : "no write succeeded";
+        const reason =
+          noWriteReason(writesOf(history, writes)) === null ? gap?.(history, counts) : "no write succeeded";
         if (typeof reason === "string") return `${part.name}: ${reason}`;
       }
       return null;

@@ -16,7 +16,8 @@ import type { RunOutcome, RunResult } from "../result.ts";
 import type { PlannedOperation } from "../scenario.ts";
 import { ScenarioError } from "../scenario-error.ts";
 import { type Trouble, troubleOf } from "../trouble.ts";
-import { pausesUsOf, type Workload } from "../workload.ts";
+import { pausesUsOf } from "../completion.ts";
+import type { Workload } from "../workload.ts";
 import { liveWorkload, openClients, operationUsMaxOf } from "./clients.ts";
 import { LiveClock, until } from "./clock.ts";
 import { Cluster } from "./cluster.ts";
@@ -182,7 +183,7 @@ export class LiveRun {
     const isIdle = effects.length > 0 && effects.every((count) => (count ?? 0) === 0);
     const checkerStepsMax =
       scenario.limits?.checkerStepsMax ?? CHECKER_STEPS.base + CHECKER_STEPS.perEvent * history.length;
-    const thrown = this.#workload.thrown();
+    const thrown = this.#workload.thrown.list();
     const hasRead = this.#recovery.some(({ checker, kind }) => checker === "final-reads" && kind === "valid");
     const judged = judge({
       scenario,

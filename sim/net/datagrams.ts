@@ -10,6 +10,7 @@ import { type Address, type Codec, DATAGRAM_BYTES_MAX, NetError, type PlainData 
 import { type EventId, type EventKind, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
 import { contentText } from "../trace.ts";
 import { assertInteger } from "./assert.ts";
+import { noteContact } from "./contacts.ts";
 import { flipBits } from "./damage.ts";
 import type { Group, GroupOptions, GroupSocket } from "./groups.ts";
 import { type Link, makePacket, type Packet, type Protocol, removeFromFlight } from "./link.ts";
@@ -174,6 +175,7 @@ export class Datagrams implements Protocol {
       packet.event = this.schedule(packet);
     } else {
       removeFromFlight(packet);
+      noteContact(packet.flow.link, packet.port, "unheard");
       this.#wire.drop(packet, "closed");
     }
   }

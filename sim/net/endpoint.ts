@@ -69,6 +69,8 @@ export class Endpoint {
   closeError: NetError | null | undefined = undefined;
   /** The fault because of which data is acknowledged and never reaches the process. */
   silencedBy: ActiveFault | null = null;
+  /** When the other end was forgotten. */
+  aloneSinceUs: number | null = null;
 
   readonly #context: EndpointContext;
   readonly #sendSide: SendSide = new SendSide();

@@ -3,6 +3,7 @@
  */
 import type { Address, Codec } from "../host.ts";
 import type { ActiveFault, Incarnation } from "../kernel.ts";
+import type { Contact } from "./contacts.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { Origin } from "./groups.ts";
 import type { Link, Packet } from "./link.ts";
@@ -32,6 +33,8 @@ export type NetHost = {
   /** Outgoing links by the name of the target; only those that were used. */
   readonly linksByName: Map<string, Link>;
   readonly linksIn: Link[];
+  /** By port, for reports only. */
+  readonly contacts: Map<number, Contact>;
 };
 
 /** An open datagram socket. */
@@ -65,6 +68,7 @@ export function makeNetHost(index: number, name: string): NetHost {
     stalled: new Set(),
     linksByName: new Map(),
     linksIn: [],
+    contacts: new Map(),
   };
 }
 

@@ -7,6 +7,7 @@
 import type { Net } from "../host.ts";
 import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import type { BreakOptions } from "./breaks.ts";
+import { type HalfOpen, halfOpenOf, type Unanswered, unansweredOf } from "./contacts.ts";
 import { keepingContexts } from "./contexts.ts";
 import { describedName, Datagrams, type Oversized } from "./datagrams.ts";
 import { withIsolation } from "./isolation.ts";
@@ -121,6 +122,16 @@ export class Network {
   /** Connections that the process of the host keeps open although their other end is gone. */
   deadConnections(machine: { readonly index: number }): number {
     return this.#streams.countDead(this.#topology.hostAt(machine.index));
+  }
+
+  /** Connections that a process has open, although the other end is gone and no word of that has arrived. */
+  halfOpenConnections(): HalfOpen[] {
+    return this.#topology.hosts.flatMap(halfOpenOf);
+  }
+
+  /** The ports that programs have tried to reach, and that have never answered. */
+  unansweredPorts(): Unanswered[] {
+    return this.#topology.hosts.flatMap(unansweredOf);
   }
 
   /** TCP connections established so far between different hosts. */

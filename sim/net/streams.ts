@@ -16,6 +16,7 @@ import {
 import type { ActiveFault, EventId, EventKind, Incarnation, Kernel } from "../kernel.ts";
 import { assertInteger } from "./assert.ts";
 import { Breaks } from "./breaks.ts";
+import { noteContact } from "./contacts.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
 import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX } from "./net-host.ts";
@@ -255,6 +256,8 @@ export class Streams implements Protocol, EndpointContext {
 
   forget(endpoint: Endpoint): void {
     this.breaks.closed(endpoint);
+    const other = otherEnd(endpoint);
+    if (other !== undefined) other.aloneSinceUs ??= this.kernel.nowUs;
     const { host, peer, localPort, remotePort } = endpoint.start;
     const key = endpointKey(localPort, peer.index, remotePort);
     if (host.endpoints.get(key) === endpoint) host.endpoints.delete(key);
@@ -358,10 +361,15 @@ export class Streams implements Protocol, EndpointContext {
       endpoint = undefined;
     }
     if (endpoint !== undefined) {
+      if (segment.kind === "data" && segment.seq === 1) {
+        if (endpoint.start.state === "syn-sent") noteContact({ from: host, to: from }, segment.fromPort, "answered");
+        else noteContact({ from, to: host }, segment.toPort, "asked");
+      }
       endpoint.receive(segment);
       return;
     }
     if (segment.kind === "rst") return;
+    if (isFirstSyn && !host.listeners.has(segment.toPort)) noteContact({ from, to: host }, segment.toPort, "refused");
     if (isFirstSyn && !this.breaks.refuses(from.name, host.name) && this.#answerSyn(host, from, segment)) return;
     this.#refuse(host, from, segment);
   }

@@ -124,7 +124,9 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   workloads: async (project) => {
     await project.expect("seedbed init locked --workload lock");
     const campaign = "seedbed campaign locked/lock.scenario.mjs --seed 1 --workers 1";
-    expect(await project.expect(campaign)).toMatch(/untested: a TCP connection that stays open.*held: 1 run/s);
+    const output = await project.expect(campaign);
+    expect(output).toContain("held: 1 run");
+    expect(output).not.toContain("untested");
     for (const name of ["pub-sub", "rate-limit"]) {
       await project.expect(`seedbed init ${name} --workload ${name}`);
       await project.expect(`seedbed run ${name}/${name}.scenario.mjs --seed 1 --set hasBursts=true`);
