@@ -1,8 +1,8 @@
 /**
  * A campaign: many runs on many processes, written down as they come.
  *
- * Order: corpus (corpus-search.ts), directed plans, then the seeds of all scenarios, interleaved (search/schedule.ts). Results depend
- * neither on the order nor on the number of workers. A run that held leaves only a line and its part of the sums.
+ * Results depend neither on the order of the runs (run-order.ts) nor on the number of workers. A run that held leaves
+ * only a line and its part of the sums.
  */
 import { isSampled } from "../run/execute.ts";
 import { UsageError } from "../runtime/errors.ts";
@@ -10,7 +10,6 @@ import { Aggregate } from "./aggregate.ts";
 import { type CampaignReport, conclude, type StopReason } from "./campaign-report.ts";
 import type { ConductedOptions } from "./campaign-options.ts";
 import { isLongLived } from "../runtime/spawn.ts";
-import { NEIGHBOURS_DEFAULT } from "./corpus-neighbours.ts";
 import { ENTRY_PROPERTY } from "./corpus-report.ts";
 import { CorpusSearch, isSearchable } from "./corpus-search.ts";
 import { Crew, type Task } from "./crew.ts";
@@ -23,6 +22,7 @@ import type { FailureDetails } from "./protocol.ts";
 import { Repeats } from "./repeats.ts";
 import { Records } from "./records.ts";
 import { type RunLine, shownRun } from "./run-line.ts";
+import { RunOrder } from "./run-order.ts";
 import { listedRuns, nameOf, type PlannedRun, type RunPlan } from "./run-plan.ts";
 import { scenarioPlace } from "./scenario-place.ts";
 import { TimeLimit } from "./time-limit.ts";
@@ -39,8 +39,6 @@ export class Campaign {
   readonly #records: Records;
   readonly #crew: Crew;
   readonly #finished: IndexSet = new IndexSet();
-  /** How many runs of the plan were handed out or skipped, and the number of the next job. */
-  #next = 0;
   #nextId = 0;
   #secondChances: (Task & { readonly killed: Killed })[] = [];
   readonly #repeats: Repeats;
@@ -78,9 +76,12 @@ export class Campaign {
     try {
       await this.#takeFinished();
       this.#search = this.#corpusSearch();
-      if (this.#stopReason === null) await this.#someRuns(this.#search.rounds());
-      while (this.#stopReason === null && this.#next < this.#plan.length) await this.#someRuns([]);
-      await this.#secondChance();
+      const order = this.#order();
+      while (this.#stopReason === null && !order.isOver) {
+        await this.#someRuns(order.rounds());
+        await this.#secondChance();
+        if (!order.isOver) await this.#repeats.verify();
+      }
       await this.#repeats.writeTraces(this.#records, this.#stopReason === "time");
       await this.#repeats.verify();
     } finally {
@@ -100,7 +101,7 @@ export class Campaign {
 
   /** Takes the entries of the corpus out of the plan's order, and records those that cannot run. */
   #corpusSearch(): CorpusSearch {
-    const { corpus, corpusRunsMax = NEIGHBOURS_DEFAULT, workers } = this.#options;
+    const { corpus, corpusRunsMax, workers } = this.#options;
     const entries = corpus.filter(isSearchable).flatMap((run) => {
       const place = this.#plan.indexOf(nameOf(run));
       const index = place >= 0 && this.#finished.add(place) ? place : -1;
@@ -133,7 +134,7 @@ export class Campaign {
   }
 
   /** All that are left, or as many as can be looked after at once. */
-  async #someRuns(first: Iterable<Iterable<Task>>): Promise<void> {
+  async #someRuns(rounds: Iterable<Iterable<Task>>): Promise<void> {
     const { elsewhere, workers, scenarios, timeLimitMs, measurement } = this.#options;
     const load = { runs: this.#plan.size - this.#done, scenarios: scenarios.length, runners: workers, timeLimitMs };
     const take = (task: Task, result: PoolResult): void => {
@@ -141,43 +142,29 @@ export class Campaign {
       else this.#options.onEvent?.({ type: "search", ...this.#progress, ...this.#search.progress() });
     };
     if (elsewhere === undefined)
-      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement }, this.#rounds(first), take);
+      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement }, rounds, take);
     else
-      for (const tasks of this.#rounds(first))
+      for (const tasks of rounds)
         await elsewhere.run(tasks, {
           onResult: take,
           onDeadly: (task) =>
             this.#search.release(task) && this.#recordKilled(task, { reason: "killed: crash" }, DEADLY),
           onDiverged: (task, difference) => this.#repeats.diverged(task, difference),
         });
-    if (this.#next >= this.#plan.length) return;
-    await this.#secondChance();
-    await this.#repeats.verify();
   }
 
-  /** After `first`, a plan that no result guides is one round. */
-  *#rounds(first: Iterable<Iterable<Task>>): Generator<Iterable<Task>> {
-    yield* first;
-    const advance = (): void => this.#plan.schedule?.advance(this.#options.timeLimitMs !== undefined);
-    for (advance(); this.#stopReason === null && this.#mayHandOut; advance()) yield this.#tasks();
-  }
-
-  get #mayHandOut(): boolean {
-    return (
-      this.#next < ((this.#plan.rounds ?? this.#plan.schedule)?.end() ?? this.#plan.length) &&
-      this.#secondChances.length < SECOND_CHANCES_MAX &&
-      !this.#repeats.isFull
-    );
-  }
-
-  *#tasks(): Generator<Task> {
-    while (this.#mayHandOut) {
-      const index = this.#plan.schedule?.next() ?? this.#next;
-      this.#next++;
-      if (!this.#plan.has(index) || this.#finished.has(index)) continue;
-      const task = this.#task(index);
-      if (!this.#leavesOut(task)) yield task;
-    }
+  #order(): RunOrder {
+    return new RunOrder({
+      plan: this.#plan,
+      search: this.#search,
+      timeLimit: this.#timeLimit,
+      isStopped: () => this.#stopReason !== null,
+      isBacklogged: () => this.#secondChances.length >= SECOND_CHANCES_MAX || this.#repeats.isFull,
+      taskAt: (index) => {
+        const task = this.#finished.has(index) ? null : this.#task(index);
+        return task === null || this.#leavesOut(task) ? null : task;
+      },
+    });
   }
 
   /** Leaves out a run of a broken scenario. A schedule waits for every result, so it gets that of an earlier run. */
@@ -276,6 +263,8 @@ export class Campaign {
   #lookForNew(): void {
     const { newPerRunMin = 0 } = this.#options;
     if (newPerRunMin === 0 || this.#done < this.#nextLook) return;
+    // A stop would leave entries without a result. There is no search yet while earlier results are read.
+    if (this.#search?.mayWait ?? this.aggregate.corpusLines.length < this.#plan.corpusLength) return;
     this.#nextLook = Math.ceil(this.#done * 1.02);
     if (this.aggregate.newPerRun() < newPerRunMin) this.#stop("novelty");
   }

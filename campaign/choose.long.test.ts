@@ -1,3 +1,6 @@
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
 import { expect, test } from "vitest";
 import { LISTED } from "../scenarios/index.ts";
 import type { Plan } from "../nemesis/index.ts";
@@ -58,5 +61,23 @@ test("with --nemesis a run has the plan that its seed gives with those kinds alo
   for (const { entry, input } of planned) {
     expect(input.workload).toBeUndefined();
     expect(resolveInput(entry.scenario, { seed: input.seed, settings: input.settings! }).plan).toEqual(input.plan);
+  }
+});
+
+test("only Seedbed's own entries have a small search, not those that a user keeps of a built-in scenario", async () => {
+  const budgets = async () => {
+    const choice = { scenarios: ["kv"], isAll: false, seeds: null, settings: {}, kinds: null };
+    const { corpus } = await chooseRuns(choice, null, () => {});
+    return [...new Set(corpus.map(({ neighboursDefault }) => neighboursDefault))];
+  };
+  expect(await budgets()).toEqual([3]);
+  const [clone, project] = [process.cwd(), fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-choose-"))];
+  fs.cpSync("corpus/kv.jsonl", path.join(project, "corpus/kv.jsonl"));
+  process.chdir(project);
+  try {
+    expect(await budgets()).toEqual([undefined]);
+  } finally {
+    process.chdir(clone);
+    fs.rmSync(project, { recursive: true });
   }
 });

@@ -71,6 +71,12 @@ test("progress moves with every run, and an entry that fails gives up the rest o
   ]);
 });
 
+test("an entry's own default applies only if no budget is given", () => {
+  const own = { ...kept("a", {}), neighboursDefault: 3 };
+  const { entries } = search([own, kept("b", {})], { neighboursMax: null });
+  expect([entries.a.nearRuns, entries.b.nearRuns, search([own]).entries.a.nearRuns]).toEqual([3, 100, 20]);
+});
+
 test("the other recorded run comes before the neighbours", () => {
   const other = { seed: "a", settings: {}, choices: [], reseeds: [] };
   const { entries } = search([kept("a", { 1: ["p: own"], 2: ["p: late"] }, { other })]);

@@ -22,8 +22,8 @@ import { describeKinds } from "./signature.ts";
 export type PlacedEntry = { readonly index: number; readonly run: PlannedRun & { readonly kept: Repro } };
 
 export type SearchOptions = {
-  /** The budget of neighbours for each entry. */
-  readonly neighboursMax: number;
+  /** The budget of neighbours for each entry. Default: what the entry says, or else NEIGHBOURS_DEFAULT. */
+  readonly neighboursMax: number | undefined;
   readonly workers: number;
   readonly taskOf: (index: number, run: PlannedRun) => Task;
   /** Gets the run that stands for an entry. */
@@ -59,6 +59,8 @@ export class CorpusSearch {
   readonly #reasons: Map<string, string> = new Map();
   #isCut = false;
   #wallMs = 0;
+  /** All entries are replayed, and only the search near ordinary ones is left. Other runs may come between its rounds. */
+  mayWait = false;
 
   constructor(entries: readonly PlacedEntry[], options: SearchOptions) {
     this.#options = options;
@@ -79,7 +81,16 @@ export class CorpusSearch {
     for (const search of known) this.#learnKnown(search);
     for (const search of known) this.#finish(search);
     const ordinary = this.#searches.filter((search) => !isKnownEntry(search));
-    yield* this.#roundsOf(ordinary, (search) => this.#finish(search));
+    for (const round of this.#roundsOf(ordinary, (search) => this.#finish(search))) {
+      yield round;
+      this.mayWait = true;
+    }
+    this.mayWait = false;
+  }
+
+  /** The length of a round, unless more entries are open. */
+  get roundRuns(): number {
+    return ROUND_RUNS_PER_WORKER * this.#options.workers;
   }
 
   /** Takes the result if the task is one of its own. */
@@ -142,7 +153,7 @@ export class CorpusSearch {
       const going = open.filter((search) => this.#goesOn(search));
       for (const search of open) if (!going.includes(search)) onEnded(search);
       open = going;
-      const count = Math.ceil((ROUND_RUNS_PER_WORKER * this.#options.workers) / open.length);
+      const count = Math.ceil(this.roundRuns / open.length);
       const upTo = (search: Search): number => Math.min(search.handedOut + count, this.#runsMax(search));
       if (open.length > 0 && this.#options.stopReason() === null) yield this.#tasks(open, upTo);
     }
@@ -171,8 +182,9 @@ export class CorpusSearch {
     const { result } = search.attempts.get(0) ?? {};
     // A repro that was kept although it did not fail has no neighbours until its run changes.
     const isSame = kept.verdict !== "failed" && result?.type === "done" && result.summary.digest === kept.digest;
+    const budget = this.#options.neighboursMax ?? search.run.neighboursDefault ?? NEIGHBOURS_DEFAULT;
     // A small budget must not make a known failure look fixed.
-    const neighbours = Math.max(this.#options.neighboursMax, isKnownEntry(search) ? NEIGHBOURS_DEFAULT : 0);
+    const neighbours = Math.max(budget, isKnownEntry(search) ? NEIGHBOURS_DEFAULT : 0);
     return search.recorded.length + (isSame ? 0 : neighbours);
   }
 

@@ -1,9 +1,11 @@
 /** The runs that corpus/ adds to a campaign: failures that were fixed, and known ones (docs/campaigns/ci.md). */
+import * as fs from "node:fs";
 import * as path from "node:path";
 import { nearest } from "../nemesis/suggest.ts";
 import { demandInput, reproPlaces } from "../run/demand-input.ts";
 import { demandSpecification } from "../run/specification-files.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
+import { packageRoot } from "../runtime/version.ts";
 import { LISTED } from "../scenarios/index.ts";
 import type { Cataloged } from "./catalog.ts";
 import {
@@ -20,6 +22,9 @@ import { type Repro, soleOf } from "./repro.ts";
 import type { PlannedRun } from "./run-plan.ts";
 
 type Notice = (message: string) => void;
+
+/** Every clone has Seedbed's own entries, and the usual search near them takes several times as long as the seeds. */
+const NEIGHBOURS_OF_OWN = 3;
 
 /**
  * One run for each entry. `notice` hears of what is left out. Throws UsageError for a line that is not a repro, or is
@@ -63,6 +68,7 @@ export function knownRuns(selected: readonly Cataloged[]): { readonly runs: Plan
 
 function runsOf(entry: Cataloged, entries: readonly CorpusEntry[], notice: Notice): PlannedRun[] {
   const lines = new Map<string, number>();
+  const budget = isOwn(entry) ? { neighboursDefault: NEIGHBOURS_OF_OWN } : {};
   // A merge of two branches can leave a repro both known and ordinary. The stricter line counts.
   const isKnown = ({ repro }: CorpusEntry): number => Number(repro.kept?.known !== undefined);
   return entries
@@ -81,8 +87,13 @@ function runsOf(entry: Cataloged, entries: readonly CorpusEntry[], notice: Notic
       }
       lines.set(corpusId, line);
       const run = { entry, input: repro.input, isCorpus: true, corpusId, kept: repro, ...soleOf(repro) };
-      return { ...run, ...refusalOf(entry, repro, where) };
+      return { ...run, ...budget, ...refusalOf(entry, repro, where) };
     });
+}
+
+/** Whether the corpus of this scenario is one that comes with Seedbed's sources. */
+function isOwn({ ref }: Cataloged): boolean {
+  return ref.file === null && fs.realpathSync(".") === fs.realpathSync(packageRoot());
 }
 
 function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<PlannedRun, "refusal"> {

@@ -22,6 +22,8 @@ export type PlannedRun = {
   readonly soleProperty?: string;
   /** The entry of the corpus that it runs. */
   readonly kept?: Repro;
+  /** The default budget of the search near that entry, if it is not the usual one. */
+  readonly neighboursDefault?: number;
   /** Why the scenario cannot run that entry. */
   readonly refusal?: string;
   /** The run is one near the entry, and not a recorded one. */

@@ -19,17 +19,37 @@ export function shrinkMs(timeLimitMs: number | undefined, budgetMs: number, used
 }
 
 export class TimeLimit {
+  readonly isSet: boolean;
   readonly #endMs: number;
+  readonly #searchMsMax: number;
+  readonly #onSearchEnd: () => void;
   readonly #onEnd: () => void;
   readonly #timers: NodeJS.Timeout[] = [];
   #hasReserve = false;
+  /** The time of the rounds of the search so far. */
+  searchMs = 0;
 
   /** Starts now. Without a limit, neither function is ever called. */
   constructor(limitMs: number | undefined, onSearchEnd: () => void, onEnd: () => void) {
+    this.isSet = limitMs !== undefined;
     this.#endMs = performance.now() + (limitMs ?? Number.POSITIVE_INFINITY);
+    this.#searchMsMax = (limitMs ?? 0) * SEARCH_SHARE;
+    this.#onSearchEnd = onSearchEnd;
     this.#onEnd = onEnd;
-    if (limitMs !== undefined)
-      this.#timers.push(setTimeout(onSearchEnd, limitMs * SEARCH_SHARE), setTimeout(onEnd, limitMs));
+    if (limitMs !== undefined) this.#timers.push(setTimeout(onEnd, limitMs));
+  }
+
+  /** Yields a round of the search, and charges the time until the next is asked for to the search's share. */
+  *searching<T>(round: T): Generator<T> {
+    const startMs = performance.now();
+    const leftMs = Math.max(0, this.#searchMsMax - this.searchMs);
+    const timer = this.isSet ? setTimeout(this.#onSearchEnd, leftMs) : undefined;
+    try {
+      yield round;
+    } finally {
+      clearTimeout(timer);
+      this.searchMs += performance.now() - startMs;
+    }
   }
 
   /** Moves the end forward by this much, once. */
