@@ -1,6 +1,7 @@
 /** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
 import { episodeNumber } from "../run/episodes.ts";
 import type { FaultCounts } from "../run/result.ts";
+import { FaultEvidence } from "./added-seeds.ts";
 import { type AimedReport, PairCoverage } from "./search/aimed.ts";
 import type { Account } from "../run/service.ts";
 import { episodesOf, type EpisodesReport } from "./episodes.ts";
@@ -48,6 +49,8 @@ export type PlansReport = { readonly faults: number; readonly unstruck: { readon
 export type ScenarioReport = {
   readonly name: string;
   readonly runs: number;
+  /** How many of `runs` were added because no fault had had an effect; absent if none. */
+  readonly addedRuns?: number;
   readonly corpusRuns: number;
   readonly held: number;
   /** Without the runs whose failures are all known; `known` counts those, and is absent if there are none. */
@@ -166,6 +169,7 @@ type Sum = {
   readonly novelty: Novelty;
   readonly pairs: PairCoverage;
   readonly untested: Untested;
+  readonly faultEvidence: FaultEvidence;
   readonly never: Never;
   readonly repeatedError: RepeatedError;
   readonly ofEpisodes: RunLine[];
@@ -218,6 +222,7 @@ export class Aggregate {
     sum.novelty.add(line);
     sum.pairs.add(line);
     sum.untested.add(line);
+    sum.faultEvidence.add(line, isKnown(line));
     sum.never.add(line);
     sum.repeatedError.add(line);
     if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
@@ -227,6 +232,15 @@ export class Aggregate {
   /** A run with the `scenario-error` that most runs of the scenario have had; null if there is none. */
   repeatedError(name: string): RunLine | null {
     return this.#sums.get(name)?.repeatedError.example ?? null;
+  }
+
+  /** The scenarios that would pass, although no fault had an effect in their seeds. */
+  withoutFault(): string[] {
+    return [...this.#sums].flatMap(([name, { faultEvidence }]) => (faultEvidence.isMissing ? name : []));
+  }
+
+  addedRuns(name: string): number {
+    return this.#sums.get(name)?.faultEvidence.addedRuns ?? 0;
   }
 
   /** How many runs of a scenario have a result. */
@@ -246,6 +260,7 @@ export class Aggregate {
     return [...this.#sums].map(([name, sum]) => ({
       name,
       runs: sum.lines,
+      ...(sum.faultEvidence.addedRuns === 0 ? {} : { addedRuns: sum.faultEvidence.addedRuns }),
       corpusRuns: sum.corpusRuns,
       held: sum.held,
       failed: sum.failed,
@@ -425,6 +440,7 @@ function emptySum(): Sum {
     novelty: new Novelty(),
     pairs: new PairCoverage(),
     untested: new Untested(),
+    faultEvidence: new FaultEvidence(),
     never: new Never(),
     repeatedError: new RepeatedError(),
     ofEpisodes: [],

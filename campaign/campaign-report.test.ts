@@ -87,6 +87,17 @@ test("a plan that was given and never injected in a scenario makes it unknown, o
   });
 });
 
+test("a time limit makes it unknown if it comes before any fault of a scenario's seeds had an effect", () => {
+  const faults = { kill: { injected: 1, effective: 1 } };
+  const inputOf = (_entry: Cataloged, seed: string): { seed: string } => ({ seed });
+  const planned = planRuns({ first: [repro], seeds: numberedSeeds("", 1, 2), scenarios: [a, b], inputOf });
+  const lines = [{ ...ofCorpus, faults }, line("a", "1"), line("b", "1", { faults })];
+  expect(ended(lines, { plan: { ...planned, addable: () => [5] } }).report).toMatchObject({
+    verdict: "unknown",
+    vacuous: ["no fault had an effect in the one run of a: the campaign ended too early"],
+  });
+});
+
 test("exit codes: an error of the tool, an interruption and another digest stand above a failure", () => {
   const failed = [ofCorpus, ...all.slice(1), line("a", "1", { verdict: "failed" })];
   expect(ended(failed).exitCode).toBe(EXIT.failed);

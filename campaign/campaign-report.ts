@@ -1,6 +1,7 @@
 /** What a campaign came to: its document and its exit code. */
 import { EXIT, exitOfVerdict, worstExit } from "../runtime/errors.ts";
 import { toolVersion } from "../runtime/version.ts";
+import { ADDED_SEEDS_MAX } from "./added-seeds.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { BaselineReport } from "./baseline.ts";
 import type { ControlFinding } from "./control-findings.ts";
@@ -101,8 +102,10 @@ export type Conclusion = {
 export function conclude(conclusion: Conclusion): { report: CampaignReport; exitCode: number } {
   const { plan, aggregate, isEndless = false } = conclusion;
   const notRun = new Map<string, number>();
-  for (const [name, planned] of plan.counts)
-    notRun.set(name, Math.max(0, (isEndless ? 1 : planned) - aggregate.done(name)));
+  for (const [name, planned] of plan.counts) {
+    const done = aggregate.done(name) - aggregate.addedRuns(name);
+    notRun.set(name, Math.max(0, (isEndless ? 1 : planned) - done));
+  }
   const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
   const scenarios = aggregate
     .scenarios(notRun, (name) => episodesPlanned(plan, name))
@@ -112,7 +115,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const { determinism } = aggregate;
   const unreached = aggregate.reachability.missed();
   const isInterrupted = stopReason === "interrupted";
-  const idle = conclusion.isPlanGiven === true ? scenarios.flatMap(idlePlan) : [];
+  const idle = scenarios.flatMap((each) => (conclusion.isPlanGiven ? idlePlan(each) : withoutFault(each, conclusion)));
   const objections =
     totals.failed > 0 || isInterrupted
       ? []
@@ -197,6 +200,19 @@ function isPromiseOpen({ plan, isExact }: Conclusion, missing: number, scenarios
   if (missing > 0 && isExact === true) return true;
   if (scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, 0) < plan.corpusLength) return true;
   return scenarios.some(({ runs, notRun }) => runs === 0 && notRun > 0);
+}
+
+function withoutFault(report: ScenarioReport, { plan, aggregate }: Conclusion): string[] {
+  const { name, runs, addedRuns } = report;
+  // With `floors.mustTest`, the reason is there already.
+  if (!aggregate.withoutFault().includes(name) || mostlyUntested(report).length > 0) return [];
+  if ((plan.addable?.(name) ?? []).length === 0) return [];
+  const which = runs === 1 ? "the one run" : `any of the ${runs} runs`;
+  const next =
+    addedRuns === undefined || addedRuns < ADDED_SEEDS_MAX
+      ? "the campaign ended too early"
+      : "check its faults, or test without them with --set hasFaults=false";
+  return [`no fault had an effect in ${which} of ${name}: ${next}`];
 }
 
 /** A sentence where the runs of a scenario had faults planned and none of them ever struck. */

@@ -160,9 +160,11 @@ export class Campaign {
       timeLimit: this.#timeLimit,
       isStopped: () => this.#stopReason !== null,
       isBacklogged: () => this.#secondChances.length >= SECOND_CHANCES_MAX || this.#repeats.isFull,
+      withoutFault: () => (this.#secondChances.length > 0 ? [] : this.aggregate.withoutFault()),
+      hasResult: (index) => this.#finished.has(index),
       taskAt: (index) => {
-        const task = this.#finished.has(index) ? null : this.#task(index);
-        return task === null || this.#leavesOut(task) ? null : task;
+        const task = this.#task(index);
+        return this.#leavesOut(task) ? null : task;
       },
     });
   }
@@ -232,7 +234,9 @@ export class Campaign {
   }
 
   get #progress(): { readonly done: number; readonly total: number } {
-    return { done: this.#done, total: this.#options.isEndless === true ? Number.POSITIVE_INFINITY : this.#plan.size };
+    // Added seeds come last.
+    const total = this.#options.isEndless === true ? Number.POSITIVE_INFINITY : Math.max(this.#plan.size, this.#done);
+    return { done: this.#done, total };
   }
 
   #stopAtFailures(): void {
@@ -256,7 +260,7 @@ export class Campaign {
     if (isWanted && line.digest !== null && line.entry?.shows === undefined)
       this.#repeats.add({ ...this.#task(index), digest: line.digest });
     // Last: the plan may go on to its next round, and forget this run.
-    (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
+    if (index < this.#plan.length) (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
   }
 
   /** Now and then: to look at all that was seen takes longer the more that is. */

@@ -8,6 +8,7 @@ import type { RunInput } from "../run/result.ts";
 import { ScenarioError } from "../run/scenario-error.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { installGuards } from "../runtime/guards.ts";
+import { withAddedSeeds } from "./added-seeds.ts";
 import { type Cataloged, requirePackagesOf, selectScenarios } from "./catalog.ts";
 import type { LeftOut } from "./campaign-report.ts";
 import { corpusRuns, knownRuns } from "./corpus.ts";
@@ -121,11 +122,13 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   const rows = choice.episodes === "only" ? listedSeeds([]) : seedList;
   const selection = { first, seeds: rows, scenarios: selected, inputOf: input, ...shard };
   const mayAim = plan === undefined && kinds === null && strategy === undefined;
-  const runs = isGuided(strategy)
+  const planned = isGuided(strategy)
     ? await guidedRuns({ ...choice, strategy }, usedBase, { first, scenarios: selected, runCount: seedList.length })
     : usedBase === null
       ? planRuns(selection)
       : scheduleRuns(selection, usedBase, mayAim);
+  const mayAdd = usedBase !== null && plan === undefined && rows.length > 0;
+  const runs = mayAdd ? withAddedSeeds(planned, usedBase, selection) : planned;
   const text =
     choice.episodes === "only" ? "of episodes" : (seeds.text ?? String((seeds as { readonly count: number }).count));
   const isEndless = seeds.kind === "counted" && seeds.isEndless === true;

@@ -59,7 +59,7 @@ export class Records {
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),
       ...(summary.specification === undefined ? {} : { specification: summary.specification }),
       ...(summary.programs === undefined ? {} : { node: process.versions.node }),
-      ...corpusOf(run),
+      ...originOf(run),
       repro: null,
       ...signatureOf(details),
     };
@@ -81,7 +81,7 @@ export class Records {
       sometimes: {},
       marks: {},
       properties: [{ name, verdict: "unknown", reason, monitor: false }],
-      ...corpusOf(run),
+      ...originOf(run),
       repro: null,
     };
   }
@@ -130,8 +130,14 @@ export class Records {
   }
 }
 
-function corpusOf({ isCorpus, corpusId, entryResult }: PlannedRun): Pick<RunLine, "isCorpus" | "corpusId" | "entry"> {
-  return { isCorpus, ...(corpusId === undefined ? {} : { corpusId }), ...(entryResult && { entry: entryResult }) };
+function originOf(run: PlannedRun): Pick<RunLine, "isCorpus" | "isAdded" | "corpusId" | "entry"> {
+  const { isCorpus, isAdded, corpusId, entryResult: entry } = run;
+  return {
+    isCorpus,
+    ...(isAdded && { isAdded }),
+    ...(corpusId === undefined ? {} : { corpusId }),
+    ...(entry && { entry }),
+  };
 }
 
 function signatureOf(details: FailureDetails | null): Pick<RunLine, "signature" | "kinds"> {

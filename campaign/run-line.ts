@@ -54,6 +54,8 @@ export type RunLine = {
   readonly node?: string;
   /** The run came from the corpus. Such runs are counted separately. */
   readonly isCorpus: boolean;
+  /** The campaign added this seed, because no fault had had an effect in its scenario. */
+  readonly isAdded?: true;
   /** Identifies the repro in the corpus, because two repros may have the same seed. */
   readonly corpusId?: string;
   readonly repro: string | null;
@@ -140,6 +142,7 @@ const lineSchema = z.looseObject({
     .optional(),
   node: z.string().optional(),
   isCorpus: z.boolean(),
+  isAdded: z.literal(true).optional(),
   corpusId: z.string().optional(),
   repro: z.string().nullable(),
   signature: z.string().optional(),

@@ -26,8 +26,9 @@ function campaign({ seeds, neighboursMax, nearMs = 10, limitMs }) {
   const stop = () => Object.assign(ended, { stop: "time" });
   const order = new RunOrder({
     ...{ plan, search, timeLimit: new TimeLimit(limitMs, () => search.cut(), stop) },
-    ...{ isStopped: () => ended.stop !== null, isBacklogged: () => false },
-    taskAt: (index) => (index === 0 ? null : taskOf(index, plan.at(index))),
+    ...{ isStopped: () => ended.stop !== null, isBacklogged: () => false, withoutFault: () => [] },
+    hasResult: (index) => index === 0,
+    taskAt: (index) => taskOf(index, plan.at(index)),
   });
   for (const round of order.rounds())
     for (const task of round) {

@@ -1,6 +1,6 @@
 /**
  * The order in which a campaign hands out its runs: the replays of the corpus, then the plan, which takes turns with the
- * search near the corpus. The order decides no result.
+ * search near the corpus, and last the added seeds (added-seeds.ts). The order decides no result.
  */
 import type { CorpusSearch } from "./corpus-search.ts";
 import type { Task } from "./crew.ts";
@@ -14,7 +14,10 @@ export type OrderParts = {
   readonly isStopped: () => boolean;
   /** So many runs wait to be executed again that the plan must pause. */
   readonly isBacklogged: () => boolean;
-  /** Null for a run that has a result or is left out. */
+  /** The scenarios that need another seed. None while any result is outstanding. */
+  readonly withoutFault: () => readonly string[];
+  readonly hasResult: (index: number) => boolean;
+  /** Null for a run that is left out. */
   readonly taskAt: (index: number) => Task | null;
 };
 
@@ -23,6 +26,7 @@ export class RunOrder {
   readonly #searchRounds: Generator<Iterable<Task>>;
   /** How many runs of the plan were handed out or skipped. */
   #next = 0;
+  readonly #added: Set<number> = new Set();
 
   constructor(parts: OrderParts) {
     this.#parts = parts;
@@ -30,13 +34,26 @@ export class RunOrder {
   }
 
   get isOver(): boolean {
-    return this.#next >= this.#parts.plan.length;
+    return this.#next >= this.#parts.plan.length && this.#toAdd().length === 0;
   }
 
   /** Each round is asked for when the one before has its results. They end early at a stop or a backlog. */
   *rounds(): Generator<Iterable<Task>> {
     yield* this.#turns();
     while (this.#advance()) yield this.#tasks(Number.POSITIVE_INFINITY);
+    while (this.#next >= this.#parts.plan.length && !this.#parts.isStopped()) {
+      const indexes = this.#toAdd();
+      if (indexes.length === 0) return;
+      for (const index of indexes) this.#added.add(index);
+      yield indexes.flatMap((index) => this.#parts.taskAt(index) ?? []);
+    }
+  }
+
+  /** The next added run of each scenario that needs one. */
+  #toAdd(): number[] {
+    const { plan, withoutFault, hasResult } = this.#parts;
+    const isOpen = (index: number): boolean => !this.#added.has(index) && !hasResult(index);
+    return withoutFault().flatMap((name) => plan.addable?.(name).find(isOpen) ?? []);
   }
 
   /** With a time limit, both sides get the same time. Without one they alternate, so that no clock decides the order. */
@@ -68,11 +85,11 @@ export class RunOrder {
   }
 
   *#tasks(countMax: number): Generator<Task> {
-    const { plan, taskAt } = this.#parts;
+    const { plan, hasResult, taskAt } = this.#parts;
     for (let count = 0; count < countMax && this.#mayHandOut; ) {
       const index = plan.schedule?.next() ?? this.#next;
       this.#next++;
-      const task = plan.has(index) ? taskAt(index) : null;
+      const task = plan.has(index) && !hasResult(index) ? taskAt(index) : null;
       if (task === null) continue;
       count++;
       yield task;

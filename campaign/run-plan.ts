@@ -16,6 +16,8 @@ export type PlannedRun = {
   /** For a guided or aimed run, its name in results. Mutations of one run share its seed. */
   readonly name?: string;
   readonly isCorpus: boolean;
+  /** A seed that was added because no fault had had an effect. */
+  readonly isAdded?: true;
   /** Identifies the repro in the corpus, because two repros may have the same seed. */
   readonly corpusId?: string;
   /** For a shrunk repro: the only property that is checked. */
@@ -48,6 +50,8 @@ export type RunPlan = Iterable<PlannedRun> & {
   at(index: number): PlannedRun;
   /** The number of a run; -1 where the plan has no such run. */
   indexOf(run: RunName): number;
+  /** The numbers of the runs that a scenario may get if no fault had an effect. Empty if it needs none to pass. */
+  addable?(scenario: string): readonly number[];
   /** Present if earlier results determine later runs, as in a guided search. */
   readonly rounds?: Rounds;
   /** Present if earlier results determine the order of the runs, or what aimed runs aim at. */
