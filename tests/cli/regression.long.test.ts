@@ -130,7 +130,7 @@ test("a failure that needs a name to be lost after a sync names the disk option,
 
 test("an entry that cannot run gives exit code 64 and the command that removes it, and the rest runs", async () => {
   await keep("often");
-  const env = { BUGS: "none", FAULTS: "delay" };
+  const env = { BUGS: "none", FAULTS: "power-loss" };
   const { code, stdout } = await campaign("--seeds 5 --time-limit 10m", env);
   expect([code, stdout]).toEqual([64, expect.stringMatching(/^two +6 +0 +1 /m)]);
   expect((await tool(/corpus remove \w+/.exec(stdout)[0])).code).toBe(0);
