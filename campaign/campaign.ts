@@ -30,6 +30,7 @@ import { sharedStateOf } from "./verify.ts";
 
 /** So many runs wait for a second chance before that is done in the midst of a campaign. */
 const SECOND_CHANCES_MAX = 1_000;
+const TWICE = "twice, the second time alone";
 const DEADLY = "together with its worker, repeatedly, even when run alone";
 
 export class Campaign {
@@ -40,7 +41,7 @@ export class Campaign {
   readonly #crew: Crew;
   readonly #finished: IndexSet = new IndexSet();
   #nextId = 0;
-  #secondChances: (Task & { readonly killed: Killed })[] = [];
+  readonly #secondChances: (Task & { readonly killed: Killed })[] = [];
   readonly #repeats: Repeats;
   #search!: CorpusSearch;
   #timeLimit!: TimeLimit;
@@ -273,21 +274,18 @@ export class Campaign {
     if (this.aggregate.newPerRun() < newPerRunMin) this.#stop("novelty");
   }
 
+  /** Each may take as long as a run can, so none begins after the time limit. */
   async #secondChance(): Promise<void> {
-    const tasks = this.#secondChances;
-    this.#secondChances = [];
-    // After the time limit one is enough: each may take as long as a run can.
-    const isLate = this.#stopReason === "time";
-    for (const task of isLate ? tasks.splice(1) : [])
-      this.#recordKilled(task, task.killed, "with no time to try again");
-    await this.#crew.runRounds({ workers: 1, measurement: this.#options.measurement }, [tasks], (task, result) => {
-      if (result.type === "killed") this.#recordKilled(task, result, "twice, the second time alone");
-      else this.#take(task, result);
-    });
+    const alone = { workers: 1, measurement: this.#options.measurement };
+    const take = (task: Task, result: PoolResult): void =>
+      result.type === "killed" ? this.#recordKilled(task, result, TWICE) : this.#take(task, result);
+    for (const task of this.#secondChances.splice(0))
+      if (this.#timeLimit.isOver) this.#recordKilled(task, task.killed, "with no time to try again");
+      else await this.#crew.runRounds(alone, [[task]], take);
   }
 
-  #recordKilled(task: Task, { reason, advice = "" }: Killed, how: string): void {
+  #recordKilled(task: Task, { reason, advice = "", settings }: Killed, how: string): void {
     const line = this.#records.lineWithout(task, { name: "bounded", reason: `${reason}, ${how}\n${advice}`.trim() });
-    this.#record(task, { ...line, reason }, null);
+    this.#record(task, { ...line, reason, ...(settings && { settings }) }, null);
   }
 }

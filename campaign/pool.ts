@@ -6,7 +6,9 @@
  */
 import { EPISODES_TIME_FACTOR, episodeNumber } from "../run/episodes.ts";
 import type { ChildProcess } from "node:child_process";
+import type { RunSettings } from "../runtime/progress.ts";
 import { isHeapFull, residentBytes } from "../runtime/spawn.ts";
+import { askRunningHost } from "../runtime/watchdog.ts";
 import type { Measurement } from "./coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
@@ -14,8 +16,8 @@ import { startRunner } from "./runner-process.ts";
 
 export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
 
-/** `advice`: lines that say what to do about it. */
-export type Killed = { readonly reason: KillReason; readonly advice?: string };
+/** `advice`: lines that say what to do about it. A run that was killed before it began has no settings. */
+export type Killed = { readonly reason: KillReason; readonly advice?: string; readonly settings?: RunSettings };
 
 export type PoolResult =
   | Extract<FromRunner, { type: "done" } | { type: "error" }>
@@ -50,7 +52,9 @@ type Runner = {
   readonly families: Set<string>;
   /** Of the present run. The time before a run, to boot and load a scenario, has its own limit. */
   clock: RunClock;
-  killing: KillReason | null;
+  /** Of the present run. */
+  settings: RunSettings | null;
+  killing: Killed | null;
 };
 
 const WATCH_MS = 100;
@@ -136,6 +140,7 @@ export class Pool {
       sent: [],
       families: new Set(),
       clock: loadingClock(),
+      settings: null,
       killing: null,
     };
     this.#runners.add(runner);
@@ -196,6 +201,12 @@ export class Pool {
   }
 
   #onMessage(runner: Runner, message: FromRunner): void {
+    // What it finishes while it is asked for its host would leave the next run with the blame.
+    if (runner.killing !== null) return;
+    if (message.type === "settings") {
+      runner.settings = message.settings;
+      return;
+    }
     if (message.type === "ready" || message.type === "start") {
       runner.clock = message.type === "ready" ? loadingClock() : this.#clockOf(runner.sent[0]!, message.runMsMax);
       return;
@@ -211,6 +222,7 @@ export class Pool {
     const job = runner.sent.shift();
     if (job === undefined || job.id !== message.id) throw new Error(`a runner returned run ${message.id} out of order`);
     runner.clock = loadingClock();
+    runner.settings = null;
     this.#options.onResult(job, message);
     this.#feed(runner);
     this.#settleIfIdle();
@@ -228,9 +240,9 @@ export class Pool {
     this.#waiting.unshift(...later);
     runner.sent.length = 0;
     if (present !== undefined) {
-      const reason = runner.killing ?? (isHeapFull(runner.process) ? "killed: memory" : "killed: crash");
-      const advice = reason === "killed: time" && { advice: runner.clock.advice(Date.now()).join("\n") };
-      this.#options.onResult(present, { type: "killed", id: present.id, reason, ...advice });
+      const killed = runner.killing ?? { reason: isHeapFull(runner.process) ? "killed: memory" : "killed: crash" };
+      const { settings } = runner;
+      this.#options.onResult(present, { type: "killed", id: present.id, ...killed, ...(settings && { settings }) });
     }
     if (!this.#isClosing && this.#waiting.length > 0) this.#feed(this.#spawn());
     this.#settleIfIdle();
@@ -249,11 +261,21 @@ export class Pool {
       if (runner.sent.length === 0 || runner.killing !== null) continue;
       const bytes = runner.process.pid === undefined ? null : residentBytes(runner.process.pid);
       if (bytes !== null && bytes > this.residentBytesPeak) this.residentBytesPeak = bytes;
-      if (runner.clock.isOver(nowMs)) runner.killing = "killed: time";
-      else if (bytes !== null && bytes > this.#options.residentMbMax * 1024 * 1024) runner.killing = "killed: memory";
-      if (runner.killing !== null) runner.process.kill("SIGKILL");
+      if (runner.clock.isOver(nowMs)) void killForTime(runner, nowMs);
+      else if (bytes !== null && bytes > this.#options.residentMbMax * 1024 * 1024) {
+        runner.killing = { reason: "killed: memory" };
+        runner.process.kill("SIGKILL");
+      }
     }
   }
+}
+
+async function killForTime(runner: Runner, nowMs: number): Promise<void> {
+  const reason = "killed: time";
+  runner.killing = { reason };
+  const host = await askRunningHost(runner.process);
+  runner.killing = { reason, advice: runner.clock.advice(nowMs, host).join("\n") };
+  runner.process.kill("SIGKILL");
 }
 
 function loadingClock(): RunClock {

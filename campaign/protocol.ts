@@ -5,7 +5,7 @@ import type { ScenarioRef } from "./catalog.ts";
 import type { ScriptCounts } from "./coverage/script.ts";
 import type { Selection } from "./coverage/selection.ts";
 import type { FaultWindow, RunInput, RunOutcome, RunResult } from "../run/result.ts";
-import type { Sign } from "../runtime/progress.ts";
+import type { RunSettings, Sign } from "../runtime/progress.ts";
 
 export type Job = {
   readonly id: number;
@@ -55,6 +55,7 @@ export type FromRunner =
   /** `runMsMax`: the limit that the scenario states. */
   | { readonly type: "start"; readonly id: number; readonly runMsMax?: number | undefined }
   | { readonly type: Sign }
+  | { readonly type: "settings"; readonly settings: RunSettings }
   /** What a run executed of the measured code. Its "done" follows. */
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }
   | {

@@ -15,13 +15,6 @@ test("a run whose virtual time still advances is slow, and any other is stuck", 
     expect(adviceAfter(...times)).toMatch(/^Look for an endless loop/);
 });
 
-test("only a run with a Go program gets advice about Go", () => {
-  const clock = new RunClock(0, 30_000);
-  expect(clock.advice(30_001).join()).not.toContain("Go");
-  clock.hear("go", 1);
-  expect(clock.advice(30_001).join()).toContain("In Go");
-});
-
 test("progress extends the limit, up to thirty times", () => {
   const clock = new RunClock(0, 1_000);
   clock.hear("progress", 29_000);

@@ -16,7 +16,6 @@ export class RunClock {
   #progressMs: number;
   /** The last two times at which virtual time had advanced. */
   #advancedMs: readonly number[] = [];
-  #hasGo = false;
 
   constructor(startedMs: number, limitMs: number) {
     this.#startedMs = startedMs;
@@ -25,8 +24,7 @@ export class RunClock {
   }
 
   hear(sign: Sign, nowMs: number): void {
-    if (sign === "go") this.#hasGo = true;
-    else if (sign === "time") this.#advancedMs = [...this.#advancedMs.slice(-1), nowMs];
+    if (sign === "time") this.#advancedMs = [...this.#advancedMs.slice(-1), nowMs];
     else if (nowMs - this.#startedMs < PROGRESS_TIME_FACTOR * this.limitMs) this.#progressMs = nowMs;
   }
 
@@ -34,14 +32,13 @@ export class RunClock {
     return nowMs - this.#progressMs > this.limitMs;
   }
 
-  /** What to do about a run that is killed now. */
-  advice(nowMs: number): string[] {
+  /** What to do about a run that is killed now, in an event of `host`. */
+  advice(nowMs: number, host: string | null = null): string[] {
     const recentMs = Math.max(RECENT_MS_MIN, this.limitMs / 3);
     if (this.#advancedMs.filter((atMs) => nowMs - atMs <= recentMs).length === 2)
       return [`The run is slow, but it was still advancing. To let it finish, ${RAISE}.`];
     return [
-      "Look for an endless loop, or one that polls without waiting: virtual time had stopped advancing.",
-      ...(this.#hasGo ? ["In Go, a `select` with an empty `default:` needs a time.Sleep."] : []),
+      `Look for an endless loop${host === null ? "" : ` in the code of ${host}`}: virtual time had stopped advancing.`,
       `If a single step takes that long, such as loading or a check, ${RAISE}.`,
     ];
   }

@@ -68,6 +68,9 @@ export type RunLine = {
   /** For an entry of the corpus: what the search near it did. */
   readonly entry?: EntryResult;
   readonly reason?: string;
+  /** Only for a run that was killed, which has no repro. */
+  readonly settings?: RunResult["input"]["settings"];
+  readonly notes?: NonNullable<RunResult["notes"]>;
   /** For programs that append their own lines. Campaigns count repeated runs in their report instead. */
   readonly determinism?: "same" | "differed";
 };
@@ -152,6 +155,8 @@ const lineSchema = z.looseObject({
     .looseObject({ nearRuns: count, unknownRuns: count.optional(), goneKinds: z.array(z.string()).optional() })
     .optional(),
   reason: z.string().optional(),
+  settings: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
+  notes: z.array(z.string()).optional(),
 });
 
 /** What tells one run of a campaign from every other. */

@@ -38,6 +38,7 @@ export function startRunner({ execPath, entry, measurement, isLongLived = false 
     entry: entry ?? new URL(`${own}.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
     heapMbMax: HEAP_MB_MAX,
     isMemoryWatched: true,
+    hasWatchdog: true,
     isLongLived,
     ...(execPath === undefined ? {} : { execPath }),
   });

@@ -3,7 +3,8 @@
  * attributed.
  */
 import { installGuards } from "../runtime/guards.ts";
-import { onSign, type Sign } from "../runtime/progress.ts";
+import { onSettings, onSign, type Sign } from "../runtime/progress.ts";
+import { startWatchdog } from "../runtime/watchdog.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
 import type { Collector } from "./coverage/collector.ts";
@@ -13,6 +14,7 @@ import type { FailureDetails, FromRunner, Job, ToRunner } from "./protocol.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 
+startWatchdog();
 // For good: to install them for each run costs milliseconds, and between runs they pass through.
 installGuards();
 
@@ -62,6 +64,8 @@ async function runJob(job: Job): Promise<void> {
     // Loading the scenario does not count against the run's time limit.
     send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax });
     signedMs = { time: performance.now() };
+    // The run that learns the timing has another seed.
+    onSettings((seed, settings) => void (seed === job.input.seed && send({ type: "settings", settings })));
     const start = process.hrtime.bigint();
     const cpu = process.cpuUsage();
     const { id: _id, scenario: _ref, input, ...options } = job;

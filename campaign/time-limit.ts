@@ -20,6 +20,7 @@ export function shrinkMs(timeLimitMs: number | undefined, budgetMs: number, used
 
 export class TimeLimit {
   readonly isSet: boolean;
+  isOver = false;
   readonly #endMs: number;
   readonly #searchMsMax: number;
   readonly #onSearchEnd: () => void;
@@ -35,8 +36,11 @@ export class TimeLimit {
     this.#endMs = performance.now() + (limitMs ?? Number.POSITIVE_INFINITY);
     this.#searchMsMax = (limitMs ?? 0) * SEARCH_SHARE;
     this.#onSearchEnd = onSearchEnd;
-    this.#onEnd = onEnd;
-    if (limitMs !== undefined) this.#timers.push(setTimeout(onEnd, limitMs));
+    this.#onEnd = () => {
+      this.isOver = true;
+      onEnd();
+    };
+    if (limitMs !== undefined) this.#timers.push(setTimeout(this.#onEnd, limitMs));
   }
 
   /** Yields a round of the search, and charges the time until the next is asked for to the search's share. */

@@ -13,9 +13,17 @@ export type ClientStage = {
   uncaughtOf(host: string): (error: unknown) => void;
   /** Returns a function that says whether a fault has ended the host's current boot at a command. */
   interruptionOf?(host: string): () => boolean;
+  /** Lengthens the pause before an operation is tried again. */
+  retryUsMin?(): number;
   /** Called for each event of the history. `result` is what the client reported. */
   record(host: string, event: HistoryEvent, result: PlainJson | undefined): void;
 };
+
+const RETRY_PAUSE_US = 20_000;
+
+export function retryPauseUs(stage: ClientStage): number {
+  return Math.max(RETRY_PAUSE_US, stage.retryUsMin?.() ?? 0);
+}
 
 const INVOKE: EventKind = { name: "client.invoke", sync: false, run: (invoke: () => void) => invoke() };
 

@@ -4,8 +4,11 @@
  */
 import { withNodeEngine } from "../runtime/engine.ts";
 import { installGuards } from "../runtime/guards.ts";
+import { noteSettings } from "../runtime/progress.ts";
+import type { Loop } from "../sim/loops.ts";
 import { guarded } from "./asked.ts";
 import { invalidVerdict } from "./checks.ts";
+import { ENDLESS_LOOP_PROPERTY } from "./endless-loops.ts";
 import { malformedOperations } from "./malformed-operations.ts";
 import { withProfile } from "./learn.ts";
 import { Run, type RunOptions } from "./phases.ts";
@@ -13,6 +16,7 @@ import { demandSimulated, isRealTime, withSession } from "./real-time.ts";
 import { drawsFromProfile, needsProfile, resolveParts, type WholeInput } from "./resolve.ts";
 import type { ResolvedInput, RunInput, RunOutcome, RunResult } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
+import { resolveSettings } from "./settings.ts";
 import { demandSpecification, hasOwnSpecification } from "./specification-files.ts";
 import { hashText } from "../sim/hash.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
@@ -37,11 +41,16 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
     return withSession(scenario, options.realTime ?? {}, (session) => session.execute(input));
   }
   demandSpecification(scenario);
-  if (needsProfile(scenario) && drawsFromProfile(input)) return execute(await learnTiming(scenario), input, options);
+  if (needsProfile(scenario) && drawsFromProfile(input)) {
+    // For a run that is killed while it learns. The length of its chaos phase is not known yet.
+    const { chaosUs: _, ...drawn } = resolveSettings(scenario, input.seed, input.settings ?? {});
+    noteSettings(input.seed, drawn);
+    return execute(await learnTiming(scenario), input, options);
+  }
   // Held over the whole of it: to install them costs milliseconds.
   const removeGuards = installGuards();
   try {
-    const once = (mayBatch: boolean): Promise<RunOutcome> => executeGuarded(scenario, input, options, mayBatch);
+    const once = (mayBatch: boolean): Promise<RunOutcome> => executeWithLoops(scenario, input, options, mayBatch);
     // Runs that are traced or shrunk mostly fail, and so would mostly be executed twice.
     const mayBatch =
       scenario.specification?.isBatched === true && options.isTracing !== true && options.soughtProperty === undefined;
@@ -67,14 +76,38 @@ function hasMismatch({ result: { specification } }: RunOutcome): boolean {
   return specification !== undefined && specification.verdict !== "valid";
 }
 
-async function executeGuarded(
+/** A loop may begin after a fault by chance. Before it fails a run, the same input is executed without its faults. */
+async function executeWithLoops(
   scenario: Scenario,
   input: RunInput,
   options: RunOptions,
   mayBatch: boolean,
 ): Promise<RunOutcome> {
+  const { outcome, loops } = await executeGuarded(scenario, input, options, mayBatch);
+  const { properties, input: resolved } = outcome.result;
+  const hasFailed = properties.some(({ name, verdict }) => name === ENDLESS_LOOP_PROPERTY && verdict === "invalid");
+  if (!hasFailed || loops.length === 0) return outcome;
+  const chaosUs = Math.max(Number(resolved.settings["chaosUs"]), ...loops.map(({ sinceUs }) => sinceUs));
+  const calm = { ...resolved, settings: { ...resolved.settings, chaosUs }, plan: { format: 1, faults: [] } };
+  const unchecked = { hasMonitors: false, goesOnAfterMonitors: true, isValidating: false };
+  const usual = await executeGuarded({ ...scenario, checks: [] }, calm, unchecked, false);
+  const usualLoops = usual.loops.map(({ place }) => place);
+  if (!loops.some(({ place }) => usualLoops.includes(place))) return outcome;
+  return (await executeGuarded(scenario, input, { ...options, usualLoops }, mayBatch)).outcome;
+}
+
+/** `loops` are those of goroutines that still ran when the verdict was taken. */
+type Execution = { readonly outcome: RunOutcome; readonly loops: readonly Loop[] };
+
+async function executeGuarded(
+  scenario: Scenario,
+  input: RunInput,
+  options: RunOptions & { readonly usualLoops?: readonly string[] },
+  mayBatch: boolean,
+): Promise<Execution> {
   const sound = guarded(underGuards(scenario, input.seed));
   const { parts, trouble } = resolveParts(sound, input);
+  noteSettings(input.seed, parts.settings);
   if (trouble !== null) return outcomeWithout(sound, parts, trouble);
   // A stored input has its workload, and runs as it was recorded.
   const { workload: _, ...unstarted } = parts;
@@ -99,12 +132,12 @@ async function executeGuarded(
       if (found === null) throw error;
       return outcomeWithout(sound, parts, found);
     }
-    return made.run();
+    return { outcome: await made.run(), loops: made.loops.judged };
   });
 }
 
 /** The outcome of a run that could not begin. */
-function outcomeWithout(scenario: Scenario, input: ResolvedInput, { property, lines }: Trouble): RunOutcome {
+function outcomeWithout(scenario: Scenario, input: ResolvedInput, { property, lines }: Trouble): Execution {
   const verdict = invalidVerdict(property, 0, lines);
   const result: RunResult = {
     scenario: scenario.name,
@@ -129,7 +162,8 @@ function outcomeWithout(scenario: Scenario, input: ResolvedInput, { property, li
     counts: {},
     input,
   };
-  return { result, history: [], prints: [], trace: [], verdicts: [{ name: property, verdict }], faultWindows: [] };
+  const verdicts = [{ name: property, verdict }];
+  return { outcome: { result, history: [], prints: [], trace: [], verdicts, faultWindows: [] }, loops: [] };
 }
 
 /** One run in a hundred is executed again, with deep checks: which ones is decided by scenario and seed alone. */

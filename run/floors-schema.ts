@@ -19,6 +19,7 @@ export const limitsSchema: z.ZodObject = z.strictObject({
   livenessUsMax: count.max(US_MAX).optional(),
   checkerStepsMax: count.optional(),
   overtimeUs: z.int().min(0).max(US_MAX).optional(),
+  loopStepsMax: count.optional(),
   runMsMax: count.optional(),
   finalUsMax: count.max(US_MAX).optional(),
 });

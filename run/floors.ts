@@ -44,6 +44,8 @@ export type Limits = {
   readonly overtimeUs?: number;
   /** The real time after which a campaign kills a run, in milliseconds. `--run-timeout` overrides it. Default: 30 s. */
   readonly runMsMax?: number;
+  /** The steps that a guest may make without waiting. More are an endless loop. Default: 5 million. */
+  readonly loopStepsMax?: number;
   /** The total number of steps that the checks may take. */
   readonly checkerStepsMax: number;
 };

@@ -10,13 +10,13 @@ import { bootKey, doubtOfSharing, uncaughtOrigins } from "../runtime/event-hooks
 import type { Undecided } from "../runtime/undecided.ts";
 import { shortfallsOf } from "./catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
-import { CRASH_LOOP_PROPERTY } from "./crash-loops.ts";
 import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "./optional-parts.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import type { Properties } from "../sim/properties.ts";
 import type { FaultWindow, PropertyResult, RunVerdict, Thrown } from "./result.ts";
+import type { Stuck } from "./stuck.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
 import { type RunValidation, SPECIFICATION_PROPERTY } from "./validation.ts";
 
@@ -63,10 +63,10 @@ type Evidence = {
   readonly lacksFinal?: boolean;
   /** What clients threw, for a run that is too thin. */
   readonly thrown: readonly Thrown[];
-  /** A sentence for each node that was in a crash loop at the end. */
-  readonly crashLoops?: readonly string[];
   /** What else may explain a run that does not hold. */
   readonly notes?: readonly string[];
+  /** About programs that cannot restart, and about loops that never wait. */
+  readonly stuck?: readonly Stuck[];
   /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
   readonly undecided?: Undecided | undefined;
 };
@@ -84,7 +84,8 @@ export function judge(evidence: Evidence): Judgement {
   const counts = { ...measured, ...own };
   const reached = evidence.trouble === null ? inTrouble(troubles, () => watch.sometimes?.(endOf(evidence))) : {};
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
-  named.unshift(...troubles.map(troubled));
+  // First, as the cause of what else has failed.
+  named.unshift(...troubles.map(troubled), ...stuckIn(evidence, "invalid"));
   const { soleProperty } = evidence;
   const hasFailed = named.some(({ verdict }) => verdict.kind === "invalid");
   const refusal = troubles.length === 0 ? endedByRefusal(evidence.properties) : undefined;
@@ -98,17 +99,17 @@ export function judge(evidence: Evidence): Judgement {
   const thin = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
   if (!hasFailed) {
     // First, as the root of what the checks could not say.
-    named.unshift(...loopsIn(evidence), ...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
+    named.unshift(...stuckIn(evidence, "unknown"), ...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
   }
-  const notes = [...denialNotes(evidence.properties), ...(evidence.crashLoops ?? []), ...(evidence.notes ?? [])];
+  const stuckNotes = (evidence.stuck ?? []).flatMap((each) => each.notes);
+  const notes = [...denialNotes(evidence.properties), ...stuckNotes, ...(evidence.notes ?? [])];
   return { ...withNotes(judgedBy(named), notes), counts, sometimes };
 }
 
-function loopsIn({ crashLoops = [], history }: Evidence): NamedVerdict[] {
-  const name = CRASH_LOOP_PROPERTY;
-  return crashLoops
-    .slice(0, 1)
-    .map((reason) => ({ name, verdict: unknownVerdict(name, history.length, reason), monitor: false }));
+function stuckIn({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVerdict[] {
+  return stuck.flatMap(({ verdict }) =>
+    verdict?.kind === kind ? [{ name: verdict.checker, verdict, monitor: false }] : [],
+  );
 }
 
 /** Adds them to the reason of the deciding property, and not to its evidence, which signatures are made of. */

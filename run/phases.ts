@@ -17,12 +17,14 @@ import { remainingOperations, shortfallsOf } from "./catch-up.ts";
 import { simulatedClients } from "./client-stage.ts";
 import { type Bound, completeAll, FINAL_US_MAX, hasFinalOperations } from "./completion.ts";
 import { halfOpenNotes, unansweredNotes } from "./connections.ts";
-import { awaitCrashLoops, crashLoops } from "./crash-loops.ts";
+import { awaitCrashLoops, type CrashLoopRules, judgeCrashLoops } from "./crash-loops.ts";
+import { EndlessLoops, LOOP_STEPS_MAX } from "./endless-loops.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import type { Topic } from "../sim/channel.ts";
 import { Control } from "../sim/control.ts";
 import { STEADY_DISK } from "../sim/disk/options.ts";
+import { RESTART_US_MAX } from "../sim/crashes.ts";
 import type { Engine } from "../sim/engine.ts";
 import { scale } from "../sim/hash.ts";
 import type { Host, Program } from "../sim/host.ts";
@@ -49,6 +51,7 @@ import type { RunOutcome, RunResult, NodeState } from "./result.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
+import type { Stuck } from "./stuck.ts";
 import { type Trouble, troubleOf } from "./trouble.ts";
 import { untestedIn } from "./untested.ts";
 import { finishUpgrade, hasOldVersion, installNewVersion, wasUpgraded } from "./upgrade.ts";
@@ -57,13 +60,18 @@ import { Workload } from "./workload.ts";
 
 export type { RunOptions };
 
-type Options = RunOptions & { readonly describeWrite?: DescribeWrite | undefined };
+type Options = RunOptions & {
+  readonly describeWrite?: DescribeWrite | undefined;
+  /** See `EndlessLoops`. */
+  readonly usualLoops?: readonly string[];
+};
 
 export const LIMITS: Limits = {
   eventsMax: 4_000_000,
   livenessUsMax: 15_000_000,
   checkerStepsMax: 5_000_000,
   finalUsMax: FINAL_US_MAX,
+  loopStepsMax: LOOP_STEPS_MAX,
 };
 
 /** How often `eventually` is asked after healing. */
@@ -74,6 +82,10 @@ const CATCH_UP_STEP_US = 20_000;
 const PCT_DEPTH = 3;
 const PCT_EVENTS = 15_000;
 const SUPERVISOR_DELAY_US = 100_000;
+/** Between healing and the deadline a guest gets at least so many boots, so that the back-off cannot make it late. */
+const BOOTS_BY_DEADLINE = 10;
+/** While a guest is in a crash loop, a client retries only this often. Thousands of refused calls would take minutes. */
+const RETRIES_BY_DEADLINE = 100;
 
 /** Exponential around the setting, with one packet in a thousand in a tail as FoundationDB's simulator has it. */
 export function linkOf({ latencyUs, isSteady }: Settings): Partial<LinkProperties> {
@@ -118,6 +130,11 @@ export class Run {
   /** A deadline has ended the run. */
   #isOverdue = false;
   readonly #undecided: () => Undecided | undefined;
+  readonly loops: EndlessLoops;
+  /** Null until the faults have ended. */
+  #faultsEndUs: number | null = null;
+  /** The run has waited for stuck programs until its end. */
+  #hasAwaitedStuck = false;
   /** When the silence after healing ended. */
   #healedUs = 0;
   /** What the chaos phase left of the workload; empty for a scenario without a catch-up phase. */
@@ -155,7 +172,11 @@ export class Run {
     this.#control.world.hasCommandPoints = input.plan.faults.some(({ when }) => when?.on === "command");
     this.#undecided = watchUndecided(this.#control, () => this.#stopEarly());
     if (scenario.hasProductionLimits === true) enforceProductionLimits(this.#control);
-    this.#workload = new Workload(simulatedClients(this.#control), this.#context.clients);
+    const stage = { ...simulatedClients(this.#control), retryUsMin: this.#retryUsMin.bind(this) };
+    this.#workload = new Workload(stage, this.#context.clients);
+    if (this.#context.settings["findsStuck"] === true)
+      this.#control.world.loopStepsMax = limits.loopStepsMax ?? LOOP_STEPS_MAX;
+    this.loops = new EndlessLoops(this.#control, options.usualLoops ?? []);
     this.#addHosts();
     this.#isSpecificationAlone = options.isSpecificationAlone ?? false;
     const isCheckSought = scenario.checks.some(({ name }) => name === options.soughtProperty);
@@ -183,6 +204,7 @@ export class Run {
       selfQuarantined: scenario.faults.selfQuarantined ?? [],
       spared: scenario.faults.spared,
     });
+    this.#limitBackOff(RESTART_US_MAX);
     if (isAimed) {
       const drawing = { random: new Random(input.seed, "aim"), options: faultOptions(scenario, this.#context) };
       this.#aiming = new Aiming(this.#control, this.#nemesis, { ...drawing, earlier: aim });
@@ -228,7 +250,7 @@ export class Run {
       if (this.#goesOn) await this.#healAndProveLiveness();
       if (this.#goesOn) await this.#prove(this.#watch.eventually ?? [], this.#healedUs);
       if (this.#goesOn) await this.#catchUpAndRead();
-      if (this.#goesOn) await awaitCrashLoops(this.#control, this.#context.nodes, this.#goOnUntil);
+      if (this.#goesOn) await this.#awaitStuck();
     } catch (error) {
       const trouble = troubleOf(error);
       if (trouble === null) throw error;
@@ -238,7 +260,43 @@ export class Run {
   }
 
   get #goesOn(): boolean {
-    return !this.#hasFailed && !this.#isOverdue && !this.#isStopped && this.#bounds.length === 0;
+    const hasFailed = this.#hasFailed || this.loops.isBlocked;
+    return !hasFailed && !this.#isOverdue && !this.#isStopped && this.#bounds.length === 0;
+  }
+
+  /** Not in a system that crashes by design, nor in episodes, which crash a program on purpose. */
+  get #mustRestart(): boolean {
+    const isByDesign = this.#scenario.uncaughtIsFailure === false || this.#watch.episodes !== undefined;
+    return this.#context.settings["findsStuck"] === true && !isByDesign;
+  }
+
+  #limitBackOff(usMax: number): void {
+    if (this.#mustRestart) for (const { crashes } of this.#control.hosts) crashes.backOffUsMax = usMax;
+  }
+
+  #retryUsMin(): number {
+    const { hosts, nowUs } = this.#control;
+    const isLooping = hosts.some(({ crashes }) => crashes.guest === "service" && crashes.isLooping(nowUs));
+    return isLooping && this.#mustRestart ? Math.ceil(this.#limits.livenessUsMax / RETRIES_BY_DEADLINE) : 0;
+  }
+
+  #crashLoopRules(): CrashLoopRules {
+    const isHarmed = this.#nemesis.harmedNodes().length > 0;
+    const endUs = this.#mustRestart && !isHarmed ? this.#faultsEndUs : null;
+    return { nodes: this.#context.nodes, deadlineUs: endUs === null ? null : endUs + this.#limits.livenessUsMax };
+  }
+
+  async #awaitStuck(): Promise<void> {
+    await awaitCrashLoops(this.#control, this.#crashLoopRules(), this.#goOnUntil);
+    if (this.#goesOn) await this.loops.await(this.#faultsEndUs ?? 0, this.#limits.livenessUsMax, this.#goOnUntil);
+    this.#hasAwaitedStuck = this.#goesOn;
+  }
+
+  #stuck(isOverdue: boolean): Stuck[] {
+    const { nowUs } = this.#control;
+    const awaitedUs = this.#hasAwaitedStuck ? nowUs - this.#limits.livenessUsMax : null;
+    const loops = this.loops.judge(isOverdue ? nowUs : awaitedUs);
+    return this.#isStopped ? [loops] : [loops, judgeCrashLoops(this.#control, this.#crashLoopRules(), isOverdue)];
   }
 
   /** A deadline has passed. The run ends, unless the wait comes to its end in overtime. */
@@ -246,7 +304,9 @@ export class Run {
     const { overtimeUs = 0, eventsMax } = { ...LIMITS, ...this.#scenario.limits };
     // A run that only looks for a property, or is to be stopped, has no use for more than the verdict.
     const isWhole = this.#soughtProperty === null && this.#untilUs === Number.POSITIVE_INFINITY;
-    if (overtimeUs > 0 && isWhole) {
+    // A stuck program explains the miss, and is slow to simulate.
+    const isStuck = this.#overtime === null && this.#stuck(true).some((each) => each.verdict?.kind === "invalid");
+    if (overtimeUs > 0 && isWhole && !isStuck) {
       const stage = { world: this.#control.world, overtimeUs, eventsMax, runUntil: this.#goOnUntil };
       this.#overtime ??= new Overtime(this.#finish(null), verdict, stage);
       if (await this.#overtime.extend(wait)) return;
@@ -310,8 +370,11 @@ export class Run {
     // First, so that a host that is down does not boot the old version again.
     if (isUpgrading) installNewVersion(this.#control);
     this.#nemesis.healAll({ keepDown: this.#chooseOutsiders() });
+    for (const { crashes } of this.#control.hosts) crashes.healed();
+    this.#limitBackOff(Math.min(RESTART_US_MAX, Math.ceil(this.#limits.livenessUsMax / BOOTS_BY_DEADLINE)));
     if (isUpgrading) await finishUpgrade(this.#control, this.#goOnUntil);
     const faultsEndUs = this.#control.nowUs;
+    this.#faultsEndUs = faultsEndUs;
     await this.#keepSilence();
     if (!this.#goesOn) return;
     this.#healedUs = this.#control.nowUs;
@@ -473,6 +536,7 @@ export class Run {
 
   #finish(trouble: Trouble | null): RunOutcome {
     const { world } = this.#control;
+    const stuck = this.#stuck(this.#isOverdue);
     const history: readonly HistoryEvent[] = this.#workload.history;
     const windows = this.#nemesis.windows();
     const plan = this.#nemesis.resolved();
@@ -496,13 +560,14 @@ export class Run {
       soughtProperty: this.#soughtProperty,
       lacksFinal: !this.#hasReadFinally && !this.#isStopped && hasFinalOperations(this.#scenario, this.#context),
       thrown: this.#workload.thrown.list(),
-      crashLoops: this.#isStopped ? [] : crashLoops(this.#control, this.#context.nodes),
       notes: [
         ...(this.#workload.counts.ok === 0 && history.length > 0 ? unansweredNotes(this.#control) : []),
         ...halfOpenNotes(this.#control),
       ],
+      stuck,
       undecided: this.#undecided() ?? this.#undecidedBound(),
     });
+    const notes = judged.verdict === "held" ? stuck.flatMap((each) => each.notes) : [];
     const result: RunResult = {
       scenario: this.#scenario.name,
       seed: this.#input.seed,
@@ -517,6 +582,7 @@ export class Run {
       unstruck: this.#nemesis.notInjected(),
       thrown: this.#workload.thrown.list(),
       ...this.#unused(),
+      ...(notes.length === 0 ? {} : { notes }),
       ...untestedIn(this.#scenario, {
         isHeld: judged.verdict === "held" && this.#soleProperty === null,
         hasFaults: this.#context.settings.hasFaults,

@@ -108,6 +108,8 @@ export type RunResult = {
   /** Only for a run that held without a successful write: how many writes it invoked. */
   readonly failedWrites?: number;
   readonly happened?: Happened;
+  /** Only for a run that held: one sentence for each loop that never waited. Other runs have them in their reason. */
+  readonly notes?: readonly string[];
   /** Only for a run of episodes: what it covered and found. */
   readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };

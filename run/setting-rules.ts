@@ -29,4 +29,5 @@ export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
   isSteady: BOOLEAN,
   isSliced: BOOLEAN,
   isFifo: BOOLEAN,
+  findsStuck: BOOLEAN,
 };

@@ -90,6 +90,12 @@ export const COMMON_SETTINGS = {
     truePerMillion: 0,
     about: "simultaneous events run in scheduling order, overriding ties; off unless set",
   },
+  findsStuck: {
+    kind: "boolean",
+    truePerMillion: 1_000_000,
+    inOlderRepros: false,
+    about: "finds programs that cannot restart, and loops that never wait; off in repros of 0.4.0",
+  },
 } as const;
 
 /** The values that a declared setting can have. `--set` may hold a choice of numbers at another number. */
@@ -103,8 +109,9 @@ type ValueOf<S extends Setting> = S extends { readonly kind: "choice"; readonly 
 
 type ValuesOf<S extends SettingsSpec> = { readonly [Name in keyof S]: ValueOf<S[Name]> };
 
-/** The values of the settings declared in `S`, and of the common settings. */
-export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> & ValuesOf<typeof COMMON_SETTINGS>;
+/** The values of the settings declared in `S`, and of the common settings that a scenario may need. */
+export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> &
+  ValuesOf<Omit<typeof COMMON_SETTINGS, "findsStuck">>;
 
 /** The settings of a scenario that declares none of its own. */
 export type NoSettings = { readonly [name in never]: Setting };
@@ -190,7 +197,7 @@ function latencyPreset(value: unknown): Setting | undefined {
 /** The values that a stored input has for the settings that it lacks. */
 export function olderSettings(scenario: Declaration): { [name: string]: boolean } {
   const values: { [name: string]: boolean } = {};
-  for (const [name, setting] of Object.entries(scenario.settings ?? {}))
+  for (const [name, setting] of Object.entries(settingsSpec(scenario)))
     if (setting.kind === "boolean" && setting.inOlderRepros !== undefined) values[name] = setting.inOlderRepros;
   return values;
 }

@@ -9,7 +9,7 @@ import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import { resemblesResult } from "../checkers/results.ts";
 import { requireOutcome } from "./answers.ts";
 import type { Client, GivenOutcome, Outcome, PlannedOperation } from "./scenario.ts";
-import type { ClientStage } from "./client-stage.ts";
+import { type ClientStage, retryPauseUs } from "./client-stage.ts";
 import { LateAnswers } from "./late-answers.ts";
 import { ThrownErrors } from "./thrown.ts";
 
@@ -49,8 +49,6 @@ type Assignment = {
 export const REFUSED = "refused by the participant";
 
 const isIdle = (slot: Slot): boolean => slot.outstanding.size === 0 && slot.next >= slot.queue.length;
-
-const RETRY_PAUSE_US = 20_000;
 
 export class Workload {
   readonly late: LateAnswers = new LateAnswers();
@@ -166,7 +164,7 @@ export class Workload {
     const nowUs = this.#stage.nowUs();
     // A retry repeats the pause, but a long one must leave time for the attempt.
     const halfLeftUs = Math.max(0, Math.floor(((this.#deadlineUs ?? Number.POSITIVE_INFINITY) - nowUs) / 2));
-    const pauseUs = isRetry ? Math.min(operation.afterUs, halfLeftUs) + RETRY_PAUSE_US : operation.afterUs;
+    const pauseUs = isRetry ? Math.min(operation.afterUs, halfLeftUs) + retryPauseUs(this.#stage) : operation.afterUs;
     const isFinal = this.#deadlineUs !== undefined;
     slot.dueUs = isRetry ? 0 : nowUs + pauseUs;
     this.#stage.schedule(slot.host, pauseUs, () => {

@@ -28,7 +28,18 @@ type Drive = (step: () => boolean, onStrayError: StrayErrorListener, beforeTurn?
 /** Real timers and queues, taken before any guard replaces them. */
 const realSetImmediate = setImmediate;
 
+const nothing = (): void => {};
+
 const SENTINEL = { name: "seedbed sentinel" };
+
+type Running = { immediate: object; onReturn: (() => void) | null };
+
+let running: Running | null = null;
+
+/** The immediate whose event is on the stack, for runtime/guests/abandon.ts. Null while the queues are drained. */
+export function runningImmediate(): Running | null {
+  return running;
+}
 
 export function makeDrive(policy: YieldPolicy = { every: BATCH_DEFAULT }): Drive {
   return async (step, onStrayError, beforeTurn = () => {}) => {
@@ -62,15 +73,22 @@ function driveByImmediates(
       isOver = true;
       reject(error);
     };
-    const once = (): void => {
+    const present: Running = { immediate: {}, onReturn: null };
+    function once(this: object): void {
+      present.immediate = this;
+      present.onReturn = null;
+      running = present;
       try {
         if (mustWait() || step()) return;
         isOver = true;
         resolve();
       } catch (error) {
         fail(error);
+      } finally {
+        running = null;
+        (present as Running).onReturn?.();
       }
-    };
+    }
     const refill = (): void => {
       try {
         if (mustWait()) return;
@@ -82,6 +100,8 @@ function driveByImmediates(
       }
       const size = "every" in policy ? Math.min(policy.every, sizeMax) : 1 + (policy.random() % 32);
       sizeMax = size * 2;
+      // Node would lose the rest of a batch whose first immediate is abandoned.
+      realSetImmediate(nothing);
       for (let i = 0; i < size; i++) realSetImmediate(once);
       realSetImmediate(refill);
     };

@@ -18,6 +18,7 @@ import { guardMemory, takePool } from "./guards/memory.ts";
 import "./guards/originals.ts";
 import { guardOutside } from "./guards/outside.ts";
 import { guardPerformance } from "./guards/performance.ts";
+import { countStep, STEPS } from "./guards/steps.ts";
 import { guardTimerPromises } from "./guards/timer-promises.ts";
 import { guardTimers, startTimeout } from "./guards/timers.ts";
 
@@ -93,6 +94,7 @@ function guardJobs(replace: Replace): void {
       const owner = current();
       const [callback, ...rest] = args;
       if (owner === null || typeof callback !== "function") return real.apply(this, args);
+      if (real.name === "queueMicrotask") countStep(STEPS.job);
       return real.call(this, () => {
         jobsSeen++;
         try {

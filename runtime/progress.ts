@@ -3,15 +3,27 @@ import { runAs } from "./guards.ts";
 
 /**
  * "progress": the run is bounded by limits of its own, so its time limit counts from here. "time": virtual time has
- * advanced. "go": a Go program has started.
+ * advanced.
  */
-export type Sign = "progress" | "time" | "go";
+export type Sign = "progress" | "time";
+
+export type RunSettings = { readonly [name: string]: number | boolean | string };
 
 let listener: ((sign: Sign) => void) | null = null;
+let settingsListener: ((seed: string, settings: RunSettings) => void) | null = null;
 let notedUs = 0;
 
 export function onSign(given: (sign: Sign) => void): void {
   listener = given;
+}
+
+export function onSettings(given: NonNullable<typeof settingsListener>): void {
+  settingsListener = given;
+}
+
+/** A run that is killed leaves nothing else of its input. */
+export function noteSettings(seed: string, settings: RunSettings): void {
+  settingsListener?.(seed, settings);
 }
 
 export function noteProgress(): void {
@@ -21,10 +33,6 @@ export function noteProgress(): void {
 export function noteTime(nowUs: number): void {
   if (nowUs > notedUs) give("time");
   notedUs = nowUs;
-}
-
-export function noteGoProgram(): void {
-  give("go");
 }
 
 function give(sign: Sign): void {

@@ -4,8 +4,10 @@
  */
 import { type ChildProcess, fork } from "node:child_process";
 import * as fs from "node:fs";
+import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { setFlagsFromString } from "node:v8";
+import { WATCHDOG_DESCRIPTOR, WATCHDOG_VARIABLE } from "./watchdog.ts";
 
 export type SpawnOptions = {
   /** URL of the file to run. */
@@ -18,6 +20,8 @@ export type SpawnOptions = {
   readonly execPath?: string;
   /** It will run the same code for long: see `isLongLived`. Default false. */
   readonly isLongLived?: boolean;
+  /** It gets the pipe of watchdog.ts. */
+  readonly hasWatchdog?: boolean;
   /** Added to the environment of this process. */
   readonly env?: { readonly [name: string]: string };
 };
@@ -43,16 +47,20 @@ export function isLongLived({ runs, scenarios, runners, timeLimitMs = LONG_MS_MI
 export function spawnRunner(options: SpawnOptions): ChildProcess {
   const boot = fileURLToPath(new URL("./boot.mjs", import.meta.url));
   const isOwn = /\.[jt]s$/.test(options.entry.pathname);
-  return fork(isOwn ? boot : fileURLToPath(options.entry), isOwn ? [options.entry.href] : [], {
+  const { hasWatchdog = false } = options;
+  const env = hasWatchdog ? { ...options.env, [WATCHDOG_VARIABLE]: "1" } : options.env;
+  const child = fork(isOwn ? boot : fileURLToPath(options.entry), isOwn ? [options.entry.href] : [], {
     execArgv: [...engineFlags(options)],
     ...(options.execPath === undefined ? {} : { execPath: options.execPath }),
-    ...(options.env === undefined ? {} : { env: { ...process.env, ...options.env } }),
+    ...(env === undefined ? {} : { env: { ...process.env, ...env } }),
     serialization: "json",
     // What a system prints must not mix with results; a crash report of the engine is of no use to the user either.
-    stdio: ["ignore", "ignore", "ignore", "ipc"],
+    stdio: ["ignore", "ignore", "ignore", "ipc", ...(hasWatchdog ? ["pipe" as const] : [])],
     // A Ctrl-C in the terminal reaches the parent alone, which then ends its runners itself.
     detached: process.platform !== "win32",
   });
+  (child.stdio?.[WATCHDOG_DESCRIPTOR] as Socket | undefined)?.on("error", () => {}).unref();
+  return child;
 }
 
 /** Whether a runner has ended because its heap was full, in which case V8 aborts the process. */

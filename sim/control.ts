@@ -262,7 +262,7 @@ export class Control {
 
   /** The program has ended: the supervisor boots it again. */
   #exited(machine: Machine, reason: string, isAsked: boolean, uncaught?: string): void {
-    if (!isAsked) machine.crashes.exited(reason, uncaught);
+    if (!isAsked) machine.crashes.exited(reason, uncaught, machine.output);
     if (!isAsked && this.exits.length < EXITS_MAX) this.exits.push({ host: machine.name, timeUs: this.nowUs, reason });
     const delayUs = this.#options.supervisorDelayUs ?? null;
     if (delayUs === null || !this.#isSupervising || !this.#supervised.has(machine)) return;

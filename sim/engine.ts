@@ -2,6 +2,7 @@
  * What the simulator needs from the JavaScript engine it runs in. runtime/ hands in Node's; a browser could have its
  * own.
  */
+import type { LoopWatch } from "./loops.ts";
 
 /** Hears an error that nothing caught; for an unhandled rejection with the promise. */
 export type StrayErrorListener = (error: unknown, rejected?: Promise<unknown>) => void;
@@ -50,6 +51,8 @@ export type HostGlobals = {
   readonly hasHost?: ((name: string) => boolean) | undefined;
   /** Records something that the host's program asked for and did not get. It does not change the run. */
   readonly deny?: (kind: "refused" | "optional" | "unresolved", what: string) => void;
+  /** A Node or Go program begins. Returns null if the run does not look for stuck guests. */
+  readonly startGuest?: (kind: "service" | "script") => LoopWatch | null;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;
 };

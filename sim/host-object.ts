@@ -7,7 +7,8 @@ import type { HostGlobals } from "./engine.ts";
 import { hashText, scale } from "./hash.ts";
 import type { Boot, Clock, Disk, Host, HostRandom, Net, PlainData, Timer, TimerOptions, Timers } from "./host.ts";
 import { type EventKind, type Incarnation, PURPOSE } from "./kernel.ts";
-import type { MachineParts } from "./machine.ts";
+import { LOOP_PAUSE_US, type Loop, type LoopWatch, type Output } from "./loops.ts";
+import type { Machine, MachineParts } from "./machine.ts";
 import { type PendingTimer, PendingTimers } from "./pending-timers.ts";
 import { Random } from "./random.ts";
 import type { World } from "./world.ts";
@@ -25,12 +26,16 @@ export class SimulatedHost {
   readonly #boot: Boot;
   readonly #world: World;
   readonly #parts: MachineParts;
+  readonly #crashes: Machine["crashes"];
+  readonly #output: Output;
   readonly #timers: PendingTimers = new PendingTimers();
   readonly #random: Random;
   readonly #buggifyVisits: Map<string, number> = new Map();
 
-  constructor(parts: MachineParts, boot: Boot) {
+  constructor(parts: MachineParts, boot: Boot, { crashes, output }: Pick<Machine, "crashes" | "output">) {
     this.#parts = parts;
+    this.#crashes = crashes;
+    this.#output = output;
     this.#boot = boot;
     this.#world = parts.world;
     this.#random = parts.world.stream(`host/${parts.name}/${boot.incarnation}`);
@@ -211,6 +216,27 @@ export class SimulatedHost {
     };
   }
 
+  #startGuest(kind: "service" | "script"): LoopWatch | null {
+    const world = this.#world;
+    if (world.loopStepsMax === null) return null;
+    this.#crashes.guest = kind;
+    return {
+      stepsMax: world.loopStepsMax,
+      report: ({ ageUs, ...sighting }) => {
+        const times = { sinceUs: Math.max(0, world.nowUs - ageUs), lastUs: world.nowUs, pauseUs: LOOP_PAUSE_US };
+        const loop: Loop = { ...sighting, ...times, host: this.#parts.name, output: this.#output };
+        world.loops.push(loop);
+        world.trace("host.log", loop.host, { message: `a loop never waits, in ${loop.place}` });
+        if (loop.isBlocking) world.pause();
+        return () => {
+          loop.lastUs = world.nowUs;
+          return loop.pauseUs;
+        };
+      },
+      block: (forUs) => world.block(this.incarnation, forUs),
+    };
+  }
+
   #globals(boot: Boot): HostGlobals {
     return {
       hostName: this.#parts.name,
@@ -219,7 +245,11 @@ export class SimulatedHost {
       monotonicUs: () => this.#monotonicUs(),
       uint32: () => this.#random.uint32(),
       after: (delayUs, callback) => this.#after(delayUs, callback),
-      print: (stream, text) => this.#world.print(this.#parts.name, stream, text),
+      print: (stream, text) => {
+        this.#output.add(this.#world.nowUs, text);
+        this.#world.print(this.#parts.name, stream, text);
+      },
+      startGuest: (kind) => this.#startGuest(kind),
       uncaught: (error) => this.#world.uncaught(this.incarnation, error),
       note: (word) => this.#world.note(word),
       hasHost: this.#parts.hasHost,

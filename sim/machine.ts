@@ -12,6 +12,7 @@ import type { QueuedEvent } from "./event-queue.ts";
 import { SimulatedHost } from "./host-object.ts";
 import type { Program } from "./host.ts";
 import type { ActiveFault, EventKind, Incarnation } from "./kernel.ts";
+import { Output } from "./loops.ts";
 import type { Network } from "./net/network.ts";
 import type { World } from "./world.ts";
 
@@ -63,6 +64,8 @@ export class Machine {
   readonly clock: HostClock;
   readonly disk: HostDisk;
   readonly crashes: Crashes = new Crashes();
+  /** Of the present boot, or of the last one. */
+  output: Output = new Output();
   /** A fault keeps the machine down: the supervisor must not boot it. */
   isHeldDown = false;
   readonly #parts: MachineParts;
@@ -127,7 +130,8 @@ export class Machine {
     const number = ++this.#boots;
     clock.boot(world.nowUs);
     this.crashes.booted(world.nowUs, isBySupervisor);
-    const host = new SimulatedHost(this.#parts, { incarnation: number, isClusterFirst });
+    this.output = new Output();
+    const host = new SimulatedHost(this.#parts, { incarnation: number, isClusterFirst }, this);
     const incarnation = host.incarnation;
     this.#incarnation = incarnation;
     this.#host = host;

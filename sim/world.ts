@@ -28,6 +28,7 @@ import {
   PURPOSE,
   type Schedule,
 } from "./kernel.ts";
+import type { Loop } from "./loops.ts";
 import { ObservedChanges } from "./observed-changes.ts";
 import { Properties } from "./properties.ts";
 import { Random } from "./random.ts";
@@ -130,6 +131,10 @@ export class World implements Kernel {
   readonly prints: Print[] = [];
   /** The hash of each program that called `host.identify`, by name. */
   readonly programs: Map<string, string> = new Map();
+  /** The loops of guests that never waited. */
+  readonly loops: Loop[] = [];
+  /** Set by the owner of the run: the steps that make such a loop. Null: stuck guests are not looked for. */
+  loopStepsMax: number | null = null;
   readonly digest: Digest = new Digest();
   readonly engine: Engine;
   /** Internal consistency checks, called periodically in deep-checking runs. Each throws on failure. */

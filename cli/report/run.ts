@@ -71,6 +71,7 @@ export function warningsOf(result: RunResult): string[] {
     const idle = Object.keys(monitors).filter((name) => !monitors[name]);
     warnings.push(...idle.map((name) => `the monitor ${JSON.stringify(name)} checked nothing`), ...notes);
   }
+  warnings.push(...(result.notes ?? []).slice(0, WARNINGS_MAX));
   warnings.push(...(result.unused ?? []).slice(0, WARNINGS_MAX));
   return [...warnings, ...limitWarnings(result.marks)];
 }

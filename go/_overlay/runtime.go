@@ -14,6 +14,8 @@ const (
 	simCompleted = 1006
 	simRate      = 1007
 	simStall     = 1008
+	simTick      = 1012
+	simPause     = 1013
 )
 
 const (
@@ -24,6 +26,11 @@ const (
 	// The frames of Callers, SimYield, simLock and Lock.
 	simLockerDepth      = 4
 	simOtherLocksRarity = 16
+	// What a system call or a reading of the clock counts. A channel operation or a lock is one step.
+	simCallSteps = 10
+	// How many steps a goroutine may go on to release its locks before it pauses.
+	simUnlockSteps = 200
+	simStackBytes  = 16384
 )
 
 // The host stores the result at the waiter's address.
@@ -50,6 +57,11 @@ var (
 	simYields int
 	// Zero until the first draw of an event, so that the draws of one event do not depend on earlier ones.
 	simRandom uint64
+
+	// The steps until the host hears of them (runtime/guests/go/spinning.ts).
+	simStepsLeft int64
+	// Locks minus unlocks of all goroutines, and its least value since the last tick.
+	simLocks, simLocksMin int64
 )
 
 func init() {
@@ -59,6 +71,14 @@ func init() {
 
 // SimCall makes a call of the host, and parks the goroutine while it blocks. An error is a negative result.
 func SimCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int64 {
+	// The goroutine may hold the lock of a descriptor, so it rather pauses at its next other step.
+	if simStepsLeft -= simCallSteps; simStepsLeft < -2*simUnlockSteps {
+		simStep(0)
+	}
+	return simCall(trap, a1, a2, a3, a4, a5, a6)
+}
+
+func simCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int64 {
 	result := simKernel(int64(trap), int64(a1), int64(a2), int64(a3), int64(a4), int64(a5), int64(a6))
 	if result > simFirstTicket {
 		return result
@@ -68,6 +88,46 @@ func SimCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int64 {
 	simKernel(simAwait, simFirstTicket-result, int64(uintptr(unsafe.Pointer(waiter))), 0, 0, 0, 0)
 	gopark(nil, nil, waitReasonIOWait, 0, 1)
 	return waiter.result
+}
+
+//go:nosplit
+func simStep(steps int64) {
+	if simStepsLeft -= steps; simStepsLeft < 0 {
+		simReport()
+	}
+}
+
+//go:nosplit
+func simReceive(c *hchan) {
+	if c != nil && c.closed != 0 {
+		simStep(1)
+	}
+}
+
+// simReport tells the host of the steps, and pauses the goroutine if it is in a loop that never waits.
+// The runtime also calls Gosched where it forbids write barriers, but only after system calls that js does not have.
+//
+//go:yeswritebarrierrec
+func simReport() {
+	gp := getg()
+	if !simMayPark(gp) || simLocks > simLocksMin && simStepsLeft > -simUnlockSteps {
+		return
+	}
+	simLocksMin = simLocks
+	result := simKernel(simTick, int64(gp.startpc), 0, 0, 0, 0, 0)
+	if simStepsLeft = result; result > 0 {
+		return
+	}
+	simStepsLeft = simUnlockSteps
+	var stack []byte
+	var address uintptr
+	if result < 0 {
+		stack = make([]byte, simStackBytes)
+		stack = stack[:Stack(stack, false)]
+		address = uintptr(unsafe.Pointer(&stack[0]))
+	}
+	simCall(simPause, gp.startpc, address, uintptr(len(stack)), 0, 0, 0)
+	KeepAlive(stack)
 }
 
 // simEvent takes the place of eventHandler when the host resumes Go. It returns false for the runtime's own timeout.
@@ -106,13 +166,26 @@ func simBelow(bound uint32) uint32 {
 }
 
 //go:nosplit
+func simMayPark(gp *g) bool {
+	return gp == gp.m.curg && gp.m.locks == 0 && gp.m.mallocing == 0 && gp.m.preemptoff == ""
+}
+
+//go:nosplit
 func simMayYield(gp *g) bool {
-	return simYields < simYieldsPerEventMax && gp == gp.m.curg && gp.m.locks == 0 && gp.m.mallocing == 0 && gp.m.preemptoff == ""
+	return simYields < simYieldsPerEventMax && simMayPark(gp)
 }
 
 // SimYield is called before a lock and after an unlock. Gosched lets only runnable goroutines overtake this one, and a
 // stall also lets I/O and timers do so.
 func SimYield(mutex uintptr, isUnlock bool) {
+	if isUnlock {
+		if simLocks--; simLocks < simLocksMin {
+			simLocksMin = simLocks
+		}
+	} else {
+		simStep(1)
+		simLocks++
+	}
 	gp := getg()
 	if simYieldOneIn == 0 || !simMayYield(gp) {
 		return

@@ -11,11 +11,13 @@ import {
   type Replace,
   simulate,
 } from "./kit.ts";
+import { countStep, STEPS } from "./steps.ts";
 
 /** The locale of simulated hosts, wherever none is named: the machine's own would differ between two of them. */
 const LOCALE = "en-US";
 
 export function wallMs(owner: HostGlobals): number {
+  countStep(STEPS.reading, true);
   return Math.floor(owner.wallUs() / 1000);
 }
 
@@ -31,6 +33,7 @@ export function startFineClock(): void {
 
 /** A reading of the program, which advances a guest's fine clock. */
 export function monotonicNs(owner: HostGlobals): number {
+  countStep(STEPS.reading, true);
   const fine = fineClocks.get(owner);
   return fine === undefined ? owner.monotonicUs() * 1000 : fine.clock.read(owner.monotonicUs()) * 1000 + fine.phaseNs;
 }

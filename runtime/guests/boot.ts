@@ -1,6 +1,7 @@
 /** What the parts of one booted guest share. */
 import type { Readable } from "node:stream";
 import type { Host } from "../../sim/host.ts";
+import { countStep, STEPS } from "../guards/steps.ts";
 import type { Internals } from "./internals.ts";
 import type { MachineOptions } from "./machine.ts";
 import { withoutColumns } from "./modules/stacks.ts";
@@ -131,6 +132,7 @@ export function makeBoot(host: Host, options: Boot["options"], internals: Intern
       });
     },
     print: (stream, output) => {
+      countStep(STEPS.call);
       if (boot.hasExited || printed > PRINTED_MAX) return;
       const chunk = typeof output === "string" ? withoutColumns(output) : output;
       if (options.pipes !== undefined) {

@@ -111,6 +111,19 @@ export function originOf(error: unknown, rejected?: Promise<unknown>): readonly 
   }
 }
 
+/** Where the guest is now: the calls to show, and the outermost function of the program, or else of a package. */
+export function guestCalls(): { readonly frames: readonly string[]; readonly outermost: string | undefined } {
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  Object.assign(Error, { stackTraceLimit: FRAMES_MAX, prepareStackTrace: undefined });
+  const { stack = "" } = new Error("where");
+  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  const all = [...stack.matchAll(FRAME)];
+  const [text = "", , file] = all.findLast(([, , each]) => !FOREIGN.test(each!)) ?? all.at(-1) ?? [];
+  const name = /^at (?:async )?(\S+).* \(/.exec(text)?.[1];
+  const frames = callsIn(stack).map((line) => line.replace("    in ", ""));
+  return { frames, outermost: name === undefined ? file : `${name} of ${file}` };
+}
+
 /** The innermost calls of the program and its packages, and the first of the program itself. */
 function callsIn(stack = ""): readonly string[] {
   const frames = [...stack.matchAll(FRAME)];

@@ -4,6 +4,7 @@ import { constants } from "node:os";
 import { Readable, Writable } from "node:stream";
 import { bootKey, eventHooks, uncaughtOrigins } from "../event-hooks.ts";
 import { runAs } from "../guards.ts";
+import { countStep, STEPS } from "../guards/steps.ts";
 import type { Boot } from "./boot.ts";
 import { originOf } from "./call-site.ts";
 import { GuestExit, refusing } from "./errors.ts";
@@ -60,6 +61,11 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     argv: ["/usr/bin/node", filename, ...(options.argv ?? [])],
     // Fake timers replace the member, which must not reach other hosts.
     hrtime: Object.assign(process.hrtime.bind(null), { bigint: () => process.hrtime.bigint() }),
+    // Not counted in the guard, which vitest may replace with the real function at any time.
+    nextTick: (...args: Parameters<typeof process.nextTick>) => {
+      countStep(STEPS.job);
+      process.nextTick(...args);
+    },
     argv0: "node",
     execArgv: [],
     execPath: "/usr/bin/node",

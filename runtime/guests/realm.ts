@@ -2,6 +2,7 @@
 import * as nodeModule from "node:module";
 import { eventHooks, finishEarlierBoots, scrutiny } from "../event-hooks.ts";
 import { startFineClock } from "../guards/clocks.ts";
+import { current } from "../guards/kit.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Boot, makeBoot } from "./boot.ts";
 import { makeCryptoJobs } from "./bindings/crypto-jobs.ts";
@@ -36,6 +37,7 @@ import { share, shareBuiltIns } from "./shared.ts";
 import { Databases } from "./sqlite/databases.ts";
 import { nodeSqlite } from "./sqlite/node-sqlite.ts";
 import { watchStart } from "./start.ts";
+import { countSteps } from "./steps.ts";
 import { startCensus } from "./timer-census.ts";
 
 const USE_TCP = "let the program listen on a port.";
@@ -64,6 +66,8 @@ export function bootGuest(
   startFineClock();
   shareBuiltIns();
   scrutinize(host);
+  const watch = current()?.startGuest?.(options.isScript === true ? "script" : "service") ?? null;
+  if (watch !== null) countSteps(watch, internals);
   const assets = new Assets(boot, program);
   const timers = makeTimers(boot);
   const webCrypto = makeWebCrypto((id) => library.load(id));

@@ -128,16 +128,25 @@ test("the workflow for pull requests holds, and fails with an annotation once th
 
 test("the workflow of the night runs four shards and merges them", () => {
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true, force: true });
-  const [install, campaign, again, merge, save, ...more] = linesOf("nightly.yml");
+  const [install, campaign, again, rotate, merge, save, ...more] = linesOf("nightly.yml");
   expect([install, again, more]).toEqual(["npm ci", "npm ci", []]);
   for (const shard of [0, 1, 2, 3]) {
     const { code, log } = job(campaign!, shard);
     expect(code, log).toBe(0);
   }
+  expect(job(rotate!).code).toBe(0);
   const whole = job(merge!);
   expect(whole.code, whole.log).toBe(0);
   expect(whole.summary).toMatch(/^\| register \| 1[23] \| 0 \| 0 \|/m);
   expect(job(save!).code).toBe(0);
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true });
-  expect(job(merge!).summary).toContain("kinds of failure against previous: 0 new");
+  const hasBaseline = (night: number): boolean => {
+    expect(job(`GITHUB_RUN_ID=${night}; ${rotate}`).code).toBe(0);
+    return fs.existsSync(path.join(folder, "nights/previous/report.json"));
+  };
+  // A repeated job is not its own baseline.
+  expect([hasBaseline(1658821493), hasBaseline(2), hasBaseline(2)]).toEqual([false, true, true]);
+  expect(job(merge!).summary).toContain("kinds of failure against nights/previous: 0 new");
+  // That night saved no result, as if `merge` had refused the baseline, which must not come back.
+  expect(hasBaseline(3)).toBe(false);
 });

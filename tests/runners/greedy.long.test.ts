@@ -1,8 +1,11 @@
+import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, test, vi } from "vitest";
 import { Pool, type PoolResult } from "../../campaign/pool.ts";
 import { RunClock } from "../../campaign/run-clock.ts";
 import { runCampaign } from "../../campaign/run-campaign.ts";
+import { startRunner } from "../../campaign/runner-process.ts";
+import { WATCHDOG_DESCRIPTOR } from "../../runtime/watchdog.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import type { RunLine } from "../../campaign/store.ts";
 
@@ -35,6 +38,9 @@ test.each([
     },
   });
   expect(lines.find(({ seed }) => seed === "bad")).toMatchObject({ verdict: "unknown", digest: null, reason });
+  const { settings, properties } = lines.find(({ seed }) => seed === "bad")!;
+  expect(settings).toMatchObject({ isArmed: true, chaosUs: expect.any(Number) });
+  if (reason === "killed: time") expect(properties[0]?.reason).toMatch(/endless loop in the code of n\d/);
   expect(
     lines
       .filter(({ verdict }) => verdict === "held")
@@ -43,6 +49,28 @@ test.each([
   ).toEqual(["1", "2", "4", "5"]);
   expect(report.totals).toMatchObject({ runs: 5, failed: 0, unknown: 1 });
   expect(exitCode).toBe(2);
+});
+
+test("a run that is killed after the time limit is not tried again", async () => {
+  const scenarios = await selectScenarios({ arguments: [`${FILE}#sync-loop`] });
+  const runs = [{ entry: scenarios[0]!, input: { seed: "bad", settings: { isArmed: true } }, isCorpus: false }];
+  const limits = { workers: 1, runMsMax: 1_000, timeLimitMs: 500 };
+  const { report } = await runCampaign({ scenarios, runs, base: null, seedsText: "bad", store: null, ...limits });
+  expect(report.scenarios[0]?.unknowns[0]?.reason).toMatch(/^killed: time, with no time to try again/);
+});
+
+test("a runner in an endless loop ends when its parent is gone", async () => {
+  const runner = startRunner({});
+  try {
+    const input = { seed: "1", settings: { isArmed: true } };
+    runner.send({ type: "job", job: { id: 0, scenario: { name: "sync-loop", file: FILE }, input } });
+    await new Promise<void>((resolve) => runner.on("message", ({ type }: never) => type === "settings" && resolve()));
+    // The death of the parent closes its end.
+    runner.stdio[WATCHDOG_DESCRIPTOR]?.destroy();
+    expect(await once(runner, "exit")).toEqual([null, "SIGKILL"]);
+  } finally {
+    runner.kill("SIGKILL");
+  }
 });
 
 test("a slow run ends at its scenario's limit unless the campaign has one, and is not called a loop", async () => {

@@ -5,6 +5,7 @@
 import { type SystemCall, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
 import { GuestExit } from "../errors.ts";
+import { countStep, STEPS } from "../../guards/steps.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import type { Assets } from "./assets.ts";
@@ -90,6 +91,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
   const { arity, paths, systemCall = name, work } = operation;
   const calls = systemCallsOf(boot.host.disk);
   return (...all) => {
+    countStep(STEPS.call);
     const args = all.slice(0, arity);
     // The prefix may end with a slash, which a canonical path would lose.
     if (name === "mkdtemp") args[0] = `${args[0]}XXXXXX`;
@@ -115,6 +117,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     };
     const sync = operation.name === "write" && paths === 0 ? syncAfterWrite(files, args[0] as number) : null;
     const described = (error: unknown): Error => {
+      countStep(STEPS.failure);
       if (!(error instanceof DiskError)) return error as Error;
       return boot.systemError(error instanceof LinuxError ? error.linuxCode : error.code, systemCall, ...names);
     };

@@ -8,6 +8,23 @@ const FRAME = /^(?:created by )?(.+?)(?:\([^()]*\)| in goroutine \d+)?\n\t(.+?:\
 /** Where a crash passes through, and is not caused. */
 const PLUMBING = /^(?:panic$|runtime[./]|internal\/|sync\.|syscall\/js\.)/;
 
+const STANDARD =
+  /^(?:archive|bufio|bytes|compress|container|context|crypto|database|encoding|errors|expvar|fmt|hash|html|io|iter|log|maps|math|mime|net|os|path|reflect|regexp|slices|sort|strconv|strings|syscall|text|time|unicode|unique|vendor)[./]/;
+const CALLS_MAX = 3;
+
+/** From the stack of one goroutine: the calls to show, and the outermost function of the program, or else of a module. */
+export function goroutineCalls(stack: string): { readonly frames: readonly string[]; readonly place: string } {
+  const all = [...stack.split("\ncreated by ")[0]!.matchAll(FRAME)].filter(([, name]) => !PLUMBING.test(name!));
+  const added = all.filter(([, name]) => !STANDARD.test(name!));
+  // The path of a dependency has its version.
+  const own = added.filter(([, , place]) => !place!.includes("@v"));
+  const shown = new Set([...(added.length > 0 ? added : all).slice(0, CALLS_MAX), ...own.slice(0, 1)]);
+  return {
+    frames: [...shown].map(([, name, place]) => `${name} (${place})`),
+    place: (own.at(-1) ?? added.at(-1) ?? all.at(-1))?.[1] ?? "a goroutine",
+  };
+}
+
 /** Its stack has Go's message, and the frames of the first goroutine that runs the program's own code. */
 export function crashError(text: string): Error {
   const [head = "", ...goroutines] = text.split(GOROUTINE);

@@ -76,6 +76,7 @@ export function go(source: string | URL, options: GoHostOptions = {}): GoProgram
         ...(neighbors && { PEERS: neighbors.peers.join(), SERVERS: neighbors.servers.join() }),
         ...(typeof env === "function" ? checked("env", env(place), "return") : env),
       },
+      isScript,
       onExit: (code, lastWords) => {
         const mayEnd = isScript || !(mustRun || (isStarting && host.boot.incarnation === 1));
         const when = isStarting ? "as soon as it had started" : "while it was running";

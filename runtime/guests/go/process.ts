@@ -2,7 +2,6 @@
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
 import { UNDECIDED, type Undecided } from "../../undecided.ts";
-import { noteGoProgram } from "../../progress.ts";
 import { collectIfLarge } from "../garbage.ts";
 import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
@@ -12,6 +11,7 @@ import { takeMemory } from "./memories.ts";
 import type { GoModule } from "./module.ts";
 import { Scheduler } from "./scheduler.ts";
 import { makeSockets } from "./sockets.ts";
+import { Spinning } from "./spinning.ts";
 import { printer, type Sink, Stdin } from "./streams.ts";
 
 export type GoProcessOptions = {
@@ -19,6 +19,7 @@ export type GoProcessOptions = {
   readonly env?: { readonly [name: string]: string };
   /** By default, standard input is at its end. */
   readonly isStdinOpen?: boolean;
+  readonly isScript?: boolean;
   /** The longest stall of a goroutine at a lock (interleaving.ts). */
   readonly stallUsMax?: number;
   /** They get chunks, not lines, and are never called from inside Go. By default the output goes to the host's prints. */
@@ -31,10 +32,12 @@ export type GoProcessOptions = {
 /** Standard input. A call runs Go at once, so it must come from an event of its host. */
 export type GoProcess = { write(data: string | Uint8Array): void; end(): void };
 
-/** The property of a run in which a Go program never waits. */
+/** The property of a run with a loop that cannot be paused: that of a plain build, or one without any counted step. */
 const ENDLESS_LOOP = "endless-loop";
 /** Go reads the clock whenever it switches goroutines, so this limit also ends loops of channel operations. */
 const READINGS_MAX = 2_000_000;
+/** A plain build counts no steps, and reads the clock about this often for one. */
+const READINGS_PER_STEP = 2;
 /** For what the runtime prints in one slice, such as the stacks of thousands of goroutines. */
 const RUNTIME_WRITES_MAX = 50_000;
 const CRASH_CODE = 2;
@@ -47,9 +50,10 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   const [printOut, printError] = [printer("stdout"), printer("stderr")];
   const { onStdout = printOut, onStderr = printError } = options;
   let lastWords: Uint8Array = new Uint8Array();
-  const { uncaught, deny } = current()!; // a program starts in an event of its host
+  const { uncaught, deny, startGuest } = current()!; // a program starts in an event of its host
+  const watch = startGuest?.(options.isScript === true ? "script" : "service") ?? null;
+  const readingsMax = watch === null ? READINGS_MAX : READINGS_PER_STEP * watch.stepsMax;
   collectIfLarge();
-  noteGoProgram();
   host.identify(module.name, module.hash);
   let exitCode: number | null = null;
   let isStopping = false;
@@ -76,7 +80,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     try {
       enter();
     } catch (error) {
-      if (error === SPINNING) host.observe(UNDECIDED, () => spinning(host, module));
+      if (error === SPINNING) host.observe(UNDECIDED, () => unpausable(host, module, readingsMax));
       // The glue may resume a program that has exited.
       else if (exitCode === null) uncaught(error);
       if (exitCode === null) return false;
@@ -104,7 +108,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     missing = { path, atUs: host.clock.monotonicUs() };
   };
   const onReading = (): void => {
-    if (++readings > READINGS_MAX) throw SPINNING;
+    if (++readings > readingsMax) throw SPINNING;
   };
   const runtime = instantiate(module.glue, module.compiled, {
     argv: [module.command, ...(options.argv ?? [])],
@@ -138,15 +142,20 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     throw EXITED;
   };
   const hooks = { ...runtime, scheduler, command: module.command, isStdinOpen, write, onMissing, onStop, exit };
-  const kernel = isLinux ? makeKernel(host, { ...hooks, stallUsMax: options.stallUsMax }) : null;
+  const spinning = watch && new Spinning(host, watch);
+  const onTick = (): void => {
+    readings = 0;
+  };
+  const kernel = isLinux ? makeKernel(host, { ...hooks, spinning, onTick, stallUsMax: options.stallUsMax }) : null;
   scheduler.post(runtime.start);
   return kernel?.stdin ?? stdin;
 }
 
-function spinning(host: Host, { command }: GoModule): Undecided {
+function unpausable(host: Host, { command }: GoModule, readings: number): Undecided {
   return {
     property: ENDLESS_LOOP,
-    cause: `${command} on ${host.name} seems to be in an endless loop: it read the clock, made a system call or switched goroutines ${READINGS_MAX} times without waiting`,
-    remedy: "Virtual time passes only while all goroutines wait. Use time.Sleep, a timer or a channel in that loop.",
+    cause: `${command} on ${host.name} seems to be in an endless loop: it read the clock, made a system call or switched goroutines ${readings} times without waiting`,
+    remedy:
+      "Virtual time passes only while all goroutines wait. Use time.Sleep in that loop, or raise limits.loopStepsMax.",
   };
 }

@@ -35,6 +35,17 @@ const PORTS: { readonly [importPath: string]: Port } = {
       replace("the call of eventHandler", /(?<=^\t(?:if !)?)eventHandler\(\)/gm, "simEvent()"),
       // WebAssembly's pages have 64 kB, and databases would adopt that size.
       replace("Getpagesize", /(?<=Getpagesize\(\) int \{ return )int\(physPageSize\)/g, "4096"),
+      counted("chansend1"),
+      counted("selectnbsend"),
+      counted("selectnbrecv"),
+      counted("selectgo"),
+      counted("Gosched"),
+      counted("timeSleep"),
+      // Any other receive has a send, which is counted.
+      counted("chanrecv1", "simReceive(c)"),
+      counted("chanrecv2", "simReceive(c)"),
+      counted("time_now", "simStep(simCallSteps)"),
+      optional(counted("time_runtimeNano", "simStep(simCallSteps)")),
     ],
   },
   sync: {
@@ -107,6 +118,11 @@ function readShim(name: string): string {
 
 function replace(subject: string, pattern: RegExp, replacement: string): Edit {
   return { subject, apply: (text) => text.replace(pattern, replacement) };
+}
+
+/** Makes a function of the runtime count a step, where a goroutine that never waits can be paused. */
+function counted(name: string, call = "simStep(1)"): Edit {
+  return replace(`func ${name}`, new RegExp(`^func ${name}\\(.*\\{$`, "gm"), `$& ${call};`);
 }
 
 function optional(required: Edit): Edit {

@@ -5,6 +5,7 @@
 import { DiskError, type Host } from "../../../../sim/host.ts";
 import { Interleaving } from "../interleaving.ts";
 import type { Scheduler } from "../scheduler.ts";
+import type { Spinning } from "../spinning.ts";
 import { CALL_NAMES, ERRNO } from "./abi.ts";
 import { descriptorCalls } from "./descriptor-calls.ts";
 import { errnoOfDisk, Volume } from "./volume.ts";
@@ -23,6 +24,10 @@ export type KernelHooks = {
   readonly command: string;
   readonly isStdinOpen: boolean;
   readonly stallUsMax: number | undefined;
+  /** Null if the run does not look for loops. */
+  readonly spinning: Spinning | null;
+  /** Go has counted more steps. */
+  onTick(): void;
   readonly memory: { readonly buffer: ArrayBuffer };
   /** Runs Go until all goroutines wait. */
   resume(): void;
@@ -46,6 +51,7 @@ export type Kernel = {
 const OPTIONAL = "sendfile copy_file_range statx faccessat2 fchmodat2 openat2 pidfd_open riscv_hwprobe".split(" ");
 const CHILDREN = ["clone", "clone3", "execve", "execveat"];
 const DEADLOCK = -1;
+const NO_MORE_TICKS = Number.MAX_SAFE_INTEGER;
 
 export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
   const memory = new Memory(hooks.memory);
@@ -67,7 +73,15 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
     interleavingRate: (which) => interleaving.rate(which),
     stall: (caller) => {
       const delayUs = interleaving.stallUs(memory.text(caller));
-      return delayUs === 0 ? 0 : task.sleep(delayUs);
+      return delayUs === 0 ? 0 : task.delay(delayUs);
+    },
+    tick: (entry) => {
+      hooks.onTick();
+      return hooks.spinning?.tick(entry) ?? NO_MORE_TICKS;
+    },
+    pause: (entry, stack, length) => {
+      const text = Buffer.from(memory.bytes(stack, length)).toString();
+      return task.block((finish) => hooks.spinning?.pause(entry, text, () => finish(0)));
     },
     await: (_ticket, waiter) => {
       task.setWaiter(waiter);

@@ -80,11 +80,12 @@ export function openStandardStreams(
   for (const descriptor of [1, 2]) {
     const write = (bytes: Uint8Array): number => {
       hooks.write(descriptor, bytes);
+      task.spinning?.notePrint();
       const nowUs = task.host.clock.monotonicUs();
       writes = nowUs === lastUs ? writes + 1 : 1;
       lastUs = nowUs;
       // A loop that only prints must not stop the clock.
-      return writes < COMPLETIONS_MAX ? bytes.length : task.sleep(COMPLETIONS_US, bytes.length);
+      return writes < COMPLETIONS_MAX ? bytes.length : task.delay(COMPLETIONS_US, bytes.length);
     };
     task.open({ type: FILE_TYPE.pipe, read: () => ERRNO.EBADF, write, close: () => 0 }, OPEN.writeOnly);
   }

@@ -3,6 +3,7 @@ import { DiskError, type Host } from "../../../../sim/host.ts";
 import { current } from "../../../guards/kit.ts";
 import { UNDECIDED, type Undecided } from "../../../undecided.ts";
 import type { Scheduler } from "../scheduler.ts";
+import type { Spinning } from "../spinning.ts";
 import { ERRNO, OPEN } from "./abi.ts";
 import type { Memory, Span } from "./memory.ts";
 
@@ -56,6 +57,8 @@ export class Readiness {
   }
 }
 
+type TaskParts = Pick<Task, "memory" | "command" | "spinning"> & { readonly scheduler: Scheduler; resume(): void };
+
 export class Task {
   readonly host: Host;
   readonly memory: Memory;
@@ -63,17 +66,19 @@ export class Task {
   readonly #scheduler: Scheduler;
   readonly #resume: () => void;
   readonly command: string;
+  readonly spinning: Spinning | null;
   readonly #deny = current()!.deny; // a program starts in an event of its host
   /** Go names the waiter of a ticket in its next call. */
   #latest = { waiter: 0 };
   #completed = 0;
 
-  constructor(host: Host, parts: { memory: Memory; scheduler: Scheduler; command: string; resume(): void }) {
+  constructor(host: Host, parts: TaskParts) {
     this.host = host;
     this.memory = parts.memory;
     this.#scheduler = parts.scheduler;
     this.#resume = parts.resume;
     this.command = parts.command;
+    this.spinning = parts.spinning;
   }
 
   /** Suspends the calling goroutine until `finish` is called with the result. Returns the ticket. */
@@ -108,6 +113,17 @@ export class Task {
 
   sleep(delayUs: number, result = 0): number {
     return this.block((finish) => this.host.timers.after(delayUs, () => finish(result)));
+  }
+
+  /** A sleep that the program did not ask for, so a loop around it still never waits. */
+  delay(delayUs: number, result = 0): number {
+    const goOn = this.spinning?.suspend();
+    return this.block((finish) =>
+      this.host.timers.after(delayUs, () => {
+        goOn?.();
+        finish(result);
+      }),
+    );
   }
 
   /** Repeats the attempt after each change, until its result is not EAGAIN. */

@@ -1,0 +1,47 @@
+/**
+ * A thread of a runner that works while the main thread is stuck in a loop. It listens on a pipe to the parent. When the
+ * parent writes, it answers with the host whose event is running. When the pipe closes, the parent is gone, and it ends
+ * the process.
+ */
+import type { ChildProcess } from "node:child_process";
+import type { Socket } from "node:net";
+import { Worker } from "node:worker_threads";
+import { current } from "./guards/kit.ts";
+
+/** Tells a runner the descriptor of its pipe. */
+export const WATCHDOG_VARIABLE = "SEEDBED_WATCHDOG";
+export const WATCHDOG_DESCRIPTOR = 4;
+
+const ANSWER_MS_MAX = 2_000;
+/** A runner that is not stuck ends by itself in this time, and cleans up. */
+const GRACE_MS = 1_000;
+const DOOR = "seedbed.running-host";
+
+/** The inspector interrupts the main thread, also within WebAssembly. */
+const SOURCE = `
+const pipe = new (require("node:net").Socket)({ fd: ${WATCHDOG_DESCRIPTOR} });
+pipe.on("error", () => {});
+pipe.on("close", () => setTimeout(() => process.kill(process.pid, "SIGKILL"), ${GRACE_MS}));
+pipe.on("data", () => {
+  const session = new (require("node:inspector").Session)();
+  session.connectToMainThread();
+  const expression = 'process[Symbol.for("${DOOR}")]()';
+  session.post("Runtime.evaluate", { expression }, (_, answer) => pipe.write((answer?.result.value ?? "") + "\\n"));
+});`;
+
+/** In the runner. Does nothing if the parent has given it no pipe. */
+export function startWatchdog(): void {
+  if (process.env[WATCHDOG_VARIABLE] === undefined) return;
+  delete process.env[WATCHDOG_VARIABLE];
+  Object.defineProperty(process, Symbol.for(DOOR), { value: () => current()?.hostName });
+  new Worker(SOURCE, { eval: true, execArgv: [], env: {} }).on("error", () => {}).unref();
+}
+
+/** In the parent, before it kills the runner. Null between events, and if there is no answer. */
+export function askRunningHost(runner: ChildProcess): Promise<string | null> {
+  const pipe = runner.stdio[WATCHDOG_DESCRIPTOR] as Socket;
+  return new Promise((resolve) => {
+    setTimeout(resolve, ANSWER_MS_MAX, null).unref();
+    pipe.once("data", (line) => resolve(String(line).trim() || null)).write("?");
+  });
+}

@@ -1,0 +1,58 @@
+/** Node guests that cannot restart, or that never wait. */
+import { expect, test } from "vitest";
+import type { ScenarioDefinition } from "../../run/scenario.ts";
+import { run } from "../../run/execute.ts";
+import type { GuestOptions } from "../../runtime/guests/boot.ts";
+import { guest } from "../../runtime/guests/guest.ts";
+import { INPUT, reasonOf, stuckScenario } from "./stuck.fixture.ts";
+
+const limits = { loopStepsMax: 200_000 };
+
+function scenarioOf(MODE: string, more: Partial<ScenarioDefinition> = {}, options: GuestOptions = {}) {
+  const program = guest(new URL("./server.cjs", import.meta.url), { env: { MODE }, ...options });
+  return stuckScenario(program, { limits, ...more });
+}
+
+test.each([
+  ["fatal", "Error: cannot open the store"],
+  ["clean", "giving up"],
+  ["late", "process.exit(3)"],
+])("a server that exits at every start fails, after few boots: %s", async (mode, words) => {
+  const result = await run(scenarioOf(mode), INPUT);
+  expect(reasonOf(result, "no-crash-loop")).toContain(`app exits at every start since its kill at 1000 ms: ${words}\n`);
+  expect(result.restarts?.["app"]).toBeLessThan(30);
+});
+
+test("the back-off does not make a server late that can start just before the deadline", async () => {
+  expect((await run(scenarioOf("locked"), INPUT)).verdict).toBe("held");
+});
+
+test("a script, and a system that crashes by design, stay unknown", async () => {
+  const input = { ...INPUT, settings: { ...INPUT.settings, chaosUs: 10_000_000 } };
+  expect((await run(scenarioOf("late", {}, { isScript: true }), input)).verdict).toBe("unknown");
+  expect((await run(scenarioOf("late", { uncaughtIsFailure: false }), input)).verdict).toBe("unknown");
+});
+
+test("a repro of 0.4.0 keeps its restarts and its property", async () => {
+  const scenario = scenarioOf("fatal", { limits: { livenessUsMax: 1_000_000 } });
+  const { input, restarts } = await run(scenario, INPUT);
+  const { findsStuck: _, ...settings } = input.settings;
+  const old = await run(scenario, { ...input, settings });
+  expect(old.restarts?.["app"]).toBeGreaterThan(restarts!["app"]! + 10);
+  expect([reasonOf(old, "no-crash-loop"), reasonOf(old, "liveness")]).toEqual([undefined, expect.any(String)]);
+});
+
+test.each(["logs", "reads", "awaits", "retries", "recurses", "chains", "ticks", "clock", "timer"])(
+  "a loop that never waits fails, and replays: %s",
+  async (mode) => {
+    const result = await run(scenarioOf(mode), INPUT);
+    const reason = reasonOf(result, "endless-loop");
+    expect(reason).toMatch(/^app is in a loop .* after its kill at 1000 ms\.\n {4}in .*server\.cjs:\d+/);
+    expect(reason?.includes("It prints again and again: attempt")).toBe(mode === "logs");
+    expect((await run(scenarioOf(mode), result.input, { isTracing: true })).digest).toBe(result.digest);
+  },
+);
+
+test("a busy wait for a time ends", async () => {
+  expect((await run(scenarioOf("waits"), INPUT)).verdict).toBe("held");
+});

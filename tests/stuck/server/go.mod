@@ -1,0 +1,3 @@
+module example.test/stuck
+
+go 1.19
