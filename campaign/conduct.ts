@@ -60,7 +60,6 @@ export type CampaignRequest = {
   readonly onStep?: (step: CampaignStep) => void | Promise<void>;
   readonly onShrinking?: FailureLimits["onProgress"];
   readonly onShrinkRun?: FailureLimits["onRun"];
-  readonly onShrunk?: (failure: ShrunkFailure) => void;
 };
 
 /** `budgetMs` covers all failures together, `attemptsMax` each of them. */
@@ -68,12 +67,10 @@ export type ShrinkBudget = { readonly budgetMs: number; readonly attemptsMax?: n
 
 export type CampaignStep =
   /** The store is open, and the first run is about to start. */
-  | { readonly type: "started"; readonly folder: string; readonly base: string | null }
+  | { readonly type: "started"; readonly folder: string; readonly isSimulated: boolean }
   /** The runs have ended, and the report is in the store. */
   | { readonly type: "reported"; readonly folder: string; readonly report: CampaignReport }
-  | { readonly type: "shrinking"; readonly kinds: number }
-  /** `left`: the kinds of failure for which no smaller repro was written. */
-  | { readonly type: "shrunk"; readonly left: number };
+  | { readonly type: "shrinking" };
 
 export type CampaignResult = {
   readonly exitCode: number;
@@ -156,7 +153,7 @@ async function runAndShrink(
 ): Promise<CampaignResult> {
   const { running, signal, onStep } = request;
   const { folder } = store;
-  await onStep?.({ type: "started", folder, base: crew ? null : chosen.base });
+  await onStep?.({ type: "started", folder, isSimulated: crew === undefined });
   const startMs = performance.now();
   // The repro of real processes has only the failing episodes already.
   const shrinkBudgetMs = crew ? 0 : (request.shrinking?.budgetMs ?? 0);
@@ -209,7 +206,7 @@ async function runAndShrink(
 
 /** Shrinks the example of each kind. */
 async function shrinkAfterwards(
-  { shrinking, running, signal, onStep, onShrinking, onShrinkRun, onShrunk, onNotice }: CampaignRequest,
+  { shrinking, running, signal, onStep, onShrinking, onShrinkRun, onNotice }: CampaignRequest,
   failures: readonly FailureKind[],
   scenarios: readonly Cataloged[],
   budgetMs: number,
@@ -217,7 +214,7 @@ async function shrinkAfterwards(
   const wanted = failures.filter((kind) => isFailureOf(kind, running.failuresOf));
   const kinds = wanted.length > 0 ? wanted.slice(0, 1) : failures;
   if (kinds.length === 0 || budgetMs <= 0 || signal?.aborted === true) return [];
-  await onStep?.({ type: "shrinking", kinds: kinds.length });
+  await onStep?.({ type: "shrinking" });
   const shrunk: ShrunkFailure[] = [];
   try {
     const limits = {
@@ -228,11 +225,7 @@ async function shrinkAfterwards(
       onProgress: onShrinking,
       onRun: onShrinkRun,
     };
-    await shrinkFailures(kinds, scenarios, limits, (failure) => {
-      shrunk.push(failure);
-      onShrunk?.(failure);
-    });
-    await onStep?.({ type: "shrunk", left: kinds.length - shrunk.length });
+    await shrinkFailures(kinds, scenarios, limits, (failure) => shrunk.push(failure));
   } catch (error) {
     // An error here must not change the verdict of the campaign.
     onNotice(`Shrinking ended early: ${error instanceof Error ? error.message : String(error)}`);

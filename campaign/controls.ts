@@ -7,7 +7,7 @@ import type { RunInput } from "../run/result.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { CampaignEvent } from "./campaign-options.ts";
 import type { Cataloged } from "./catalog.ts";
-import { type ControlFinding, controlText } from "./control-findings.ts";
+import type { ControlFinding } from "./control-findings.ts";
 import { kindsOfLine } from "./kinds.ts";
 import type { RunSummary } from "./protocol.ts";
 import { RunnerLaboratory, type RunsAs } from "./shrink/laboratory.ts";
@@ -52,9 +52,7 @@ export class Controls {
     const entry = this.#scenarios.find(({ ref }) => ref.name === scenario);
     if (entry === undefined || isCorpus || episodes !== undefined) return;
     const found = (await this.#withoutFaults(entry, failure)) ?? (await this.#onLenientDisks(entry, failure));
-    if (found === null) return;
-    this.findings.push({ scenario, seed, ...found });
-    this.#onEvent({ type: "notice", message: controlText({ scenario, seed, ...found }) });
+    if (found !== null) this.findings.push({ scenario, seed, ...found });
   }
 
   async #withoutFaults({ ref, scenario }: Cataloged, { details }: Failure): Promise<Found | null> {

@@ -75,8 +75,8 @@ export function neverSentences({ failed, never = {} }: Part): string[] {
   const silent = never.monitors === undefined ? silence(never) : null;
   return [
     ...(silent === null ? [] : [[silent, ...notesOf(never)].join("\n")]),
-    ...(never.connectionBroke ? ['no connection broke; "reset" in faults.kinds tests reconnection'] : []),
-    ...(never.clientWasHit ? ["no client was hit; faults.clientKinds aims faults at the clients' hosts"] : []),
+    ...(never.connectionBroke ? ['no connection broke ("reset" in faults.kinds tests reconnection)'] : []),
+    ...(never.clientWasHit ? ["no client was hit (faults.clientKinds aims faults at the clients' hosts)"] : []),
   ];
 }
 

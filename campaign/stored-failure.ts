@@ -15,7 +15,9 @@ import { type Repro, readRepro } from "./repro.ts";
 import { FAILURE_FILES } from "./store-files.ts";
 import { traceRecordSchema, verdictSchema } from "./stored-schemas.ts";
 
-export type StoredVerdict = Pick<RunOutcome, "verdicts"> & Pick<RunResult, "properties">;
+export type StoredVerdict = Pick<RunOutcome, "verdicts"> &
+  Partial<Pick<RunOutcome, "faultWindows">> &
+  Pick<RunResult, "properties">;
 
 type FailureFile = keyof typeof FAILURE_FILES;
 

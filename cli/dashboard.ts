@@ -9,9 +9,6 @@ import { UsageError } from "../runtime/errors.ts";
 
 type OnEvent = (event: CampaignEvent) => void;
 
-/** Failures wait with their histories, and reporters print only the first few. */
-const WAITING_FAILURES_MAX = 20;
-
 export class Dashboard {
   readonly #terminal: Terminal;
   readonly #view: Awaited<ReturnType<typeof view>>;
@@ -56,8 +53,7 @@ export class Dashboard {
     });
     return (event) => {
       if (waiting === null) report(event);
-      else if (event.type === "failure" ? waiting.length < WAITING_FAILURES_MAX : event.type !== "run")
-        waiting.push(event);
+      else if (event.type === "notice" || event.type === "divergence") waiting.push(event);
     };
   }
 

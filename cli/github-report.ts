@@ -3,10 +3,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import type { CampaignReport } from "../campaign/campaign-report.ts";
 import type { ScenarioRef } from "../campaign/catalog.ts";
+import type { FailureKindReport } from "../campaign/kinds.ts";
 import { type ScenarioPlace, scenarioPlace } from "../campaign/scenario-place.ts";
-import type { ShrunkFailure } from "../campaign/shrink/failures.ts";
 import { smallestFile } from "./complete-report.ts";
-import { failureOf, formatFailure } from "./report/failure.ts";
+import { block, type Example } from "./report/failure-blocks.ts";
 import { githubAnnotations, githubSummary, type GithubWish } from "./report/github.ts";
 import type { Terminal } from "./report/reporters.ts";
 import { makeStyle } from "./report/style.ts";
@@ -14,7 +14,7 @@ import { portable } from "../runtime/sources.ts";
 
 export type GithubOptions = {
   readonly scenarios: readonly ScenarioRef[];
-  readonly shrunk: readonly ShrunkFailure[];
+  readonly examples: readonly Example[];
   readonly terminal: Terminal;
   /** The document is alone on stdout; the runner reads stderr, too. */
   readonly isBesideJson: boolean;
@@ -23,7 +23,7 @@ export type GithubOptions = {
 /** Outside a job (no GITHUB_STEP_SUMMARY) the annotations alone. A summary that cannot be written changes no verdict. */
 export function writeGithub(
   report: CampaignReport,
-  { scenarios, shrunk, terminal, isBesideJson }: GithubOptions,
+  { scenarios, examples, terminal, isBesideJson }: GithubOptions,
   env: NodeJS.ProcessEnv = process.env,
 ): void {
   const { replayCommand, command } = terminal;
@@ -32,13 +32,12 @@ export function writeGithub(
     replayCommand: (repro, scenario, seed) => replayCommand(smallestFile(repro), scenario, seed),
     placeOf: (name) => placeIn(scenarios, name, env["GITHUB_WORKSPACE"]),
     smallestOf: (repro) => {
-      const found = shrunk.find(({ first }) => first.repro === repro);
-      if (found === undefined) return null;
-      const { file, first, details } = found;
-      return formatFailure(
-        failureOf(details, replayCommand(file, first.scenario, first.seed)),
-        makeStyle(false, false, {}),
-      );
+      const found = examples.find(({ kinds: [first], run }) => run !== null && first.repro === repro);
+      const nextOf = ({ scenario, seed }: FailureKindReport): string =>
+        `replay: ${wish.replayCommand(repro, scenario, seed)}`;
+      return found === undefined
+        ? null
+        : block(report, found, { style: makeStyle(false, false, {}), isNumbered: false, nextOf });
     },
   };
   // The terminal would escape these, the only workflow commands that Seedbed prints.

@@ -1,13 +1,47 @@
-/** The default target of `seedbed report`. */
+/** The last campaign as the default target of commands, and the numbers of its failures. */
+import * as fs from "node:fs";
 import * as path from "node:path";
+import { numberedRepros, reportSoFar } from "../campaign/numbered-failures.ts";
 import { latestFolder } from "../campaign/store.ts";
+import { StoredCampaign } from "../campaign/stored-campaign.ts";
 import { UsageError } from "../runtime/errors.ts";
+import { counted } from "../runtime/numbers.ts";
+import { shellPath } from "../runtime/shell.ts";
+import { makeTerminal } from "./terminal.ts";
+
+/** What a command works on. `name` is how a further command refers to it, and is safe in a shell. */
+export type Target = { readonly target: string; readonly name: string; readonly isNumbered: boolean };
 
 /** The directory of the last campaign that was started in the working directory. Throws UsageError if there is none. */
-export function latestCampaign(): string {
+export function latestCampaign(command: string): string {
   const folder = latestFolder(process.cwd());
   if (folder !== null) return path.relative(process.cwd(), folder) || ".";
   throw new UsageError(
-    "report: no campaign was found in .seedbed/runs. Give a repro file, a scenario with --seed, or a campaign's directory.",
+    `${command}: no campaign was found in .seedbed/runs. Run one first, or give a path: a campaign with --out prints those of its failures.`,
   );
+}
+
+/**
+ * A number, or no argument, is a failure of the last campaign: its shrunk repro if it has one. With a seed, the argument
+ * is a scenario. Throws UsageError.
+ */
+export function targetOf(command: string, given: string | undefined, seed?: string): Target {
+  if (given === undefined && seed !== undefined)
+    throw new UsageError(`${command}: --seed needs a scenario, as in: ${command} kv --seed 7`);
+  if (given !== undefined && (seed !== undefined || !/^\d+$/.test(given) || fs.existsSync(given)))
+    return { target: given, name: shellPath(given), isNumbered: false };
+  const stored = new StoredCampaign(latestCampaign(command));
+  const repros = numberedRepros(reportSoFar(stored));
+  const number = Number(given ?? 1);
+  const repro = repros[number - 1];
+  if (repro === undefined)
+    throw new UsageError(
+      repros.length === 0
+        ? `${command}: the last campaign in .seedbed/runs has no new failure. For another campaign, give the path of a repro.`
+        : `${command}: there is no failure ${given}. The last campaign has ${counted(repros.length, "failure")}, numbered from 1.`,
+    );
+  if (given === undefined)
+    makeTerminal({}).err(`failure 1 of ${repros.length} in the last campaign that had no --out\n`);
+  const failure = stored.failureOf(repro);
+  return { target: failure.path(failure.has("shrunk") ? "shrunk" : "repro"), name: String(number), isNumbered: true };
 }

@@ -8,6 +8,9 @@ import { PatchError } from "../campaign/bugs/patch.ts";
 import { type Cataloged, loadScenario } from "../campaign/catalog.ts";
 import { changedCode, locateScenario } from "../campaign/locate.ts";
 import { editedParts, readRepro, type Repro, soleOf } from "../campaign/repro.ts";
+import { exampleKindOf } from "../campaign/numbered-failures.ts";
+import { describeSignature } from "../campaign/signature.ts";
+import { leadingWith } from "./report/leading-kind.ts";
 import { demandInput, reproPlaces } from "../run/demand-input.ts";
 import { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/phases.ts";
@@ -21,6 +24,8 @@ import { toolVersion } from "../runtime/version.ts";
 export type OpenedRepro = {
   readonly repro: Repro;
   readonly entry: Cataloged;
+  /** The kind of failure that it stands for, whose property commands describe. Repros of early releases have none. */
+  readonly kind: string | undefined;
   /** Runs the scenario: the tool's, or that of the mutant whose bug was built in. */
   readonly execute: typeof execute;
   /** The runner of that mutant; absent: the tool's. */
@@ -60,11 +65,23 @@ export async function openRepro(
   return {
     repro,
     entry: { ref, scenario },
+    kind: storedKind(target, repro),
     execute: code.execute,
     ...(bug === null ? {} : { runnerEntry: bug.runnerEntry }),
     differences: [...differences, ...later],
     notices,
   };
+}
+
+function storedKind(target: string, { shrunk, kinds }: Repro): string | undefined {
+  const [kept] = shrunk?.signatures ?? [];
+  if (kept !== undefined) return describeSignature(kept);
+  return (kinds?.length ?? 0) > 1 ? (exampleKindOf(target) ?? kinds![0]) : kinds?.[0];
+}
+
+/** Executes runs so that the property of the repro's kind comes first in their outcome. */
+export function describing({ execute: run, kind }: Pick<OpenedRepro, "execute" | "kind">): typeof execute {
+  return async (...args) => leadingWith(await run(...args), kind);
 }
 
 /**

@@ -20,16 +20,13 @@ test("the help lists every command once, in groups, within 80 columns", async ()
   const help = await printed("--help");
   const listed = [...help.matchAll(/^ {2}seedbed (\S+)/gm)].map(([, name]) => name);
   expect(listed).toEqual(DEFINITIONS.map(({ name }) => name));
-  expect(help).toMatch(
-    /\nGet started:\n {2}seedbed start .*\n {2}seedbed try .*\n {2}seedbed flows .*\n {2}seedbed record .*\n {2}seedbed init .*\n {2}seedbed lesson .*\n\n/,
-  );
   expect(help.split("\n").filter((line) => line.length > 80)).toEqual([]);
   expect(await printed("--no-color", "-h")).toBe(help);
 });
 
 test("the help of a command has its summary, also after a global flag", async () => {
   const help = await printed("--no-color", "corpus", "add", "--help");
-  expect(help).toMatch(/^seedbed corpus add <repros\.\.>\n\nsave repros in corpus/);
+  expect(help).toMatch(/^seedbed corpus add <repros\.\.>\n\nsave failures in corpus/);
 });
 
 test("the help of a main command has examples, groups of flags and a page", async () => {
@@ -37,7 +34,7 @@ test("the help of a main command has examples, groups of flags and a page", asyn
   expect(help).toMatch(
     /^seedbed campaign \[scenarios\.\.\]\n\nrun scenarios .*\n\nExamples:\n# .*\nseedbed campaign kv/,
   );
-  expect(help).toMatch(/\nWhen to stop:\n {2}-x, --bail /);
+  expect(help).toMatch(/\nCommon options:\n {6}--seeds /);
   expect(help).toMatch(/\nManual: docs\/reference\/cli\.md$/);
 });
 

@@ -50,6 +50,8 @@ export async function main(words: readonly string[]): Promise<number> {
       if (error && error.name !== "YError") throw error;
       throw new UsageError(explained(message ?? error.message, words));
     });
+  // No markers such as [array] [default: []]. The type definitions of yargs lack this method.
+  (parser as unknown as { usageConfiguration(options: object): void }).usageConfiguration({ "hide-types": true });
   if (isOverview)
     parser
       .usage(overview())

@@ -8,7 +8,7 @@ import { exitOfVerdict } from "../runtime/errors.ts";
 import { changedPrograms, type Repro } from "../campaign/repro.ts";
 import type { ReplayArguments } from "./commands/replay.ts";
 import { episodeLines, episodeRemarks } from "./report/episodes.ts";
-import { withPhases } from "./report/progress.ts";
+import { withProgress } from "./report/progress.ts";
 import { counted } from "./report/style.ts";
 import { makeTerminal } from "./terminal.ts";
 
@@ -30,7 +30,7 @@ export async function replayProcesses(
   const times = integerOf("--times", args.times ?? TIMES.usual, 1, TIMES.max);
   const terminal = makeTerminal(args);
   const results: RunResult[] = [];
-  await withPhases(terminal, (show) => {
+  await withProgress(terminal, (show) => {
     const onProgress = (text: string): void => show(`replay ${results.length + 1} of ${times}: ${text}`);
     return withSession(scenario, { isIsolated: args.isolation, onProgress }, async (session) => {
       while (results.length < times) results.push((await session.execute(input)).result);

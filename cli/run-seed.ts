@@ -1,6 +1,7 @@
 /** One seed of a scenario, run and told: what `run` does, and `replay` where it is given no repro. */
 import { planWarnings } from "../campaign/given-plan.ts";
-import { printRun, warningsOf } from "./report/run.ts";
+import { printRun, shownWarnings, warningsOf } from "./report/run.ts";
+import { leadingWith } from "./report/leading-kind.ts";
 import { isValidated } from "../run/validation.ts";
 import { exitOfVerdict } from "../runtime/errors.ts";
 import { validationMode } from "./arguments.ts";
@@ -12,6 +13,8 @@ import { demandSimulated } from "../run/real-time.ts";
 export type SeedArguments = InputArguments & {
   readonly scenario: string;
   readonly validate?: string | false | undefined;
+  /** `replay` prints the verdict, and `run` every operation too. */
+  readonly isReplay?: boolean;
 };
 
 export async function runSeed(args: SeedArguments, inspect?: Inspect): Promise<number> {
@@ -27,12 +30,23 @@ export async function runSeed(args: SeedArguments, inspect?: Inspect): Promise<n
   };
   const { outcome, wallMs } = await timed(entry, input, options, args.plan, inspect);
   const { result } = outcome;
-  const warnings = warningsOf(result);
+  const isBrief = args.isReplay === true && !args.verbose;
+  const warnings =
+    isBrief && !args.json && args.plan === undefined ? shownWarnings(result, terminal) : warningsOf(result);
   if (args.plan !== undefined)
     warnings.unshift(...planWarnings(entry.scenario, { file: args.plan, value: input.plan }, result.input.settings));
   if (args.validate === "all" && !options.isValidating)
     warnings.push(`--validate all had no effect: ${entry.scenario.name} has no specification.`);
   if (args.json) terminal.out(`${JSON.stringify({ ...result, wallMs, warnings }, null, 2)}\n`);
-  else printRun(terminal, { outcome, wallMs, warnings, replay: commandFor("replay", args.scenario, seed, args) });
+  else {
+    const [label, command] = !args.isReplay
+      ? ["replay", "replay"]
+      : result.verdict === "failed"
+        ? ["shrink", "campaign"]
+        : ["all operations", "run"];
+    const next = { label, replay: commandFor(command, args.scenario, seed, args) };
+    const text = { outcome: leadingWith(outcome), scenario: entry.scenario, next };
+    printRun(terminal, { ...text, wallMs, warnings, hasStory: !isBrief });
+  }
   return exitOfVerdict(result.verdict);
 }

@@ -104,7 +104,11 @@ export const registerScenario = scenario({
     clients: { kind: "integer", min: 2, max: 4, about: "client processes" },
   },
   // "auto" fits the faults to the program: \`npx seedbed list\` with this file shows what it learned.
-  faults: { kinds: ["kill", "power-loss", "pause", "loss", "delay", "duplicate", "partition"], timing: "auto" },
+  faults: {
+    kinds: ["kill", "power-loss", "pause", "loss", "delay", "duplicate", "partition"],
+    clientKinds: [], // ["kill", "pause"] if your clients are under test too
+    timing: "auto",
+  },
   aimsFaults: true,
   hasProductionLimits: true,
   node: () => register,

@@ -40,7 +40,7 @@ export function printData(text: string): void {
 }
 
 /** Relative where that is shorter: the command is to be pasted in the same folder. */
-function shortPath(file: string): string {
+export function shortPath(file: string): string {
   const relative = path.relative(process.cwd(), file);
   return relative.length < file.length ? relative : file;
 }

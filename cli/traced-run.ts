@@ -7,7 +7,8 @@ import { quoted, UsageError } from "../runtime/errors.ts";
 import type { ExplainableRun } from "../explain/explain-run.ts";
 import { commandFor, type InputFlags, inputOf, isReproFile, oneScenario, timed } from "./input.ts";
 import { interruptible } from "./interruptible.ts";
-import { openRepro, recordedOptions } from "./open-repro.ts";
+import { leadingWith } from "./report/leading-kind.ts";
+import { describing, openRepro, recordedOptions } from "./open-repro.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { makeTerminal } from "./terminal.ts";
 import { toolCommand } from "./tool-command.ts";
@@ -90,9 +91,17 @@ async function ofSeed(command: string, args: TracedArguments, { through, ...more
   const scenario = through?.(entry.scenario) ?? entry.scenario;
   const options = { ...TRACED, ...more };
   const { outcome } = await timed({ ...entry, scenario }, inputOf(args, seed), options, args.plan);
-  const run = (input: RunInput): Promise<RunOutcome> => execute(scenario, input, options);
+  const described = describing({ execute, kind: undefined });
+  const run = (input: RunInput): Promise<RunOutcome> => described(scenario, input, options);
   const replay = commandFor("replay", target, seed, args);
-  return { outcome, replay, run, execute, scenario: entry.scenario, as: { scenario: entry.ref } };
+  return {
+    outcome: leadingWith(outcome),
+    replay,
+    run,
+    execute: described,
+    scenario: entry.scenario,
+    as: { scenario: entry.ref },
+  };
 }
 
 /** The value of --around. */

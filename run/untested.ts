@@ -23,6 +23,8 @@ export const SETUP_DONE = "a setup step has finished";
 /** The same for a program that an episode ends between two synchronous statements. */
 export const EPISODE_KILL = "an episode kills it";
 
+export const NO_EFFECT = "no fault had an effect";
+
 const LOOP_EXITS = 3;
 /** An exit this soon after a fault may still be its consequence. */
 const AFTERMATH_US = 2_000_000;
@@ -60,7 +62,7 @@ function reasonsOf(scenario: Scenario, facts: RunFacts): string[] {
     ...(gap === null ? [] : [gap]),
     ...(isEarly ? ["no operation completed before the first upgrade"] : []),
     ...looping.map(([host]) => `${host} crashed in a loop`),
-    ...(isCalm ? ["no fault had an effect"] : []),
+    ...(isCalm ? [NO_EFFECT] : []),
     ...blind.map(({ name }) => `the check ${JSON.stringify(name)} saw no data`),
   ];
 }

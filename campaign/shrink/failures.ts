@@ -8,11 +8,10 @@ import type { Cataloged } from "../catalog.ts";
 import type { FailureKind } from "../kinds.ts";
 import type { FailureDetails } from "../protocol.ts";
 import { failureRepro, Provenance, readRepro, type ShrinkRecord } from "../repro.ts";
-import { describeSignature, type Signature } from "../signature.ts";
 import { writeWhole } from "../store.ts";
 import { StoredFailure } from "../stored-failure.ts";
 import { type LaboratoryOptions, RunnerLaboratory } from "./laboratory.ts";
-import { reproduce } from "./recorded.ts";
+import { keptFirst, reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
 import { type ShrinkProgress, shrink } from "./shrink.ts";
 
@@ -71,9 +70,7 @@ export async function shrinkFailures(
         onProgress: (progress: ShrinkProgress) => onProgress?.(kind, progress),
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };
-      // The shrinker may drop every kind but the first.
-      const isOwn = (each: Signature): number => Number(describeSignature(each) === kind.kind);
-      const kept = found.signatures.toSorted((x, y) => isOwn(y) - isOwn(x));
+      const kept = keptFirst(found.signatures, kind.kind);
       const { smallest, record } = await shrink(laboratory, as, found.failing, kept, limits);
       const file = new StoredFailure(path.dirname(kind.first.repro)).path("shrunk");
       const shrunk = { ...failureRepro(entry.ref, smallest.details, provenance), shrunk: record };

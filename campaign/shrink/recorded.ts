@@ -1,7 +1,7 @@
 /** A recorded failure before it is shrunk: run again as it was recorded, to see whether it is still the same. */
 import type { Repro } from "../repro.ts";
 import { firstInvalid } from "../repro.ts";
-import { kindsOf, type Signature } from "../signature.ts";
+import { describeSignature, kindsOf, type Signature } from "../signature.ts";
 import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 
@@ -37,4 +37,10 @@ export async function reproduce(
   const failing = failingOf(details);
   if (failing === null) return { kind: "unknown", reason: "the scenario gives no plan or no operations" };
   return { kind: "failing", failing, signatures: kindsOf(details) };
+}
+
+/** The shrinker may drop every kind but the first. */
+export function keptFirst(signatures: readonly Signature[], kind: string | undefined): Signature[] {
+  const isOwn = (each: Signature): number => Number(describeSignature(each) === kind);
+  return signatures.toSorted((x, y) => isOwn(y) - isOwn(x));
 }

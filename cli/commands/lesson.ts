@@ -15,6 +15,7 @@ import { oneScenario } from "../input.ts";
 import { explainRepro } from "../library/explain.ts";
 import { writeReport } from "../library/report.ts";
 import { shrinkRepro } from "../library/shrink.ts";
+import { clientsIn } from "../report/client-names.ts";
 import { formatFailure } from "../report/failure.ts";
 import { shrunkLines } from "../report/shrunk.ts";
 import { makeTerminal } from "../terminal.ts";
@@ -56,7 +57,13 @@ export async function lessonCommand(args: { readonly color?: boolean | undefined
   makeFolder(FOLDER);
   writeWhole(repro, `${JSON.stringify(makeRepro(ref, result, new Provenance()), null, 1)}\n`);
   const failure = formatFailure(
-    { result, verdicts, faultWindows, replay: command(`replay ${shellPath(repro)}`) },
+    {
+      result,
+      verdicts,
+      faultWindows,
+      clients: clientsIn(scenario, result),
+      replay: command(`replay ${shellPath(repro)}`),
+    },
     style,
   );
   printStep(STEPS.find, `campaign ${SCENARIO} --seed ${result.seed}`, failure);

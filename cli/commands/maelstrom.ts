@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import type { CampaignResult } from "../../campaign/conduct.ts";
 import { hashJson } from "../../campaign/repro.ts";
 import { type RunLine, readLines } from "../../campaign/run-line.ts";
 import { StoredCampaign } from "../../campaign/stored-campaign.ts";
@@ -38,24 +39,26 @@ export async function maelstromCommand(args: MaelstromArguments): Promise<number
   // Builds the program, so that its errors come before anything is written.
   const nodes = maelstrom(definition).nodeNames!;
   const file = writeScenario(definition);
-  const { exitCode, stored } = await campaignWithShrinking({
+  const campaign = {
     ...args,
     // These two flags have Maelstrom's meanings, and are part of the scenario.
     ...{ timeLimit: undefined, nemesis: undefined },
     ...{ scenarios: [file], seeds, bail: args.testCount !== undefined },
     ...{ set: [], lastFailed: false, all: false, monitors: true },
-  });
-  if (stored === undefined || exitCode === EXIT.interrupted) return exitCode;
-  const { lines } = readLines(new StoredCampaign(stored.folder).path("results"), () => {});
-  const shown =
-    lines.find(({ verdict }) => verdict === "failed") ?? lines.find(({ repro }) => repro !== null) ?? lines[0];
-  if (shown?.digest) await showLogs(shown, { args, file, nodes, folder: path.join(stored.folder, LOGS_FOLDER) });
-  if (args.json) return exitCode;
-  const print = args.reporter?.includes("json") ? terminal.err : terminal.out;
-  const ended = lines.filter(({ counts }) => "allMessagesPerOperation" in counts);
-  for (const line of figuresOf(stored.report.scenarios[0]!, ended.length)) print(`${line}\n`);
-  if (!args.quiet) printNextSteps(terminal, { file, lines });
-  return exitCode;
+  };
+  const beforeSummary = async ({ exitCode, stored }: CampaignResult): Promise<void> => {
+    if (stored === undefined || exitCode === EXIT.interrupted) return;
+    const { lines } = readLines(new StoredCampaign(stored.folder).path("results"), () => {});
+    const shown =
+      lines.find(({ verdict }) => verdict === "failed") ?? lines.find(({ repro }) => repro !== null) ?? lines[0];
+    if (shown?.digest) await showLogs(shown, { args, file, nodes, folder: path.join(stored.folder, LOGS_FOLDER) });
+    if (args.json) return;
+    const print = args.reporter?.includes("json") ? terminal.err : terminal.out;
+    const ended = lines.filter(({ counts }) => "allMessagesPerOperation" in counts);
+    for (const line of figuresOf(stored.report.scenarios[0]!, ended.length)) print(`${line}\n`);
+    if (!args.quiet) printNextSteps(terminal, { file, lines });
+  };
+  return (await campaignWithShrinking(campaign, undefined, { beforeSummary })).exitCode;
 }
 
 /** The same flags give the same file, and other flags another, so that earlier repros keep their scenario. */
@@ -134,5 +137,5 @@ function printNextSteps(
   { file, lines }: { file: string; lines: readonly RunLine[] },
 ): void {
   if (lines.length === 1 && lines[0]!.verdict === "held")
-    err(`One seed is one test. For more, add --test-count 100, or run\n  ${command(`campaign ${shellPath(file)}`)}\n`);
+    err(`One seed is one test. For more, add --test-count 100, or run: ${command(`campaign ${shellPath(file)}`)}\n`);
 }

@@ -3,13 +3,12 @@ import * as path from "node:path";
 import { campaignIn, writeWhole, written } from "../../campaign/store.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { reporterNames } from "../campaign-arguments.ts";
-import { writeGithub } from "../github-report.ts";
+import { printEnd } from "../campaign-end.ts";
 import { mergeShards } from "../library/merge.ts";
 import { noticePrinter } from "../print-notice.ts";
 import { type CampaignFlags, campaignTerminal } from "../repeat-run.ts";
 import { makeReporters } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
-import { writeHtml } from "./campaign.ts";
 
 export type MergeArguments = {
   readonly folders: readonly string[];
@@ -31,11 +30,13 @@ export async function mergeCommand(args: MergeArguments): Promise<number> {
   const options = { out: args.out, baseline: args.baseline, isPartial: args.partial, onNotice: noticePrinter(plain) };
   const { folder, report, exitCode, scenarios } = await mergeShards(args.folders, options);
   const terminal = campaignTerminal(plain, flagsIn(folder));
-  for (const reporter of makeReporters(names, terminal)) reporter.onEnd(report);
-  if (names.includes("github"))
-    writeGithub(report, { scenarios, shrunk: [], terminal, isBesideJson: names.includes("json") });
-  if (names.includes("html")) await writeHtml(folder, terminal);
-  if (!args.json && !args.quiet) terminal.err(`results are in ${path.relative(process.cwd(), folder) || "."}\n`);
+  const reporters = makeReporters(names, terminal);
+  for (const reporter of reporters) reporter.onEnd(report);
+  const isPlanGiven = campaignIn(folder).flags["plan"] !== undefined;
+  await printEnd(
+    { folder, report, scenarios, shrunk: null, checked: new Set(), isPlanGiven, isUnlisted: args.out === undefined },
+    { names, reporters, terminal },
+  );
   return exitCode;
 }
 

@@ -3,7 +3,7 @@ import { integerOf } from "../../runtime/command/values.ts";
 import { mayWrite } from "../../servers/kit/statement.ts";
 import { prepare } from "../../services/processes/prepare.ts";
 import { RealDeployment } from "../../services/processes/real-deployment.ts";
-import { withPhases } from "../report/progress.ts";
+import { withProgress } from "../report/progress.ts";
 import { makeTerminal } from "../terminal.ts";
 import { hasStart, type LaunchArguments, launchOf, launchText } from "../try/launch.ts";
 import { checkedFile, type RecordArguments, recordCommand, recordThrough } from "./record.ts";
@@ -16,12 +16,12 @@ export async function recordEither({ port: given, ...args }: Arguments): Promise
   const port = given === undefined ? undefined : integerOf("--port", given, 1, 65_535);
   const [launch, terminal] = [launchOf(args), makeTerminal(args)];
   checkedFile(launch.root, args);
-  const prepared = await withPhases(terminal, (onProgress) =>
+  const prepared = await withProgress(terminal, (onProgress) =>
     prepare(launch, { isIsolated: args.isolation, onProgress }),
   );
   const { stack, tap, processes: programs } = new RealDeployment(launch, prepared);
   try {
-    await withPhases(terminal, (onProgress) => programs.start(onProgress));
+    await withProgress(terminal, (onProgress) => programs.start(onProgress));
     const ended = new Promise<string>((resolve) => {
       programs.onCrash = (name, reason) =>
         resolve([`${name}: ${reason}.`, ...stack.sandbox.lastOutputOf(name)].join("\n"));

@@ -14,14 +14,14 @@ import { unhashed } from "../../runtime/sources.ts";
 import { validationMode } from "../arguments.ts";
 import type { Inspect, InspectFlags } from "../debug/inspect.ts";
 import { isReproFile, millisecondsSince, oneScenario } from "../input.ts";
+import { type Target, targetOf } from "../latest-campaign.ts";
+import { leadingWith } from "../report/leading-kind.ts";
 import { replayProcesses } from "../replay-processes.ts";
 import { type OpenedRepro, openRepro, recordedOptions } from "../open-repro.ts";
-import { runFlags } from "../repeat-run.ts";
 import { runSeed, type SeedArguments } from "../run-seed.ts";
 import { printUntil, stopSeed } from "../stop-run.ts";
-import { shellFlag, shellPath } from "../../runtime/shell.ts";
+import { shellFlag } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
-import { toolCommand } from "../tool-command.ts";
 
 export type ReplayArguments = Omit<SeedArguments, "scenario"> &
   InspectFlags & {
@@ -34,7 +34,10 @@ export type ReplayArguments = Omit<SeedArguments, "scenario"> &
     readonly isolation?: boolean | undefined;
   };
 
-export async function replayCommand(args: ReplayArguments): Promise<number> {
+export async function replayCommand(
+  given: Omit<ReplayArguments, "target"> & { readonly target?: string | undefined },
+): Promise<number> {
+  const args = { ...given, ...targetOf("replay", given.target, given.seed) };
   const inspect = await inspectionOf(args);
   if (!isReproFile(args.target)) {
     if (args.scenario !== undefined)
@@ -44,7 +47,7 @@ export async function replayCommand(args: ReplayArguments): Promise<number> {
     const { scenario } = await oneScenario(args.target);
     if (needsProcesses(args, scenario)) return replayProcesses(args, scenario, { seed: args.seed });
     return args.until === undefined
-      ? runSeed({ ...args, scenario: args.target }, inspect)
+      ? runSeed({ ...args, scenario: args.target, isReplay: true }, inspect)
       : stopSeed({ ...args, scenario: args.target, seed: args.seed, until: args.until });
   }
   if (args.seed !== undefined || args.set.length > 0 || args.plan !== undefined) {
@@ -103,8 +106,8 @@ function needsProcesses(args: ReplayArguments, scenario: Scenario): boolean {
 }
 
 function conclude(
-  args: ReplayArguments,
-  { repro, differences: before, notices }: OpenedRepro,
+  args: ReplayArguments & Target,
+  { repro, kind, entry, differences: before, notices }: OpenedRepro,
   outcome: RunOutcome,
   wallMs: number,
 ): number {
@@ -125,11 +128,17 @@ function conclude(
     terminal.out(`${JSON.stringify({ ...result, wallMs, warnings }, null, 2)}\n`);
   } else {
     const at = args.scenario === undefined ? "" : ` ${shellFlag("--scenario", args.scenario)}`;
-    const replay = [
-      `${toolCommand()} replay ${shellPath(args.target)}${at}`,
-      ...runFlags({ validate: args.validate }),
-    ].join(" ");
-    printReplay(terminal, { outcome, recordedDigest: repro.digest, changed, notices, replay });
+    printReplay(terminal, {
+      outcome: leadingWith(outcome, kind),
+      scenario: entry.scenario,
+      recordedDigest: repro.digest,
+      changed,
+      notices,
+      next:
+        result.verdict === "failed"
+          ? { label: "explain", replay: terminal.command(`explain ${args.name}${at}`) }
+          : { label: "details", replay: terminal.command(`replay ${args.name}${at} --verbose`) },
+    });
   }
   if (isSame || differences.length > 0) return exitOfVerdict(result.verdict);
   if (isInspected(args)) {

@@ -3,14 +3,16 @@ import { StoredCampaign } from "../../campaign/stored-campaign.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { isReproFile } from "../input.ts";
 import { interruptible } from "../interruptible.ts";
+import { latestCampaign, targetOf } from "../latest-campaign.ts";
 import { type ReportOptions, type ReportResult, writeReport, writeRunReport } from "../library/report.ts";
 import { openInBrowser } from "../open-in-browser.ts";
 import { noticePrinter } from "../print-notice.ts";
-import { progressPrinter } from "../report/progress.ts";
+import { withProgress } from "../report/progress.ts";
 import { makeTerminal } from "../terminal.ts";
 import { eventNumber, type TracedArguments, tracedRun } from "../traced-run.ts";
 
-export type ReportArguments = TracedArguments & {
+export type ReportArguments = Omit<TracedArguments, "target"> & {
+  readonly target?: string | undefined;
   readonly json: boolean;
   readonly out?: string | undefined;
   readonly open: boolean;
@@ -20,26 +22,26 @@ export type ReportArguments = TracedArguments & {
   readonly around?: string | undefined;
 };
 
-export async function reportCommand(args: ReportArguments): Promise<number> {
-  const terminal = makeTerminal(args);
-  const progress = progressPrinter(terminal);
-  const result = await write(args, {
-    out: args.out,
-    scenarioFile: args.scenario,
-    hasExplanation: args.explain,
-    aroundEvent: eventNumber(args.around),
-    onNotice: (notice) => {
-      progress.clear();
-      noticePrinter(terminal)(notice);
-    },
-    onProgress: progress.show,
-  }).finally(progress.clear);
+export async function reportCommand(given: ReportArguments): Promise<number> {
+  const terminal = makeTerminal(given);
+  const { target } = targetOf("report", given.target ?? latestCampaign("report"), given.seed);
+  const args = { ...given, target };
+  const result = await withProgress(terminal, (onProgress, clear) =>
+    write(args, {
+      out: args.out,
+      scenarioFile: args.scenario,
+      hasExplanation: args.explain,
+      aroundEvent: eventNumber(args.around),
+      onNotice: noticePrinter(terminal, clear),
+      onProgress,
+    }),
+  );
   terminal.out(`${args.json ? JSON.stringify(result) : result.file}\n`);
   if (args.open) openInBrowser(result.file);
   return EXIT.held;
 }
 
-async function write(args: ReportArguments, options: ReportOptions): Promise<ReportResult> {
+async function write(args: ReportArguments & TracedArguments, options: ReportOptions): Promise<ReportResult> {
   const { target } = args;
   const hasInput = (args.seed ?? args.plan ?? args.set[0]) !== undefined;
   if (StoredCampaign.isIn(target)) {
@@ -51,6 +53,7 @@ async function write(args: ReportArguments, options: ReportOptions): Promise<Rep
     if (hasInput) throw new UsageError("report of a repro takes no --seed, --set or --plan: the file contains them.");
     return interruptible(() => writeReport(target, options));
   }
+  options.onProgress?.("report: running the seed with its trace");
   const traced = await tracedRun("report", args);
   const { scenario, seed } = traced.outcome.result;
   return writeRunReport(traced, args.out ?? `${scenario}-${seed.replace(/[^\w.-]/g, "_").slice(0, 60)}.html`, options);

@@ -3,11 +3,14 @@ import { EXIT } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { workerCount } from "../arguments.ts";
-import { type ShrinkResult, shrinkRepro } from "../library/shrink.ts";
+import { type ShrinkResult, shrinkOpened } from "../library/shrink.ts";
+import { openReproFile } from "../library/options.ts";
 import { noticePrinter } from "../print-notice.ts";
-import { failureOf, formatFailure } from "../report/failure.ts";
-import { progressPrinter } from "../report/progress.ts";
-import type { Terminal } from "../report/reporters.ts";
+import { targetOf } from "../latest-campaign.ts";
+import { clientsIn } from "../report/client-names.ts";
+import { leadingWith } from "../report/leading-kind.ts";
+import { formatFailure } from "../report/failure.ts";
+import { withProgress } from "../report/progress.ts";
 import { shrunkLines } from "../report/shrunk.ts";
 import { attemptsOf, budgetOf } from "../shrink-flags.ts";
 import { makeTerminal } from "../terminal.ts";
@@ -37,32 +40,38 @@ const EXIT_OF: { readonly [kind in ShrinkResult["kind"]]: number } = {
 
 export async function shrinkCommand(args: ShrinkArguments): Promise<number> {
   const terminal = makeTerminal(args);
+  const { target, name, isNumbered } = targetOf("shrink", args.target);
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
-  const progress = progressPrinter(terminal);
   try {
-    const result = await shrinkRepro(args.target, {
-      scenarioFile: args.scenario,
-      out: args.out,
-      workers: workerCount(args.workers),
-      ...attemptsOf(args.shrinkAttempts),
-      timeLimitMs: budgetOf(args),
-      signal: interrupt.signal,
-      onNotice: noticePrinter(terminal),
-      onProgress: progress.show,
-    }).finally(progress.clear);
-    print(result, args.json, terminal);
+    const { opened, result } = await withProgress(terminal, async (onProgress, clear) => {
+      const options = {
+        scenarioFile: args.scenario,
+        out: args.out,
+        workers: workerCount(args.workers),
+        ...attemptsOf(args.shrinkAttempts),
+        timeLimitMs: budgetOf(args),
+        signal: interrupt.signal,
+        onNotice: noticePrinter(terminal, clear),
+        onProgress,
+      };
+      const opened = await openReproFile(target, options);
+      return { opened, result: await shrinkOpened(target, opened, options) };
+    });
+    if (result.kind !== "shrunk") terminal.err(`${result.reason} Nothing was written.\n`);
+    else if (args.json) terminal.out(`${JSON.stringify({ ...result.repro, written: result.file }, null, 2)}\n`);
+    else {
+      const { details, file, repro } = result;
+      const failure = {
+        ...leadingWith(details, opened.kind),
+        clients: clientsIn(opened.entry.scenario, details.result),
+        label: "explain",
+        replay: terminal.command(`explain ${isNumbered && args.out === undefined ? name : shellPath(file)}`),
+      };
+      terminal.out(`${[...shrunkLines(repro.shrunk), ...formatFailure(failure, terminal.style)].join("\n")}\n`);
+    }
     return interrupt.signal.aborted ? EXIT.interrupted : EXIT_OF[result.kind];
   } finally {
     releaseSignals();
-  }
-}
-
-function print(result: ShrinkResult, isJson: boolean, { out, err, style, command }: Terminal): void {
-  if (result.kind !== "shrunk") err(`${result.reason} Nothing was written.\n`);
-  else if (isJson) out(`${JSON.stringify({ ...result.repro, written: result.file }, null, 2)}\n`);
-  else {
-    const failure = failureOf(result.details, command(`replay ${shellPath(result.file)}`));
-    for (const line of [...formatFailure(failure, style), ...shrunkLines(result.repro.shrunk)]) out(`${line}\n`);
   }
 }

@@ -36,5 +36,5 @@ export async function startCommand(given: CampaignArguments): Promise<number> {
   const isPlain = isCore && !args.json && !args.verbose && !args.coverage && special.every((it) => it === undefined);
   if (!isPlain) return campaignCommand(args);
   const reporter = coreReporter(makeTerminal(args), args.out);
-  return (await campaignWithShrinking(args, [reporter], { isBrief: true })).exitCode;
+  return (await campaignWithShrinking(args, [reporter])).exitCode;
 }

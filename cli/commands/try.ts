@@ -4,6 +4,7 @@
  */
 import * as path from "node:path";
 import type { CampaignResult } from "../../campaign/conduct.ts";
+import { controlText } from "../../campaign/control-findings.ts";
 import { forgetUserFile } from "../../campaign/load-file.ts";
 import { type FailureKind, FailureKinds } from "../../campaign/kinds.ts";
 import { isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
@@ -126,11 +127,11 @@ async function tryOnce(
 
 /** Progress, and one line at the end: the failure that follows says more than a table. */
 function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boolean): Reporter {
-  const progress = progressReporter({ ...terminal, out: () => {} });
+  const progress = progressReporter(terminal);
   return {
     onEvent: (event) => {
       if (event.type === "run") kinds.add(event.line);
-      if (event.type !== "failure") progress.onEvent(event);
+      progress.onEvent(event);
     },
     onEnd: (report) => {
       progress.onEnd(report);
@@ -139,6 +140,7 @@ function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boo
       const found = failed === 0 ? "none failed" : `${failed} failed`;
       const lines = [
         `${report.interrupted === true ? "interrupted after " : ""}${counted(runs, "run")}: ${found}${unknown === 0 ? "" : `, ${unknown} unknown`}`,
+        ...(report.controlFindings ?? []).map(controlText),
         ...report.scenarios.flatMap(restartLines),
         ...report.scenarios.flatMap(({ account }) => accountLines(account)),
         ...(report.vacuous === undefined ? untestedLines(report.scenarios) : []),

@@ -44,7 +44,7 @@ const CAMPAIGN_INPUT = {
     workers: WORKERS,
     bail: toggle("stop at the first failure that is not known", "x"),
     "max-failures": text("stop after this many failures"),
-    "corpus-runs": text("how many runs search near each entry of the corpus (default 100)"),
+    "corpus-runs": text("how many runs search near each entry of the corpus (default 100; 3 for Seedbed's own)"),
     baseline: BASELINE,
     "last-failed": toggle("repeat only the failures of the last campaign"),
     grep: text("run only scenarios whose name matches this regular expression", "g"),
@@ -90,7 +90,7 @@ export const START: Command = command({
 });
 
 export const RUNNING: CommandGroup = {
-  title: "Run simulations",
+  title: "Run other simulations",
   commands: [
     campaign,
     command({
@@ -113,10 +113,16 @@ export const RUNNING: CommandGroup = {
 
 const keep = command({
   name: "keep",
-  summary: "save repros in corpus/ as regression tests",
-  positionals: { repros: oneOrMore("repro files, or the directories of failures") },
+  summary: "save failures in corpus/ as regression tests",
+  positionals: {
+    repros: oneOrMore("numbers of failures of the last campaign, repro files, or directories of failures"),
+  },
   flags: { known: text("the failure is not fixed yet, for this reason: campaigns excuse its kind") },
-  run: async (args) => (await import("../commands/corpus.ts")).corpusAddCommand(args),
+  run: async (args) => {
+    const { targetOf } = await import("../latest-campaign.ts");
+    const repros = args.repros.map((each) => targetOf("keep", each).target);
+    return (await import("../commands/corpus.ts")).corpusAddCommand({ ...args, repros });
+  },
 });
 
 const IDS = { ids: oneOrMore("ids of entries, as corpus list prints them") };

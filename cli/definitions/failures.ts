@@ -4,15 +4,16 @@ import { ISOLATION, OUTPUT, RUN_INPUT, TARGET, VALIDATE, WORKERS } from "./flags
 import { enabled, JSON_OUTPUT, list, optional, required, text, toggle } from "../../runtime/command/flags.ts";
 
 const REPRO = required("a repro file: repro.json or shrunk.json");
+const FAILURE = "the number of a failure of the last campaign, or a repro file";
 const SCENARIO_FILE = text("the file that exports the repro's scenario, if it has moved");
 
 export const DEBUGGING: CommandGroup = {
-  title: "Debug a failure",
+  title: "Examine a failure further",
   commands: [
     command({
       name: "replay",
-      summary: "run a saved failure (a repro) or one seed again",
-      positionals: { target: TARGET },
+      summary: "run a failure or one seed again",
+      positionals: { target: optional(`${FAILURE}, or a scenario with --seed (default: 1)`) },
       flags: {
         scenario: SCENARIO_FILE,
         ...RUN_INPUT,
@@ -30,7 +31,7 @@ export const DEBUGGING: CommandGroup = {
     command({
       name: "shrink",
       summary: "remove faults and operations that a failure does not need",
-      positionals: { target: REPRO },
+      positionals: { target: required(FAILURE) },
       flags: {
         scenario: SCENARIO_FILE,
         out: text("output file (default: shrunk.json next to the repro)"),
@@ -45,7 +46,7 @@ export const DEBUGGING: CommandGroup = {
     command({
       name: "explain",
       summary: "find the faults and the steps that led to a failure",
-      positionals: { target: REPRO },
+      positionals: { target: optional(`${FAILURE} (default: 1)`) },
       flags: {
         scenario: SCENARIO_FILE,
         all: toggle("list every step of every layer, instead of a selection"),
@@ -58,9 +59,7 @@ export const DEBUGGING: CommandGroup = {
       name: "report",
       summary: "write an HTML report of a run or a campaign",
       positionals: {
-        target: optional(
-          "a repro file, a scenario (with --seed), or a campaign's directory (default: the latest campaign)",
-        ),
+        target: optional(`${FAILURE}, a scenario with --seed, or a campaign's directory (default: the last campaign)`),
       },
       flags: {
         scenario: SCENARIO_FILE,
@@ -71,10 +70,7 @@ export const DEBUGGING: CommandGroup = {
         open: toggle("open the report in the browser"),
         json: toggle("print the verdict and the file name as JSON"),
       },
-      run: async (args) => {
-        const target = args.target ?? (await import("../latest-campaign.ts")).latestCampaign();
-        return (await import("../commands/report.ts")).reportCommand({ ...args, target });
-      },
+      run: async (args) => (await import("../commands/report.ts")).reportCommand(args),
     }),
     command({
       name: "show",

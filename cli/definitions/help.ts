@@ -10,14 +10,15 @@ export type Help = {
 };
 
 const CAMPAIGN_GROUPS = {
-  "Which runs": "seeds seed base set grep all corpus-runs last-failed shard resume",
-  Faults: "nemesis plan strategy",
-  "When to stop": "bail max-failures time-limit until run-timeout",
+  "Common options": "seeds base time-limit bail set plan out verbose",
+  "Which runs": "seed grep all corpus-runs last-failed shard resume",
+  Faults: "nemesis strategy",
+  "When to stop": "max-failures until run-timeout",
   Checks: "monitors validate verify-determinism coverage coverage-files",
   Shrinking: "shrink shrink-budget shrink-attempts",
   Workers: "workers queue",
   "Services only": "episodes exhaustive isolation",
-  Output: "out baseline reporter dashboard json quiet verbose",
+  Output: "baseline reporter dashboard json quiet",
 };
 
 const ONE_RUN = { "Without a repro": "seed set plan strategy" };
@@ -68,15 +69,18 @@ export const HELP: { readonly [command: string]: Help } = {
   list: { examples: { "list kv": "show its hosts, settings, faults and checks" }, page: "simulation/scenarios.md" },
   replay: {
     examples: {
-      "replay shrunk.json": "repeat a failure that a campaign saved",
+      replay: "repeat the first failure of the last campaign",
       "replay lesson-stale-read --seed 13": "repeat one seed",
-      "replay shrunk.json --break-at violation": "stop at the violation, in Chrome or VS Code",
+      "replay 2 --break-at violation": "stop at the violation, in Chrome or VS Code",
     },
     page: "start/tutorial.md",
     groups: { ...ONE_RUN, Debugger: "inspect break-at inspect-port", "Real processes": "times isolation" },
   },
-  shrink: { examples: { "shrink repro.json": "write shrunk.json next to it" }, page: "campaigns/shrinking.md" },
-  explain: { examples: { "explain shrunk.json": "print the cause" }, page: "campaigns/explaining.md" },
+  shrink: { examples: { "shrink 1": "shrink failure 1 further, with no time limit" }, page: "campaigns/shrinking.md" },
+  explain: {
+    examples: { "explain 2": "print the cause of failure 2 of the last campaign" },
+    page: "campaigns/explaining.md",
+  },
   report: {
     examples: { "report --open": "show the last campaign in the browser" },
     page: "campaigns/report.md",
@@ -95,8 +99,8 @@ export const HELP: { readonly [command: string]: Help } = {
   },
   keep: {
     examples: {
-      "keep repro.json": "campaigns with --seeds N then run it first",
-      'keep repro.json --known "bug 17"': "tolerate its kind of failure until it is fixed",
+      "keep 1": "later campaigns run failure 1 first",
+      'keep 1 --known "bug 17"': "tolerate its kind of failure until it is fixed",
     },
     page: "campaigns/ci.md",
   },

@@ -9,15 +9,20 @@ import { LIVE } from "./live.ts";
 import { SERVING } from "./serve.ts";
 import { OTHER, STARTING } from "./setup.ts";
 
+const BY_SUBJECT = [STARTING, RUNNING, DEBUGGING, MORE_CAMPAIGNS, CHECKING, LIVE, SERVING, OTHER];
+
+/** The path from a campaign to the cause of a failure. These leave their groups, and come first. */
+const MAIN = ["start", "init", "campaign", "explain", "replay", "report", "keep", "list"];
+
 export const GROUPS: readonly CommandGroup[] = [
-  STARTING,
-  RUNNING,
-  DEBUGGING,
-  MORE_CAMPAIGNS,
-  CHECKING,
-  LIVE,
-  SERVING,
-  OTHER,
+  {
+    title: "Campaigns and their failures",
+    commands: MAIN.flatMap((name) => BY_SUBJECT.flatMap(({ commands }) => commands.filter((it) => it.name === name))),
+  },
+  ...BY_SUBJECT.map(({ title, commands }) => ({
+    title,
+    commands: commands.filter(({ name }) => !MAIN.includes(name)),
+  })),
 ];
 
 export const DEFINITIONS: readonly Command[] = GROUPS.flatMap(({ commands }) => commands);

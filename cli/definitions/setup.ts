@@ -20,7 +20,7 @@ const PROCESSES = {
 };
 
 export const STARTING: CommandGroup = {
-  title: "Get started",
+  title: "Test a service, or take the tour",
   commands: [
     START,
     command({

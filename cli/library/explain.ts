@@ -6,7 +6,7 @@ import { episodeNumber, type Finding, findingLines } from "../../run/episodes.ts
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { explainRun, failingIn } from "../../explain/explain-run.ts";
-import { recordedOptions } from "../open-repro.ts";
+import { describing, recordedOptions } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
 import { failedIn } from "../../explain/story/story.ts";
 import { toolCommand } from "../tool-command.ts";
@@ -42,32 +42,33 @@ const REASONS: { readonly [verdict in RunVerdict]: string } = {
 export async function explainRepro(target: string, options: ExplainOptions = {}): Promise<ExplainResult> {
   demandPath("explainRepro", target);
   demandOptions("explainRepro", options, { ...REPRO_OPTIONS, hasAllSteps: z.boolean().optional() });
+  return explainAs(shellPath(target), target, options);
+}
+
+/** `name`: how the printed commands refer to the repro. */
+export async function explainAs(name: string, target: string, options: ExplainOptions): Promise<ExplainResult> {
   const { signal = new AbortController().signal, onProgress, hasAllSteps } = options;
   signal.throwIfAborted();
+  onProgress?.("explaining: running the failure");
   const opened = await openReproFile(target, options);
   const { scenario, ref } = opened.entry;
   // Only the first violation is explained, so a run that was recorded past it now ends there.
   const { isValidating = false, soleProperty } = recordedOptions(opened);
   const how = { isValidating, ...(soleProperty === undefined ? {} : { soleProperty }) };
   const isTracing = episodeNumber(opened.repro.input.seed) === null;
-  const outcome = await opened.execute(scenario, opened.repro.input, { ...how, isTracing }).catch((error) => {
+  const execute = describing(opened);
+  const outcome = await execute(scenario, opened.repro.input, { ...how, isTracing }).catch((error) => {
     throw asUsageError(error, reproPlaces(target));
   });
   const { verdict } = outcome.result;
   const { findings = [] } = outcome.result.episodes ?? {};
   const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
-  const replay = `${toolCommand()} replay ${shellPath(target)}${at}`;
+  const replay = `${toolCommand()} replay ${name}${at}`;
   if (verdict === "failed" && findings.length > 0)
     return explanationOfFindings(findings, scenario.realTime === undefined ? replay : null);
   if (failingIn(outcome) === null)
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
-  const run = {
-    outcome,
-    scenario,
-    as: { scenario: ref, ...how },
-    execute: opened.execute,
-    runnerEntry: opened.runnerEntry,
-  };
+  const run = { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
   const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress, hasAllSteps });
   if (explanation === null) throw signal.reason;
   const lines = [...explanationLines(explanation, outcome), debugLine(explanation, replay, failedIn(outcome).evidence)];

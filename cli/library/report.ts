@@ -9,7 +9,7 @@ import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { explainRun, failingIn } from "../../explain/explain-run.ts";
-import { recordedOptions } from "../open-repro.ts";
+import { describing, recordedOptions } from "../open-repro.ts";
 import { nearestHolding } from "../report/comparison.ts";
 import { episodesPage } from "../report/html/campaign-data.ts";
 import { explanationPart, stepsPart } from "../report/html/explanation-data.ts";
@@ -78,9 +78,11 @@ export async function writeRunReport(traced: TracedRun, file: string, options: R
     writeOut(file, await formatPage({ page: episodesPage(outcome.result, episodes, replay) }));
     return { scenario, seed, verdict, file };
   }
+  options.onProgress?.("report: looking for a similar run that holds");
   const comparison = verdict === "failed" ? await nearestHolding(outcome, run) : null;
   const explanation = options.hasExplanation === false ? null : await explanationOf(traced, options);
   options.signal?.throwIfAborted();
+  options.onProgress?.("report: writing the page");
   writeOut(file, await formatPage(runPage(outcome, { replay, comparison, explanation, around: options.aroundEvent })));
   return { scenario, seed, verdict, file };
 }
@@ -107,12 +109,14 @@ function replayCommand(repro: string): string {
 }
 
 async function traceRepro(target: string, options: ReproOptions): Promise<TracedRun> {
+  options.onProgress?.("report: running the failure with its trace");
   const opened = await openReproFile(target, options);
+  const execute = describing(opened);
   const { entry, repro, runnerEntry } = opened;
   const recorded = recordedOptions(opened);
   const isTracing = episodeNumber(repro.input.seed) === null;
   const run = (input: RunInput): Promise<RunOutcome> =>
-    opened.execute(entry.scenario, input, { ...recorded, isTracing, isTracingContents: isTracing });
+    execute(entry.scenario, input, { ...recorded, isTracing, isTracingContents: isTracing });
   const outcome = await run(repro.input).catch((error) => {
     throw asUsageError(error, reproPlaces(target));
   });
@@ -124,7 +128,7 @@ async function traceRepro(target: string, options: ReproOptions): Promise<Traced
     outcome,
     run,
     as,
-    execute: opened.execute,
+    execute,
     runnerEntry,
     scenario: entry.scenario,
     replay: replayCommand(target),

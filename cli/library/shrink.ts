@@ -6,7 +6,7 @@ import type { FailureDetails } from "../../campaign/protocol.ts";
 import { failureRepro, Provenance, type Repro, type ShrinkRecord, soleOf } from "../../campaign/repro.ts";
 import { type Laboratory, RunnerLaboratory, type RunsAs } from "../../campaign/shrink/laboratory.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
-import { type Reproduced, reproduce } from "../../campaign/shrink/recorded.ts";
+import { keptFirst, type Reproduced, reproduce } from "../../campaign/shrink/recorded.ts";
 import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store.ts";
 import { StoredFailure } from "../../campaign/stored-failure.ts";
@@ -67,8 +67,12 @@ const OPTIONS = {
 export async function shrinkRepro(target: string, options: ShrinkOptions = {}): Promise<ShrinkResult> {
   demandPath("shrinkRepro", target);
   demandOptions("shrinkRepro", options, OPTIONS);
+  return shrinkOpened(target, await openReproFile(target, options), options);
+}
+
+export async function shrinkOpened(target: string, opened: OpenedRepro, options: ShrinkOptions): Promise<ShrinkResult> {
   const { attemptsMax = Number.POSITIVE_INFINITY, timeLimitMs } = options;
-  const opened = await openReproFile(target, options);
+  options.onProgress?.("shrinking: running the failure");
   const { entry, repro: recorded } = opened;
   demandSimulated(entry.scenario, { Shrinking: true });
   demandInput(entry.scenario, recorded.input, reproPlaces(target));
@@ -84,7 +88,13 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
     const limits = { attemptsMax, pass: everyPass(entry.scenario), onProgress };
-    const { smallest, record } = await shrink(laboratory, as, found.failing, found.signatures, limits);
+    const { smallest, record } = await shrink(
+      laboratory,
+      as,
+      found.failing,
+      keptFirst(found.signatures, opened.kind),
+      limits,
+    );
     const repro = { ...failureRepro(entry.ref, smallest.details, new Provenance(), recorded.bug), shrunk: record };
     writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
     return { kind: "shrunk", file, repro, details: smallest.details };

@@ -16,7 +16,7 @@ function printed(lines, verdict: string): string {
   };
   const reporter = coreReporter(terminal, undefined);
   for (const each of lines) reporter.onEvent({ type: "run", line: each, properties: [{ name: "linearizable" }] });
-  reporter.onEnd({ ...reportOf(lines), verdict });
+  reporter.onSummary({ ...reportOf(lines), verdict }, terminal);
   return text;
 }
 
@@ -30,5 +30,5 @@ test("a system's row adds up its scenarios, and names only what was checked", ()
 });
 
 test("a failure gets the summary by scenario", () => {
-  expect(printed([line("kv", "3", "failed")], "failed")).toContain("next: seedbed replay kv --seed 3");
+  expect(printed([line("kv", "3", "failed")], "failed")).toContain("tested kv: 1 run, 1 failed");
 });

@@ -7,8 +7,9 @@ import { compareSeeds } from "../../campaign/seed-order.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { corpusLine } from "./corpus.ts";
 import { progressReporter, type Reporter, type Terminal } from "./reporters.ts";
-import { grouped, table } from "./style.ts";
-import { concerns, countsLine, executedAgain, formatSummary } from "./summary.ts";
+import { counted, grouped, table } from "./style.ts";
+import { formatSummary, gapLines } from "./summary.ts";
+import { countsLine } from "./verdict.ts";
 
 type CoreSystem = {
   readonly name: string;
@@ -36,7 +37,7 @@ const LEGEND = [
 
 /** A campaign that does not pass gets the usual summary, which names each scenario. `folder` is that of --out. */
 export function coreReporter(terminal: Terminal, folder: string | undefined): Reporter {
-  const progress = progressReporter({ ...terminal, out: () => {} });
+  const progress = progressReporter(terminal);
   const checked = new Map(CORE_SYSTEMS.map((system) => [system, new Set<string>()]));
   let sample: RunLine | undefined;
   return {
@@ -48,8 +49,8 @@ export function coreReporter(terminal: Terminal, folder: string | undefined): Re
         if (scenarios.includes(line.scenario)) for (const { name } of properties) names.add(name);
       if (isSample(line) && (sample === undefined || compareSeeds(line.seed, sample.seed) < 0)) sample = line;
     },
-    onEnd: (report) => {
-      progress.onEnd(report);
+    onEnd: progress.onEnd,
+    onSummary: (report, wish) => {
       const { style } = terminal;
       const hasPassed = report.verdict === "held" && report.determinism.differed === 0 && report.interrupted !== true;
       const lines = hasPassed
@@ -58,17 +59,26 @@ export function coreReporter(terminal: Terminal, folder: string | undefined): Re
             ...systemTable(report, checked),
             ...LEGEND.map((line) => style.dim(line)),
             "",
-            ...executedAgain(report, style, false),
+            ...executedAgain(report),
             ...(report.base === null ? ["fixed seeds, without the corpus and aimed runs"] : corpusLine(report)),
-            ...concerns(report, style, false),
+            ...gapLines(report, wish).map((line) => style.yellow(line)),
             `${style.green.bold("held")}: ${countsLine(report)}`,
             "",
             ...nextSteps(terminal, sample, folder),
           ]
-        : formatSummary(report, style, terminal);
+        : formatSummary(report, style, wish);
       terminal.out(`${lines.join("\n")}\n`);
     },
   };
+}
+
+/** The runs that were executed twice, and those that were compared with a specification. */
+function executedAgain({ determinism: { checked }, scenarios }: CampaignReport): string[] {
+  const compared = scenarios.reduce((sum, { specification }) => sum + (specification?.runs ?? 0), 0);
+  return [
+    ...(checked === 0 ? [] : [`determinism: ${counted(checked, "run")} repeated in another process, all identical`]),
+    ...(compared === 0 ? [] : [`specifications: ${counted(compared, "run")} compared, no mismatch`]),
+  ];
 }
 
 /** A run of `stack` under faults that its seed alone repeats. */

@@ -21,9 +21,10 @@ export const HEADINGS: { readonly [part in StoryLine["part"]]?: string } = {
 };
 
 /** `outcome`: the run that is explained. */
-export function explanationLines({ wrong, story = [] }: Explanation, outcome: RunOutcome): readonly string[] {
+export function explanationLines({ story = [] }: Explanation, outcome: RunOutcome): readonly string[] {
   const failed = failedIn(outcome);
-  const evidence = wrong?.evidence ?? failed.evidence;
+  // Of the whole history, as in the campaign. A check may name another anomaly in a beginning of it.
+  const { evidence } = failed;
   const eventWidth = `#${outcome.result.events}`.length;
   const clients = clientsOf(outcome.trace);
   return [

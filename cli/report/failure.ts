@@ -1,75 +1,83 @@
-/**
- * A failure in at most 15 lines: the property, what proves it, the faults that mattered, the seed, and the command that
- * replays it.
- */
+/** A failure in at most 15 lines: the seed, the property, what proves it, the faults before it, and what to do next. */
 import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
-import type { FailureDetails } from "../../campaign/protocol.ts";
 import { NOTE } from "../../run/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
-import { withClientNames } from "./client-names.ts";
-import { describeFates } from "../../explain/trace/fates.ts";
+import { type ClientNames, withClientNames } from "./client-names.ts";
+import { describeFates, linksOfFates } from "../../explain/trace/fates.ts";
 import { listed } from "../../explain/story/words.ts";
 import { wrapped } from "./style.ts";
 
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
 const NOTE_LINES_MAX = 6;
+const REASON_LINES_MIN = 3;
 const SENTENCE_LINES_MAX = 4;
 const PROOF_MAX = 6;
 const FAULTS_MAX = 4;
 const SENTENCES_WITH_PROOF = 4;
 
-export type FailureText = {
-  readonly result: RunResult;
-  readonly faultWindows: readonly FaultWindow[];
+/** What describes a run that did not hold. */
+export type FailedRun = {
+  readonly result: Pick<RunResult, "scenario" | "seed" | "verdict" | "properties" | "episodes"> & {
+    readonly input?: Pick<RunResult["input"], "settings" | "plan" | "choices">;
+  };
+  /** Null if they are not known. */
+  readonly faultWindows: readonly FaultWindow[] | null;
   /** The evidence of each property. */
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
-  /** The command that runs it again. */
-  readonly replay: string;
-  /** The run was against real servers: its time is real, and it has no digest. */
-  readonly isLive?: boolean;
-  /** The client host of each process, to name clients as the report does. */
-  readonly clients?: ReadonlyMap<number, string>;
+  readonly clients?: ClientNames;
 };
 
-export function failureOf(details: FailureDetails, replay: string): FailureText {
-  return { result: details.result, faultWindows: details.faultWindows, verdicts: details.verdicts, replay };
-}
+export type FailureText = FailedRun & {
+  readonly result: RunResult;
+  /** The command that runs it again, or what `label` says. */
+  readonly replay: string;
+  readonly label?: string;
+  /** The run was against real servers: its time is real, and it has no digest. */
+  readonly isLive?: boolean;
+};
 
+/** One run, with its size and digest. */
 export function formatFailure(failure: FailureText, style: ChalkInstance): string[] {
-  const { result } = failure;
-  const broken = result.properties.filter(({ verdict }) => verdict === "invalid");
-  const first = broken[0];
-  const word = result.verdict === "failed" ? style.red.bold("FAIL") : style.yellow.bold("UNKNOWN");
-  const notes = noteLines(result).flatMap(whole).slice(0, NOTE_LINES_MAX);
-  const reasons = reasonsOf(failure).map((line) => withClientNames(line, failure.clients));
-  const head = [`${word}  ${result.scenario}  seed ${JSON.stringify(result.seed)}`];
-  const others = broken.slice(1).map(({ name }) => name);
-  if (first !== undefined) {
-    const monitor = first.monitor ? " (detected by a monitor)" : "";
-    head.push(`  ${style.bold(first.name)}${monitor}${others.length > 0 ? `; also ${others.join(", ")}` : ""}`);
-  }
+  const { result, isLive = false, label = isLive ? "run the plan again" : "replay" } = failure;
   const { ok, fail, info } = result.operations;
   const seconds = (result.virtualUs / 1e6).toFixed(2);
-  const isLive = failure.isLive === true;
-  const tail = [
-    `  faults: ${describeFaults(failure.faultWindows, provenAtUs(failure), describeFates(result.input.choices))}`,
+  const ending = [
     `  ops: ${ok} ok, ${fail} fail (no effect), ${info} info (outcome unknown) in ${isLive ? `${seconds} s` : `${seconds} virtual s; trace digest ${result.digest}`}`,
-    `  ${isLive ? "run the plan again" : "replay"}: ${style.bold(failure.replay)}`,
+    `  ${label}: ${style.bold(failure.replay)}`,
   ];
   // Episodes against real processes have no fault plan, virtual time or digest.
-  if (result.episodes !== undefined && result.digest === null) tail.splice(0, 2);
-  const room = LINES_MAX - head.length - tail.length - notes.length;
-  const shown = atMost(reasons, room, (more) => `… ${more} more lines in verdict.json`);
-  return [...head, ...[...shown, ...notes].map((line) => cut(`    ${line}`)), ...tail.map((line) => line)];
+  return result.episodes !== undefined && result.digest === null
+    ? failureLines({ ...failure, faultWindows: null }, ending.slice(1), style)
+    : failureLines(failure, ending, style);
+}
+
+/** The evidence is cut so that the lines of `ending` fit whole. */
+export function failureLines(failure: FailedRun, ending: readonly string[], style: ChalkInstance): string[] {
+  const { result, faultWindows } = failure;
+  const [first, ...others] = result.properties.filter(({ verdict }) => verdict === "invalid");
+  const word = result.verdict === "failed" ? style.red.bold("FAIL") : style.yellow.bold("UNKNOWN");
+  const head = [`${word}  ${result.scenario}  seed ${JSON.stringify(result.seed)}`];
+  if (first !== undefined) {
+    const also = others.length > 0 ? `; also ${others.map(({ name }) => name).join(", ")}` : "";
+    head.push(`  ${style.bold(first.name)}${first.monitor ? " (detected by a monitor)" : ""}${also}`);
+  }
+  const tail = [...(faultWindows === null ? [] : [`  faults: ${describeFaults(failure, faultWindows)}`]), ...ending];
+  const room = LINES_MAX - head.length - tail.length;
+  const notes = noteLines(result)
+    .flatMap(whole)
+    .slice(0, Math.min(NOTE_LINES_MAX, room - REASON_LINES_MIN));
+  const reasons = reasonsOf(failure).map((line) => withClientNames(line, failure.clients));
+  const shown = atMost(reasons, room - notes.length, (more) => `… ${more} more lines in verdict.json`);
+  return [...head, ...[...shown, ...notes].map((line) => cut(`    ${line}`)), ...tail];
 }
 
 /**
  * What the first property that failed has to say: its leading sentences, then the operations that prove it, in order.
  */
-function reasonsOf({ result, verdicts }: FailureText): string[] {
+function reasonsOf({ result, verdicts }: FailedRun): string[] {
   const property = decidingOf(result);
   if (property === undefined) return [];
   const { findings = [] } = result.episodes ?? {};
@@ -94,14 +102,14 @@ function reasonsOf({ result, verdicts }: FailureText): string[] {
   return [...sentences, ...atMost(proof.map(describeOperation), operationsMax, rest)];
 }
 
-function decidingOf({ properties }: RunResult): PropertyResult | undefined {
+function decidingOf({ properties }: FailedRun["result"]): PropertyResult | undefined {
   return (
     properties.find(({ verdict }) => verdict === "invalid") ?? properties.find(({ verdict }) => verdict === "unknown")
   );
 }
 
 /** What Seedbed refused in a run that did not hold, and the names that did not resolve. */
-export function noteLines(result: RunResult): string[] {
+export function noteLines(result: FailedRun["result"]): string[] {
   return (decidingOf(result)?.reason.split("\n") ?? []).filter(isNote);
 }
 
@@ -141,7 +149,7 @@ function cut(line: string): string {
 }
 
 /** When the first violation was proven: by the last of its completed operations, or else at its own time, if it has one. */
-function provenAtUs({ verdicts }: FailureText): number {
+function provenAtUs({ verdicts }: FailedRun): number {
   const [evidence] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence] : []));
   const completed = evidence?.proof.filter(({ isPending }) => !isPending) ?? [];
   if (completed.length === 0) return evidence?.timeUs ?? Infinity;
@@ -149,22 +157,35 @@ function provenAtUs({ verdicts }: FailureText): number {
 }
 
 /** Names the last faults that began before the violation, in order, and counts the others. */
-function describeFaults(windows: readonly FaultWindow[], violationUs: number, fates: string | null): string {
-  const before = windows.filter(({ startUs }) => startUs <= violationUs).sort((x, y) => x.startUs - y.startUs);
+function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): string {
+  const { plan, choices = [] } = failure.result.input ?? {};
+  // A window has no links. The injected faults of the plan have them, in the same order.
+  const injected = plan?.faults.flatMap(({ struck }) => struck ?? []) ?? [];
+  const violationUs = provenAtUs(failure);
+  const before = windows
+    .map((window, i) => {
+      const { links = [], order = [] } = injected[i] ?? {};
+      const named = [...(window.hosts ?? []), ...links];
+      return { ...window, targets: named.length > 0 ? named : order };
+    })
+    .filter(({ startUs }) => startUs <= violationUs)
+    .sort((x, y) => x.startUs - y.startUs);
   const earlier = before.length - FAULTS_MAX;
   const later = windows.length - before.length;
+  const fates = describeFates(choices);
   const parts = [
     ...(earlier > 0 ? [`${earlier} earlier`] : []),
     ...before
       .slice(-FAULTS_MAX)
-      .map(
-        ({ kind, hosts = [], startUs, endUs }) =>
-          `${kind}${hosts.length === 0 ? "" : ` (${listed(hosts)})`} ${ms(startUs)}-${ms(endUs)} ms`,
-      ),
+      .map(({ kind, targets, startUs, endUs }) => `${kind}${placeText(targets)} ${ms(startUs)}-${ms(endUs)} ms`),
     ...(later > 0 ? [`${later} later`] : []),
-    ...(fates === null ? [] : [fates]),
+    ...(fates === null ? [] : [`${fates}${placeText(linksOfFates(choices))}`]),
   ];
   return parts.length === 0 ? "none" : parts.join(", ");
+}
+
+function placeText(targets: readonly string[]): string {
+  return targets.length === 0 ? "" : ` (${listed(targets).replaceAll(">", "→")})`;
 }
 
 function ms(us: number): string {

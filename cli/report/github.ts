@@ -13,7 +13,8 @@ import { corpusConcerns, corpusLine } from "./corpus.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "./kinds.ts";
 import { counted, grouped } from "./style.ts";
 import { notRunLines, skippedLines } from "./not-run.ts";
-import { countsLine, unreachedLines } from "./summary.ts";
+import { unreachedLines } from "./statistics.ts";
+import { countsLine } from "./verdict.ts";
 import { neverLines } from "./untested.ts";
 
 export type GithubWish = {

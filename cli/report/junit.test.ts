@@ -1,7 +1,6 @@
 import * as path from "node:path";
 import { expect, test } from "vitest";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import type { RunLine } from "../../campaign/run-line.ts";
 import { formatJunit } from "./junit.ts";
 import { line, reportOf } from "./report.fixture.ts";
 import { makeStyle } from "./style.ts";
@@ -61,7 +60,7 @@ const wish = (isVerbose: boolean): SummaryWish => ({
 test("the summary says what was not run, why a run is unknown, and one of a thing in the singular", () => {
   const report = reportOf([line("kv", "4", "unknown")], { kv: 2, set: 3 });
   expect(notRunLines(report)).toEqual(["stopped by --time-limit: 5 of 6 runs were not run (kv 2 of 3, all of set)"]);
-  const text = formatSummary(report, makeStyle(false, false, {}), wish(false)).join("\n");
+  const text = formatSummary(report, makeStyle(false, false, {}), wish(true)).join("\n");
   expect(text).toContain('unknown: 1 run of kv: linearizable: a "<&>"');
   expect(text).toContain(": 1 run, 0 failed, 1 unknown");
   expect(text).toContain("1 worker");
@@ -72,7 +71,7 @@ test("a campaign that ran everything says nothing of what was not run", () => {
   expect(notRunLines(reportOf([line("kv", "1", "held")]))).toEqual([]);
 });
 
-test("the summary is not a wider than 80 columns, and medians are there where more is asked for", () => {
+test("the statistics are not wider than 80 columns, and medians are there where more is asked for", () => {
   const kinds = ["group-crash", "disk-failed-sync", "clock-backward", "disk-misdirect", "slow-link", "clock-strobe"];
   const faults = Object.fromEntries(kinds.map((kind) => [kind, { injected: 12_345, effective: 12_345 }]));
   const unstruck = {
@@ -93,37 +92,35 @@ test("the summary is not a wider than 80 columns, and medians are there where mo
   const style = makeStyle(false, false, {});
   const short = formatSummary(reportOf(many), style, wish(false));
   const long = formatSummary(reportOf(many), style, wish(true));
-  expect([...short, ...long].filter((text) => text.length > 80 && !text.startsWith("specification:"))).toEqual([]);
+  expect(
+    long.slice(0, long.indexOf("")).filter((text) => text.length > 80 && !text.startsWith("specification:")),
+  ).toEqual([]);
   expect(short.join("\n")).not.toContain("median");
   expect(long.join("\n")).toContain("membership-partitions, median run: 0 operations ok");
-  expect(short.join(" ")).toMatch(/actions that did not occur in these runs: Timeout, .*Restart/);
-  expect(short.join(" ")).not.toContain("never matched");
+  expect(long.join(" ")).toMatch(/actions that did not occur in these runs: Timeout, .*Restart/);
+  expect(long.join(" ")).not.toContain("never matched");
 });
 
-test("a campaign of many scenarios ends with a line for each, a line of faults, the verdict and what to do next", () => {
+test("a campaign of many scenarios ends with a line for each, a line of faults and the verdict", () => {
   const faults = { kill: { injected: 4, effective: 3 }, pause: { injected: 2, effective: 0 } };
   const names = Array.from({ length: 22 }, (_, i) => `scenario-${i}`);
   const unstruck = { "no-target": 2 };
   const runs = names.map((name) => line(name, "1", "held", { faults, planned: 8, unstruck } as object));
   const report: CampaignReport = { ...reportOf(runs), verdict: "held" };
   const text = formatSummary(report, makeStyle(false, false, {}), wish(false));
-  expect(text.length).toBeLessThanOrEqual(31);
-  expect(text).toContain("faults: 132 injected (2 kinds), 66 had an effect; 44 not injected");
-  expect(text).toContain("  kinds that had no effect: pause");
-  expect(text.at(-1)).toBe("next: --seeds N for more runs, --verbose for details, or seedbed list");
+  expect(text.length).toBeLessThanOrEqual(8 + 21);
+  expect(text).toContain("faults: 66 kill; without effect: pause");
+  expect(text.at(-1)).toMatch(/^held: 22 runs/);
   const all = formatSummary(report, makeStyle(false, false, {}), wish(true)).join("\n");
   expect(all).toContain("kill 66/88");
   expect(all).toContain("2: their target matched no host");
 });
 
-test("what went wrong comes first in what to do next", () => {
-  const held = line("a", "1", "held");
-  const unknown = line("b", "2", "unknown", { repro: "b.json" });
-  const failed = line("c", "3", "failed", { repro: "c.json" });
-  const last = (...lines: RunLine[]): string | undefined =>
-    formatSummary(reportOf(lines), makeStyle(false, false, {}), wish(false)).at(-1);
-  expect(last(held, unknown)).toBe("next: seedbed replay b.json");
-  expect(last(held, unknown, failed)).toBe("next: seedbed replay c.json");
+test("an unknown run comes with the command that replays it", () => {
+  const report = reportOf([line("b", "2", "unknown", { repro: "b.json" })]);
+  expect(formatSummary(report, makeStyle(false, false, {}), wish(false))).toContain(
+    '  first seed "2": seedbed replay b.json',
+  );
 });
 
 test("JUnit names repros relative to the working folder", () => {

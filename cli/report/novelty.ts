@@ -3,7 +3,7 @@ import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import { ESTIMATE_RUNS_MIN } from "../../campaign/novelty.ts";
 import { counted, grouped } from "./style.ts";
 
-export function noveltyLines({ newPerRun, scenarios }: CampaignReport, isDetailed: boolean): string[] {
+export function noveltyLines({ newPerRun, scenarios }: CampaignReport): string[] {
   const runs = scenarios.reduce((sum, scenario) => sum + scenario.runs + scenario.corpusRuns, 0);
   if (runs < ESTIMATE_RUNS_MIN) return [];
   const rate = Math.round(1 / newPerRun) <= 1 ? "every run" : `1 run in ${grouped(1 / newPerRun)}`;
@@ -11,7 +11,6 @@ export function noveltyLines({ newPerRun, scenarios }: CampaignReport, isDetaile
   const after = scenarios.reduce((sum, { novelty }) => sum + (novelty.halvedAfter ?? 0), 0);
   const halved = after === 0 ? "" : `; ${counted(after, "more run")} would halve that`;
   const line = `novelty: ${rate} finds new behaviour${halved}`;
-  if (!isDetailed) return [line];
   return [line, ...scenarios.filter((scenario) => scenario.novelty.curve.length > 0).map(curveLine)];
 }
 
@@ -22,13 +21,13 @@ function curveLine({ name, novelty }: CampaignReport["scenarios"][0]): string {
 }
 
 /** How many pairs of point and fault kind the aimed runs have hit. The pairs themselves are in the report. */
-export function aimedLines({ scenarios }: CampaignReport, isDetailed: boolean): string[] {
+export function aimedLines({ scenarios }: CampaignReport): string[] {
   const all = scenarios.flatMap(({ name, aimed }) => (aimed === undefined ? [] : [{ name, ...aimed }]));
   const text = (some: typeof all): string => {
     const sum = (part: "runs" | "pairs" | "pairsHit"): number => some.reduce((total, each) => total + each[part], 0);
     return `${counted(sum("runs"), "run")} hit ${grouped(sum("pairsHit"))} of ${counted(sum("pairs"), "pair")}`;
   };
   if (all.every(({ pairs }) => pairs === 0)) return [];
-  const each = isDetailed && all.length > 1 ? all.map((one) => `  ${one.name}: ${text([one])}`) : [];
+  const each = all.length > 1 ? all.map((one) => `  ${one.name}: ${text([one])}`) : [];
   return [`aimed faults: ${text(all)} of point and fault kind`, ...each];
 }

@@ -9,14 +9,17 @@ function shown(looks: { isLive: boolean; isQuiet: boolean }): readonly string[] 
     err: (text: string) => texts.push(text),
     status: (text: string) => texts.push(`\r${text}`),
   };
-  const { show, clear } = progressPrinter(terminal, () => nowMs);
-  for (nowMs of [0, 50, 1000, 3000]) show(`at ${nowMs}`);
-  clear();
+  const { show, stop } = progressPrinter(terminal, () => nowMs);
+  for (nowMs of [0, 50, 3000, 4000, 13_000]) show(`at ${nowMs}`);
+  stop();
   return texts;
 }
 
-test("a pipe gets the first line at once and then a few; a terminal has one line, which is cleared", () => {
-  expect(shown({ isLive: false, isQuiet: false })).toEqual(["at 0\n", "at 3000\n"]);
-  expect(shown({ isLive: true, isQuiet: false })).toEqual(["\rat 0", "\rat 1000", "\rat 3000", "\r"]);
+test("a log gets no line for short work, and then a few; a terminal has one line, which is cleared", () => {
+  expect(shown({ isLive: false, isQuiet: false })).toEqual(["3 s: at 3000 …\n", "13 s: at 13000 …\n"]);
+  expect(shown({ isLive: true, isQuiet: false })).toEqual([
+    ...["\r0 s: at 0 …", "\r3 s: at 3000 …", "\r4 s: at 4000 …", "\r13 s: at 13000 …"],
+    "\r",
+  ]);
   expect(shown({ isLive: true, isQuiet: true })).toEqual([]);
 });

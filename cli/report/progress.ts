@@ -1,64 +1,70 @@
 /** Shows on stderr that slow work goes on: one line that is redrawn on a terminal, and a line now and then elsewhere. */
+import { runAs } from "../../runtime/guards/kit.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 import type { Terminal } from "./reporters.ts";
 
+/** A function is called with the time so far, in milliseconds, whenever the line is drawn. */
+type ProgressText = string | ((elapsedMs: number) => string);
+
 export type ProgressPrinter = {
-  readonly show: (text: string) => void;
+  readonly show: (text: ProgressText) => void;
   /** Call before anything else is printed. */
   readonly clear: () => void;
+  /** Nothing is drawn until the next `show`. */
+  readonly stop: () => void;
 };
 
-const REDRAW_MS = 100;
-const LINE_EVERY_MS = 3_000;
+type Screen = Pick<Terminal, "isQuiet" | "isLive" | "status" | "err">;
 
-/** The first text is shown at once. */
+const REDRAW_MS = 200;
+/** In a log, work that ends sooner than `first` leaves no line. */
+const LOG_MS = { first: 3_000, every: 10_000 };
+
+/** The line has the time so far, and is drawn again while one step lasts. */
 export function progressPrinter(
-  { isQuiet, isLive, status, err }: Pick<Terminal, "isQuiet" | "isLive" | "status" | "err">,
+  { isQuiet, isLive, status, err }: Screen,
   nowMs: () => number = () => performance.now(),
 ): ProgressPrinter {
-  let shownMs = Number.NEGATIVE_INFINITY;
+  const startMs = nowMs();
+  let dueMs = isLive ? 0 : LOG_MS.first;
+  let text: ProgressText = "";
+  let timer: NodeJS.Timeout | undefined;
   let isDrawn = false;
-  return {
-    show: (text) => {
-      if (isQuiet || nowMs() - shownMs < (isLive ? REDRAW_MS : LINE_EVERY_MS)) return;
-      shownMs = nowMs();
-      if (isLive) status(text);
-      else err(`${text}\n`);
-      isDrawn = isLive;
-    },
-    clear: () => {
-      if (isDrawn) status("");
-      isDrawn = false;
-    },
+  const draw = (): void => {
+    const elapsedMs = nowMs() - startMs;
+    if (elapsedMs < dueMs) return;
+    dueMs = elapsedMs + (isLive ? REDRAW_MS : LOG_MS.every);
+    const line = `${Math.round(elapsedMs / 1000)} s: ${escapeControls(typeof text === "string" ? text : text(elapsedMs))} …`;
+    if (isLive) status(line);
+    else err(`${line}\n`);
+    isDrawn = isLive;
   };
-}
-
-const PHASE_MS = { live: 250, logged: 10_000 };
-
-/** Shows the present phase of `work` and the time so far, also while one phase lasts. It begins with the first phase. */
-export async function withPhases<T>(
-  terminal: Terminal,
-  work: (onProgress: (text: string) => void) => Promise<T>,
-): Promise<T> {
-  const phases = phasePrinter(terminal);
-  return work(phases.show).finally(phases.stop);
-}
-
-export function phasePrinter(terminal: Terminal): ProgressPrinter & { readonly stop: () => void } {
-  const [printer, startMs] = [progressPrinter(terminal), performance.now()];
-  let [phase, timer] = ["", undefined as NodeJS.Timeout | undefined];
-  const draw = (): void =>
-    printer.show(`${Math.round((performance.now() - startMs) / 1000)} s: ${escapeControls(phase)} …`);
+  const clear = (): void => {
+    if (isDrawn) status("");
+    isDrawn = false;
+  };
   return {
-    show: (text) => {
-      phase = text;
-      if (timer === undefined) draw();
-      timer ??= setInterval(draw, terminal.isLive ? PHASE_MS.live : PHASE_MS.logged).unref();
+    show: (given) => {
+      if (isQuiet) return;
+      text = given;
+      draw();
+      // The timer may fire in the middle of a run in this process, and must stay outside of it.
+      timer ??= setInterval(() => runAs(null, draw), REDRAW_MS).unref();
     },
-    clear: printer.clear,
+    clear,
     stop: () => {
       clearInterval(timer);
-      printer.clear();
+      timer = undefined;
+      clear();
     },
   };
+}
+
+/** Shows the present step of `work`. It begins with the first step. */
+export async function withProgress<T>(
+  terminal: Screen,
+  work: (show: (text: string) => void, clear: () => void) => Promise<T>,
+): Promise<T> {
+  const progress = progressPrinter(terminal);
+  return work(progress.show, progress.clear).finally(progress.stop);
 }

@@ -1,34 +1,31 @@
 /** A replay as text: whether the run came to what was recorded, and what that says. */
-import type { RunOutcome } from "../../run/result.ts";
-import { printStory, printTrace, printVerdict, warningsOf } from "./run.ts";
+import { printStory, printTrace, printVerdict, type RunText, shownWarnings } from "./run.ts";
 import type { Terminal } from "./reporters.ts";
 
-export type ReplayText = {
-  readonly outcome: RunOutcome;
+export type ReplayText = Pick<RunText, "outcome" | "scenario" | "next"> & {
   readonly recordedDigest: string | null;
   /** What the run came to and the recorded one did not, a sentence each. */
   readonly changed: readonly string[];
   readonly notices: readonly string[];
-  /** The command that runs it again. */
-  readonly replay: string;
 };
 
 export function printReplay(terminal: Terminal, text: ReplayText): void {
-  const { outcome, recordedDigest, changed, notices, replay } = text;
+  const { outcome, recordedDigest, changed, notices } = text;
   const { result } = outcome;
   for (const each of notices) terminal.err(`${each}\n`);
   if (terminal.isVerbose) {
     printTrace(terminal, outcome);
     printStory(terminal, outcome);
   }
-  printVerdict(terminal, outcome, `  ${result.scenario}: the run no longer fails.`, replay);
+  printVerdict(terminal, text, `  ${result.scenario}: the run no longer fails.`);
   terminal.out(
     result.digest === recordedDigest
       ? `digest ${result.digest} = recorded\n`
       : `digest ${result.digest}, recorded ${recordedDigest}\n`,
   );
   // That it does not fail any more is said already.
-  for (const each of [...(result.verdict === "held" ? [] : changed), ...warningsOf(result)]) terminal.err(`${each}\n`);
+  for (const each of [...(result.verdict === "held" ? [] : changed), ...shownWarnings(result, terminal)])
+    terminal.err(`${each}\n`);
 }
 
 /** Another digest though nothing is known to differ. `unhashed`: code that nobody could compare. */

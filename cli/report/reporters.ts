@@ -2,10 +2,10 @@
 import type { ChalkInstance } from "chalk";
 import type { CampaignEvent } from "../../campaign/campaign-options.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { isKnown } from "../../campaign/kinds.ts";
-import { failurePrinter } from "./failure-printer.ts";
-import { compact, counted, grouped } from "./style.ts";
-import { formatSummary } from "./summary.ts";
+import { isKnown, kindsOfLine, knownReason } from "../../campaign/kinds.ts";
+import { CampaignProgress } from "./campaign-progress.ts";
+import { progressPrinter } from "./progress.ts";
+import { formatSummary, type SummaryWish } from "./summary.ts";
 
 export const REPORTERS = ["progress", "dot", "json", "junit", "github", "html"] as const;
 export type ReporterName = (typeof REPORTERS)[number];
@@ -26,28 +26,34 @@ export type Terminal = {
   readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
 };
 
+/** The first run is about to start. */
+type Started = { readonly type: "started"; readonly isSimulated: boolean };
+
 export type Reporter = {
-  onEvent(event: CampaignEvent): void;
+  onEvent(event: CampaignEvent | Started): void;
+  /** The runs have ended. */
   onEnd(report: CampaignReport): void;
+  /** Shrinking has ended too. Nothing is printed after this. */
+  onSummary?(report: CampaignReport, wish: SummaryWish): void;
 };
 
-const REDRAW_MS = 100;
-const LINE_EVERY_MS = 10_000;
-/** A campaign that would take longer is meant to be stopped. */
-const DAY_SECONDS = 86_400;
+/** For a check whose every failure is a kind of its own. */
+const ANNOUNCED_MAX = 20;
 
 /**
  * The reporters of these names. Beside `json` the others speak on stderr: the document is alone on stdout. `junit` and
  * `html` say nothing: files in the store are theirs, junit.xml in every campaign. `github` speaks when failures have
  * been made small (github.ts).
  */
-export function makeReporters(names: readonly ReporterName[], terminal: Terminal): Reporter[] {
+export function makeReporters(names: readonly ReporterName[], terminal: Terminal, timeLimitMs?: number): Reporter[] {
   const beside = names.includes("json") ? { ...terminal, out: terminal.err } : terminal;
+  const onSummary: Reporter["onSummary"] = (report, wish) =>
+    beside.out(`${formatSummary(report, terminal.style, wish).join("\n")}\n`);
   const silent: Reporter = { onEvent: () => {}, onEnd: () => {} };
   const make: { readonly [name in ReporterName]: () => Reporter } = {
-    progress: () => progressReporter(beside),
-    dot: () => dotReporter(beside),
-    json: () => jsonReporter(terminal),
+    progress: () => ({ ...progressReporter(terminal, timeLimitMs), onSummary }),
+    dot: () => ({ ...dotReporter(terminal), onSummary }),
+    json: () => ({ ...silent, onEnd: (report) => terminal.out(`${JSON.stringify(report, null, 2)}\n`) }),
     github: () => silent,
     junit: () => silent,
     html: () => silent,
@@ -55,80 +61,73 @@ export function makeReporters(names: readonly ReporterName[], terminal: Terminal
   return names.map((name) => make[name]());
 }
 
-/** A line that is redrawn on a terminal, and one line every ten seconds elsewhere. */
-export function progressReporter(terminal: Terminal): Reporter {
-  const failures = failurePrinter(terminal, () => clear());
-  const startMs = performance.now();
-  let drawnMs = 0;
-  let events = 0;
-  let failed = 0;
-  let isDrawn = false;
-  const clear = (): void => {
-    if (isDrawn) terminal.status("");
-    isDrawn = false;
-  };
-  const draw = (done: number, total: number): void => {
-    const nowMs = performance.now();
-    if (terminal.isQuiet || nowMs - drawnMs < (terminal.isLive ? REDRAW_MS : LINE_EVERY_MS)) return;
-    drawnMs = nowMs;
-    const perSecond = events / Math.max(0.001, (nowMs - startMs) / 1000);
-    const leftSeconds = done === 0 ? DAY_SECONDS : (((nowMs - startMs) / done) * (total - done)) / 1000;
-    const left = leftSeconds >= DAY_SECONDS ? "" : `, about ${Math.ceil(leftSeconds)} s left`;
-    const runs = Number.isFinite(total) ? `${grouped(done)}/${counted(total, "run")}` : counted(done, "run");
-    const text = `${runs}, ${failed} failed, ${compact(perSecond)} events/s${left}`;
-    if (terminal.isLive) terminal.status(text);
-    else terminal.err(`${text}\n`);
-    isDrawn = terminal.isLive;
-  };
+/** Prints how far the runs are, and no summary. */
+export function progressReporter(terminal: Terminal, timeLimitMs?: number): Reporter {
+  let printer: ReturnType<typeof progressPrinter> | undefined;
+  const announce = announcer(terminal, () => printer?.clear());
+  const progress = new CampaignProgress(timeLimitMs);
+  let isSimulated = true;
   return {
     onEvent: (event) => {
-      if (event.type === "run") {
-        events += event.line.events;
-        if (event.line.verdict === "failed" && !isKnown(event.line)) failed++;
-        if (terminal.isVerbose) {
-          clear();
-          terminal.err(
-            `${(isKnown(event.line) ? "known" : event.line.verdict).padEnd(8)} ${event.line.scenario} ${event.line.seed} ${event.line.digest ?? "-"} ${event.line.wallMs.toFixed(0)} ms\n`,
-          );
-        }
-        // Real processes have no events, and show their phases instead.
-        if (events > 0 || event.line.episodes === undefined) draw(event.done, event.total);
+      if (event.type === "run" && terminal.isVerbose) {
+        const { line } = event;
+        printer?.clear();
+        terminal.err(
+          `${(isKnown(line) ? "known" : line.verdict).padEnd(8)} ${line.scenario} ${line.seed} ${line.digest ?? "-"} ${line.wallMs.toFixed(0)} ms\n`,
+        );
       }
-      failures.onEvent(event);
+      // Real processes show their phases instead.
+      if (event.type === "started") isSimulated = event.isSimulated;
+      if (event.type === "run" || event.type === "search") progress.add(event);
+      printer ??= progressPrinter(terminal);
+      if (isSimulated) printer.show((elapsedMs) => progress.text(elapsedMs));
+      announce(event);
     },
-    onEnd: (report) => {
-      failures.onEnd(report);
-      clear();
-      for (const line of formatSummary(report, terminal.style, terminal)) terminal.out(`${line}\n`);
-    },
+    onEnd: () => printer?.stop(),
   };
 }
 
 /** One character a run. */
-export function dotReporter(terminal: Terminal): Reporter {
+function dotReporter(terminal: Terminal): Reporter {
   let column = 0;
   const endLine = (): void => {
     if (column > 0) terminal.err("\n");
     column = 0;
   };
-  const failures = failurePrinter(terminal, endLine);
+  const announce = announcer(terminal, endLine);
   return {
     onEvent: (event) => {
       if (event.type === "run" && !terminal.isQuiet) {
         terminal.err(isKnown(event.line) ? "k" : { held: ".", failed: "F", unknown: "?" }[event.line.verdict]);
         if (++column >= 80) endLine();
       }
-      failures.onEvent(event);
+      announce(event);
     },
-    onEnd: (report) => {
-      failures.onEnd(report);
-      endLine();
-      for (const line of formatSummary(report, terminal.style, terminal)) terminal.out(`${line}\n`);
-    },
+    onEnd: endLine,
   };
 }
 
-/** The document alone. */
-export function jsonReporter(terminal: Terminal): Reporter {
-  return { onEvent: () => {}, onEnd: (report) => terminal.out(`${JSON.stringify(report, null, 2)}\n`) };
+/** Prints each new kind of failure in one line, and divergences and notices. It calls `before` first. */
+function announcer({ err, style, isQuiet }: Terminal, before: () => void): Reporter["onEvent"] {
+  const announced = new Set<string>();
+  const print = (text: string): void => {
+    before();
+    err(`${text}\n`);
+  };
+  return (event) => {
+    if (event.type === "notice") print(event.message);
+    if (event.type === "divergence")
+      print(
+        `${style.red.bold("NONDETERMINISM")}  ${event.scenario}  seed ${JSON.stringify(event.seed)}: two executions differ.\n${event.difference}`,
+      );
+    // The findings of episodes are grouped by their cause, and not by kind.
+    if (event.type !== "run" || isQuiet || (event.line.episodes?.findings.length ?? 0) > 0) return;
+    const { line } = event;
+    for (const kind of kindsOfLine(line)) {
+      const text = `${line.scenario}: ${kind}`;
+      if (announced.has(text) || announced.size >= ANNOUNCED_MAX || knownReason(line, kind) !== undefined) continue;
+      announced.add(text);
+      print(`${style.red("found")} in ${text.replaceAll("\n", " ")}`);
+    }
+  };
 }

@@ -5,44 +5,61 @@
 import { limitWarnings } from "../../run/production-limits.ts";
 import type { RunOutcome, RunResult } from "../../run/result.ts";
 import { formatTraceRecord } from "../../sim/trace.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import { clientsIn } from "./client-names.ts";
 import { episodeLines, episodeRemarks } from "./episodes.ts";
-import { formatFailure } from "./failure.ts";
+import { type FailureText, formatFailure } from "./failure.ts";
 import type { Terminal } from "./reporters.ts";
 import { counted } from "./style.ts";
 
 export type RunText = {
   readonly outcome: RunOutcome;
-  readonly wallMs: number;
-  readonly warnings: readonly string[];
-  /** The command that runs it again. */
-  readonly replay: string;
+  readonly scenario: Scenario;
+  /** The last line of a failure. */
+  readonly next: Pick<FailureText, "replay" | "label">;
 };
 
-export function printRun(terminal: Terminal, { outcome, wallMs, warnings, replay }: RunText): void {
+/** `hasStory`: with every operation and fault, and the size of the run. */
+export function printRun(
+  terminal: Terminal,
+  text: RunText & { readonly wallMs: number; readonly warnings: readonly string[]; readonly hasStory: boolean },
+): void {
+  const { outcome, wallMs, warnings, hasStory } = text;
   const { result } = outcome;
   if (terminal.isVerbose) printTrace(terminal, outcome);
-  if (!terminal.isQuiet) printStory(terminal, outcome);
-  const held = `${result.scenario}  seed ${JSON.stringify(result.seed)}  digest ${result.digest}`;
-  printVerdict(terminal, outcome, `  ${held}`, replay);
+  if (hasStory && !terminal.isQuiet) printStory(terminal, outcome);
+  printVerdict(terminal, text, `  ${result.scenario}  seed ${JSON.stringify(result.seed)}  digest ${result.digest}`);
   if (result.specification !== undefined) {
     const { steps, module, verdict } = result.specification;
     terminal.err(`${counted(steps, "protocol step")} validated against ${module}: ${verdict}\n`);
   }
   for (const warning of warnings) terminal.err(`${warning}\n`);
-  terminal.err(`${counted(result.events, "event")} in ${wallMs.toFixed(0)} ms\n`);
+  if (hasStory) terminal.err(`${counted(result.events, "event")} in ${wallMs.toFixed(0)} ms\n`);
 }
 
 /** "held" and what there is to say of it, or the failure. */
-export function printVerdict(terminal: Terminal, outcome: RunOutcome, held: string, replay: string): void {
-  const { result, verdicts, faultWindows } = outcome;
+export function printVerdict(terminal: Terminal, { outcome, scenario, next }: RunText, held: string): void {
+  const { result } = outcome;
   for (const line of result.episodes === undefined
     ? []
     : [...episodeLines(result.episodes, terminal), ...episodeRemarks(result.episodes)])
     terminal.out(`${line}\n`);
   if (result.verdict === "held") terminal.out(`${terminal.style.green.bold("held")}${held}\n`);
   else
-    for (const line of formatFailure({ result, verdicts, faultWindows, replay }, terminal.style))
+    for (const line of formatFailure({ ...outcome, ...next, clients: clientsIn(scenario, result) }, terminal.style))
       terminal.out(`${line}\n`);
+}
+
+/** With the 15 lines of a failure and what differs from the repro, a replay stays within 30 lines. */
+const SHOWN_MAX = 6;
+
+/** The warnings of a replay. Faults that did nothing do not weaken a failure, so those need --verbose. */
+export function shownWarnings(result: RunResult, { isVerbose }: Pick<Terminal, "isVerbose">): string[] {
+  if (isVerbose) return warningsOf(result);
+  const all = warningsOf(result.verdict === "failed" ? { ...result, faults: {}, unstruck: [] } : result);
+  return all.length <= SHOWN_MAX
+    ? all
+    : [...all.slice(0, SHOWN_MAX - 1), `and ${all.length - SHOWN_MAX + 1} more warnings, with --verbose`];
 }
 
 const WARNINGS_MAX = 10;

@@ -1,7 +1,6 @@
 /** What a shrinker left, and why it left nothing. */
 import type { InputSize, ShrinkRecord } from "../../campaign/repro.ts";
 import type { FailureKind } from "../../campaign/kinds.ts";
-import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { Reproduced } from "../../campaign/shrink/recorded.ts";
 import type { ShrinkProgress } from "../../campaign/shrink/shrink.ts";
 import { counted } from "./style.ts";
@@ -27,16 +26,6 @@ export function unshrunkText(found: Exclude<Reproduced, { kind: "failing" }>, re
     case "diverged":
       return "the digest differs although code and input are the same: this run is not deterministic.";
   }
-}
-
-/** One failure of a campaign, in two lines. */
-export function shrunkFailureText({ first, kind, runs, record }: ShrunkFailure, replay: string): string {
-  const size = describeParts(record.after);
-  const also = runs === 1 ? "" : ` (${counted(runs, "run")})`;
-  const more = record.isComplete
-    ? ""
-    : `\n  gave up at a limit after ${counted(record.attempts, "attempt")}; seedbed shrink may make it smaller`;
-  return `shrunk: ${first.scenario}  ${kind}${also}\n  ${size}: ${replay}${more}`;
 }
 
 /** `kind`: in a campaign, the failure that is being shrunk. */

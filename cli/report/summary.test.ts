@@ -8,7 +8,7 @@ test("a campaign whose runs differed does not say that it held", () => {
   const report = { ...reportOf([line("mine", "1", "held")]), verdict: "unknown", determinism };
   const wish = { isVerbose: false, command: (words) => words, replayCommand: () => "" };
   const text = formatSummary(report, new Chalk({ level: 0 }), wish).join("\n");
-  expect(text).toMatch(/^nondeterminism: 1 run, 0 failed/m);
+  expect(text).toMatch(/^nondeterminism: 1 run differed when repeated; 1 run, 0 failed/m);
   expect(text).not.toContain("held:");
 });
 
@@ -25,7 +25,57 @@ test("the last line counts the runs of the corpus, as the table does", () => {
 test("unreached conditions are counted, and listed with --verbose", () => {
   const unreached = [{ name: "torn", scenario: "mine", runs: 1, seed: "1" }];
   const report = { ...reportOf([line("mine", "1", "held")]), unreached };
-  expect(summaryOf(report)).toContain("1 condition did not occur");
+  expect(summaryOf(report)).toContain("1 rare situation that no run reached");
   expect(summaryOf(report)).not.toContain("torn");
   expect(summaryOf(report, true)).toContain("never reached: torn");
+});
+
+test("a pass with everything to report has eight lines, and drops nothing", () => {
+  const known = {
+    kinds: ["linearizable: a", "linearizable: b"],
+    known: { "linearizable: a": "1", "linearizable: b": "2" },
+  };
+  const untested = { reasons: ["n1 crashed in a loop"], isStrict: false };
+  const happened = { leftOut: ["tokens"], clientWasHit: false };
+  const lines = [line("mine", "1", "held", { untested, happened }), line("mine", "2", "failed", known)];
+  const report = {
+    ...reportOf(lines, { mine: 3 }),
+    verdict: "held",
+    determinism: { checked: 1, differed: 0 },
+    unreached: [{ name: "torn", scenario: "mine", runs: 1, seed: "1" }],
+    aimedSkipped: ["mine"],
+    corpus: { entries: 2, known: 1, nearRuns: 9, unknownRuns: 0, refused: [], cut: 1 },
+    baseline: {
+      folder: "before",
+      otherFlags: [],
+      absentKinds: [],
+      lostMarks: [{ scenario: "mine", mark: "m", count: 1 }],
+    },
+  };
+  const text = summaryOf(report);
+  expect(text.split("\n")).toHaveLength(8);
+  for (const part of [
+    "crashed in a loop",
+    "tokens",
+    "no client was hit",
+    "were not run",
+    "aimed",
+    "was cut",
+    "mine: m",
+  ])
+    expect(text).toContain(part);
+  expect(text).toMatch(/^known failure: linearizable: a.*linearizable: b/m);
+});
+
+test("the last line of an unknown campaign has its reason", () => {
+  const last = (lines, more) =>
+    summaryOf({ ...reportOf(lines), verdict: "unknown", ...more })
+      .split("\n")
+      .at(-1);
+  const properties = [{ name: "bounded", verdict: "unknown", reason: "killed: time" }];
+  expect(last([line("mine", "1", "unknown", { properties })])).toMatch(/^unknown: 1 run reached a limit of time/);
+  expect(last([line("mine", "1", "held")], { vacuous: ["no write succeeded"] })).toMatch(
+    /^unknown: no write succeeded;/,
+  );
+  expect(last([line("mine", "1", "held")])).toMatch(/^unknown: the campaign ended before/);
 });

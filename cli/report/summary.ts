@@ -1,270 +1,166 @@
 /**
- * What a campaign prints at its end: one screen of 80 columns. A line for each scenario, what needs attention, the
- * verdict and what to do next. Details of a healthy campaign are shown with --verbose, or where there is one scenario
- * only.
+ * What a campaign prints at its end: a block for each kind of failure, what was tested and checked, what was not, and
+ * the verdict. A pass has at most eight lines, and one more for each further scenario (tests/output).
  */
 import type { ChalkInstance } from "chalk";
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { ENTRY_PROPERTY } from "../../campaign/corpus-report.ts";
-import type { CampaignFinding } from "../../campaign/episodes.ts";
 import { controlText } from "../../campaign/control-findings.ts";
+import type { CampaignFinding } from "../../campaign/episodes.ts";
 import type { MissCode } from "../../nemesis/index.ts";
-import { codeCoverageLines } from "./code-coverage.ts";
-import { accountLines } from "./account.ts";
-import { episodeLines, isRealTime } from "./episodes.ts";
-import { aimedLines, noveltyLines } from "./novelty.ts";
-import { compact, counted, grouped, table, withCommas, wrapped } from "./style.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
+import { accountLines } from "./account.ts";
+import { codeCoverageLines } from "./code-coverage.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
-import { baselineLines, failureKinds, kindTable } from "./kinds.ts";
+import { episodeLines, isRealTime } from "./episodes.ts";
+import { baselineLines, remarksOf, shareText } from "./kinds.ts";
 import { notRunLines, skippedLines } from "./not-run.ts";
+import { faultCounts, MISS_REASONS, statisticsLines } from "./statistics.ts";
+import { counted, grouped } from "./style.ts";
 import { unknownLines } from "./unknowns.ts";
-import { neverLines, restartLines, untestedLines } from "./untested.ts";
+import { neverLines, untestedLines } from "./untested.ts";
+import { verdictLines } from "./verdict.ts";
 
 export type SummaryWish = {
   readonly isVerbose: boolean;
   /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
   readonly command: (words: string) => string;
   readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
+  /** The blocks of the failures (failure-blocks.ts). */
+  readonly blocks?: readonly string[];
+  /** The properties that held in at least one run. */
+  readonly checked?: readonly string[];
+  /** The user chose the faults, and must learn why one was not injected. */
+  readonly isPlanGiven?: boolean;
+  /** Where the results are, if the reader needs to know. */
+  readonly places?: readonly string[];
 };
 
-const WIDTH_MAX = 80;
-const OPERATIONS_LEGEND = "(ops: client operations; fail = had no effect, info = outcome unknown)";
+const WIDTH_MAX = 100;
 
 export function formatSummary(report: CampaignReport, style: ChalkInstance, wish: SummaryWish): string[] {
+  const { isVerbose, replayCommand, blocks = [], places = [] } = wish;
   // An interrupted campaign says of the others that they were not run.
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
-  const isDetailed = wish.isVerbose || scenarios.length === 1;
-  const lines = [
-    ...(report.controlFindings ?? []).map((each) => style.yellow(controlText(each))),
-    ...codeCoverageLines(report.codeCoverage, wish.isVerbose),
-  ];
+  const lines = isVerbose ? [...statisticsLines(report, scenarios, style), ""] : [];
+  if (blocks.length > 0) lines.push("", ...blocks);
+  lines.push(...(report.controlFindings ?? []).map((each) => style.yellow(controlText(each))));
   for (const { name, episodes, account } of scenarios) {
-    const replay = ({ repro, seed }: CampaignFinding): string => wish.replayCommand(repro, name, seed);
-    if (episodes !== undefined) lines.push("", ...episodeLines(episodes, { style, replay }));
+    const replay = ({ repro, seed }: CampaignFinding): string => replayCommand(repro, name, seed);
+    if (episodes !== undefined) lines.push(...episodeLines(episodes, { style, replay }));
     if (account !== undefined && scenarios.length > 1) lines.push(`routes of ${name}:`);
     lines.push(...accountLines(account));
   }
-  lines.push("", ...(isRealTime(report) ? [] : [...scenarioTable(scenarios), style.dim(OPERATIONS_LEGEND)]));
-  if (isDetailed) {
-    lines.push(...faultLines(scenarios), ...scenarios.flatMap(planLines), ...scenarios.flatMap(restartLines));
-    if (wish.isVerbose) lines.push(...scenarios.flatMap(floorLines));
-    for (const scenario of scenarios) lines.push(...specificationLines(scenario, style));
-  } else {
-    lines.push(...faultSum(scenarios));
-  }
-  lines.push(...executedAgain(report, style, isDetailed), ...noveltyLines(report, wish.isVerbose));
-  lines.push(...aimedLines(report, wish.isVerbose), ...corpusLine(report));
-  lines.push(...[...skippedLines(report), ...corpusConcerns(report, wish.command)].map((line) => style.yellow(line)));
-  lines.push(...concerns(report, style, wish.isVerbose), ...baselineLines(report));
-  lines.push(...kindLines(report, wish), ...verdictLines(report, style));
-  return [...lines, ...nextLine(report, wish)];
-}
-
-/** The findings of episodes have their own lines, each cause once. */
-function kindLines(report: CampaignReport, { replayCommand }: SummaryWish): string[] {
-  const kinds = failureKinds(report).filter(({ scenario, property }) => {
-    const { episodes } = report.scenarios.find(({ name }) => name === scenario)!;
-    return episodes?.findings.some(({ check }) => check === property) !== true;
-  });
-  const rows = kindTable(kinds, ({ replay, repro, scenario, seed }) => replay ?? replayCommand(repro, scenario, seed));
-  return rows.length === 0 ? [] : ["", ...rows, ""];
-}
-
-/** What a reader must not miss, in any campaign. */
-export function concerns(report: CampaignReport, style: ChalkInstance, isVerbose: boolean): string[] {
+  // A pass has one line for each subject. Any other campaign has more to act on.
+  const isBrief = report.verdict === "held" && !isVerbose;
+  const together = (some: readonly string[]): readonly string[] => (isBrief ? oneLine(some) : some);
+  const { entries = 0, skipped, inOtherShards } = report.corpus ?? {};
+  const hasCorpus = isVerbose || entries > 0 || (skipped ?? inOtherShards) !== undefined;
   return [
-    ...[...untestedLines(report.scenarios), ...neverLines(report.scenarios)].map((line) => style.yellow(line)),
-    ...report.scenarios.flatMap(({ name, marks, specification }) =>
-      [...limitWarnings(marks), ...(specification?.warnings ?? [])].map((line) => style.yellow(`${name}: ${line}`)),
+    ...lines,
+    ...(isRealTime(report) ? [] : scenarios.map(testedLine)),
+    ...(report.verdict === "failed" ? [] : [...faultsLine(scenarios), ...checkedLine(report, wish)]),
+    ...codeCoverageLines(report.codeCoverage, isVerbose),
+    ...together([...(hasCorpus ? corpusLine(report) : []), ...corpusConcerns(report, wish.command)]),
+    ...together(knownLines(report)),
+    ...together(baselineLines(report)),
+    ...gapLines(report, wish).map((line) => style.yellow(line)),
+    ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style, replayCommand)),
+    ...places,
+    ...verdictLines(report, style),
+  ];
+}
+
+/** Everything that was left out, skipped or tested little: in one line, unless the output is verbose. */
+export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: SummaryWish): readonly string[] {
+  const { scenarios, unreached } = report;
+  const gaps = [
+    ...notRunLines(report),
+    ...skippedLines(report),
+    ...(isPlanGiven === true && !isVerbose ? scenarios.flatMap(notInjectedLine) : []),
+    ...scenarios.flatMap(({ name, marks, specification }) =>
+      [...limitWarnings(marks), ...(specification?.warnings ?? [])].map((line) => `${name}: ${line}`),
     ),
-    ...(isVerbose ? unreachedLines(report) : unreachedCount(report)).map((line) => style.yellow(line)),
-    ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style)),
-    ...(report.vacuous ?? []).map((reason) => style.yellow(`unknown: ${reason}`)),
-    ...notRunLines(report).map((line) => style.yellow(line)),
+    ...untestedLines(scenarios, isVerbose),
+    ...neverLines(scenarios),
+    ...(unreached.length === 0 || isVerbose
+      ? []
+      : [`untested: ${counted(unreached.length, "rare situation")} that no run reached (see --verbose)`]),
   ];
+  return isVerbose ? gaps : oneLine(gaps);
 }
 
-/** Counts the runs as the progress and the table do: with those of the corpus. */
-export function countsLine({ totals, scenarios, seeds, base }: CampaignReport): string {
-  const { failed, unknown, wallMs } = totals;
-  const runs = scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, totals.runs);
-  const known = scenarios.reduce((sum, each) => sum + (each.known ?? 0), 0);
-  const of = `seeds ${seeds}${base === null ? "" : `, base ${base}`}`;
-  return `${counted(runs, "run")}, ${failed} failed, ${known === 0 ? "" : `${known} known, `}${unknown} unknown in ${(wallMs / 1000).toFixed(1)} s (${of})`;
-}
-
-function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
-  const { totals } = report;
-  const hasDiffered = report.determinism.differed > 0;
-  const word = {
-    held: style.green.bold("held"),
-    failed: style.red.bold("failed"),
-    unknown: hasDiffered ? style.red.bold("nondeterminism") : style.yellow.bold("unknown"),
-  }[report.verdict];
-  return [
-    `${report.interrupted === true ? "interrupted: " : ""}${word}: ${countsLine(report)}`,
-    `${compact(totals.eventsPerSecond)} events/s, ${grouped(totals.virtualSecondsPerSecond)} virtual seconds per second, ${counted(report.workers, "worker")}`,
-  ].slice(0, isRealTime(report) ? 1 : 2);
-}
-
-/** What to do now: look at what went wrong, or look further. */
-function nextLine(report: CampaignReport, { command, replayCommand }: SummaryWish): string[] {
-  for (const { name, failures } of report.scenarios) {
-    const [first] = failures;
-    if (first !== undefined) return [`next: ${replayCommand(first.repro, name, first.seed)}`];
-  }
-  for (const { name, unknowns } of report.scenarios) {
-    const first = unknowns.find(({ property }) => property !== ENTRY_PROPERTY);
-    if (first !== undefined) return [`next: ${replayCommand(first.repro, name, first.seed)}`];
-  }
-  if (report.verdict !== "held" || report.scenarios.length <= 1 || isRealTime(report)) return [];
-  return [`next: --seeds N for more runs, --verbose for details, or ${command("list")}`];
-}
-
-/** Runs that were executed twice, and where one line is to do, those that were compared with a specification. */
-export function executedAgain(report: CampaignReport, style: ChalkInstance, isDetailed: boolean): string[] {
-  const { checked, differed } = report.determinism;
-  const parts: string[] = [];
-  if (checked > 0 || differed > 0) {
-    const result = differed === 0 ? "all identical" : style.red(`${differed} differed`);
-    parts.push(`determinism: ${counted(checked, "run")} repeated in another process, ${result}`);
-  }
-  const compared = isDetailed ? [] : report.scenarios.flatMap(({ specification }) => specification ?? []);
-  if (compared.length > 0) {
-    const runs = compared.reduce((sum, specification) => sum + specification.runs, 0);
-    const mismatches = compared.reduce((sum, specification) => sum + specification.mismatches, 0);
-    const result = mismatches === 0 ? "no mismatch" : style.red(counted(mismatches, "mismatch", "mismatches"));
-    parts.push(`specifications: ${counted(runs, "run")} compared, ${result}`);
-  }
-  return parts;
-}
-
-/** The faults of all scenarios in a line, and the kinds that never made a difference by name. */
-function faultSum(scenarios: readonly ScenarioReport[]): string[] {
-  const kinds = [...faultCounts(scenarios)];
-  if (kinds.length === 0) return [];
-  const sum = (part: "injected" | "effective"): number => kinds.reduce((all, [, counts]) => all + counts[part], 0);
-  const unstruck = scenarios
-    .flatMap(({ plans }) => Object.values(plans.unstruck))
-    .reduce((all, count) => all + count, 0);
-  const missed = unstruck === 0 ? "" : `; ${grouped(unstruck)} not injected`;
-  const line = `faults: ${grouped(sum("injected"))} injected (${counted(kinds.length, "kind")}), ${grouped(sum("effective"))} had an effect${missed}`;
-  const idle = kinds.filter(([, { effective }]) => effective === 0).map(([kind]) => kind);
-  return idle.length === 0 ? [line] : [line, ...listLines("  kinds that had no effect: ", idle)];
-}
-
-function unreachedCount({ unreached: { length } }: CampaignReport): string[] {
-  return length === 0 ? [] : [`reachability: ${counted(length, "condition")} did not occur; see --verbose`];
-}
-
-const UNREACHED_SHOWN_MAX = 5;
-
-/** Where the campaign is blind, and a run to begin with: it came to the place and found the condition false. */
-export function unreachedLines({ unreached }: CampaignReport): string[] {
-  const lines = unreached.slice(0, UNREACHED_SHOWN_MAX).map(({ name, scenario, runs, seed, distance }) => {
-    const which = distance === undefined ? "first" : `closest (distance ${distance})`;
-    return `never reached: ${name} (${scenario}: evaluated in ${counted(runs, "run")}, ${which} with seed ${seed})`;
-  });
-  const more = unreached.length - UNREACHED_SHOWN_MAX;
-  return more > 0 ? [...lines, `never reached: ${more} more, in report.json`] : lines;
-}
-
-/** Runs against their specification, and the actions that the runs said nothing about. */
-function specificationLines({ name, specification }: ScenarioReport, style: ChalkInstance): string[] {
-  if (specification === undefined) return [];
-  const { module, runs, mismatches, steps, neverMatched } = specification;
-  const result = mismatches === 0 ? "no mismatch" : style.red(counted(mismatches, "mismatch", "mismatches"));
-  const line = `specification: ${counted(runs, "run")} of ${name} compared with ${module}: ${grouped(steps)} steps, ${result}`;
-  if (neverMatched.length === 0) return [line];
-  return [line, ...listLines("  actions that did not occur in these runs: ", neverMatched)];
-}
-
-function scenarioTable(scenarios: readonly ScenarioReport[]): string[] {
-  const head = ["scenario", "runs", "failed", "unknown", "events", "ops ok", "ops fail", "ops info"];
-  const rows = scenarios.map((scenario) => [
-    scenario.name,
-    grouped(scenario.runs + scenario.corpusRuns),
-    grouped(scenario.failed),
-    grouped(scenario.unknown),
-    compact(scenario.events),
-    compact(scenario.operations.ok),
-    compact(scenario.operations.fail),
-    compact(scenario.operations.info),
-  ]);
-  return table([head, ...rows]);
-}
-
-/** Every kind with how often it struck and how often that made a difference, over all scenarios, by name. */
-function faultCounts(scenarios: readonly ScenarioReport[]): Map<string, { injected: number; effective: number }> {
-  const sums = new Map<string, { injected: number; effective: number }>();
-  for (const { faults } of scenarios) {
-    for (const [kind, { injected, effective }] of Object.entries(faults)) {
-      const sum = sums.get(kind) ?? { injected: 0, effective: 0 };
-      sums.set(kind, { injected: sum.injected + injected, effective: sum.effective + effective });
-    }
-  }
-  return new Map([...sums].sort(([x], [y]) => (x < y ? -1 : 1)));
-}
-
-function faultLines(scenarios: readonly ScenarioReport[]): string[] {
-  const cells = [...faultCounts(scenarios)].map(
-    ([kind, { injected, effective }]) => `${kind} ${grouped(effective)}/${grouped(injected)}`,
+/** Joins lines, and leaves out a label, such as "untested:", that the line before has too. */
+function oneLine(lines: readonly string[]): string[] {
+  const labelOf = (line = ""): string => /^[^:\n]+: /.exec(line)?.[0] ?? "";
+  const parts = lines.map((line, i) =>
+    labelOf(line) === labelOf(lines[i - 1]) ? line.slice(labelOf(line).length) : line,
   );
-  if (cells.length === 0) return [];
-  const width = Math.max(...cells.map((cell) => cell.length)) + 2;
-  const columns = Math.max(1, Math.floor((WIDTH_MAX - 2) / width));
-  const lines = ["faults by kind (had an effect / injected):"];
-  for (let i = 0; i < cells.length; i += columns) {
-    lines.push(
-      `  ${cells
-        .slice(i, i + columns)
-        .map((cell) => cell.padEnd(width))
-        .join("")}`.trimEnd(),
-    );
-  }
-  return lines;
+  return lines.length === 0 ? [] : [parts.map((part) => part.trim().replace(/\s*\n\s*/g, " ")).join("; ")];
 }
 
-const WHY: { readonly [code in MissCode]: string } = {
-  "after-end": "scheduled after the run had stopped, or after its time for faults",
-  "point-never-reached": "their trigger event never occurred",
-  "too-few-points": "their trigger event occurred too few times",
-  "no-target": "their target matched no host",
-  "over-budget": "they would have exceeded the damage budget",
-};
-
-/** How many faults were planned, and why some of them were not injected. */
-function planLines({ name, plans: { faults, unstruck } }: ScenarioReport): string[] {
-  const codes = Object.entries(unstruck).sort(([, x], [, y]) => y - x);
-  if (codes.length === 0) return [];
-  const all = codes.reduce((sum, [, count]) => sum + count, 0);
-  return [
-    `${name}: ${grouped(all)} of ${counted(faults, "planned fault")} not injected:`,
-    ...codes.map(([code, count]) => `  ${grouped(count)}: ${WHY[code as MissCode] ?? code}`),
-  ];
+function testedLine(scenario: ScenarioReport): string {
+  const { name, runs, corpusRuns, addedRuns, failed, unknown, operations, faults } = scenario;
+  const effective = Object.values(faults).reduce((sum, each) => sum + each.effective, 0);
+  const added = addedRuns === undefined ? "" : ` (${grouped(addedRuns)} added until a fault had an effect)`;
+  return `tested ${name}: ${[
+    counted(runs + corpusRuns, "run") + added,
+    ...(failed === 0 ? [] : [`${grouped(failed)} failed`]),
+    ...(unknown === 0 ? [] : [`${grouped(unknown)} unknown`]),
+    counted(operations.ok, "successful operation"),
+    `${counted(effective, "fault")} with an effect`,
+  ].join(", ")}`;
 }
 
-/** Whether the runs were worth their time; only for scenarios with enough runs to speak of a median. */
-function floorLines(scenario: ScenarioReport): string[] {
-  if (scenario.runs < 5) return [];
-  const { floors, name } = scenario;
-  const counts = Object.entries(floors.counts).map(
-    ([count, { median, runsPerCent }]) => `${count} ${median} (in ${runsPerCent} % of runs)`,
-  );
+/** The kinds that had an effect, the most frequent first. */
+function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
+  const kinds = [...faultCounts(scenarios)].sort(([, x], [, y]) => y.effective - x.effective);
+  const named = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? [] : `${grouped(effective)} ${kind}`));
+  const idle = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? kind : []));
   const parts = [
-    `${floors.completedMedian} operations ok`,
-    `${floors.invokedInFaultWindowPerCent} % invoked during faults`,
-    `${floors.effectiveFaultsMedian} faults with an effect`,
-    `${floors.hottestKeyConcurrencyMedian} concurrent on the busiest key`,
-    `${floors.infoPerCent} % with unknown outcome`,
-    `${floors.wallMsMedian} ms`,
-    ...counts,
+    ...(named.length === 0 ? [] : [fitted(named, "more kind")]),
+    ...(idle.length === 0 ? [] : [`without effect: ${fitted(idle, "more kind")}`]),
   ];
-  return listLines(`${name}, median run: `, parts);
+  return parts.length === 0 ? [] : [`faults: ${parts.join("; ")}`];
 }
 
-function listLines(head: string, parts: readonly string[]): string[] {
-  return wrapped(head, withCommas(parts), WIDTH_MAX, "    ");
+function checkedLine({ scenarios, determinism }: CampaignReport, { checked = [], isVerbose }: SummaryWish): string[] {
+  const compared = scenarios.reduce((sum, { specification }) => sum + (specification?.runs ?? 0), 0);
+  const parts = [
+    ...(checked.length === 0
+      ? []
+      : [isVerbose ? checked.join(", ") : fitted(checked, "more property", "more properties")]),
+    ...(compared === 0 ? [] : [`TLA+ conformance in ${counted(compared, "run")}`]),
+    ...(determinism.checked === 0 ? [] : [`determinism in ${counted(determinism.checked, "run")}`]),
+  ];
+  return parts.length === 0 ? [] : [`checked: ${parts.join("; ")}`];
+}
+
+/** As many as fit into most of a line, and the number of the others. */
+function fitted(items: readonly string[], noun: string, plural?: string): string {
+  let count = items.length;
+  while (count > 1 && items.slice(0, count).join(", ").length > WIDTH_MAX - 30) count--;
+  const more = items.length - count;
+  return `${items.slice(0, count).join(", ")}${more === 0 ? "" : ` and ${counted(more, noun, plural)}`}`;
+}
+
+function knownLines({ failureKinds = [], scenarios }: CampaignReport): string[] {
+  return failureKinds
+    .filter(({ known }) => known !== undefined)
+    .map(({ known, ...each }) => {
+      const of = scenarios.length > 1 ? ` of ${each.scenario}` : "";
+      const share = `in ${counted(each.count, "run")}${of} (${shareText(each.share)})`;
+      return `known failure: ${[each.kind, share, ...remarksOf(each)].join(", ")}, tolerated for ${JSON.stringify(known)}`;
+    });
+}
+
+function notInjectedLine({ name, plans: { faults, unstruck } }: ScenarioReport): string[] {
+  const reasons = Object.entries(unstruck).map(
+    ([code, count]) => `${count}: ${MISS_REASONS[code as MissCode] ?? code}`,
+  );
+  const count = Object.values(unstruck).reduce((sum, each) => sum + each, 0);
+  // If none was injected, the verdict has the reasons.
+  return count === 0 || count === faults
+    ? []
+    : [`${name}: ${count} of ${counted(faults, "planned fault")} not injected (${reasons.join(", ")})`];
 }

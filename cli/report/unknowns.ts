@@ -11,18 +11,21 @@ const REASON_WIDTH_MAX = 300;
 const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop", "shared-built-in"];
 
 /** Why runs are unknown, each reason once, and where one of them can be looked at. */
-export function unknownLines({ name, unknowns: all }: ScenarioReport, style: ChalkInstance): string[] {
+export function unknownLines(
+  { name, unknowns: all }: ScenarioReport,
+  style: ChalkInstance,
+  replayCommand: (repro: string | null, scenario: string, seed: string) => string,
+): string[] {
   // An entry that cannot run has its own line.
   const unknowns = all.filter(({ property }) => property !== ENTRY_PROPERTY);
   const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, seed, repro }) => {
     const [first = "", ...rest] = reason.split("\n");
     const advice = rest.filter((line) => ADVISED.includes(property) || line.startsWith(NOTE));
     const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
-    const where = repro === null ? `seed ${JSON.stringify(seed)}` : `seed ${JSON.stringify(seed)}, ${repro}`;
     return [
       style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`),
       ...advice.map((line) => `  ${line}`),
-      `  first ${where}`,
+      `  first seed ${JSON.stringify(seed)}: ${replayCommand(repro, name, seed)}`,
     ];
   });
   const more = unknowns.length - UNKNOWNS_SHOWN_MAX;

@@ -1,15 +1,18 @@
 /** The lines of a campaign's summary about restarts, and about runs that passed although they tested little. */
 import type { ScenarioReport } from "../../campaign/aggregate.ts";
 import { neverSentences } from "../../campaign/never.ts";
+import { NO_EFFECT } from "../../run/untested.ts";
 import { counted, grouped } from "./style.ts";
 
 const REASONS_MAX = 4;
 const HOSTS_MAX = 8;
 
-export function untestedLines(scenarios: readonly ScenarioReport[]): string[] {
+/** Some seeds draw no fault on purpose, so only most runs without one are a gap. `hasAll`: report those few as well. */
+export function untestedLines(scenarios: readonly ScenarioReport[], hasAll = false): string[] {
   const byReason = new Map<string, { runs: number; names: string[] }>();
-  for (const { name, untested } of scenarios)
+  for (const { name, untested, runs: all } of scenarios)
     for (const [reason, runs] of Object.entries(untested?.reasons ?? {})) {
+      if (reason === NO_EFFECT && runs * 2 <= all && !hasAll) continue;
       const before = byReason.get(reason) ?? { runs: 0, names: [] };
       byReason.set(reason, { runs: before.runs + runs, names: [...before.names, name] });
     }

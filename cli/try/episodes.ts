@@ -27,7 +27,7 @@ export async function runEpisodes(
   const [entry] = await selectScenarios({ arguments: campaign.scenarios, isAll: false });
   if (!entry?.scenario.service?.episodes?.count) return { exitCode: EXIT.held };
   terminal.err("running episodes: races, crashes and errors of each write …\n");
-  const progress = progressReporter({ ...terminal, out: () => {} });
+  const progress = progressReporter(terminal);
   const announced: Finding[] = [];
   const reporter: Reporter = {
     onEvent: (event) => {

@@ -21,7 +21,7 @@ import { ANY_CODE, codeOf, codeSearchOf, projectFilesOf, sourcesOf } from "../..
 import { workerCount } from "../arguments.ts";
 import type { TryArguments } from "../commands/try.ts";
 import { accountLines } from "../report/account.ts";
-import { withPhases } from "../report/progress.ts";
+import { withProgress } from "../report/progress.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { coverageOf, failingLines, failuresOf, flowLines, ruleOf } from "./coverage.ts";
 import { CAMPAIGN_FLAGS, runEpisodes } from "./episodes.ts";
@@ -82,7 +82,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   const { documents } = projectFilesOf(root);
   say(imported?.notices ?? []);
 
-  const { prepared, probed } = await withPhases(terminal, async (onProgress) => {
+  const { prepared, probed } = await withProgress(terminal, async (onProgress) => {
     const prepared = await prepare(launch, { isIsolated: isolation, onProgress });
     const request = {
       flows: [...flows, ...generated.own],

@@ -16,7 +16,7 @@ import { listed, ms } from "./words.ts";
 
 /** A trace has this many effects of a fault at most. */
 const EFFECTS_TRACED_MAX = 1_000;
-const MESSAGE_FAULTS_MAX = 3;
+const DEEDS_MAX = 3;
 const FRAGILE = 0.25;
 
 export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TraceRecord[] {
@@ -29,15 +29,19 @@ export function hasEffect(fault: number, trace: readonly TraceRecord[]): boolean
   return trace.some(({ action, data }) => action === "nemesis.effect" && data!["fault"] === fault);
 }
 
-/** The effect of each of these faults that is nearest to the failure. */
+/** The effect of each of these faults that is nearest to the failure. Of many faults, those with the nearest effects. */
 export function deedsOf(trace: readonly TraceRecord[], suspect: Suspect, near: Near): readonly ChainLine[] {
-  const deeds =
-    suspect === "messages"
-      ? trace.flatMap((record, at) =>
-          at < near.before && isMessageFault(record) ? [{ at, text: inWords(record) }] : [],
-        )
-      : suspect.flatMap((fault) => deedOf(trace, fault, near) ?? []);
-  return deeds.slice(-MESSAGE_FAULTS_MAX).filter(({ at }) => at <= near.before);
+  if (suspect === "messages")
+    return trace
+      .flatMap((record, at) => (at < near.before && isMessageFault(record) ? [{ at, text: inWords(record) }] : []))
+      .slice(-DEEDS_MAX);
+  // Among equals the first to be injected, which the sentence about the group names too.
+  const deeds = strikesOf(suspect, trace).flatMap(({ data }) => deedOf(trace, Number(data!["fault"]), near) ?? []);
+  return deeds
+    .filter(({ at }) => at <= near.before)
+    .sort((x, y) => x.distance - y.distance)
+    .slice(0, DEEDS_MAX)
+    .sort((x, y) => x.at - y.at);
 }
 
 export function isMessageFault({ action, data }: TraceRecord): boolean {

@@ -14,11 +14,14 @@ export type Near = {
   readonly events: ReadonlySet<number>;
 };
 
+/** `distance`: 0 if it led to the failure, 1 or 2 on the host that was wrong, 3 elsewhere, and 4 without an effect. */
+export type Deed = ChainLine & { readonly distance: number };
+
 /**
  * The record that shows the fault at work on what led to the failure, else between the hosts of the violation, else on
  * the host that was wrong, else the last one before it failed; the strike when the fault showed in nothing.
  */
-export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near): ChainLine | null {
+export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near): Deed | null {
   const isOf = ({ action, data }: TraceRecord, name: string): boolean => action === name && data!["fault"] === fault;
   const strike = trace.findIndex((record) => isOf(record, "nemesis.strike"));
   if (strike < 0) return null;
@@ -28,12 +31,15 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
     return name !== null && (host === name || data?.["to"] === name);
   };
   const ofHost = effects.filter((i) => touches(i, near.host));
-  const effect =
-    effects.find((i) => near.events.has(trace[i]!.event)) ??
-    ofHost.find((i) => near.peers?.some((peer) => touches(i, peer))) ??
-    ofHost.at(-1) ??
-    effects.at(-1);
-  if (effect === undefined) return { at: strike, text: inWords(trace[strike]!) };
+  const candidates = [
+    effects.find((i) => near.events.has(trace[i]!.event)),
+    ofHost.find((i) => near.peers?.some((peer) => touches(i, peer))),
+    ofHost.at(-1),
+    effects.at(-1),
+  ];
+  const distance = candidates.findIndex((each) => each !== undefined);
+  const effect = candidates[distance];
+  if (effect === undefined) return { at: strike, text: inWords(trace[strike]!), distance: candidates.length };
   const at = shownAt(trace, effect);
   const kind = String(trace[effect]!.data!["kind"]);
   const notes = [
@@ -43,7 +49,7 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
   // Why it was lost, or went down, is the fault.
   const { reason: _, ...data } = trace[at]!.data ?? {};
   const targets = trace[at]!.host === null ? [trace[strike]!.data!["hosts"] ?? []].flat().map(String) : [];
-  return { at, text: inWords({ ...trace[at]!, data }, at === effect ? targets : notes) };
+  return { at, text: inWords({ ...trace[at]!, data }, at === effect ? targets : notes), distance };
 }
 
 /** What a fault did to a packet or a disk stands behind its effect, what it did to a machine before. */

@@ -11,3 +11,8 @@ export function describeFates(choices: readonly Choice[]): string | null {
   const counts = [...(lost > 0 ? [`${lost} lost`] : []), ...(late > 0 ? [`${late} delayed`] : [])];
   return `${counts.join(" and ")} ${(late || lost) === 1 ? "message" : "messages"}`;
 }
+
+/** Their links, such as "n1>n2". An address begins with the name of a flow: "net/n1>n2#0" or "tcp/n1>n2/…". */
+export function linksOfFates(choices: readonly Choice[]): string[] {
+  return [...new Set(choices.filter(isFate).flatMap(({ at }) => /^\w+\/([^/#]+>[^/#]+)/.exec(at)?.[1] ?? []))];
+}

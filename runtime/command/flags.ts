@@ -68,7 +68,7 @@ export function optional(describe: string): Positional<string | undefined> {
 }
 
 export function withDefault(describe: string, value: string): Positional<string> {
-  return { options: { type: "string", default: value, describe } };
+  return { options: { type: "string", default: value, describe: `${describe} (default: ${value})` } };
 }
 
 export function oneOrMore(describe: string): Positional<string[]> {

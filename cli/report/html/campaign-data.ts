@@ -6,6 +6,7 @@ import { controlText } from "../../../campaign/control-findings.ts";
 import type { EpisodeReport } from "../../../run/episodes.ts";
 import type { RunResult } from "../../../run/result.ts";
 import { remarkLines, sectionsOf } from "../account.ts";
+import { type ClientNames, withClientNames } from "../client-names.ts";
 import { coverageText, episodeRemarks } from "../episodes.ts";
 import { corpusConcerns, corpusLine } from "../corpus.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "../kinds.ts";
@@ -26,6 +27,7 @@ export type StoredFailures = {
   readonly pageOf: (repro: string | null) => string | null;
   /** What the run with this repro was shrunk to. */
   readonly smallestOf: (repro: string | null) => CampaignPageFinding["smallest"];
+  readonly clientsOf?: (repro: string | null) => ClientNames | undefined;
   readonly replayOf?: (repro: string) => string;
 };
 
@@ -130,7 +132,7 @@ function failuresOf(report: StoredReport, scenario: StoredScenario, stored: Stor
       property,
       kind,
       verdict: known === undefined ? "failed" : "known",
-      reason,
+      reason: withClientNames(reason, stored.clientsOf?.(repro)),
       runs: count,
       remarks: [`${shareText(share)} of all`, ...remarksOf(each)],
       seeds: runs.slice(0, SEEDS_MAX).map((run) => ({ seed: run.seed, page: stored.pageOf(run.repro) })),

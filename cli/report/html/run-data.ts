@@ -40,18 +40,17 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
   const hosts = hostsOf(trace);
   const operations = operationsOf(source, hosts);
   const clients = clientsOf(trace);
-  const properties = result.properties.map(({ name, verdict, reason: text, monitor }): PageProperty => {
+  const properties = result.properties.map(({ name, verdict, reason: text }): PageProperty => {
     const evidence = verdicts.find((each) => each.name === name)?.verdict;
     const proof = evidence?.kind === "invalid" ? evidence.evidence.proof : [];
     const timeUs = evidence?.kind === "invalid" ? evidence.evidence.timeUs : undefined;
     const when = timeUs === undefined ? {} : { timeUs };
-    // A monitor knows no history, and may mean another kind of process.
     const differences = (evidence?.kind === "invalid" ? evidence.evidence.differences : undefined) ?? [];
     const rest = text
       .split("\n")
       .filter((line) => !differences.some((each) => each.text === line))
       .join("\n");
-    const reason = monitor ? rest : withClientNames(rest, clients);
+    const reason = withClientNames(rest, clients);
     return { name, verdict, reason, differences, proof: proof.flatMap((each) => placeOf(each, operations)), ...when };
   });
   const { actions, columns, window, part, texts } = recordsOf(

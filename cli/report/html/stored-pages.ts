@@ -9,6 +9,9 @@ import { writeWhole } from "../../../campaign/store.ts";
 import { StoredCampaign, type StoredReport } from "../../../campaign/stored-campaign.ts";
 import { StoredFailure } from "../../../campaign/stored-failure.ts";
 import { UsageError } from "../../../runtime/errors.ts";
+import { kindGroups } from "../../../campaign/numbered-failures.ts";
+import { type ClientNames, clientsOf } from "../client-names.ts";
+import { leadingWith } from "../leading-kind.ts";
 import { campaignPage } from "./campaign-data.ts";
 import type { CampaignPageFinding } from "./page-data.ts";
 import { type PageSource, runPage } from "./run-data.ts";
@@ -28,18 +31,23 @@ export async function writePages(folder: string, report: StoredReport, replayOf:
   const stored = new StoredCampaign(folder);
   const runs = report.scenarios.flatMap(({ failures, unknowns }) => [...failures, ...unknowns]);
   const links = new Map<string | null, string>();
+  const clients = new Map<string | null, ClientNames>();
+  const kinds = new Map(kindGroups(report).map(([{ repro, kind }]) => [repro, kind]));
   for (const { repro } of runs) {
     if (repro === null) continue;
     const failure = stored.failureOf(repro);
     if (failure.has("trace") && !hasOwnPage(failure)) {
-      const page = await formatPage(runPage(sourceOf(failure), { replay: replayOf(repro) }));
+      const source = leadingWith(sourceOf(failure), kinds.get(repro));
+      const page = await formatPage(runPage(source, { replay: replayOf(repro) }));
       writePage(failure.path("page"), page + FROM_STORE);
     }
+    if (kinds.has(repro) && failure.has("trace")) clients.set(repro, clientsOf(failure.trace()));
     if (failure.has("page")) links.set(repro, linkTo(failure.path("page"), folder));
   }
   const page = campaignPage(report, {
     pageOf: (repro) => links.get(repro) ?? null,
     replayOf,
+    clientsOf: (repro) => clients.get(repro),
     smallestOf: (repro) => (repro === null ? null : smallestOf(stored.failureOf(repro), repro, replayOf)),
   });
   writePage(stored.path("page"), await formatPage({ page }));

@@ -1,0 +1,80 @@
+/** What `campaign` and `merge` print once the failures are shrunk. The summary, and so the verdict, comes last. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { CampaignReport } from "../campaign/campaign-report.ts";
+import { loadScenario, type ScenarioRef } from "../campaign/catalog.ts";
+import type { FailureKindReport } from "../campaign/kinds.ts";
+import { numberedRepros } from "../campaign/numbered-failures.ts";
+import type { ShrunkFailure } from "../campaign/shrink/failures.ts";
+import { latestFolder } from "../campaign/store.ts";
+import { COVERAGE_FOLDER } from "../campaign/store-files.ts";
+import { shellFlag, shellPath } from "../runtime/shell.ts";
+import { smallestFile } from "./complete-report.ts";
+import { writeGithub } from "./github-report.ts";
+import { blockLines, examplesOf } from "./report/failure-blocks.ts";
+import type { Reporter, ReporterName, Terminal } from "./report/reporters.ts";
+import { shortPath } from "./terminal.ts";
+
+export type CampaignEnd = {
+  readonly folder: string;
+  readonly report: CampaignReport;
+  readonly scenarios: readonly ScenarioRef[];
+  /** Null after a merge, whose shards did the shrinking. */
+  readonly shrunk: readonly ShrunkFailure[] | null;
+  /** The properties that held in a run. Stored results do not name them, so a merge has none. */
+  readonly checked: ReadonlySet<string>;
+  readonly isPlanGiven: boolean;
+  /** The user did not choose the folder, and it is not the last campaign. */
+  readonly isUnlisted?: boolean;
+};
+
+type Output = {
+  readonly names: readonly ReporterName[];
+  readonly reporters: readonly Reporter[];
+  readonly terminal: Terminal;
+};
+
+export async function printEnd(end: CampaignEnd, { names, reporters, terminal }: Output): Promise<void> {
+  const { folder, report, scenarios, isPlanGiven } = end;
+  const { style, command, isVerbose } = terminal;
+  const hasSummary = reporters.some(({ onSummary }) => onSummary !== undefined);
+  const examples = hasSummary || names.includes("github") ? await examplesOf(report, scenarios, end.shrunk) : [];
+  if (names.includes("github"))
+    writeGithub(report, { scenarios, examples, terminal, isBesideJson: names.includes("json") });
+  if (names.includes("html"))
+    terminal.err(`report: ${shortPath((await (await import("./library/report.ts")).writeReport(folder)).file)}\n`);
+  if (!hasSummary) return;
+
+  // The log of a campaign with --out is read on another machine, where only a path means something.
+  const isNumbered = latestFolder(process.cwd()) === fs.realpathSync(folder);
+  const repros = isNumbered ? numberedRepros(report) : [];
+  const nameOf = (repro: string): string =>
+    repros.includes(repro) ? `${repros.indexOf(repro) + 1}` : shellPath(shortPath(smallestFile(repro)!));
+  const replayCommand: Terminal["replayCommand"] = (repro, scenario, seed) =>
+    repro === null ? terminal.replayCommand(null, scenario, seed) : command(`replay ${nameOf(repro)}`);
+  const nextOf = ({ repro, scenario, seed }: FailureKindReport): string =>
+    repro === null
+      ? `replay: ${style.bold(replayCommand(null, scenario, seed))}`
+      : `explain: ${style.bold(command(`explain ${nameOf(repro)}`))}`;
+  const blocks = blockLines(report, examples, { style, isNumbered, nextOf });
+  const checked = end.checked.size > 0 || report.totals.runs === 0 ? [...end.checked] : await declaredChecks(scenarios);
+  const wish = { isVerbose, command, replayCommand, blocks, checked, isPlanGiven, places: placesOf(end, terminal) };
+  for (const reporter of reporters) reporter.onSummary?.(report, wish);
+}
+
+async function declaredChecks(refs: readonly ScenarioRef[]): Promise<string[]> {
+  const scenarios = await Promise.all(refs.map(loadScenario));
+  return [...new Set(scenarios.flatMap(({ checks }) => checks.map(({ name }) => name)))];
+}
+
+function placesOf({ folder, report, isUnlisted }: CampaignEnd, { isVerbose }: Terminal): string[] {
+  const shown = shortPath(folder) || ".";
+  return [
+    ...(report.codeCoverage === undefined ? [] : [`code coverage: ${path.join(shown, COVERAGE_FOLDER, "index.html")}`]),
+    ...(report.interrupted === true
+      ? [`to continue, repeat the command with ${shellFlag("--resume", shown)}`]
+      : isVerbose || isUnlisted
+        ? [`results are in ${shown}`]
+        : []),
+  ];
+}

@@ -1,0 +1,37 @@
+/** `campaign` without an argument runs the built-in scenarios, which is seldom what a project with its own wants. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { shellPath } from "../runtime/shell.ts";
+import { packageRoot } from "../runtime/version.ts";
+
+const SCENARIO_NAME = /(^|\.)scenarios?\.[cm]?[jt]s$/;
+const DEPTH_MAX = 3;
+const FOLDERS_MAX = 500;
+const SHOWN_MAX = 5;
+
+/** A line with the command for the scenario files below the working directory; none if there are none. */
+export function ownScenariosHint(command: (words: string) => string): string[] {
+  if (path.resolve(packageRoot()) === process.cwd()) return [];
+  const files: string[] = [];
+  const folders = ["."];
+  for (let i = 0; i < Math.min(folders.length, FOLDERS_MAX); i++)
+    for (const entry of entriesIn(folders[i]!)) {
+      const file = path.join(folders[i]!, entry.name);
+      if (entry.name.startsWith(".") || entry.name === "node_modules") continue;
+      if (entry.isDirectory() && file.split(path.sep).length <= DEPTH_MAX) folders.push(file);
+      else if (SCENARIO_NAME.test(entry.name)) files.push(file);
+    }
+  if (files.length === 0) return [];
+  const more = files.length > SHOWN_MAX ? ` (and ${files.length - SHOWN_MAX} more files)` : "";
+  const own = command(`campaign ${files.slice(0, SHOWN_MAX).map(shellPath).join(" ")}`);
+  return [`This runs Seedbed's built-in scenarios. For this project's own${more}, run: ${own}`];
+}
+
+function entriesIn(folder: string): fs.Dirent[] {
+  try {
+    return fs.readdirSync(folder, { withFileTypes: true }).sort((x, y) => (x.name < y.name ? -1 : 1));
+  } catch {
+    // A folder that cannot be read has no scenario that could be run.
+    return [];
+  }
+}

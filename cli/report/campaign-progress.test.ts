@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { CampaignProgress } from "./campaign-progress.ts";
+import { line } from "./report.fixture.ts";
+
+function after(timesMs, total, timeLimitMs) {
+  const progress = new CampaignProgress(timeLimitMs);
+  for (const [i, wallMs] of timesMs.entries())
+    progress.add({ type: "run", line: line("kv", `${i}`, "held", { wallMs }), done: i + 1, total });
+  return progress;
+}
+
+const steady = Array(20).fill(100);
+
+test("there is no estimate from a few runs, only the time limit", () => {
+  expect(after([9000], 60).text(9000)).toBe("1 of 60 runs, 0 failed");
+  expect(after([9000], 60, 30_000).text(9000)).toBe("1 of 60 runs, 0 failed, at most 21 s left");
+});
+
+test("the estimate leaves out the slow first runs, and respects the time limit", () => {
+  expect(after([9000, ...steady], 121).text(11_000)).toContain("about 10 s left");
+  expect(after(steady, 1e6, 60_000).text(2000)).toContain("at most 58 s left");
+});
+
+test("runs near the corpus are progress, and have their own pace", () => {
+  const progress = after(steady, 30);
+  progress.add({ type: "search", done: 20, total: 30, nearRuns: 100, nearRunsMax: 300, wallMs: 1000 });
+  expect(progress.text(3000)).toBe("20 of 30 runs, 100 of 300 near the corpus, 0 failed, about 3 s left");
+});

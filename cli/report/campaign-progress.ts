@@ -1,0 +1,68 @@
+/** How far a campaign is, and how long it will still take. */
+import type { CampaignEvent } from "../../campaign/campaign-options.ts";
+import { isKnown } from "../../campaign/kinds.ts";
+import { counted, grouped } from "./style.ts";
+
+/** Fewer runs say little, and the first are several times slower than the rest. */
+const SEEDS_MIN = 20;
+const RECENT_MAX = 200;
+/** A campaign that would take longer is meant to be stopped. */
+const DAY_MS = 86_400_000;
+
+export class CampaignProgress {
+  readonly #timeLimitMs: number;
+  #runs = { done: 0, total: Number.POSITIVE_INFINITY };
+  #search = { nearRuns: 0, nearRunsMax: 0, wallMs: 0 };
+  #failed = 0;
+  #seeds = 0;
+  #seedsMs = 0;
+  /** The times of the newer half of the seeds. */
+  readonly #recentMs: number[] = [];
+
+  constructor(timeLimitMs: number = Number.POSITIVE_INFINITY) {
+    this.#timeLimitMs = timeLimitMs;
+  }
+
+  add(event: Extract<CampaignEvent, { type: "run" | "search" }>): void {
+    this.#runs = event;
+    if (event.type === "search") {
+      this.#search = event;
+      return;
+    }
+    const { line } = event;
+    if (line.verdict === "failed" && !isKnown(line)) this.#failed++;
+    if (line.isCorpus) return;
+    this.#seeds++;
+    this.#seedsMs += line.wallMs;
+    this.#recentMs.push(line.wallMs);
+    if (this.#recentMs.length > Math.min(RECENT_MAX, Math.ceil(this.#seeds / 2))) this.#recentMs.shift();
+  }
+
+  text(elapsedMs: number): string {
+    const { done, total } = this.#runs;
+    const { nearRuns, nearRunsMax } = this.#search;
+    return [
+      Number.isFinite(total) ? `${grouped(done)} of ${counted(total, "run")}` : counted(done, "run"),
+      ...(nearRuns < nearRunsMax ? [`${grouped(nearRuns)} of ${grouped(nearRunsMax)} near the corpus`] : []),
+      `${grouped(this.#failed)} failed`,
+      ...this.#left(elapsedMs),
+    ].join(", ");
+  }
+
+  #left(elapsedMs: number): string[] {
+    const limitMs = this.#timeLimitMs - elapsedMs;
+    if (this.#runs.done >= this.#runs.total || limitMs <= 0) return ["finishing"];
+    const estimateMs = this.#estimateMs(elapsedMs);
+    const leftMs = Math.min(estimateMs, limitMs);
+    return leftMs >= DAY_MS ? [] : [`${leftMs < limitMs ? "about" : "at most"} ${Math.ceil(leftMs / 1000)} s left`];
+  }
+
+  /** The work that is left, at the pace of the work so far. Infinite while it is not sound. */
+  #estimateMs(elapsedMs: number): number {
+    const { nearRuns, nearRunsMax, wallMs } = this.#search;
+    if (this.#seeds < SEEDS_MIN || this.#seedsMs === 0 || (nearRuns === 0 && nearRunsMax > 0)) return Infinity;
+    const seedMs = this.#recentMs.reduce((sum, each) => sum + each, 0) / this.#recentMs.length;
+    const nearMs = nearRuns === 0 ? 0 : (wallMs / nearRuns) * (nearRunsMax - nearRuns);
+    return (elapsedMs * ((this.#runs.total - this.#runs.done) * seedMs + nearMs)) / (this.#seedsMs + wallMs);
+  }
+}

@@ -1,0 +1,127 @@
+/** One block for each kind of failure: its smallest run, how often the kind occurred, and the command that explains it. */
+import * as path from "node:path";
+import type { ChalkInstance } from "chalk";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import { loadScenario, type ScenarioRef } from "../../campaign/catalog.ts";
+import type { FailureKindReport } from "../../campaign/kinds.ts";
+import { type KindGroup, kindGroups, numberedRepros } from "../../campaign/numbered-failures.ts";
+import type { ShrinkRecord } from "../../campaign/repro.ts";
+import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
+import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
+import { reproduce } from "../../campaign/shrink/recorded.ts";
+import { StoredFailure } from "../../campaign/stored-failure.ts";
+import { hasSpecification } from "../../run/validation.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { clientsIn } from "./client-names.ts";
+import { type FailedRun, failureLines } from "./failure.ts";
+import { remarksOf, shareText } from "./kinds.ts";
+import { leadingWith } from "./leading-kind.ts";
+import { counted, grouped } from "./style.ts";
+
+/** The smallest run of a group of kinds. `run` is null if the campaign kept nothing but its result line. */
+export type Example = {
+  readonly kinds: KindGroup;
+  readonly run: FailedRun | null;
+  readonly record?: ShrinkRecord;
+};
+
+export type BlockWish = {
+  readonly style: ChalkInstance;
+  /** Failures have numbers only if commands can find them by those. */
+  readonly isNumbered: boolean;
+  /** The label and the command at the end of a block. */
+  readonly nextOf: (kind: FailureKindReport) => string;
+};
+
+/** For a check whose every failure is a kind of its own. */
+const BLOCKS_MAX = 20;
+const KIND_LINES_MAX = 3;
+const KIND_WIDTH_MAX = 100;
+
+/** `shrunk`: what the campaign has just shrunk. Null: the folder has shrunk repros, which are run for their evidence. */
+export async function examplesOf(
+  report: CampaignReport,
+  refs: readonly ScenarioRef[],
+  shrunk: readonly ShrunkFailure[] | null,
+): Promise<Example[]> {
+  const examples: Example[] = [];
+  for (const kinds of kindGroups(report).slice(0, BLOCKS_MAX)) {
+    const [{ scenario: name, repro, kind }] = kinds;
+    const failure = repro === null ? null : new StoredFailure(path.dirname(repro));
+    const ref = refs.find((each) => each.name === name)!; // the report is of these scenarios
+    const scenario = await loadScenario(ref);
+    const smallest =
+      shrunk === null ? await rerun(failure, ref, scenario) : shrunk.find(({ first }) => first.repro === repro);
+    const run = smallest?.details ?? storedRun(failure);
+    const named = run && { ...leadingWith(run, kind), clients: clientsIn(scenario, run.result) };
+    examples.push({ kinds, run: named, ...(smallest && { record: smallest.record }) });
+  }
+  return examples;
+}
+
+async function rerun(
+  failure: StoredFailure | null,
+  ref: ScenarioRef,
+  scenario: Scenario,
+): Promise<Pick<ShrunkFailure, "details" | "record"> | undefined> {
+  const repro = readable(() => failure?.shrunk());
+  if (repro?.shrunk === undefined) return undefined;
+  const laboratory = new RunnerLaboratory({ workers: 1 });
+  const as = { scenario: ref, isValidating: repro.isValidated === true && hasSpecification(scenario) };
+  const found = await reproduce(laboratory, as, repro, true).finally(() => laboratory.close());
+  return found.kind === "failing" ? { details: found.failing.details, record: repro.shrunk } : undefined;
+}
+
+function storedRun(failure: StoredFailure | null): FailedRun | null {
+  return readable(() => {
+    if (failure === null) return null;
+    const { scenario, verdict, input } = failure.repro();
+    const { properties, verdicts, faultWindows = [] } = failure.verdict();
+    return { result: { scenario, seed: input.seed, verdict, properties, input }, verdicts, faultWindows };
+  });
+}
+
+/** A damaged file must not cost a campaign its verdict. The report's own description then takes its place. */
+function readable<T>(read: () => T | undefined): T | null {
+  try {
+    return read() ?? null;
+  } catch (error) {
+    if (error instanceof UsageError) return null;
+    throw error;
+  }
+}
+
+/** Each block is followed by an empty line. */
+export function blockLines(report: CampaignReport, examples: readonly Example[], wish: BlockWish): string[] {
+  const more = kindGroups(report).length - examples.length;
+  const rest = more === 0 ? [] : [`and ${counted(more, "more kind")} of failure, in report.json`, ""];
+  return [...examples.flatMap((each) => [...block(report, each, wish), ""]), ...rest];
+}
+
+export function block(report: CampaignReport, example: Example, { style, isNumbered, nextOf }: BlockWish): string[] {
+  const { kinds, run, record } = example;
+  const [first] = kinds;
+  const { runs, corpusRuns } = report.scenarios.find(({ name }) => name === first.scenario)!;
+  const counts = kinds.map((each) => {
+    const kind = each.kind.length > KIND_WIDTH_MAX ? `${each.kind.slice(0, KIND_WIDTH_MAX - 1)}…` : each.kind;
+    const share = `in ${grouped(each.count)} of ${counted(runs + corpusRuns, "run")} (${shareText(each.share)})`;
+    return `  kind: ${[kind, share, ...remarksOf(each)].join(", ")}`;
+  });
+  if (counts.length > KIND_LINES_MAX)
+    counts.splice(
+      KIND_LINES_MAX - 1,
+      Infinity,
+      `  and ${counts.length - KIND_LINES_MAX + 1} more kinds, in report.json`,
+    );
+  const ending = [...counts, `  ${nextOf(first)}`];
+  const [head, ...rest] = failureLines(run ?? describedRun(first), ending, style);
+  const number = isNumbered && first.repro !== null ? `${numberedRepros(report).indexOf(first.repro) + 1}) ` : "";
+  const size = record === undefined ? "not shrunk" : record.isComplete ? "shrunk" : "partly shrunk";
+  return [`${number}${head}  (${size})`, ...rest];
+}
+
+function describedRun({ scenario, seed, property, reason }: FailureKindReport): FailedRun {
+  const properties = [{ name: property, verdict: "invalid", reason, monitor: false } as const];
+  return { result: { scenario, seed, verdict: "failed", properties }, verdicts: [], faultWindows: null };
+}

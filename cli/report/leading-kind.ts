@@ -1,0 +1,17 @@
+/** A run may violate several properties. Its stored kind decides which of them every command describes. */
+import { isKindOf } from "../../campaign/kinds.ts";
+import type { PropertyResult, RunOutcome } from "../../run/result.ts";
+
+type Judged = Pick<RunOutcome, "verdicts"> & { readonly result: { readonly properties: readonly PropertyResult[] } };
+
+/** Puts the property of `kind` first. If that holds now, or without a kind, a monitor leads, as in campaign/signature.ts. */
+export function leadingWith<Run extends Judged>(run: Run, kind?: string): Run {
+  const { properties } = run.result;
+  const broken = properties.filter(({ verdict }) => verdict === "invalid");
+  const leader =
+    broken.find(({ name }) => kind !== undefined && isKindOf(kind, name)) ?? broken.find(({ monitor }) => monitor);
+  if (leader === undefined || leader === broken[0]) return run;
+  const first = <T extends { readonly name: string }>(all: readonly T[]): T[] =>
+    all.toSorted((x, y) => Number(y.name === leader.name) - Number(x.name === leader.name));
+  return { ...run, result: { ...run.result, properties: first(properties) }, verdicts: first(run.verdicts) };
+}

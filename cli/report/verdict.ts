@@ -1,0 +1,62 @@
+/** The last line of a campaign: its verdict, for an unknown one the reason, and its counts. */
+import type { ChalkInstance } from "chalk";
+import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import { ENTRY_PROPERTY } from "../../campaign/corpus-report.ts";
+import type { MissCode } from "../../nemesis/index.ts";
+import { UNSUPPORTED_PROPERTY } from "../../run/denials.ts";
+import { shellFlag } from "../../runtime/shell.ts";
+import { isRealTime } from "./episodes.ts";
+import { MISS_REASONS } from "./statistics.ts";
+import { counted } from "./style.ts";
+
+/** What happened to runs that are unknown by this property. */
+const CAUSES: { readonly [property: string]: string } = {
+  bounded: "reached a limit of time, memory or events",
+  "enough-operations": "completed too few operations",
+  "internal-error": "met a bug in Seedbed",
+  [UNSUPPORTED_PROPERTY]: "used something that Seedbed does not simulate",
+  [ENTRY_PROPERTY]: "of the corpus could not start",
+};
+
+/** Counts the runs as the progress does: with those of the corpus. */
+export function countsLine(report: CampaignReport): string {
+  const { totals, scenarios, seeds, base } = report;
+  const { failed, unknown, wallMs } = totals;
+  const runs = scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, totals.runs);
+  const known = scenarios.reduce((sum, each) => sum + (each.known ?? 0), 0);
+  const of =
+    base === null || isRealTime(report) ? `seeds ${seeds}` : `${shellFlag("--base", base)} repeats these seeds`;
+  return `${counted(runs, "run")}, ${failed} failed, ${known === 0 ? "" : `${known} known, `}${unknown} unknown in ${(wallMs / 1000).toFixed(1)} s (${of})`;
+}
+
+/** Why the runs together tested too little, and then the verdict. */
+export function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
+  const { verdict, determinism, interrupted } = report;
+  const vacuous = (report.vacuous ?? []).map(withoutCodes);
+  const reasons = vacuous.map((reason) => style.yellow(`unknown: ${reason}`));
+  const head = interrupted === true ? "interrupted: " : "";
+  const counts = countsLine(report);
+  if (verdict !== "unknown")
+    return [...reasons, `${head}${(verdict === "held" ? style.green : style.red).bold(verdict)}: ${counts}`];
+  if (determinism.differed > 0) {
+    const reason = `${counted(determinism.differed, "run")} differed when repeated`;
+    return [...reasons, `${head}${style.red.bold("nondeterminism")}: ${reason}; ${counts}`];
+  }
+  const line = (reason: string): string => `${head}${style.yellow.bold("unknown")}: ${reason}; ${counts}`;
+  const last = vacuous.at(-1);
+  if (report.totals.unknown > 0 || last === undefined) return [...reasons, line(causeOf(report))];
+  return last.includes("\n") ? [...reasons, line(last.split(/: |\n/)[0]!)] : [...reasons.slice(0, -1), line(last)];
+}
+
+/** The report names by a code why a fault was not injected. */
+function withoutCodes(reason: string): string {
+  return reason.replace(/(?<=[( ]\d+) ([a-z-]+)(?=[,)])/g, (whole, code: string) =>
+    Object.hasOwn(MISS_REASONS, code) ? `: ${MISS_REASONS[code as MissCode]}` : whole,
+  );
+}
+
+function causeOf({ scenarios, totals }: CampaignReport): string {
+  const causes = new Set(scenarios.flatMap(({ unknowns }) => unknowns.map(({ property }) => CAUSES[property])));
+  if (totals.unknown === 0) return "the campaign ended before it had run all that a pass needs";
+  return `${counted(totals.unknown, "run")} ${(causes.size === 1 && [...causes][0]) || "could not be checked"}, as shown above`;
+}
