@@ -76,6 +76,11 @@ test.each<[string, readonly RunLine[], Partial<Conclusion>]>([
   expect([report.verdict, exitCode]).toEqual(["unknown", EXIT.unknown]);
 });
 
+test("an entry in a lost shard is the stated reason", () => {
+  const { vacuous } = ended(all, { lacksShards: true }).report;
+  expect(vacuous).toEqual(["1 entry of the corpus did not run: a shard is missing"]);
+});
+
 test("a plan that was given and never injected in a scenario makes it unknown, one that was drawn does not", () => {
   const idle = [ofCorpus, ...all].map((each) =>
     each.scenario === "a" ? { ...each, unstruck: { "no-target": 1 } } : each,

@@ -68,6 +68,8 @@ export type StopReason = "time" | "failures" | "novelty" | "interrupted" | "shar
 /** What a choice of runs leaves out that the user may have expected. */
 export type LeftOut = {
   readonly corpus?: CorpusReport["skipped"];
+  /** A sentence for each file of the corpus that belongs to no scenario. */
+  readonly orphans?: readonly string[];
   readonly aimed?: readonly string[];
   /** The number of seeds, if it is the default. */
   readonly defaultSeeds?: number | undefined;
@@ -93,6 +95,7 @@ export type Conclusion = {
   readonly plan: RunPlan;
   readonly aggregate: Aggregate;
   readonly stopReason: StopReason | null;
+  readonly lacksShards?: boolean;
   /** The tool itself failed in a run. */
   readonly hasBug: boolean;
   readonly wallMs: number;
@@ -121,8 +124,9 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
       ? []
       : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...(each.account?.objections ?? [])]);
   const thin = [mostlyUntested, idleMonitors].flatMap((reasonsOf) => scenarios.flatMap(reasonsOf));
-  const vacuous = [...idle, ...thin, ...scenarios.flatMap((each) => mostlyKnown(each, aggregate)), ...objections];
-  const { corpus: skipped, aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
+  const { corpus: skipped, orphans = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
+  const known = scenarios.flatMap((each) => mostlyKnown(each, aggregate));
+  const vacuous = [...idle, ...thin, ...known, ...objections, ...entriesNotRun(conclusion), ...orphans];
   const inOtherShards = (conclusion.corpus?.length ?? 0) - plan.corpusLength;
   const corpus = { ...corpusReport(aggregate.corpusLines, skipped), ...(inOtherShards > 0 && { inOtherShards }) };
   const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
@@ -161,6 +165,13 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
     codes.push(EXIT.nothingMatched);
   return { report, exitCode: worstExit(codes) };
+}
+
+function entriesNotRun({ plan, aggregate, stopReason, lacksShards }: Conclusion): string[] {
+  const count = plan.corpusLength - aggregate.corpusLines.length;
+  if (count <= 0 || !(lacksShards || stopReason === "time")) return [];
+  const why = lacksShards ? "a shard is missing" : "the time limit came first";
+  return [`${count === 1 ? "1 entry" : `${count} entries`} of the corpus did not run: ${why}`];
 }
 
 /** A known failure ends its run or hides what else is wrong in it, so only the other runs are evidence. */

@@ -197,7 +197,8 @@ export class Campaign {
 
   /** The machine may have been busy, so a run that was killed gets a second chance, alone. */
   #take(task: Task, result: PoolResult): void {
-    if (result.type === "killed") this.#secondChances.push({ ...task, killed: result });
+    if (task.run.refusal !== undefined) this.#refuse(task, task.run.refusal);
+    else if (result.type === "killed") this.#secondChances.push({ ...task, killed: result });
     else if (result.type === "error") this.#onError(task, result);
     else this.#record(task, this.#records.lineOf(task, result), result.details, result.summary.properties);
   }

@@ -169,14 +169,17 @@ function origin({ file }: ScenarioRef): string {
   return file === null ? "is built in" : `is in ${path.relative(process.cwd(), file)}`;
 }
 
-/** Loads a user's file and takes every export that looks like a scenario. */
-async function loadFile(file: string): Promise<Cataloged[]> {
+/** Loads a user's file and takes every export that looks like a scenario, unchecked. Throws UsageError. */
+export async function scenariosIn(file: string): Promise<Scenario[]> {
   const exported = await loadUserFile(file);
   const values = Object.values(exported).flatMap((value) => (Array.isArray(value) ? (value as unknown[]) : [value]));
   // One value may be exported under two names.
-  const definitions = [...new Set(values.filter(isScenarioLike))];
+  return [...new Set(values.filter(isScenarioLike))];
+}
+
+async function loadFile(file: string): Promise<Cataloged[]> {
   const found = new Map<string, Cataloged>();
-  for (const definition of definitions) {
+  for (const definition of await scenariosIn(file)) {
     const { name } = definition;
     if (found.has(name)) {
       throw new UsageError(

@@ -12,6 +12,7 @@ import { withAddedSeeds } from "./added-seeds.ts";
 import { type Cataloged, requirePackagesOf, selectScenarios } from "./catalog.ts";
 import type { LeftOut } from "./campaign-report.ts";
 import { corpusRuns, knownRuns } from "./corpus.ts";
+import { orphansOf } from "./corpus-orphans.ts";
 import { type EpisodeChoice, episodeRuns } from "./episodes.ts";
 import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
 import { directedRuns, narrowToKinds } from "./planned.ts";
@@ -108,6 +109,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
       for (const warning of planWarnings(entry.scenario, plan, choice.settings)) notice(warning);
     }
   const { corpus, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
+  const orphans = isWhole ? await orphansOf(selected) : [];
   const first = [...corpus];
   if (isWhole) {
     first.push(...episodeRuns(selected, choice.episodes, choice.isExhaustive));
@@ -138,7 +140,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   return {
     ...{ selected, runs, base: usedBase, text, isEndless, isExact: seeds.kind === "exact", corpus },
     ...(isDefault ? { corpusRunsMax: CORPUS_RUNS_SHARED } : {}),
-    leftOut: { ...leftOut, aimed: aimed.map(({ ref }) => ref.name), defaultSeeds },
+    leftOut: { ...leftOut, orphans, aimed: aimed.map(({ ref }) => ref.name), defaultSeeds },
   };
 }
 

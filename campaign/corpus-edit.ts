@@ -1,19 +1,22 @@
-/** Adds, lists, changes and removes the entries of the corpus in the working folder. */
+/** Adds, lists, changes and removes the entries of a project's corpus. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import { extensionOf } from "../runtime/text-file.ts";
 import { demandNoBug } from "./corpus.ts";
 import {
   CORPUS_FOLDER,
   type CorpusEntry,
-  corpusFileOf,
-  corpusFolder,
+  corpusFiles,
+  corpusFilesOf,
+  editing,
   entriesIn,
+  hasRepros,
   linesIn,
+  scenarioOf,
   shortId,
   writeLines,
 } from "./corpus-file.ts";
+import { allCorpusFolders, corpusFoldersOf } from "./corpus-folders.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import { hashJson, type Kept, type Repro, readRepro } from "./repro.ts";
 import { FAILURE_FILES, FAILURES_FOLDER } from "./store-files.ts";
@@ -68,12 +71,24 @@ export function withKept({ kept, ...repro }: Repro, change: { [name in keyof Kep
  * and then nothing is written.
  */
 export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
+  const targets = repros.map(targetOf);
+  return editing(targets, () => addTo(targets, repros));
+}
+
+/** The file that has the failure already, or else any of its scenario, or else a new one in the working folder. */
+function targetOf(repro: Repro): string {
+  const file = repro.file !== null && fs.existsSync(repro.file) ? repro.file : null;
+  const files = corpusFilesOf(repro.scenario, corpusFoldersOf(file));
+  const having = files.find((each) => entriesIn(each).some((entry) => isSame(entry.repro, repro)));
+  return having ?? files[0] ?? path.join(CORPUS_FOLDER, `${repro.scenario}.jsonl`);
+}
+
+function addTo(targets: readonly string[], repros: readonly Repro[]): KeptFailure[] {
   const changed = new Map<string, string[]>();
-  const results = repros.map((given): KeptFailure => {
-    const target = corpusFileOf(given.scenario);
+  const results = repros.map((given, i): KeptFailure => {
+    const target = targets[i]!;
     const lines = changed.get(target) ?? linesIn(target);
-    const ids = idsOf(given);
-    const before = entriesIn(target, lines).find(({ repro }) => idsOf(repro).some((id) => ids.includes(id)));
+    const before = entriesIn(target, lines).find(({ repro }) => isSame(repro, given));
     const repro = before === undefined ? given : updated(before, given);
     const corpusId = hashJson(repro.input);
     if (before !== undefined && hashJson(before.repro) === hashJson(repro))
@@ -84,6 +99,10 @@ export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
   });
   for (const [target, lines] of changed) writeLines(target, lines);
   return results;
+}
+
+function isSame(one: Repro, other: Repro): boolean {
+  return one.input.seed === other.input.seed && idsOf(one).some((id) => idsOf(other).includes(id));
 }
 
 function idsOf({ input, kept }: Repro): string[] {
@@ -101,11 +120,12 @@ export type ListedEntry = CorpusEntry & { readonly file: string };
 
 /** Every entry of every scenario. Throws UsageError for a line that is not a repro. */
 export function listCorpus(): ListedEntry[] {
-  const files = corpusFolder().filter((name) => extensionOf(name) === ".jsonl");
-  return files.flatMap((name) => {
-    const file = path.join(CORPUS_FOLDER, name);
-    return entriesIn(file).map((entry) => ({ ...entry, file }));
-  });
+  const isListed = (file: string): boolean => path.dirname(file) === CORPUS_FOLDER || hasRepros(file);
+  return corpusFiles(allCorpusFolders()).filter(isListed).flatMap(listFile);
+}
+
+function listFile(file: string): ListedEntry[] {
+  return entriesIn(file).map((entry) => ({ ...entry, repro: { ...entry.repro, scenario: scenarioOf(file) }, file }));
 }
 
 /**
@@ -118,16 +138,19 @@ export function changeEntries(ids: readonly string[], change: (entry: ListedEntr
   const missing = ids.find((id) => !all.some((entry) => isNamed(entry, id)));
   if (missing !== undefined)
     throw new UsageError(`${CORPUS_FOLDER} has no entry with the id ${quoted(missing)}. "corpus list" prints the ids.`);
-  const named = all.filter((entry) => ids.some((id) => isNamed(entry, id)));
-  const files = new Map(named.map(({ file }) => [file, linesIn(file) as (string | null)[]]));
-  for (const entry of named) {
-    const repro = change(entry);
-    files.get(entry.file)![entry.line - 1] = repro === null ? null : JSON.stringify(repro);
-  }
-  for (const [file, lines] of files)
-    writeLines(
-      file,
-      lines.filter((line) => line !== null),
-    );
-  return named;
+  const namedOf = (entries: readonly ListedEntry[]): ListedEntry[] =>
+    entries.filter((entry) => ids.some((id) => isNamed(entry, id)));
+  const files = [...new Set(namedOf(all).map(({ file }) => file))];
+  const changeFile = (file: string): ListedEntry[] => {
+    // Read again: the lines may have moved before the lock was taken.
+    const named = namedOf(listFile(file));
+    const lines = linesIn(file).flatMap((text, i) => {
+      const entry = named.find(({ line }) => line === i + 1);
+      const repro = entry && change(entry);
+      return repro === undefined ? text : repro === null ? [] : JSON.stringify(repro);
+    });
+    writeLines(file, lines);
+    return named;
+  };
+  return editing(files, () => files.flatMap(changeFile));
 }

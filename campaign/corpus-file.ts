@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { UsageError } from "../runtime/errors.ts";
 import { extensionOf } from "../runtime/text-file.ts";
 import { readTextFile } from "./document.ts";
+import { waitForLock } from "./lock.ts";
 import { hashJson, parseRepro, type Repro } from "./repro.ts";
 import { writeWhole } from "./store.ts";
 
@@ -51,10 +52,33 @@ export function entriesIn(file: string, lines: readonly string[] = linesIn(file)
 
 /** Writes all or nothing, because every campaign would refuse a torn line. A file without entries is removed. */
 export function writeLines(file: string, lines: readonly string[]): void {
-  try {
-    if (!fs.existsSync(path.dirname(file))) fs.mkdirSync(path.dirname(file));
+  writing(file, () => {
+    const attributes = path.join(path.dirname(file), ".gitattributes");
     if (lines.every(isBlank)) fs.rmSync(file, { force: true });
     else writeWhole(file, `${lines.join("\n")}\n`);
+    // Two branches that each add a line at the end would conflict.
+    if (!fs.existsSync(attributes)) fs.writeFileSync(attributes, "*.jsonl merge=union\n");
+  });
+}
+
+/** Runs `edit` while no other process edits these files. Throws UsageError. */
+export function editing<T>(files: readonly string[], edit: () => T): T {
+  const releases: (() => void)[] = [];
+  try {
+    for (const folder of [...new Set(files.map((file) => path.resolve(path.dirname(file))))].sort())
+      writing(path.relative(".", folder), () => {
+        fs.mkdirSync(folder, { recursive: true });
+        releases.push(waitForLock(folder));
+      });
+    return edit();
+  } finally {
+    for (const release of releases) release();
+  }
+}
+
+function writing(file: string, write: () => void): void {
+  try {
+    write();
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
@@ -62,9 +86,31 @@ export function writeLines(file: string, lines: readonly string[]): void {
   }
 }
 
-/** The path of the scenario's corpus: the existing file, or else the path for a new one. */
-export function corpusFileOf(scenario: string, files: readonly string[] = corpusFolder()): string {
-  return path.join(CORPUS_FOLDER, corpusFileAmong(files, scenario) ?? `${scenario}.jsonl`);
+/** The name of a file decides whose entries it has, so that they follow a scenario that is renamed. */
+export function scenarioOf(file: string): string {
+  return path.parse(file).name;
+}
+
+/** The files that exist for a scenario. */
+export function corpusFilesOf(scenario: string, folders: readonly string[]): string[] {
+  return folders.flatMap((folder) => {
+    const name = corpusFileAmong(corpusFolder(folder), scenario);
+    return name === undefined ? [] : path.join(folder, name);
+  });
+}
+
+export function corpusFiles(folders: readonly string[]): string[] {
+  const files = folders.flatMap((folder) => corpusFolder(folder).map((name) => path.join(folder, name)));
+  return files.filter((file) => extensionOf(file) === ".jsonl");
+}
+
+/** A folder called corpus may hold other data. */
+export function hasRepros(file: string): boolean {
+  try {
+    return fs.readFileSync(file).includes('"reseeds"');
+  } catch {
+    return false;
+  }
 }
 
 /** The extension may be in any letter case; of several such files the one in lower case counts. */
@@ -73,13 +119,13 @@ export function corpusFileAmong(files: readonly string[], scenario: string): str
   return files.find((file) => path.parse(file).name === scenario && extensionOf(file) === ".jsonl");
 }
 
-/** The names in corpus/ of the working folder. Throws UsageError. */
-export function corpusFolder(): string[] {
+/** The names in a folder; none if it does not exist. Throws UsageError. */
+export function corpusFolder(folder: string = CORPUS_FOLDER): string[] {
   try {
-    return fs.readdirSync(CORPUS_FOLDER).sort();
+    return fs.readdirSync(folder).sort();
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return [];
-    throw new UsageError(`${CORPUS_FOLDER} cannot be read (${code}).`);
+    throw new UsageError(`${folder} cannot be read (${code}).`);
   }
 }

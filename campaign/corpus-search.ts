@@ -10,6 +10,7 @@ import { episodeNumber } from "../run/episodes.ts";
 import type { RunInput } from "../run/result.ts";
 import type { StopReason } from "./campaign-report.ts";
 import { NEIGHBOURS_DEFAULT, neighbourOf, type Origin } from "./corpus-neighbours.ts";
+import { brokenOperation } from "./corpus-operations.ts";
 import type { Task } from "./crew.ts";
 import { isKindOf } from "./kinds.ts";
 import type { PoolResult } from "./pool.ts";
@@ -244,8 +245,19 @@ export class CorpusSearch {
       ...(isKnownEntry(search) && this.#knownResult(search)),
     };
     const { task, result } = search.attempts.get(number)!;
-    this.#options.onEntry({ ...task, run: { ...task.run, entryResult: entry } }, result);
+    // A failure is news, whatever else is wrong with the entry.
+    const refusal = failure === undefined && entry.known !== "open" ? brokenIn(search) : undefined;
+    const outcome = refusal === undefined ? { entryResult: entry } : { refusal };
+    this.#options.onEntry({ ...task, run: { ...task.run, ...outcome } }, result);
   }
+}
+
+function brokenIn({ run, recorded, attempts }: Search): string | undefined {
+  const runs = recorded.flatMap(({ input }, i) => {
+    const { result } = attempts.get(i) ?? {};
+    return result?.type === "done" ? { input, summary: result.summary } : [];
+  });
+  return brokenOperation(run.entry.scenario, runs);
 }
 
 function runOf({ run, recorded, attempts }: Search, number: number): PlannedRun {

@@ -1,23 +1,22 @@
 /** The runs that corpus/ adds to a campaign: failures that were fixed, and known ones (docs/campaigns/ci.md). */
-import * as fs from "node:fs";
 import * as path from "node:path";
 import { nearest } from "../nemesis/suggest.ts";
 import { demandInput, reproPlaces } from "../run/demand-input.ts";
 import { demandSpecification } from "../run/specification-files.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import { packageRoot } from "../runtime/version.ts";
 import { LISTED } from "../scenarios/index.ts";
 import type { Cataloged } from "./catalog.ts";
 import {
   CORPUS_FOLDER,
   type CorpusEntry,
   corpusFileAmong,
-  corpusFileOf,
+  corpusFilesOf,
   corpusFolder,
   entriesIn,
   isBlank,
   linesIn,
 } from "./corpus-file.ts";
+import { corpusFoldersOf, isSeedbed } from "./corpus-folders.ts";
 import { type Repro, soleOf } from "./repro.ts";
 import type { PlannedRun } from "./run-plan.ts";
 
@@ -31,42 +30,44 @@ const NEIGHBOURS_OF_OWN = 3;
  * one of another scenario.
  */
 export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () => {}): PlannedRun[] {
-  const files = corpusFolder();
-  noticeStrangers(files, selected, notice);
+  noticeStrangers(corpusFolder(), selected, notice);
   return selected.flatMap((entry) => {
-    if (corpusFileAmong(files, entry.scenario.name) === undefined) return [];
-    const file = corpusFileOf(entry.scenario.name, files);
-    const entries = entriesIn(file);
-    if (entries.length === 0) notice(`${file} contains no repro.`);
-    return runsOf(entry, entries, notice);
+    const entries = filesOf(entry).flatMap((file) => {
+      const found = entriesIn(file);
+      if (found.length === 0) notice(`${file} contains no repro.`);
+      return found;
+    });
+    return runsOf(entry, entries, selected, notice);
   });
 }
 
 /**
  * For a campaign that skips the corpus: the known entries, which run all the same because they excuse failures only
- * while they reproduce, and the number of the others. Those are not parsed, which would slow every start.
+ * while they reproduce, and the number of the others. A corpus without known ones is not parsed, which would slow every
+ * start.
  */
 export function knownRuns(selected: readonly Cataloged[]): { readonly runs: PlannedRun[]; readonly skipped: number } {
-  const files = corpusFolder();
   let count = 0;
   const runs = selected.flatMap((entry) => {
-    const file = corpusFileOf(entry.scenario.name, files);
-    const lines = linesIn(file);
-    count += lines.filter((line) => !isBlank(line)).length;
-    const marked = entriesIn(
-      file,
-      lines.map((line) => (line.includes('"known"') ? line : "")),
-    );
-    return runsOf(
-      entry,
-      marked.filter(({ repro }) => repro.kept?.known !== undefined),
-      () => {},
-    );
+    const files = filesOf(entry);
+    const lines = files.flatMap(linesIn).filter((line) => !isBlank(line));
+    count += lines.length;
+    const entries = lines.some((line) => line.includes('"known"')) ? files.flatMap((file) => entriesIn(file)) : [];
+    return runsOf(entry, entries, selected, () => {}).filter(({ kept }) => kept?.kept?.known !== undefined);
   });
   return { runs, skipped: count - runs.length };
 }
 
-function runsOf(entry: Cataloged, entries: readonly CorpusEntry[], notice: Notice): PlannedRun[] {
+function filesOf({ ref, scenario }: Cataloged): string[] {
+  return corpusFilesOf(scenario.name, corpusFoldersOf(ref.file));
+}
+
+function runsOf(
+  entry: Cataloged,
+  entries: readonly CorpusEntry[],
+  all: readonly Cataloged[],
+  notice: Notice,
+): PlannedRun[] {
   const lines = new Map<string, number>();
   const budget = isOwn(entry) ? { neighboursDefault: NEIGHBOURS_OF_OWN } : {};
   // A merge of two branches can leave a repro both known and ordinary. The stricter line counts.
@@ -75,7 +76,9 @@ function runsOf(entry: Cataloged, entries: readonly CorpusEntry[], notice: Notic
     .toSorted((x, y) => isKnown(x) - isKnown(y))
     .flatMap(({ repro, corpusId, line, where }) => {
       demandNoBug(repro, where);
-      if (repro.scenario !== entry.scenario.name) {
+      // Any other name is an earlier one of this scenario.
+      const isTaken = repro.file === null || all.some(({ ref }) => ref.name === repro.scenario);
+      if (repro.scenario !== entry.scenario.name && isTaken) {
         throw new UsageError(
           `${where}: this is a repro of ${quoted(repro.scenario)}, and the file belongs to ${quoted(entry.scenario.name)}. Move it to ${repro.scenario}.jsonl.`,
         );
@@ -86,14 +89,15 @@ function runsOf(entry: Cataloged, entries: readonly CorpusEntry[], notice: Notic
         return [];
       }
       lines.set(corpusId, line);
-      const run = { entry, input: repro.input, isCorpus: true, corpusId, kept: repro, ...soleOf(repro) };
+      const kept = { ...repro, scenario: entry.scenario.name };
+      const run = { entry, input: repro.input, isCorpus: true, corpusId, kept, ...soleOf(repro) };
       return { ...run, ...budget, ...refusalOf(entry, repro, where) };
     });
 }
 
 /** Whether the corpus of this scenario is one that comes with Seedbed's sources. */
 function isOwn({ ref }: Cataloged): boolean {
-  return ref.file === null && fs.realpathSync(".") === fs.realpathSync(packageRoot());
+  return ref.file === null && isSeedbed(".");
 }
 
 function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<PlannedRun, "refusal"> {

@@ -10,6 +10,9 @@ import { UsageError } from "../runtime/errors.ts";
 
 type Holder = { readonly pid: number; readonly started: string | null; readonly machine: string };
 
+const WAIT_MS_MAX = 20_000;
+const RETRY_MS = 20;
+
 /** Takes the lock of a folder and returns what releases it. Throws UsageError when another process holds it. */
 export function lockFolder(folder: string): () => void {
   const file = path.join(folder, "lock");
@@ -18,11 +21,24 @@ export function lockFolder(folder: string): () => void {
   if (!create(file, text)) takeOver(file, text);
   return () => {
     try {
-      if (fs.readFileSync(file, "utf8") === text) fs.rmSync(file);
+      if (textOf(file) === text) fs.rmSync(file);
     } catch {
       // Gone already, with its folder: there is nothing to release.
     }
   };
+}
+
+/** As `lockFolder`, for a lock that is held for a moment. It blocks the process. */
+export function waitForLock(folder: string): () => void {
+  for (let waitedMs = 0; waitedMs < WAIT_MS_MAX; waitedMs += RETRY_MS) {
+    try {
+      return lockFolder(folder);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+    }
+  }
+  throw new UsageError(`Another process is writing to ${folder}. If none is, remove ${path.join(folder, "lock")}.`);
 }
 
 /** Whether a process is running the campaign in this folder. */
@@ -67,9 +83,11 @@ function takeOver(file: string, text: string): void {
   if (holder !== null && isAlive(holder)) throw held(file, holder);
   if (!create(guard, text)) throw held(guard, readHolder(guard));
   try {
+    const before = textOf(file);
     const present = readHolder(file);
     if (present !== null && isAlive(present)) throw held(file, present);
-    fs.rmSync(file, { force: true });
+    // The holder may have released it meanwhile, and another process taken it.
+    if (before !== null && textOf(file) === before) fs.rmSync(file, { force: true });
     if (!create(file, text)) throw held(file, readHolder(file));
   } finally {
     fs.rmSync(guard, { force: true });
@@ -86,10 +104,18 @@ function held(file: string, holder: Holder | null): UsageError {
 /** Null for a lock that is gone or damaged: nobody holds it. */
 function readHolder(file: string): Holder | null {
   try {
-    const value = JSON.parse(fs.readFileSync(file, "utf8")) as Partial<Holder> | null;
+    const value = JSON.parse(textOf(file) ?? "null") as Partial<Holder> | null;
     const { pid, started = null, machine } = value ?? {};
     if (!Number.isSafeInteger(pid) || pid! <= 0 || typeof machine !== "string") return null;
     return { pid: pid!, started, machine };
+  } catch {
+    return null;
+  }
+}
+
+function textOf(file: string): string | null {
+  try {
+    return fs.readFileSync(file, "utf8");
   } catch {
     return null;
   }

@@ -133,6 +133,7 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     aggregate.determinism.checked += determinism.checked;
     aggregate.determinism.differed += determinism.differed;
   }
+  const lacksShards = parts.length < parts[0]!.shard.count;
   return {
     base: whole.base,
     seedsText: whole.text,
@@ -144,7 +145,8 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     // Side by side they take as long as the longest.
     wallMs: Math.max(...ends.map(({ totals }) => totals.wallMs)),
     residentBytesPeak: Math.max(...ends.map(({ residentMbPeak }) => residentMbPeak)) * 1048576,
-    stopReason: worstReason(ends) ?? (parts.length < parts[0]!.shard.count ? "shards" : null),
+    stopReason: worstReason(ends) ?? (lacksShards ? "shards" : null),
+    lacksShards,
     isPlanGiven,
     aggregate,
     hasBug,

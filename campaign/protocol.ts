@@ -2,6 +2,7 @@
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { ScenarioRef } from "./catalog.ts";
+import type { FailedOperation } from "./corpus-operations.ts";
 import type { ScriptCounts } from "./coverage/script.ts";
 import type { Selection } from "./coverage/selection.ts";
 import type { FaultWindow, RunInput, RunOutcome, RunResult } from "../run/result.ts";
@@ -42,7 +43,10 @@ export type FailureDetails = {
   readonly trace: readonly string[];
 };
 
-export type RunSummary = Omit<RunResult, "input">;
+export type RunSummary = Omit<RunResult, "input"> & {
+  /** Only for a job with a recorded workload. */
+  readonly failedOperations?: readonly FailedOperation[];
+};
 
 export type ToRunner =
   | { readonly type: "job"; readonly job: Job }

@@ -7,6 +7,7 @@ import { onSettings, onSign, type Sign } from "../runtime/progress.ts";
 import { startWatchdog } from "../runtime/watchdog.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
+import { failedOperations } from "./corpus-operations.ts";
 import type { Collector } from "./coverage/collector.ts";
 import type { Selection } from "./coverage/selection.ts";
 import { execute } from "../run/execute.ts";
@@ -73,12 +74,13 @@ async function runJob(job: Job): Promise<void> {
     const wallMs = Number((process.hrtime.bigint() - start) / 1000n) / 1000;
     const { user, system } = process.cpuUsage(cpu);
     const { input: _input, ...summary } = outcome.result;
+    const failed = input.workload === undefined ? [] : failedOperations(outcome);
     const isWanted = job.isTracing || outcome.result.verdict !== "held";
     if (collector !== null && selection !== null) send({ type: "coverage", scripts: collector.take(selection) });
     send({
       type: "done",
       id: job.id,
-      summary,
+      summary: failed.length === 0 ? summary : { ...summary, failedOperations: failed },
       wallMs,
       cpuMs: (user + system) / 1000,
       details: isWanted ? details(outcome) : null,

@@ -7,7 +7,7 @@ import { repository } from "./docs/pages.ts";
 // `seedbed campaign` runs that of the default scenarios only.
 test("every line of the corpus holds", async () => {
   const folder = path.join(repository, "corpus");
-  const files = fs.readdirSync(folder);
+  const files = fs.readdirSync(folder).filter((file) => file.endsWith(".jsonl"));
   const kept = files.flatMap((file) => fs.readFileSync(path.join(folder, file), "utf8").trim().split("\n"));
   const out = path.join(temporaryFolder(), "out");
   const flags = ["--seeds", "1", "--base", "seedbed", "--corpus-runs", "0", "--no-shrink", "--quiet", "--out", out];

@@ -136,6 +136,7 @@ const summary = z
       })
       .optional(),
     programs: hashes.optional(),
+    failedOperations: z.array(z.looseObject({ f: z.string(), error: z.string().optional() })).optional(),
   })
   .refine((run) => run.verdict !== "held" || run.properties.every((property) => property.verdict !== "invalid"));
 

@@ -67,7 +67,7 @@ export function corpusConcerns({ corpus }: Report, command: Command): string[] {
   const lines = [
     ...refused.map(
       ({ scenario, id, reason }) =>
-        `corpus: ${scenario} cannot run entry ${id}: ${reason}\n  To remove it: ${command(`corpus remove ${id}`)}`,
+        `corpus: ${scenario} cannot run entry ${id}: ${reason.replace(/\s*\n\s*/g, " ")} To remove it: ${command(`corpus remove ${id}`)}`,
     ),
     ...gone.map(({ scenario, id, kinds }) =>
       kinds !== undefined

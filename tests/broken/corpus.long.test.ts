@@ -160,7 +160,7 @@ const refusal = async (): Promise<Awaited<ReturnType<typeof told>>> => told(() =
 
 test.each<[what: string, text: () => string | Buffer, place: RegExp]>([
   ["a repro over many lines", () => JSON.stringify(repros[0], null, 2), /this is one repro over many lines/],
-  ["a line of another scenario", () => JSON.stringify({ ...repros[0], scenario: "other" }), /line 1: .*"other"/],
+  ["a line of another scenario", () => JSON.stringify({ ...repros[0], scenario: "kv", file: null }), /line 1: .*"kv"/],
   [
     "a last line that is cut off",
     () => `${JSON.stringify(repros[0])}\n${JSON.stringify(repros[1]).slice(0, 99)}`,

@@ -1,7 +1,9 @@
 /** Kinds of failure, known failures and the corpus, in the cases that the guide in docs/campaigns/ci.md leaves out. */
+import { execSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { lockFolder } from "../../campaign/lock.ts";
 import { runCampaign, selectScenarios } from "../../index.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 
@@ -139,6 +141,60 @@ test("an entry that cannot run gives exit code 64 and the command that removes i
     0,
     expect.stringContaining("the default of 60 seeds ended the campaign"),
   ]);
+});
+
+function edit(file, from, to, target = file) {
+  const text = fs.readFileSync(path.join(cwd, file), "utf8");
+  fs.mkdirSync(path.dirname(path.join(cwd, target)), { recursive: true });
+  fs.writeFileSync(path.join(cwd, target), text.replaceAll(from, to));
+}
+const shell = (line) => execSync(line, { cwd, stdio: "pipe" });
+
+test("entries follow a scenario that moves, and one that is renamed passes only once they are moved too", async () => {
+  await keep("often");
+  edit("two.mjs", '"two"', '"other"', "other.mjs");
+  shell("touch package.json; mkdir sim; mv two.mjs sim/moved.mjs");
+  const other = () =>
+    seedbed(["campaign", "other.mjs", "--seeds", "2", "-j", "1", "--json"], { cwd, env: { BUGS: "" } });
+  expect((await other()).code).toBe(0);
+  const moved = ["campaign", "moved.mjs", "--seeds", "1", "-j", "1", "--no-shrink", "--json"];
+  const corpus = async () => JSON.parse((await seedbed(moved, { cwd: path.join(cwd, "sim") })).stdout).corpus;
+  expect((await corpus()).failed).toHaveLength(1);
+
+  edit("sim/moved.mjs", '"two"', '"three"');
+  fs.rmSync(path.join(cwd, "other.mjs"));
+  const { code, stdout } = await tool("campaign sim/moved.mjs --seeds 2 -j 1 --json", { BUGS: "" });
+  const [, command] = /: (mv corpus.two.jsonl corpus.three.jsonl)$/.exec(JSON.parse(stdout).vacuous[0]);
+  expect(code).toBe(2);
+  shell(`${command}; mv corpus sim`);
+  const [{ id }] = (await corpus()).failed;
+  expect((await tool(`corpus remove ${id}`)).stdout).toContain("from sim/corpus/three.jsonl");
+});
+
+test("an entry whose operation no longer works is refused", async () => {
+  await keep("often");
+  edit("two.mjs", 'f: "write"', 'f: "put"');
+  edit("two.mjs", "checks:", 'livenessOperations: (process) => [{ process, afterUs: 1, f: "put", value: 9 }], checks:');
+  const run = () => report("--seeds 1 --corpus-runs 0", { BUGS: "" });
+  expect((await run()).code).toBe(0);
+  edit("two.mjs", '({ value }) => ({ type: "ok"', '({ f, value }) => ({ type: f === "put" ? "ok" : "fail"');
+  expect(await run()).toMatchObject({ code: 64, corpus: { refused: [{ reason: expect.stringMatching(/"write"/) }] } });
+});
+
+test("keep waits for another that writes, and the entries of two branches merge", async () => {
+  const [a, b, c] = (await report("--seeds 1..20")).scenarios[0].failures.map(({ repro }) => repro);
+  const git = "git -c user.name=a -c user.email=a@example.com";
+  shell(`git init -qb one; ${git} commit --allow-empty -m 0; git branch two; mkdir corpus`);
+  const release = lockFolder(path.join(cwd, "corpus"));
+  const both = Promise.all([a, b].map((repro) => tool(`keep ${repro}`)));
+  await tool("corpus list");
+  expect(fs.existsSync(path.join(cwd, "corpus/two.jsonl"))).toBe(false);
+  release();
+  await both;
+  shell(`git add corpus; ${git} commit -m 1; git checkout two`);
+  await tool(`keep ${c}`);
+  shell(`git add corpus; ${git} commit -m 2; ${git} merge one -m 3`);
+  expect(JSON.parse((await tool("corpus list --json")).stdout)).toHaveLength(3);
 });
 
 test("a time limit cuts the search without changing the exit code, and leaves time to shrink", async () => {

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { corpusFileOf, entriesIn } from "../../../campaign/corpus-file.ts";
+import { CORPUS_FOLDER, corpusFilesOf, entriesIn } from "../../../campaign/corpus-file.ts";
 import { isLocked } from "../../../campaign/lock.ts";
 import { thingsOf } from "../../../campaign/novelty.ts";
 import { hashJson, readRepro } from "../../../campaign/repro.ts";
@@ -178,5 +178,7 @@ function reprosOf({ first }: FailureKind): string[] {
 
 /** The inputs in the corpus of a scenario. */
 function keptOf(scenario: string): string[] {
-  return entriesIn(corpusFileOf(scenario)).map(({ corpusId }) => corpusId);
+  return corpusFilesOf(scenario, [CORPUS_FOLDER])
+    .flatMap((file) => entriesIn(file))
+    .map(({ corpusId }) => corpusId);
 }

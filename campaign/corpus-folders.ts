@@ -1,0 +1,62 @@
+/** Where a project has its corpus. A project is the nearest folder with a package.json or a .git. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { packageRoot } from "../runtime/version.ts";
+import { CORPUS_FOLDER } from "./corpus-file.ts";
+
+/** Without a project, the working folder may be a whole disk. */
+const FOLDERS_MAX = 20_000;
+/** These hold packages, or stale copies of the sources. */
+const SKIPPED = /^(\..*|node_modules|dist|build)$/;
+
+/** The working folder's corpus, and those next to and above the file of a scenario. Relative to the working folder. */
+export function corpusFoldersOf(file: string | null): string[] {
+  return withOthers(file === null ? [] : upToProject(path.dirname(path.resolve(file))));
+}
+
+/** The working folder's corpus, and all others of its project. */
+export function allCorpusFolders(): string[] {
+  return withOthers(isSeedbed(".") ? [] : projectFolders(".").map(({ folder }) => folder));
+}
+
+/** The folders of the project around `start`, breadth first, with the names of their files. */
+export function projectFolders(start: string): { readonly folder: string; readonly files: readonly string[] }[] {
+  const folders = upToProject(path.resolve(start)).slice(-1);
+  const found = [];
+  for (const folder of folders) {
+    const entries = entriesOf(folder);
+    const inner = entries.filter((each) => each.isDirectory() && !SKIPPED.test(each.name));
+    if (folders.length < FOLDERS_MAX) for (const { name } of inner) folders.push(path.join(folder, name));
+    found.push({ folder, files: entries.flatMap((each) => (each.isFile() ? each.name : [])) });
+  }
+  return found;
+}
+
+export function isSeedbed(folder: string): boolean {
+  return fs.realpathSync(folder) === fs.realpathSync(packageRoot());
+}
+
+function withOthers(parents: readonly string[]): string[] {
+  const others = parents
+    .filter((parent) => entriesOf(path.join(parent, CORPUS_FOLDER)).length > 0 && !isSeedbed(parent))
+    .map((parent) => path.relative(".", path.join(fs.realpathSync(parent), CORPUS_FOLDER)));
+  return [...new Set([CORPUS_FOLDER, ...others])];
+}
+
+/** Only `start` if it is in no project. */
+function upToProject(start: string): string[] {
+  const folders = [start];
+  for (let at = start; !["package.json", ".git"].some((name) => fs.existsSync(path.join(at, name))); folders.push(at)) {
+    if (at === path.dirname(at)) return [start];
+    at = path.dirname(at);
+  }
+  return folders;
+}
+
+function entriesOf(folder: string): fs.Dirent[] {
+  try {
+    return fs.readdirSync(folder, { withFileTypes: true });
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,54 @@
+/** Finds the operations of an entry that no longer work. Such an entry holds, and tests nothing. */
+import { resolveParts } from "../run/resolve.ts";
+import type { RunInput, RunOutcome } from "../run/result.ts";
+import type { Scenario } from "../run/scenario.ts";
+import { quoted } from "../runtime/errors.ts";
+import type { RunSummary } from "./protocol.ts";
+
+/** `error`: what the client threw, if all of many calls were lost, and no fault explains that. */
+export type FailedOperation = { readonly f: string; readonly error?: string };
+
+/** Fewer calls can all be lost by chance. */
+const CALLS_MIN = 5;
+/** How many new workloads must lack an operation. */
+const WORKLOADS = 50;
+
+/** The operations of the workload that were called, and never succeeded. */
+export function failedOperations({ result, history, faultWindows }: RunOutcome): FailedOperation[] {
+  const planned = (result.input.workload ?? []).map(({ f }) => f);
+  const isCalm = (us: number): boolean => !faultWindows.some(({ startUs, endUs }) => startUs <= us && us <= endUs);
+  return [...new Set(planned)].flatMap((f) => {
+    // Later calls are the scenario's own, such as those that check liveness.
+    const count = planned.filter((each) => each === f).length;
+    const ends = history.filter((event) => event.f === f && event.type !== "invoke").slice(0, count);
+    if (ends.length === 0 || ends.some(({ type }) => type === "ok")) return [];
+    const [thrown] = result.thrown;
+    const isLost =
+      ends.every(({ type }) => type === "info") && ends.filter((end) => isCalm(end.timeUs)).length >= CALLS_MIN;
+    return { f, ...(isLost && thrown !== undefined && { error: thrown.error.split("\n")[0]! }) };
+  });
+}
+
+/** Why the recorded runs of an entry test too little; undefined if their operations work. */
+export function brokenOperation(
+  scenario: Scenario,
+  runs: readonly { readonly input: RunInput; readonly summary: RunSummary }[],
+): string | undefined {
+  for (const { input, summary } of runs)
+    for (const { f, error } of summary.failedOperations ?? []) {
+      if (!isGenerated(scenario, input, f))
+        return `no ${quoted(f)} succeeds, and the scenario no longer has that operation. Rename it in the entry.`;
+      if (error !== undefined) return `every ${quoted(f)} throws (${error}). Update that operation in the entry.`;
+    }
+  return undefined;
+}
+
+function isGenerated(scenario: Scenario, { seed, settings = {} }: RunInput, f: string): boolean {
+  const unlearned = { ...scenario, faults: { ...scenario.faults, learnsTiming: false } };
+  const has = (input: RunInput): boolean =>
+    resolveParts(unlearned, input).parts.workload?.some((each) => each.f === f) ?? true;
+  return (
+    has({ seed, settings }) ||
+    Array.from({ length: WORKLOADS }, (_, i) => `${seed}/${i}`).some((each) => has({ seed: each }))
+  );
+}
