@@ -291,12 +291,17 @@ export class Aggregate {
   failureKinds(): FailureKindReport[] {
     const all = this.kinds.list();
     return all.map(({ kind, first, runs, corpusRuns, known }) => {
-      const { scenario, seed, repro, properties } = first;
+      const { scenario, seed, repro, properties, signature } = first;
       const found = properties.find(({ name, verdict }) => verdict === "invalid" && isKindOf(kind, name));
       const { property, reason } = failureOf(found === undefined ? first : { ...first, properties: [found] });
       const counts = { count: runs, corpusCount: corpusRuns, share: runs / this.done(scenario) };
       const isAlsoKnown = all.some((each) => each.known && each.kind === kind && each.first.scenario === scenario);
-      const state = known === undefined ? isAlsoKnown && { isRegression: true as const } : { known };
+      const knownWithFaults = knownReason({ known: first.knownWithFaults ?? {} }, kind);
+      const open = {
+        ...(knownWithFaults && { knownWithFaults }),
+        ...(isAlsoKnown && corpusRuns > 0 && { isRegression: true as const }),
+      };
+      const state = known === undefined ? open : { known, ...(signature !== undefined && { signature }) };
       return { scenario, kind, property, ...counts, seed, reason, repro, ...state };
     });
   }

@@ -1,6 +1,7 @@
 /** Compares a campaign with an earlier one: which kinds of failure are new or gone, and which marks were lost. */
 import type { CampaignReport } from "./campaign-report.ts";
 import type { FailureKindReport } from "./kinds.ts";
+import { type Share, shareIn, withHigherShares } from "./shares.ts";
 import { StoredCampaign, type StoredFlags, type StoredReport } from "./stored-campaign.ts";
 
 export type Baseline = { readonly folder: string; readonly flags: StoredFlags; readonly report: StoredReport };
@@ -49,7 +50,9 @@ export function runsNeeded({ count, runs }: { readonly count: number; readonly r
 export function withBaseline(report: CampaignReport, flags: StoredFlags, baseline: Baseline): CampaignReport {
   const otherFlags = RUN_FLAGS.filter((name) => JSON.stringify(flags[name]) !== JSON.stringify(baseline.flags[name]));
   const earlier = earlierKinds(baseline.report, report);
-  const now = report.failureKinds ?? [];
+  const earlierShare = ({ scenario, kind }: Named): Share | undefined =>
+    otherFlags.length > 0 ? undefined : shareIn(baseline.report, scenario, kind);
+  const now = withHigherShares(report, "shareInBaseline", earlierShare).failureKinds ?? [];
   const has = (kinds: readonly Named[], { scenario, kind }: Named): boolean =>
     kinds.some((each) => each.scenario === scenario && each.kind === kind);
   const absentKinds = earlier
@@ -94,7 +97,10 @@ type Counted = Pick<FailureKindReport, "scenario" | "kind" | "count" | "corpusCo
 function earlierKinds({ failureKinds, scenarios }: StoredReport, now: CampaignReport): readonly Counted[] {
   if (failureKinds !== undefined) return failureKinds;
   return scenarios.flatMap(({ name, failures }) => {
-    const today = now.scenarios.find((each) => each.name === name)?.failures ?? [];
+    const known = (now.failureKinds ?? []).flatMap((each) =>
+      each.scenario === name ? { ...each, kinds: [each.kind] } : [],
+    );
+    const today = [...(now.scenarios.find((each) => each.name === name)?.failures ?? []), ...known];
     return [...new Set(failures.map(({ signature, property }) => signature ?? property))].flatMap((signature) => {
       const same = failures.filter((each) => (each.signature ?? each.property) === signature);
       const counts = { scenario: name, count: same.length, corpusCount: same.filter((each) => each.isCorpus).length };

@@ -5,15 +5,17 @@ import { ADDED_SEEDS_MAX } from "./added-seeds.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { BaselineReport } from "./baseline.ts";
 import type { ControlFinding } from "./control-findings.ts";
-import { type CorpusReport, corpusReport } from "./corpus-report.ts";
+import { type CorpusReport, corpusReport, outdatedKnown } from "./corpus-report.ts";
 import type { CodeCoverage } from "./coverage/summary.ts";
 import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import { type FailureKindReport, isKnown } from "./kinds.ts";
+import { UNCONFIRMED_PROPERTY } from "./known-failures.ts";
 import type { Unreached } from "./reachability.ts";
 import { idleMonitors } from "./never.ts";
 import { mostlyUntested } from "./untested.ts";
 import type { PlannedRun, RunPlan } from "./run-plan.ts";
+import { type Share, withHigherShares } from "./shares.ts";
 
 /** The result of a campaign, as stored in report.json. */
 export type CampaignReport = {
@@ -96,6 +98,8 @@ export type Conclusion = {
   readonly aggregate: Aggregate;
   readonly stopReason: StopReason | null;
   readonly lacksShards?: boolean;
+  readonly hasMonitors?: boolean;
+  readonly validation?: unknown;
   /** The tool itself failed in a run. */
   readonly hasBug: boolean;
   readonly wallMs: number;
@@ -126,9 +130,12 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const thin = [mostlyUntested, idleMonitors].flatMap((reasonsOf) => scenarios.flatMap(reasonsOf));
   const { corpus: skipped, orphans = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
   const known = scenarios.flatMap((each) => mostlyKnown(each, aggregate));
-  const vacuous = [...idle, ...thin, ...known, ...objections, ...entriesNotRun(conclusion), ...orphans];
   const inOtherShards = (conclusion.corpus?.length ?? 0) - plan.corpusLength;
   const corpus = { ...corpusReport(aggregate.corpusLines, skipped), ...(inOtherShards > 0 && { inOtherShards }) };
+  // Without its monitors or its specification, a known entry may only look fixed.
+  const outdated = conclusion.hasMonitors === false || conclusion.validation === "none" ? [] : outdatedKnown(corpus);
+  const ofCorpus = [...scenarios.flatMap(unconfirmed), ...entriesNotRun(conclusion), ...outdated, ...orphans];
+  const vacuous = [...idle, ...thin, ...known, ...objections, ...ofCorpus];
   const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
   const isUnsound = determinism.differed > 0 || conclusion.hasBug;
   const isUnknown =
@@ -164,7 +171,19 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   if (determinism.differed > 0) codes.push(EXIT.nondeterminism);
   if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
     codes.push(EXIT.nothingMatched);
-  return { report, exitCode: worstExit(codes) };
+  const marked = withHigherShares(report, "shareAtKeep", (kind) => shareAtKeep(conclusion, kind));
+  return { report: marked, exitCode: worstExit(codes) };
+}
+
+/** The highest one, if several entries have the kind. */
+function shareAtKeep({ corpus = [] }: Conclusion, { scenario, kind }: FailureKindReport): Share | undefined {
+  const shares = corpus.flatMap(({ kept }) => (kept?.scenario === scenario ? (kept.kept?.shares?.[kind] ?? []) : []));
+  return shares.sort((x, y) => y.count / y.runs - x.count / x.runs)[0];
+}
+
+function unconfirmed({ name, unknowns }: ScenarioReport): string[] {
+  if (!unknowns.some(({ property }) => property === UNCONFIRMED_PROPERTY)) return [];
+  return [`a known entry of ${name} did not reproduce in time, so runs of its kind are unknown: raise --time-limit`];
 }
 
 function entriesNotRun({ plan, aggregate, stopReason, lacksShards }: Conclusion): string[] {

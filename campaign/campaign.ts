@@ -13,6 +13,7 @@ import { isLongLived } from "../runtime/spawn.ts";
 import { ENTRY_PROPERTY } from "./corpus-report.ts";
 import { CorpusSearch, isSearchable } from "./corpus-search.ts";
 import { Crew, type Task } from "./crew.ts";
+import { ExcusedRuns } from "./excused-runs.ts";
 import { IndexSet } from "./index-set.ts";
 import { campaignJobOf } from "./job.ts";
 import { isKnown } from "./kinds.ts";
@@ -43,6 +44,7 @@ export class Campaign {
   #nextId = 0;
   readonly #secondChances: (Task & { readonly killed: Killed })[] = [];
   readonly #repeats: Repeats;
+  readonly #excused: ExcusedRuns;
   #search!: CorpusSearch;
   #timeLimit!: TimeLimit;
   #stopReason: StopReason | null = null;
@@ -64,6 +66,7 @@ export class Campaign {
     const mayStop = [failuresMax, timeLimitMs, options.newPerRunMin].some((limit) => limit !== undefined);
     this.#crew = new Crew({ mayStop, runMsMax, residentMbMax, execPath });
     this.#repeats = new Repeats(options, this.#crew, this.aggregate.determinism);
+    this.#excused = new ExcusedRuns(options, this.#crew, this.#records, () => this.#search.known);
   }
 
   async run(): Promise<{ report: CampaignReport; exitCode: number }> {
@@ -81,6 +84,8 @@ export class Campaign {
       while (this.#stopReason === null && !order.isOver) {
         await this.#someRuns(order.rounds());
         await this.#secondChance();
+        for (const { task, line, details, properties } of await this.#excused.release(() => this.#stopReason))
+          this.#record(task, line, details, properties);
         if (!order.isOver) await this.#repeats.verify();
       }
       await this.#repeats.writeTraces(this.#records, this.#stopReason === "time");
@@ -160,8 +165,9 @@ export class Campaign {
       search: this.#search,
       timeLimit: this.#timeLimit,
       isStopped: () => this.#stopReason !== null,
-      isBacklogged: () => this.#secondChances.length >= SECOND_CHANCES_MAX || this.#repeats.isFull,
-      withoutFault: () => (this.#secondChances.length > 0 ? [] : this.aggregate.withoutFault()),
+      isBacklogged: () =>
+        this.#secondChances.length >= SECOND_CHANCES_MAX || this.#repeats.isFull || this.#excused.isFull,
+      withoutFault: () => (this.#secondChances.length + this.#excused.length > 0 ? [] : this.aggregate.withoutFault()),
       hasResult: (index) => this.#finished.has(index),
       taskAt: (index) => {
         const task = this.#task(index);
@@ -200,7 +206,12 @@ export class Campaign {
     if (task.run.refusal !== undefined) this.#refuse(task, task.run.refusal);
     else if (result.type === "killed") this.#secondChances.push({ ...task, killed: result });
     else if (result.type === "error") this.#onError(task, result);
-    else this.#record(task, this.#records.lineOf(task, result), result.details, result.summary.properties);
+    else if (!this.#excused.holds(task, result))
+      this.#record(task, this.#records.lineOf(task, result), result.details, result.summary.properties);
+  }
+
+  #recordKilled(task: Task, killed: Killed, how: string): void {
+    this.#record(task, this.#records.lineOfKilled(task, killed, how), null);
   }
 
   #refuse(task: Task, reason: string): void {
@@ -215,13 +226,11 @@ export class Campaign {
       return;
     }
     this.#hasBug = true;
-    const where = `${task.job.scenario.name}, seed ${nameOf(task.run).seed}`;
-    const reason = `a bug in Seedbed: ${where}: ${result.message}\n${result.stack}`;
-    this.#record(task, this.#records.lineWithout(task, { name: "internal-error", reason }), null);
+    this.#record(task, this.#records.lineOfBug(task, result), null);
   }
 
   #record(task: Task, given: RunLine, details: FailureDetails | null, properties = given.properties): void {
-    const marked = { ...given, ...this.#search?.known(task.run, given.kinds) };
+    const marked = this.#search?.known.mark(task.run, given) ?? given;
     const line = this.#records.write(task, marked, details, this.aggregate.kinds.wants(marked));
     this.#count(task.index, line);
     this.#options.onEvent?.({ type: "run", line, ...this.#progress, properties });
@@ -255,11 +264,12 @@ export class Campaign {
     if (hasFailed && (failuresOf === undefined || violates)) this.#failed++;
     if (hasFailed) this.#timeLimit.reserve(this.#options.reserveMs ?? 0);
     this.aggregate.add(line);
+    this.#excused.count(line);
     this.#repeats.noteSharedState(sharedStateOf(line));
     this.#lookForNew();
     const isWanted = this.#options.isVerifyingAll === true || isSampled(line.scenario, line.seed);
-    // The plan has only the recorded run of an entry.
-    if (isWanted && line.digest !== null && line.entry?.shows === undefined)
+    // The plan has only the recorded run of an entry, and a seed only with its faults.
+    if (isWanted && line.digest !== null && line.entry?.shows === undefined && line.withoutFaults !== "failed")
       this.#repeats.add({ ...this.#task(index), digest: line.digest });
     // Last: the plan may go on to its next round, and forget this run.
     if (index < this.#plan.length) (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
@@ -283,10 +293,5 @@ export class Campaign {
     for (const task of this.#secondChances.splice(0))
       if (this.#timeLimit.isOver) this.#recordKilled(task, task.killed, "with no time to try again");
       else await this.#crew.runRounds(alone, [[task]], take);
-  }
-
-  #recordKilled(task: Task, { reason, advice = "", settings }: Killed, how: string): void {
-    const line = this.#records.lineWithout(task, { name: "bounded", reason: `${reason}, ${how}\n${advice}`.trim() });
-    this.#record(task, { ...line, reason, ...(settings && { settings }) }, null);
   }
 }

@@ -18,7 +18,7 @@ import {
 } from "./corpus-file.ts";
 import { allCorpusFolders, corpusFoldersOf } from "./corpus-folders.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
-import { hashJson, type Kept, type Repro, readRepro } from "./repro.ts";
+import { hashJson, inputsOf, type Kept, type Repro, readRepro } from "./repro.ts";
 import { FAILURE_FILES, FAILURES_FOLDER } from "./store-files.ts";
 import { StoredCampaign } from "./stored-campaign.ts";
 import { StoredFailure } from "./stored-failure.ts";
@@ -60,9 +60,10 @@ export function entryOf(given: string): { readonly file: string; readonly repro:
 
 /** Sets or, with undefined, removes the fields that only an entry has. */
 export function withKept({ kept, ...repro }: Repro, change: { [name in keyof Kept]?: Kept[name] | undefined }): Repro {
-  const { other, known } = { ...kept, ...change };
+  const { other, known, kindsWithoutFaults, shares } = { ...kept, ...change };
   if (other === undefined && known === undefined) return repro;
-  const fields = { ...(known === undefined ? {} : { known }), ...(other === undefined ? {} : { other }) };
+  const evidence = { ...(kindsWithoutFaults && { kindsWithoutFaults }), ...(shares && { shares }) };
+  const fields = { ...(known === undefined ? {} : { known, ...evidence }), ...(other === undefined ? {} : { other }) };
   return { ...repro, kept: { format: FORMAT_VERSIONS.kept, ...fields } };
 }
 
@@ -102,18 +103,21 @@ function addTo(targets: readonly string[], repros: readonly Repro[]): KeptFailur
 }
 
 function isSame(one: Repro, other: Repro): boolean {
-  return one.input.seed === other.input.seed && idsOf(one).some((id) => idsOf(other).includes(id));
+  return inputsOf(one).some((input) => inputsOf(other).some((each) => isSameRun(input, each)));
 }
 
-function idsOf({ input, kept }: Repro): string[] {
-  return [input, ...(kept?.other === undefined ? [] : [kept.other])].map(hashJson);
+/** A replay adds the settings that did not exist when its run was recorded. */
+function isSameRun(one: Repro["input"], other: Repro["input"]): boolean {
+  const hash = (input: typeof one, { settings }: typeof one): string =>
+    hashJson({ ...input, settings: { ...settings, ...input.settings } });
+  return one.seed === other.seed && hash(one, other) === hash(other, one);
 }
 
-function updated({ repro, corpusId }: CorpusEntry, given: Repro): Repro {
-  const other = [given.input, given.kept?.other].find((input) => input !== undefined && hashJson(input) !== corpusId);
+function updated({ repro }: CorpusEntry, given: Repro): Repro {
+  const other = inputsOf(given).find((input) => !isSameRun(input, repro.input));
   const known = given.kept?.known;
   const kinds = known === undefined || given.kinds === undefined ? {} : { kinds: given.kinds };
-  return withKept({ ...repro, ...kinds }, { other: other ?? repro.kept?.other, known });
+  return withKept({ ...repro, ...kinds }, { ...given.kept, other: other ?? repro.kept?.other, known });
 }
 
 export type ListedEntry = CorpusEntry & { readonly file: string };

@@ -44,13 +44,18 @@ const MOVES: readonly Move[] = [
 const SHIFT_US_MIN = 1_000;
 const SHIFT_US_MAX = 500_000;
 const SHIFT_EVENTS_MAX = 2;
+const NEAR = "~near/";
+
+export function isNeighbour({ seed, reseeds = [] }: RunInput): boolean {
+  return reseeds.some((each) => each.seed.startsWith(seed + NEAR));
+}
 
 /** The neighbour with this number, from 0 on. It depends on the arguments alone. There must be at least one origin. */
 export function neighbourOf(origins: readonly Origin[], number: number, scenario: Scenario): RunInput {
   const ordered = origins.toSorted((x, y) => Number(y.isShrunk) - Number(x.isShrunk));
   const { input, isShrunk, events } = ordered[number % ordered.length]!;
   const move = MOVES[Math.floor(number / ordered.length) % MOVES.length]!;
-  const seed = `${input.seed}~near/${number}`;
+  const seed = `${input.seed}${NEAR}${number}`;
   const atEvent = 1 + Math.floor(move.keptShare * events);
   const earlier = (input.reseeds ?? []).filter((reseed) => reseed.atEvent < atEvent);
   // Choices stay: in a shrunk run they stand for a fault, and one that no draw reaches has no effect.

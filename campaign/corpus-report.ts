@@ -10,6 +10,9 @@ export const ENTRY_PROPERTY = "corpus-entry";
 /** An entry, as `corpus list` names it. */
 export type EntryName = { readonly scenario: string; readonly id: string };
 
+/** The arguments of a `keep --known` that would record what the entry shows now. */
+export type Repair = { readonly repro?: string; readonly known?: string };
+
 export type CorpusReport = {
   /** How many entries ran, and how many of those are known failures. */
   readonly entries: number;
@@ -20,11 +23,13 @@ export type CorpusReport = {
   /** For how many entries the time limit ended the search. */
   readonly cut: number;
   /** The entries that fail the campaign. `isNear`: a neighbour failed, and the recorded runs did not. */
-  readonly failed: readonly (EntryName & { readonly isNear: boolean })[];
+  readonly failed: readonly (EntryName & Repair & { readonly isNear: boolean; readonly isOtherKind?: true })[];
   /** The known entries that no longer reproduce, and so excuse nothing. With `kinds`, that is true only of those. */
-  readonly gone: readonly (EntryName & { readonly kinds?: readonly string[] })[];
-  /** The known entries whose search was cut before it reproduced them; absent if none. They still excuse their kinds. */
+  readonly gone: readonly (EntryName & Repair & { readonly kinds?: readonly string[] })[];
+  /** The known entries whose search was cut before it reproduced them; absent if none. */
   readonly unconfirmed?: readonly EntryName[];
+  /** The ordinary entries near which failures of their own kind were excused; absent if none. */
+  readonly suspended?: readonly EntryName[];
   /** The entries that their scenario cannot run. */
   readonly refused: readonly (EntryName & { readonly reason: string })[];
   /** The entries that were left out, and the flag that left them out. */
@@ -46,6 +51,9 @@ export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["ski
   const sum = (count: (line: RunLine) => number | boolean | undefined): number =>
     lines.reduce((total, line) => total + Number(count(line) ?? 0), 0);
   const unconfirmed = lines.filter(({ entry }) => entry?.known !== undefined && entry.isCut).map(nameOf);
+  const suspended = lines.filter(({ entry }) => entry?.isSuspended).map(nameOf);
+  const repairOf = ({ repro, entry }: RunLine): Repair =>
+    repro === null || entry?.reason === undefined ? {} : { repro, known: entry.reason };
   return {
     entries: sum((line) => refusalOf(line) === undefined),
     known: sum(({ entry }) => entry?.known !== undefined),
@@ -54,16 +62,34 @@ export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["ski
     cut: sum(({ entry }) => entry?.isCut),
     failed: lines
       .filter((line) => line.verdict === "failed" && !isKnown(line))
-      .map((line) => ({ ...nameOf(line), isNear: line.entry?.shows === "neighbour" })),
+      .map((line) => ({
+        ...nameOf(line),
+        ...repairOf(line),
+        isNear: line.entry?.shows === "neighbour",
+        ...(line.entry?.isOtherKind && { isOtherKind: true as const }),
+      })),
     gone: lines.flatMap((line) => {
       const { known, goneKinds: kinds } = line.entry ?? {};
-      return known === "gone" || kinds !== undefined ? { ...nameOf(line), ...(kinds && { kinds }) } : [];
+      return known === "gone" || kinds !== undefined
+        ? { ...nameOf(line), ...(kinds && { kinds, ...repairOf(line) }) }
+        : [];
     }),
     ...(unconfirmed.length > 0 && { unconfirmed }),
+    ...(suspended.length > 0 && { suspended }),
     refused: lines.flatMap((line) => {
       const reason = refusalOf(line);
       return reason === undefined ? [] : { ...nameOf(line), reason };
     }),
     ...(skipped === undefined ? {} : { skipped }),
   };
+}
+
+/** A known entry must change with the fix: it would excuse the bug again if that came back. */
+export function outdatedKnown({ gone, failed }: CorpusReport): string[] {
+  const open = gone.filter(({ id }) => !failed.some((each) => each.id === id));
+  return open.map(({ id, scenario, kinds }) =>
+    kinds === undefined
+      ? `known entry ${id} of ${scenario} no longer reproduces. If its bug is fixed: npx seedbed corpus fixed ${id}`
+      : `known entry ${id} of ${scenario} has lost a kind, and must be kept again`,
+  );
 }

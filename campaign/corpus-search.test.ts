@@ -6,10 +6,10 @@ import { CorpusSearch } from "./corpus-search.ts";
 const entry = { ref: { name: "s", file: null }, scenario: { name: "s" } };
 
 /** `fails`: the kinds of its runs, by number: 0 is the repro's own, and neighbours follow the recorded runs. */
-function kept(seed, fails, { known, kinds = ["p: own"], other } = {}) {
-  const input = { seed, settings: {}, choices: [], reseeds: [] };
+function kept(seed, fails, { known, kinds = ["p: own"], other, ...more } = {}) {
+  const input = { seed, settings: {}, choices: [], reseeds: [], ...more };
   const repro = { scenario: "s", input, verdict: "failed", property: "p", kinds, kept: { known, other } };
-  return { entry, input, isCorpus: true, corpusId: seed, kept: repro, fails };
+  return { entry, input, isCorpus: true, corpusId: seed + (more.reseeds ? "~" : ""), kept: repro, fails };
 }
 
 function resultOf(kinds = []) {
@@ -41,7 +41,11 @@ function search(runs, { workers = 1, neighboursMax = 20, cutAfter = Infinity, st
       },
       onEntry: ({ run }, { kinds }) => {
         expect(entries).not.toHaveProperty(run.corpusId);
-        entries[run.corpusId] = { ...run.entryResult, kinds, excused: subject.known(run, kinds).known };
+        entries[run.corpusId] = {
+          ...run.entryResult,
+          kinds,
+          excused: subject.known.mark(run, { kinds, faults: {} }).known,
+        };
       },
       stopReason: () => (done >= stopAfter ? "interrupted" : null),
     },
@@ -52,7 +56,9 @@ function search(runs, { workers = 1, neighboursMax = 20, cutAfter = Infinity, st
       progress.push(subject.progress());
       if (++done >= cutAfter) subject.cut();
     }
-  return { entries, done, progress, excuses: (kind) => subject.known({ entry }, [kind]).known !== undefined };
+  const mark = (kind, faults = { kill: {} }) =>
+    subject.known.mark({ entry, input: {} }, { verdict: "failed", kinds: [kind], faults });
+  return { entries, done, progress, mark, excuses: (kind) => mark(kind).known !== undefined };
 }
 
 test("an entry that fails as recorded needs no search, and one that holds uses its whole budget", () => {
@@ -112,20 +118,33 @@ test("a new failure near a known entry is its result, and the entry still excuse
   const { entries, excuses } = search([
     kept("k", { 2: ["p: new"], 5: ["p: open"] }, { known: "why", kinds: ["p: open"] }),
   ]);
-  expect(entries.k).toMatchObject({ known: "open", shows: "neighbour", kinds: ["p: new"], excused: undefined });
+  expect(entries.k).toMatchObject({
+    known: "open",
+    shows: "neighbour",
+    kinds: ["p: new"],
+    isOtherKind: true,
+    excused: undefined,
+  });
   expect(excuses("p: open")).toBe(true);
 });
 
 test("an ordinary entry searches past known failures, but its own kind is never excused", () => {
   const known = kept("k", { 0: ["p: own", "p: open"] }, { known: "why", kinds: ["p: own", "p: open"] });
   const { entries } = search([kept("a", { 1: ["p: open"], 3: ["p: own"] }), known]);
-  expect(entries.a).toEqual({ nearRuns: 3, shows: "neighbour", kinds: ["p: own"] });
+  expect(entries.a).toEqual({ nearRuns: 3, shows: "neighbour", kinds: ["p: own"], reason: "why" });
+});
+
+test("a neighbour that was kept as known excuses the other neighbours of its entry, and no recorded run", () => {
+  const near = kept("a", { 0: ["p: own"] }, { known: "why", reseeds: [{ atEvent: 1, seed: "a~near/2" }] });
+  const { entries } = search([kept("a", { 3: ["p: own"] }), kept("b", { 3: ["p: own"] }), near]);
+  expect([entries.a, entries.b.kinds]).toEqual([{ nearRuns: 20, kinds: [], isSuspended: true }, ["p: own"]]);
+  expect(search([kept("a", { 0: ["p: own"] }), near]).entries.a).toEqual({ nearRuns: 0, kinds: ["p: own"] });
 });
 
 test("a search that the time limit cuts says so, replays the remaining entries, and finds no known failure gone", () => {
-  const { entries, excuses } = search([kept("k", {}, { known: "why" }), kept("a", {})], { cutAfter: 3 });
+  const { entries, mark } = search([kept("k", {}, { known: "why" }), kept("a", {})], { cutAfter: 3 });
   expect(entries).toMatchObject({ k: { isCut: true, known: "open" }, a: { isCut: true, nearRuns: 0 } });
-  expect(excuses("p: own")).toBe(true);
+  expect(mark("p: own").verdict).toBe("unknown");
 });
 
 test("an interrupted search leaves its entry without a result, so that a resumed campaign runs it", () => {

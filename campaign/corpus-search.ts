@@ -7,20 +7,24 @@
  * Known entries come first: until they are done, it is not known which failures they excuse.
  */
 import { episodeNumber } from "../run/episodes.ts";
-import type { RunInput } from "../run/result.ts";
 import type { StopReason } from "./campaign-report.ts";
-import { NEIGHBOURS_DEFAULT, neighbourOf, type Origin } from "./corpus-neighbours.ts";
-import { brokenOperation } from "./corpus-operations.ts";
+import {
+  type Attempt,
+  brokenIn,
+  firstOf,
+  firstWith,
+  isKnownEntry,
+  type PlacedEntry,
+  runOf,
+  type Search,
+} from "./corpus-attempts.ts";
+import { NEIGHBOURS_DEFAULT } from "./corpus-neighbours.ts";
 import type { Task } from "./crew.ts";
-import { isKindOf } from "./kinds.ts";
+import { isOwnKind, KnownFailures } from "./known-failures.ts";
 import type { PoolResult } from "./pool.ts";
-import type { Repro } from "./repro.ts";
-import type { EntryResult, RunLine } from "./run-line.ts";
+import type { EntryResult } from "./run-line.ts";
 import type { PlannedRun } from "./run-plan.ts";
 import { describeKinds } from "./signature.ts";
-
-/** `index` is -1 for a known entry whose result this campaign does not record, such as one of another shard. */
-export type PlacedEntry = { readonly index: number; readonly run: PlannedRun & { readonly kept: Repro } };
 
 export type SearchOptions = {
   /** The budget of neighbours for each entry. Default: what the entry says, or else NEIGHBOURS_DEFAULT. */
@@ -30,18 +34,6 @@ export type SearchOptions = {
   /** Gets the run that stands for an entry. */
   readonly onEntry: (task: Task, result: PoolResult) => void;
   readonly stopReason: () => StopReason | null;
-};
-
-type Attempt = { readonly task: Task; readonly result: PoolResult; readonly kinds: readonly string[] };
-
-type Search = Pick<PlacedEntry, "run"> & {
-  index: number;
-  /** The recorded runs: the repro's own, and the other one if it has two. They have the first numbers. */
-  readonly recorded: readonly { readonly input: RunInput; readonly isShrunk: boolean }[];
-  /** By number: the recorded runs, and the neighbours that did not hold. */
-  readonly attempts: Map<number, Attempt>;
-  handedOut: number;
-  results: number;
 };
 
 /** Each round ends with idle workers, and runs that follow a failure in its round are wasted. */
@@ -56,8 +48,8 @@ export class CorpusSearch {
   readonly #options: SearchOptions;
   readonly #searches: readonly Search[];
   readonly #inHand: Map<number, { readonly search: Search; readonly number: number }> = new Map();
-  /** The reasons of the known kinds, by scenario and kind. */
-  readonly #reasons: Map<string, string> = new Map();
+  /** Complete once the known entries are done. */
+  readonly known: KnownFailures = new KnownFailures();
   #isCut = false;
   #wallMs = 0;
   /** All entries are replayed, and only the search near ordinary ones is left. Other runs may come between its rounds. */
@@ -136,16 +128,6 @@ export class CorpusSearch {
     };
   }
 
-  /** The known ones among the kinds of a run. An ordinary entry's own kind is never known: its bug is back. */
-  known({ entry, kept }: PlannedRun, kinds: readonly string[] = []): Pick<RunLine, "known"> {
-    const known = kinds.flatMap((kind) => {
-      const reason = this.#reasons.get(JSON.stringify([entry.scenario.name, kind]));
-      const isBack = kept !== undefined && kept.kept?.known === undefined && isOwnKind(kept, kind);
-      return reason === undefined || isBack ? [] : [[kind, reason] as const];
-    });
-    return known.length === 0 ? {} : { known: Object.fromEntries(known) };
-  }
-
   *#roundsOf(searches: readonly Search[], onEnded: (search: Search) => void): Generator<Iterable<Task>> {
     let open = searches;
     if (open.length > 0 && this.#options.stopReason() === null)
@@ -200,7 +182,7 @@ export class CorpusSearch {
   }
 
   #isNew({ task, kinds }: Attempt): boolean {
-    return Object.keys(this.known(task.run, kinds).known ?? {}).length < kinds.length;
+    return Object.keys(this.known.reasons(task.run, kinds)).length < kinds.length;
   }
 
   #isExhausted(search: Search): boolean {
@@ -214,16 +196,33 @@ export class CorpusSearch {
   }
 
   #learnKnown(search: Search): void {
-    const { scenario, kinds = [], kept } = search.run.kept;
+    const repro = search.run.kept;
     const gone = this.#goneKinds(search);
-    for (const kind of kinds)
-      if (!gone.includes(kind)) this.#reasons.set(JSON.stringify([scenario, kind]), kept!.known!);
+    for (const kind of repro.kinds ?? [])
+      if (!gone.includes(kind)) this.known.add({ repro, kind, isConfirmed: firstWith(search, kind) !== undefined });
   }
 
   #knownResult(search: Search): Pick<EntryResult, "known" | "goneKinds"> {
     const goneKinds = this.#goneKinds(search);
     if (goneKinds.length === search.run.kept.kinds?.length) return { known: "gone" };
     return { known: "open", ...(goneKinds.length > 0 && { goneKinds }) };
+  }
+
+  /** How the run that stands for an entry relates to the entry's own kinds, and to the known ones. */
+  #relation(search: Search, number: number, runs: number): Pick<EntryResult, "isOtherKind" | "isSuspended" | "reason"> {
+    const { entry, kept } = search.run;
+    const attempt = search.attempts.get(number)!;
+    const hasOwn = ({ kinds }: Attempt): boolean => kinds.some((kind) => isOwnKind(kept, kind));
+    const isOtherKind = this.#isNew(attempt) && kept.verdict === "failed" && !hasOwn(attempt);
+    const isExcused = (firstOf(search, (each) => hasOwn(each) && !this.#isNew(each)) ?? runs) < runs;
+    const reasons = Object.values(this.known.reasons({ entry, isCorpus: false }, attempt.kinds));
+    const isKnownNear = number >= search.recorded.length && reasons.length === attempt.kinds.length;
+    const reason = kept.kept?.known ?? (isKnownNear ? reasons[0] : undefined);
+    return {
+      ...(isOtherKind && { isOtherKind }),
+      ...(isExcused && !isKnownEntry(search) && { isSuspended: true }),
+      ...(reason !== undefined && { reason }),
+    };
   }
 
   #finish(search: Search): void {
@@ -233,7 +232,9 @@ export class CorpusSearch {
     if (search.index < 0 || !search.attempts.has(0) || !(mayBeCut || this.#isExhausted(search) || end !== undefined))
       return;
     const failure = firstOf(search, (attempt) => this.#isNew(attempt));
-    const number = failure !== undefined && failure <= (end ?? failure) ? failure : (end ?? 0);
+    // A known entry that has lost a kind is updated from a run that has the others.
+    const shown = this.#goneKinds(search).length > 0 ? firstOf(search, ({ kinds }) => kinds.length > 0) : undefined;
+    const number = failure !== undefined && failure <= (end ?? failure) ? failure : (end ?? shown ?? 0);
     const runs = end === undefined ? search.results : end + 1;
     const isUnknown = ({ result }: Attempt): boolean => result.type === "done" && result.summary.verdict === "unknown";
     const unknown = [...search.attempts].filter(([at, attempt]) => at > 0 && at < runs && isUnknown(attempt)).length;
@@ -243,6 +244,7 @@ export class CorpusSearch {
       ...(number > 0 && { shows: number < search.recorded.length ? "other" : "neighbour" }),
       ...(end === undefined && !this.#isExhausted(search) && { isCut: true }),
       ...(isKnownEntry(search) && this.#knownResult(search)),
+      ...this.#relation(search, number, runs),
     };
     const { task, result } = search.attempts.get(number)!;
     // A failure is news, whatever else is wrong with the entry.
@@ -250,43 +252,4 @@ export class CorpusSearch {
     const outcome = refusal === undefined ? { entryResult: entry } : { refusal };
     this.#options.onEntry({ ...task, run: { ...task.run, ...outcome } }, result);
   }
-}
-
-function brokenIn({ run, recorded, attempts }: Search): string | undefined {
-  const runs = recorded.flatMap(({ input }, i) => {
-    const { result } = attempts.get(i) ?? {};
-    return result?.type === "done" ? { input, summary: result.summary } : [];
-  });
-  return brokenOperation(run.entry.scenario, runs);
-}
-
-function runOf({ run, recorded, attempts }: Search, number: number): PlannedRun {
-  if (number === 0) return run;
-  const { kept, entry } = run;
-  // Only the recorded property has to be checked to the end: a shrunk run is too small for the others.
-  const named = { ...run, name: kept.input.seed, ...(kept.property === null ? {} : { soleProperty: kept.property }) };
-  if (number < recorded.length) return { ...named, input: recorded[number]!.input };
-  const origins = recorded.map((each, i): Origin => {
-    const { result } = attempts.get(i)!; // the search goes on only after all recorded runs
-    return { ...each, events: result.type === "done" ? result.summary.events : 0 };
-  });
-  return { ...named, isNeighbour: true, input: neighbourOf(origins, number - recorded.length, entry.scenario) };
-}
-
-function firstOf({ attempts }: Search, matches: (attempt: Attempt) => boolean): number | undefined {
-  const numbers = [...attempts].flatMap(([number, attempt]) => (matches(attempt) ? [number] : []));
-  return numbers.length === 0 ? undefined : Math.min(...numbers);
-}
-
-function isKnownEntry({ run }: PlacedEntry): boolean {
-  return run.kept.kept?.known !== undefined;
-}
-
-function firstWith(search: Search, kind: string): number | undefined {
-  return firstOf(search, ({ kinds }) => kinds.includes(kind));
-}
-
-/** A repro of an earlier release has only its property. */
-function isOwnKind({ kinds, property }: Repro, kind: string): boolean {
-  return kinds === undefined ? property !== null && isKindOf(kind, property) : kinds.includes(kind);
 }

@@ -36,6 +36,12 @@ export type FailureKindReport = {
   readonly known?: string;
   /** The kind is also known, but these runs are ordinary entries of the corpus that were kept for it. */
   readonly isRegression?: true;
+  /** The reason of a known failure of this kind that needs faults, if the example has none. */
+  readonly knownWithFaults?: string;
+  /** For a known kind: its example's signature, and the earlier shares that `share` is clearly above. */
+  readonly signature?: string;
+  readonly shareAtKeep?: number;
+  readonly shareInBaseline?: number;
   /** Only with a baseline: whether that campaign had the kind too. */
   readonly status?: "new" | "persisting";
 };
@@ -116,6 +122,7 @@ function isBetter(line: RunLine, than: RunLine): boolean {
   const order =
     Number(line.repro === null) - Number(than.repro === null) ||
     kindsOfLine(line).length - kindsOfLine(than).length ||
+    Number(line.knownWithFaults === undefined) - Number(than.knownWithFaults === undefined) ||
     compareSeeds(line.seed, than.seed) ||
     compareText(line.corpusId ?? "", than.corpusId ?? "");
   return order < 0;

@@ -2,7 +2,7 @@
 import type { RunInput } from "../run/result.ts";
 import type { Task } from "./crew.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
-import type { PoolResult } from "./pool.ts";
+import type { Killed, PoolResult } from "./pool.ts";
 import type { FailureDetails } from "./protocol.ts";
 import { isKnown } from "./kinds.ts";
 import { failureRepro, Provenance, type Repro } from "./repro.ts";
@@ -87,6 +87,16 @@ export class Records {
     };
   }
 
+  lineOfKilled(task: Task, { reason, advice = "", settings }: Killed, how: string): RunLine {
+    const line = this.lineWithout(task, { name: "bounded", reason: `${reason}, ${how}\n${advice}`.trim() });
+    return { ...line, reason, ...(settings && { settings }) };
+  }
+
+  lineOfBug(task: Task, { message, stack }: Extract<PoolResult, { type: "error" }>): RunLine {
+    const reason = `a bug in Seedbed: ${task.job.scenario.name}, seed ${nameOf(task.run).seed}: ${message}\n${stack}`;
+    return this.lineWithout(task, { name: "internal-error", reason });
+  }
+
   /**
    * Returns the line as it was stored. Known failures, and those beyond the first 200, have only a line, unless the run
    * is the example of a kind: a frequent failure must not cost a rare one its repro.
@@ -94,7 +104,8 @@ export class Records {
   write({ run, job }: Task, given: RunLine, details: FailureDetails | null, isExample: boolean): RunLine {
     // A guided or aimed run cannot be made again from its name.
     const hasRoom = this.#detailsWritten < DETAILS_MAX || run.name !== undefined;
-    const isKept = isExample ? this.#detailsWritten < EXAMPLES_MAX || hasRoom : hasRoom && !isKnown(given);
+    const isOpen = !isKnown(given) || given.entry?.goneKinds !== undefined;
+    const isKept = isExample ? this.#detailsWritten < EXAMPLES_MAX || hasRoom : hasRoom && isOpen;
     let line = given;
     if (given.verdict !== "held" && details !== null && isKept) {
       line = { ...given, repro: this.#failureOf(nameOf(run))?.path("repro") ?? null };

@@ -71,7 +71,15 @@ export const reproSchema: z.ZodType = z.strictObject({
       tried: z.record(z.string(), z.strictObject({ attempts: z.int(), smaller: z.int() })),
     })
     .optional(),
-  kept: z.strictObject({ format: z.literal(1), known: z.string().optional(), other: input.optional() }).optional(),
+  kept: z
+    .strictObject({
+      format: z.literal(1),
+      known: z.string().optional(),
+      other: input.optional(),
+      kindsWithoutFaults: z.array(z.string()).optional(),
+      shares: z.record(z.string(), z.strictObject({ count, runs: count.min(1) })).optional(),
+    })
+    .optional(),
   /** For a catalogued bug. */
   bug: z.strictObject({ id: z.string(), patch: z.string() }).optional(),
 });

@@ -46,7 +46,16 @@ export type Kept = {
   readonly known?: string;
   /** The input of the shrunk run of this failure, or of the full one if the repro is the shrunk one. */
   readonly other?: RunResult["input"];
+  /** For a known failure: the kinds that it also showed without its faults, when it was kept. */
+  readonly kindsWithoutFaults?: readonly string[];
+  /** For a known failure: how often each kind occurred in the campaign that found it. */
+  readonly shares?: { readonly [kind: string]: { readonly count: number; readonly runs: number } };
 };
+
+/** The recorded runs of an entry. */
+export function inputsOf({ input, kept }: Repro): RunResult["input"][] {
+  return kept?.other === undefined ? [input] : [input, kept.other];
+}
 
 /** The size of a run's input. */
 export type InputSize = {

@@ -65,6 +65,10 @@ export type RunLine = {
   readonly kinds?: readonly string[];
   /** The reason for each of its kinds that is known. If all are, the run does not fail its campaign. */
   readonly known?: { readonly [kind: string]: string };
+  /** The same for the kinds that are known only in runs with faults, if this run had none. */
+  readonly knownWithFaults?: { readonly [kind: string]: string };
+  /** The seed was excused, and ran again without its faults. With "failed", the line describes that second run. */
+  readonly withoutFaults?: "excused" | "failed";
   /** For an entry of the corpus: what the search near it did. */
   readonly entry?: EntryResult;
   readonly reason?: string;
@@ -87,6 +91,12 @@ export type EntryResult = {
   readonly known?: "open" | "gone";
   /** The kinds of an open one that the search did not reproduce. */
   readonly goneKinds?: readonly string[];
+  /** The run fails with none of the entry's kinds. */
+  readonly isOtherKind?: true;
+  /** Neighbours of an ordinary entry had its own kind, and were excused. */
+  readonly isSuspended?: true;
+  /** The reason of a known entry. For an ordinary one: that of the known failure whose kinds its neighbour has. */
+  readonly reason?: string;
 };
 
 const count = z.number().nonnegative();
@@ -151,6 +161,7 @@ const lineSchema = z.looseObject({
   signature: z.string().optional(),
   kinds: z.array(z.string()).optional(),
   known: z.record(z.string(), z.string()).optional(),
+  knownWithFaults: z.record(z.string(), z.string()).optional(),
   entry: z
     .looseObject({ nearRuns: count, unknownRuns: count.optional(), goneKinds: z.array(z.string()).optional() })
     .optional(),

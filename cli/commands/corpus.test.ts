@@ -65,6 +65,11 @@ test("either file of a failure keeps both runs in one entry, which can become kn
   await add("failure/shrunk.json", "failure/repro.json", "failure/verdict.json", "failure");
   expect(own().map(({ repro }) => repro)).toEqual([{ ...small, kept: { format: 1, other: full.input } }]);
 
+  const replayed = { ...full, input: { ...full.input, settings: { ...full.input.settings, isLater: false } } };
+  fs.writeFileSync("replayed.json", JSON.stringify(replayed));
+  await add("replayed.json");
+  expect(own()).toHaveLength(1);
+
   await corpusAddCommand({ repros: ["failure"], known: "open" });
   const [{ corpusId, repro }] = own();
   expect(repro.kept.known).toBe("open");

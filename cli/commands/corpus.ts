@@ -1,8 +1,12 @@
-/** `seedbed keep` and `seedbed corpus`: change and list the corpus of the working folder. */
+/** `seedbed keep` and `seedbed corpus`: change and list the corpus. */
+import * as path from "node:path";
 import { addToCorpus, changeEntries, entryOf, listCorpus, withKept } from "../../campaign/corpus-edit.ts";
 import { shortId } from "../../campaign/corpus-file.ts";
-import type { Repro } from "../../campaign/repro.ts";
+import { needsFaults, withoutFaults } from "../../campaign/known-failures.ts";
+import { inputsOf, type Repro } from "../../campaign/repro.ts";
+import { shareIn } from "../../campaign/shares.ts";
 import { describeKinds } from "../../campaign/signature.ts";
+import { StoredCampaign } from "../../campaign/stored-campaign.ts";
 import { episodeNumber } from "../../run/episodes.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { entryDocument, entryLines, keptLines } from "../report/corpus.ts";
@@ -16,7 +20,9 @@ export async function corpusAddCommand({ repros, known, color }: CorpusArguments
   if (known?.trim() === "") throw new UsageError("--known: give a reason, such as the address of the bug's report.");
   const entries: Repro[] = [];
   for (const { file, repro } of repros.map(entryOf))
-    entries.push(withKept(known === undefined ? repro : await withKinds(repro, file), { known }));
+    entries.push(
+      known === undefined ? withKept(repro, { known }) : await asKnown(await withKinds(repro, file), file, known),
+    );
   print({ color }, addToCorpus(entries).flatMap(keptLines));
   return EXIT.held;
 }
@@ -30,11 +36,42 @@ async function withKinds(repro: Repro, file: string): Promise<Repro> {
       `--known: ${file} has the findings of episodes. List those in the scenario's accept (docs/services/episodes.md).`,
     );
   if (repro.kinds !== undefined) return repro;
-  const { openRepro, recordedOptions } = await import("../open-repro.ts");
-  const opened = await openRepro(file, undefined, () => {});
-  const kinds = describeKinds(await opened.execute(opened.entry.scenario, repro.input, recordedOptions(opened)));
+  const kinds = await kindsOf(file, [repro.input]);
   if (kinds.length > 0) return { ...repro, kinds };
   throw new UsageError(`--known: ${file} does not fail any more. Keep a repro from a new campaign.`);
+}
+
+/** Records what later tells this failure from others of its kind: whether it needs its faults, and how frequent it is. */
+async function asKnown(repro: Repro, file: string, known: string): Promise<Repro> {
+  const { kinds = [], scenario, digest } = repro;
+  const isOpen = digest !== null && kinds.some((kind) => needsFaults(repro, kind));
+  // A scenario that cannot be loaded gives no evidence. The output names the kinds that count as needing faults.
+  const shown = await kindsOf(file, isOpen ? inputsOf(repro).map(withoutFaults) : []).catch((error): string[] => {
+    if (error instanceof UsageError) return [];
+    throw error;
+  });
+  const campaign = new StoredCampaign(path.resolve(file, "../../.."));
+  const report = campaign.has("config") && campaign.has("report") ? campaign.report() : undefined;
+  const shares = kinds.flatMap((kind) => {
+    const share = report && shareIn(report, scenario, kind);
+    return share === undefined ? [] : [[kind, share] as const];
+  });
+  const kindsWithoutFaults = kinds.filter((kind) => shown.includes(kind));
+  return withKept(repro, {
+    known,
+    ...(kindsWithoutFaults.length > 0 && { kindsWithoutFaults }),
+    ...(shares.length > 0 && { shares: Object.fromEntries(shares) }),
+  });
+}
+
+async function kindsOf(file: string, inputs: readonly Repro["input"][]): Promise<string[]> {
+  if (inputs.length === 0) return [];
+  const { openRepro, recordedOptions } = await import("../open-repro.ts");
+  const opened = await openRepro(file, undefined, () => {});
+  const kinds: string[] = [];
+  for (const input of inputs)
+    kinds.push(...describeKinds(await opened.execute(opened.entry.scenario, input, recordedOptions(opened))));
+  return kinds;
 }
 
 export function corpusListCommand(args: Colored & { readonly json: boolean }): number {

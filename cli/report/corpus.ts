@@ -1,20 +1,28 @@
 /** The corpus as text: what `keep` did, the list of entries, and what they did in a campaign. */
+import * as path from "node:path";
 import type { CampaignReport } from "../../campaign/campaign-report.ts";
 import type { KeptFailure, ListedEntry } from "../../campaign/corpus-edit.ts";
 import { shortId } from "../../campaign/corpus-file.ts";
+import type { Repair } from "../../campaign/corpus-report.ts";
+import { needsFaults } from "../../campaign/known-failures.ts";
+import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { counted, grouped } from "./style.ts";
 
 /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
 type Command = (words: string) => string;
-type Report = Pick<CampaignReport, "corpus" | "stopped">;
+type Report = Pick<CampaignReport, "corpus" | "stopped" | "failureKinds" | "vacuous">;
 
 const OUTCOMES = { added: "added to", updated: "updated in", unchanged: "already in" };
 const ENTRIES_SHOWN_MAX = 10;
 
-export function keptLines({ target, outcome, repro: { kept, kinds = [] } }: KeptFailure): string[] {
+export function keptLines({ target, outcome, repro }: KeptFailure): string[] {
+  const { kept, kinds = [] } = repro;
   const head = `${OUTCOMES[outcome]} ${target}`;
   if (kept?.known === undefined) return [outcome === "updated" ? `${head}, as an ordinary entry` : head];
-  return [`${head}, as a known failure. Campaigns excuse:`, ...kinds.map((kind) => `  ${kind}`)];
+  return [
+    `${head}, as a known failure. Campaigns excuse:`,
+    ...kinds.map((kind) => `  ${kind}${needsFaults(repro, kind) ? " (in runs that need faults)" : ""}`),
+  ];
 }
 
 type EntryDocument = {
@@ -61,26 +69,44 @@ export function corpusLine({ corpus, stopped }: Report): string[] {
   return [`corpus: ${parts.length === 0 ? none : parts.join("; ")}`];
 }
 
-/** The entries that need the reader's attention, each with what to do. */
-export function corpusConcerns({ corpus }: Report, command: Command): string[] {
-  const { cut = 0, failed = [], gone = [], unconfirmed = [], refused = [] } = corpus ?? {};
+/** The entries that need the reader's attention, each in one line with what to do. */
+export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Report, command: Command): string[] {
+  const { cut = 0, failed = [], gone = [], unconfirmed = [], suspended = [], refused = [] } = corpus ?? {};
+  const keep = ({ repro = "", known = "" }: Repair): string =>
+    command(`keep ${shellPath(path.relative(".", repro))} ${shellFlag("--known", known)}`);
+  const hasChanged = (id: string): boolean =>
+    gone.some((each) => each.id === id) && failed.some((each) => each.id === id && each.isOtherKind && !each.isNear);
   const lines = [
     ...refused.map(
       ({ scenario, id, reason }) =>
         `corpus: ${scenario} cannot run entry ${id}: ${reason.replace(/\s*\n\s*/g, " ")} To remove it: ${command(`corpus remove ${id}`)}`,
     ),
-    ...gone.map(({ scenario, id, kinds }) =>
-      kinds !== undefined
-        ? `corpus: known entry ${id} of ${scenario} no longer reproduces, and so does not excuse: ${kinds.join("; ")}`
-        : `corpus: known entry ${id} of ${scenario} no longer reproduces, and excuses nothing.\n  If it is fixed, make it an ordinary entry: ${command(`corpus fixed ${id}`)}\n  If not, remove it, and keep a new repro with --known.`,
-    ),
+    ...gone.flatMap(({ scenario, id, kinds, ...repair }) => {
+      const head = `corpus: known entry ${id} of ${scenario} no longer`;
+      if (hasChanged(id) || vacuous.some((each) => each.endsWith(`corpus fixed ${id}`))) return [];
+      if (kinds === undefined) return `${head} reproduces. If its bug is fixed: ${command(`corpus fixed ${id}`)}`;
+      const update = repair.repro && `. To update it: ${command(`corpus remove ${id}`)} && ${keep(repair)}`;
+      return `${head} shows ${kinds.join("; ")}${update ?? ""}`;
+    }),
     ...unconfirmed.map(
-      ({ scenario, id }) =>
-        `corpus: known entry ${id} of ${scenario} did not reproduce in the time it had, and still excuses its kinds`,
+      ({ scenario, id }) => `corpus: known entry ${id} of ${scenario} did not reproduce in the time it had`,
     ),
-    ...failed.map(
-      ({ scenario, id, isNear }) =>
-        `corpus: entry ${id} of ${scenario} fails ${isNear ? "in a run near it" : "as recorded"}`,
+    ...failed.map(({ scenario, id, isNear, isOtherKind, ...repair }) => {
+      const how = isNear
+        ? `fails in a run near it${isOtherKind ? ", with another kind" : ""}`
+        : isOtherKind
+          ? "now fails with another kind"
+          : "fails as recorded";
+      const isRepairable = repair.repro !== undefined && (hasChanged(id) || (isNear && !isOtherKind));
+      return `corpus: entry ${id} of ${scenario} ${how}${isRepairable ? `. If that is the known bug: ${keep(repair)}` : ""}`;
+    }),
+    ...failureKinds.flatMap(({ kind, repro, knownWithFaults: known }) =>
+      known === undefined || repro === null
+        ? []
+        : `corpus: ${kind} is known only with faults. If the known bug needs none: ${keep({ repro, known })}`,
+    ),
+    ...suspended.map(
+      ({ scenario, id }) => `corpus: a known failure hides the kind of entry ${id} of ${scenario} in runs near it`,
     ),
   ];
   const more = lines.length - ENTRIES_SHOWN_MAX;

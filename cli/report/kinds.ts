@@ -38,10 +38,18 @@ export function shareText(share: number): string {
 }
 
 /** Whether the kind is known, and whether the baseline had it. */
-export function remarksOf({ known, status, isRegression }: FailureKindReport): string[] {
+export function remarksOf(kind: FailureKindReport): string[] {
+  const { known, status, isRegression, knownWithFaults, share, shareAtKeep, shareInBaseline } = kind;
+  const rise = (from: number | undefined, where: string): string[] =>
+    from === undefined
+      ? []
+      : [`its share rose from ${from === 0 ? "0%" : shareText(from)} ${where} to ${shareText(share)}`];
   return [
     ...(status === undefined ? [] : [status]),
     ...(known === undefined ? [] : [`known: ${JSON.stringify(known)}`]),
+    ...rise(shareAtKeep, "at keep"),
+    ...rise(shareInBaseline, "in the baseline"),
+    ...(knownWithFaults === undefined ? [] : ["not excused: the known failure needs faults, and this one does not"]),
     ...(isRegression ? ["not excused: an ordinary entry of the corpus fails with its own kind"] : []),
   ];
 }

@@ -44,7 +44,7 @@ async function report(flags, env) {
 async function keep(kind, flags = "", env = {}) {
   const { failureKinds } = await report("--seeds 1..60", env);
   const { repro } = failureKinds.find((each) => each.kind === `sound: ${kind}`);
-  expect((await tool(`keep ${path.dirname(repro)}${flags}`)).code).toBe(0);
+  expect((await tool(`keep ${path.dirname(repro)}${flags}`, env)).code).toBe(0);
 }
 
 test("each kind is printed once, and the summary says what a range of seeds left out", async () => {
@@ -195,6 +195,26 @@ test("keep waits for another that writes, and the entries of two branches merge"
   await tool(`keep ${c}`);
   shell(`git add corpus; ${git} commit -m 2; ${git} merge one -m 3`);
   expect(JSON.parse((await tool("corpus list --json")).stdout)).toHaveLength(3);
+});
+
+test("a known entry that needs faults excuses no failure that needs none, and must be updated once it is fixed", async () => {
+  edit("two.mjs", "WRONG[bug]?.(value)", 'bug === "rare" && (value < 3 ? restarted : bugs[1] && WRONG.rare(value))');
+  edit(
+    "two.mjs",
+    "node: () => () => {},",
+    "watch: () => { restarted = false; return {}; }, node: () => (host) => { restarted ||= host.boot.incarnation > 1; },",
+  );
+  edit("two.mjs", "const WRONG", "let restarted;\nconst WRONG");
+  await keep("rare", " --known open", { BUGS: "rare" });
+  const flags = "--seeds 1..60 --json --no-shrink";
+  const both = async (workers) =>
+    JSON.parse((await tool(`campaign two.mjs ${flags} -j ${workers}`, { BUGS: "rare,plain" })).stdout);
+  const [one, three] = [await both(1), await both(3)];
+  const digests = ({ scenarios }) => scenarios[0].failures.map(({ digest }) => digest);
+  expect(one.failureKinds).toMatchObject([{ knownWithFaults: "open" }, { known: "open" }]);
+  expect([digests(one).length > 1, digests(three)]).toEqual([true, digests(one)]);
+  const { code, vacuous } = await report("--seeds 2", { BUGS: "" });
+  expect([code, vacuous]).toEqual([2, [expect.stringMatching(/corpus fixed \w{8}$/)]]);
 });
 
 test("a time limit cuts the search without changing the exit code, and leaves time to shrink", async () => {
