@@ -23,9 +23,9 @@ export type Search = Pick<PlacedEntry, "run"> & {
 };
 
 export function brokenIn({ run, recorded, attempts }: Search): string | undefined {
-  const runs = recorded.flatMap(({ input }, i) => {
+  const runs = recorded.flatMap((each, i) => {
     const { result } = attempts.get(i) ?? {};
-    return result?.type === "done" ? { input, summary: result.summary } : [];
+    return result?.type === "done" ? { ...each, summary: result.summary } : [];
   });
   return brokenOperation(run.entry.scenario, runs);
 }

@@ -7,7 +7,6 @@ import {
   CORPUS_FOLDER,
   type CorpusEntry,
   corpusFiles,
-  corpusFilesOf,
   editing,
   entriesIn,
   hasRepros,
@@ -16,7 +15,7 @@ import {
   shortId,
   writeLines,
 } from "./corpus-file.ts";
-import { allCorpusFolders, corpusFoldersOf } from "./corpus-folders.ts";
+import { allCorpusFolders, corpusFilesFor } from "./corpus-folders.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import { hashJson, inputsOf, type Kept, type Repro, readRepro } from "./repro.ts";
 import { FAILURE_FILES, FAILURES_FOLDER } from "./store-files.ts";
@@ -79,7 +78,7 @@ export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
 /** The file that has the failure already, or else any of its scenario, or else a new one in the working folder. */
 function targetOf(repro: Repro): string {
   const file = repro.file !== null && fs.existsSync(repro.file) ? repro.file : null;
-  const files = corpusFilesOf(repro.scenario, corpusFoldersOf(file));
+  const files = corpusFilesFor(repro.scenario, file);
   const having = files.find((each) => entriesIn(each).some((entry) => isSame(entry.repro, repro)));
   return having ?? files[0] ?? path.join(CORPUS_FOLDER, `${repro.scenario}.jsonl`);
 }

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { packageRoot } from "../runtime/version.ts";
-import { CORPUS_FOLDER } from "./corpus-file.ts";
+import { CORPUS_FOLDER, corpusFilesOf, entriesIn, hasRepros } from "./corpus-file.ts";
 
 /** Without a project, the working folder may be a whole disk. */
 const FOLDERS_MAX = 20_000;
@@ -14,6 +14,32 @@ export function corpusFoldersOf(file: string | null): string[] {
   return withOthers(file === null ? [] : upToProject(path.dirname(path.resolve(file))));
 }
 
+/** The files with the entries of a scenario: those near it, and any that it left behind when it moved. */
+export function corpusFilesFor(name: string, file: string | null): string[] {
+  const near = corpusFoldersOf(file);
+  const far = file === null ? [] : allCorpusFolders().filter((folder) => !near.includes(folder));
+  const isLeftBehind = (corpus: string): boolean =>
+    hasRepros(corpus) && recordedFilesOf(corpus).every((each) => fs.realpathSync(each) === fs.realpathSync(file!));
+  return [...corpusFilesOf(name, near), ...corpusFilesOf(name, far).filter(isLeftBehind)];
+}
+
+/** The files of scenarios that the entries record and that exist: at their paths, or moved along with the corpus. */
+export function recordedFilesOf(corpus: string): string[] {
+  const parent = path.dirname(path.dirname(corpus));
+  const places = entriesIn(corpus).flatMap(({ repro }) => repro.file ?? []);
+  const ends = (place: string): string[] => place.split("/").map((_, i, parts) => parts.slice(i).join("/"));
+  const files = places.flatMap((place) => [
+    path.resolve(place),
+    ...ends(place).map((end) => path.resolve(parent, end)),
+  ]);
+  return [...new Set(files)].filter((each) => fs.existsSync(each));
+}
+
+/** The top folder of the project around `start`. */
+export function projectOf(start: string): string {
+  return upToProject(path.resolve(start)).at(-1)!;
+}
+
 /** The working folder's corpus, and all others of its project. */
 export function allCorpusFolders(): string[] {
   return withOthers(isSeedbed(".") ? [] : projectFolders(".").map(({ folder }) => folder));
@@ -21,7 +47,7 @@ export function allCorpusFolders(): string[] {
 
 /** The folders of the project around `start`, breadth first, with the names of their files. */
 export function projectFolders(start: string): { readonly folder: string; readonly files: readonly string[] }[] {
-  const folders = upToProject(path.resolve(start)).slice(-1);
+  const folders = [projectOf(start)];
   const found = [];
   for (const folder of folders) {
     const entries = entriesOf(folder);

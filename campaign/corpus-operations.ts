@@ -1,7 +1,7 @@
 /** Finds the operations of an entry that no longer work. Such an entry holds, and tests nothing. */
 import { resolveParts } from "../run/resolve.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
-import type { Scenario } from "../run/scenario.ts";
+import type { PlannedOperation, Scenario } from "../run/scenario.ts";
 import { quoted } from "../runtime/errors.ts";
 import type { RunSummary } from "./protocol.ts";
 
@@ -32,21 +32,42 @@ export function failedOperations({ result, history, faultWindows }: RunOutcome):
 /** Why the recorded runs of an entry test too little; undefined if their operations work. */
 export function brokenOperation(
   scenario: Scenario,
-  runs: readonly { readonly input: RunInput; readonly summary: RunSummary }[],
+  runs: readonly { readonly input: RunInput; readonly isShrunk: boolean; readonly summary: RunSummary }[],
 ): string | undefined {
   for (const { input, summary } of runs)
     for (const { f, error } of summary.failedOperations ?? []) {
-      if (!isGenerated(scenario, input, f))
+      if (!isGenerated(scenario, input, (each) => each.f === f))
         return `no ${quoted(f)} succeeds, and the scenario no longer has that operation. Rename it in the entry.`;
       if (error !== undefined) return `every ${quoted(f)} throws (${error}). Update that operation in the entry.`;
     }
-  return undefined;
+  return runs.flatMap(({ input, isShrunk }) => (isShrunk ? [] : (replacedIn(scenario, input) ?? [])))[0];
 }
 
-function isGenerated(scenario: Scenario, { seed, settings = {} }: RunInput, f: string): boolean {
+/** A system or a check may ignore an operation that it does not know, so success is no evidence that it works. */
+function replacedIn(scenario: Scenario, input: RunInput): string | undefined {
+  const recorded = new Set(input.workload?.map(formOf));
+  const today = recorded.size === 0 ? [] : generated(scenario, { seed: input.seed, settings: input.settings ?? {} });
+  const added = today?.map(formOf).find((form) => !recorded.has(form));
+  const gone = added && [...recorded].find((form) => !isGenerated(scenario, input, (each) => formOf(each) === form));
+  if (!gone) return undefined;
+  return `the scenario no longer has the operation ${gone}, and now has ${added}. Update it in the entry.`;
+}
+
+function formOf({ f, key }: PlannedOperation): string {
+  return key === undefined ? quoted(f) : `${quoted(f)} with a key`;
+}
+
+function generated(scenario: Scenario, input: RunInput): readonly PlannedOperation[] | undefined {
   const unlearned = { ...scenario, faults: { ...scenario.faults, learnsTiming: false } };
-  const has = (input: RunInput): boolean =>
-    resolveParts(unlearned, input).parts.workload?.some((each) => each.f === f) ?? true;
+  return resolveParts(unlearned, input).parts.workload;
+}
+
+function isGenerated(
+  scenario: Scenario,
+  { seed, settings = {} }: RunInput,
+  matches: (operation: PlannedOperation) => boolean,
+): boolean {
+  const has = (input: RunInput): boolean => generated(scenario, input)?.some(matches) ?? true;
   return (
     has({ seed, settings }) ||
     Array.from({ length: WORKLOADS }, (_, i) => `${seed}/${i}`).some((each) => has({ seed: each }))

@@ -8,21 +8,25 @@ import { shellPath } from "../runtime/shell.ts";
 import { LISTED } from "../scenarios/index.ts";
 import { type Cataloged, SCENARIO_FILE, scenariosIn } from "./catalog.ts";
 import { corpusFiles, corpusFilesOf, entriesIn, hasRepros, scenarioOf } from "./corpus-file.ts";
-import { corpusFoldersOf, projectFolders } from "./corpus-folders.ts";
+import { allCorpusFolders, corpusFoldersOf, projectFolders, projectOf, recordedFilesOf } from "./corpus-folders.ts";
 
 /** One sentence for each such file, with the command that repairs it. Throws UsageError for a damaged corpus. */
 export async function orphansOf(selected: readonly Cataloged[]): Promise<string[]> {
-  const folders = [...new Set(selected.flatMap(({ ref }) => corpusFoldersOf(ref.file)))];
+  const near = selected.flatMap(({ ref }) => corpusFoldersOf(ref.file));
+  const others = selected.some(({ ref }) => ref.file !== null) ? allCorpusFolders() : [];
+  const folders = [...new Set([...near, ...others.filter((folder) => projectOf(folder) === projectOf("."))])];
   const taken = new Set([...selected.map(({ ref }) => ref), ...LISTED].map(({ name }) => name));
   const sentences: string[] = [];
   for (const file of corpusFiles(folders).filter((each) => !taken.has(scenarioOf(each)) && hasRepros(each))) {
     const [name, parent] = [scenarioOf(file), path.dirname(path.dirname(file))];
-    const places = entriesIn(file).flatMap(({ repro }) => repro.file ?? []);
-    const recorded = [...new Set(places.flatMap((each) => [path.resolve(parent, each), path.resolve(each)]))];
-    const there = await namesIn(recorded.filter((each) => fs.existsSync(each)));
+    const recorded = recordedFilesOf(file);
+    // The campaigns of that file read this corpus, and will report it.
+    if (recorded.length > 0 && !near.includes(path.dirname(file))) continue;
+    const there = await namesIn(recorded);
     // A file that cannot be loaded fails its own campaign.
     if (there.includes(name) || there.includes(null)) continue;
-    const elsewhere = await namesIn(candidatesFor(name, parent, recorded));
+    const places = entriesIn(file).flatMap(({ repro }) => repro.file ?? []);
+    const elsewhere = await namesIn(candidatesFor(name, parent, places));
     if (elsewhere.includes(name)) continue;
     const own = selected.flatMap(({ ref }) => (ref.file === null ? [] : ref.name));
     const heirs = [there, [...own, ...elsewhere]]

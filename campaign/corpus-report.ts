@@ -28,7 +28,7 @@ export type CorpusReport = {
   readonly gone: readonly (EntryName & Repair & { readonly kinds?: readonly string[] })[];
   /** The known entries whose search was cut before it reproduced them; absent if none. */
   readonly unconfirmed?: readonly EntryName[];
-  /** The ordinary entries near which failures of their own kind were excused; absent if none. */
+  /** The ordinary entries whose bug a known failure may hide; absent if none. */
   readonly suspended?: readonly EntryName[];
   /** The entries that their scenario cannot run. */
   readonly refused: readonly (EntryName & { readonly reason: string })[];

@@ -213,8 +213,14 @@ export class CorpusSearch {
     const { entry, kept } = search.run;
     const attempt = search.attempts.get(number)!;
     const hasOwn = ({ kinds }: Attempt): boolean => kinds.some((kind) => isOwnKind(kept, kind));
-    const isOtherKind = this.#isNew(attempt) && kept.verdict === "failed" && !hasOwn(attempt);
-    const isExcused = (firstOf(search, (each) => hasOwn(each) && !this.#isNew(each)) ?? runs) < runs;
+    const hasSame =
+      kept.kinds === undefined ? hasOwn(attempt) : attempt.kinds.some((kind) => kept.kinds!.includes(kind));
+    const isOtherKind = this.#isNew(attempt) && kept.verdict === "failed" && !hasSame;
+    // If a recorded run has a known kind, that may be its own under a new description.
+    const isExcused = [...search.attempts].some(
+      ([at, each]) =>
+        at < runs && each.kinds.length > 0 && !this.#isNew(each) && (at < search.recorded.length || hasOwn(each)),
+    );
     const reasons = Object.values(this.known.reasons({ entry, isCorpus: false }, attempt.kinds));
     const isKnownNear = number >= search.recorded.length && reasons.length === attempt.kinds.length;
     const reason = kept.kept?.known ?? (isKnownNear ? reasons[0] : undefined);

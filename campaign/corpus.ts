@@ -10,13 +10,12 @@ import {
   CORPUS_FOLDER,
   type CorpusEntry,
   corpusFileAmong,
-  corpusFilesOf,
   corpusFolder,
   entriesIn,
   isBlank,
   linesIn,
 } from "./corpus-file.ts";
-import { corpusFoldersOf, isSeedbed } from "./corpus-folders.ts";
+import { corpusFilesFor, isSeedbed } from "./corpus-folders.ts";
 import { type Repro, soleOf } from "./repro.ts";
 import type { PlannedRun } from "./run-plan.ts";
 
@@ -59,7 +58,7 @@ export function knownRuns(selected: readonly Cataloged[]): { readonly runs: Plan
 }
 
 function filesOf({ ref, scenario }: Cataloged): string[] {
-  return corpusFilesOf(scenario.name, corpusFoldersOf(ref.file));
+  return corpusFilesFor(scenario.name, ref.file);
 }
 
 function runsOf(

@@ -78,7 +78,9 @@ export function withoutFaults(input: ResolvedInput): ResolvedInput {
   return { ...input, plan: { format: 1, faults: [] }, choices: [] };
 }
 
-/** A repro of an earlier release has only its property. */
+/** A repro of an earlier release has only its property. Otherwise the anomaly decides: its check may have been renamed. */
 export function isOwnKind({ kinds, property }: Repro, kind: string): boolean {
-  return kinds === undefined ? property !== null && isKindOf(kind, property) : kinds.includes(kind);
+  const anomalyOf = (each: string): string => each.slice(each.indexOf(": ") + 1);
+  if (kinds === undefined) return property !== null && isKindOf(kind, property);
+  return kinds.some((each) => anomalyOf(each) === anomalyOf(kind));
 }

@@ -93,7 +93,7 @@ export type EntryResult = {
   readonly goneKinds?: readonly string[];
   /** The run fails with none of the entry's kinds. */
   readonly isOtherKind?: true;
-  /** Neighbours of an ordinary entry had its own kind, and were excused. */
+  /** A recorded run of an ordinary entry was excused, or a neighbour that had its own kind. */
   readonly isSuspended?: true;
   /** The reason of a known entry. For an ordinary one: that of the known failure whose kinds its neighbour has. */
   readonly reason?: string;

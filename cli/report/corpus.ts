@@ -106,7 +106,7 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
         : `corpus: ${kind} is known only with faults. If the known bug needs none: ${keep({ repro, known })}`,
     ),
     ...suspended.map(
-      ({ scenario, id }) => `corpus: a known failure hides the kind of entry ${id} of ${scenario} in runs near it`,
+      ({ scenario, id }) => `corpus: entry ${id} of ${scenario} meets a known failure, which may hide its own bug`,
     ),
   ];
   const more = lines.length - ENTRIES_SHOWN_MAX;

@@ -82,9 +82,11 @@ export function kindTable(
 export function baselineLines({ baseline, failureKinds: kinds = [] }: Report): string[] {
   if (baseline === undefined) return [];
   const { folder, isBySignature, otherFlags, absentKinds, lostMarks } = baseline;
-  const counts = ["new", "persisting", "gone", "not seen"].map(
-    (name) => `${[...kinds, ...absentKinds].filter(({ status }) => status === name).length} ${name}`,
-  );
+  // A kind has two rows if only some of its runs are excused.
+  const counts = ["new", "persisting", "gone", "not seen"].map((name) => {
+    const rows = [...kinds, ...absentKinds].filter(({ status }) => status === name);
+    return `${new Set(rows.map(({ scenario, kind }) => `${scenario} ${kind}`)).size} ${name}`;
+  });
   const marks = lostMarks.map(
     ({ scenario, mark, count }) => `mark no longer reached: ${scenario}: ${mark} (${counted(count, "time")} before)`,
   );

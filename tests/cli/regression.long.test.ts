@@ -50,14 +50,12 @@ async function keep(kind, flags = "", env = {}) {
 test("each kind is printed once, and the summary says what a range of seeds left out", async () => {
   await keep("rare");
   const { stdout, stderr } = await campaign("--seeds 1..60");
-  expect(stderr.match(/^ {4}it is \w+/gm).sort()).toEqual(["    it is often", "    it is rare"]);
-  expect(stderr.indexOf("two fails without any fault")).toBe(0);
-  expect(stdout).toMatch(
-    /runs +share +kind of failure\n +\d+ +\d+% +sound: often\n.*replay .*\n +\d+ +[\d.]+% +sound: rare\n/,
-  );
-  expect(stdout).toContain(
-    "corpus: 1 entry skipped because of --seeds 1..60\na range of seeds has no aimed runs (two)",
-  );
+  expect(stderr.match(/^found in .*/gm).sort()).toEqual(["found in two: sound: often", "found in two: sound: rare"]);
+  expect(stdout.match(/^ {4}it is \w+/gm)).toEqual(["    it is often", "    it is rare"]);
+  expect(stdout).toMatch(/kind: sound: often, in \d+ of 60 runs.*kind: sound: rare, in \d+ of 60 runs/s);
+  expect(stdout).toContain("two fails without any fault");
+  expect(stdout).toContain("corpus: 1 entry skipped because of --seeds 1..60\n");
+  expect(stdout).toContain("a range of seeds has no aimed runs (two)");
 });
 
 test("a rare kind keeps its repro behind more failures than the store has room for", async () => {
@@ -134,7 +132,7 @@ test("an entry that cannot run gives exit code 64 and the command that removes i
   await keep("often");
   const env = { BUGS: "none", FAULTS: "power-loss" };
   const { code, stdout } = await campaign("--seeds 5 --time-limit 10m", env);
-  expect([code, stdout]).toEqual([64, expect.stringMatching(/^two +6 +0 +1 /m)]);
+  expect([code, stdout]).toEqual([64, expect.stringMatching(/^tested two: 6 runs, 1 unknown/m)]);
   expect((await tool(/corpus remove \w+/.exec(stdout)[0])).code).toBe(0);
   const after = await campaign("--time-limit 10m", env);
   expect([after.code, after.stdout]).toEqual([
@@ -171,14 +169,44 @@ test("entries follow a scenario that moves, and one that is renamed passes only 
   expect((await tool(`corpus remove ${id}`)).stdout).toContain("from sim/corpus/three.jsonl");
 });
 
-test("an entry whose operation no longer works is refused", async () => {
+test("a corpus that a scenario left behind still counts, unless another scenario of that name is next to it", async () => {
   await keep("often");
-  edit("two.mjs", 'f: "write"', 'f: "put"');
+  shell("touch package.json; mkdir old new; cp two.mjs new; mv corpus two.mjs old");
+  const run = async () => JSON.parse((await tool("campaign new/two.mjs --seeds 1 -j 1 --no-shrink --json")).stdout);
+  expect((await run()).corpus.entries).toBe(0);
+  shell("rm old/two.mjs");
+  expect((await run()).corpus.failed).toHaveLength(1);
+  edit("new/two.mjs", '"two"', '"three"');
+  expect((await run()).vacuous.join()).toMatch(/mv old.corpus.two.jsonl old.corpus.three.jsonl/);
+});
+
+test("an entry whose check was renamed is not excused by a known failure of its kind", async () => {
+  await keep("often");
+  edit("two.mjs", '"sound"', '"sane"');
+  const { scenarios } = await report("--seeds 61..120");
+  expect(
+    (await tool(`keep ${scenarios[0].failures.find(({ kinds }) => `${kinds}` === "sane: often").repro} --known bug`))
+      .code,
+  ).toBe(0);
+  expect(await report("--seeds 1", { BUGS: "often" })).toMatchObject({
+    code: 1,
+    corpus: { failed: [{ isNear: false }] },
+  });
+});
+
+test.each([
+  ["was renamed, although it still succeeds", 'f: "put"', "ok", /"write", and now has "put"/],
+  ["has gained a key", 'f: "write", key: "k"', "ok", /"write", and now has "write" with a key/],
+  ["is gone, and fails", 'f: "put"', "fail", /no "write" succeeds/],
+])("an entry is refused if its operation %s", async (_, operation, type, reason) => {
+  await keep("often");
+  edit("two.mjs", 'f: "write"', operation);
   edit("two.mjs", "checks:", 'livenessOperations: (process) => [{ process, afterUs: 1, f: "put", value: 9 }], checks:');
-  const run = () => report("--seeds 1 --corpus-runs 0", { BUGS: "" });
-  expect((await run()).code).toBe(0);
-  edit("two.mjs", '({ value }) => ({ type: "ok"', '({ f, value }) => ({ type: f === "put" ? "ok" : "fail"');
-  expect(await run()).toMatchObject({ code: 64, corpus: { refused: [{ reason: expect.stringMatching(/"write"/) }] } });
+  edit("two.mjs", '({ value }) => ({ type: "ok", value })', `({ f }) => ({ type: f === "put" ? "ok" : "${type}" })`);
+  expect(await report("--seeds 1 --corpus-runs 0", { BUGS: "" })).toMatchObject({
+    code: 64,
+    corpus: { refused: [{ reason: expect.stringMatching(reason) }] },
+  });
 });
 
 test("keep waits for another that writes, and the entries of two branches merge", async () => {
