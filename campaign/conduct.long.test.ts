@@ -30,9 +30,8 @@ test("the steps come in order, and the report is stored before failures are shru
     reportFiles: { "verdict.txt": ({ verdict }) => verdict },
     onEvent: ({ type }) => void (type === "run" && seen.push(type)),
     onStep: ({ type }) => void seen.push(new StoredCampaign("steps").has("report") ? `${type}, stored` : type),
-    onShrunk: () => void seen.push("shrunk"),
   });
-  expect(seen).toEqual(["started", "run", "run", "reported, stored", "shrinking, stored", "shrunk", "shrunk, stored"]);
+  expect(seen).toEqual(["started", "run", "run", "reported, stored", "shrinking, stored"]);
   expect({ exitCode, shrunk }).toMatchObject({
     exitCode: 1,
     shrunk: [{ runs: 2, record: { after: { operations: 2 } } }],

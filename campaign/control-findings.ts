@@ -26,6 +26,6 @@ export function controlText({ scenario, seed, properties, disk }: ControlFinding
   return [
     `a failure of ${scenario} needs the strict disk model ${what}`,
     `  The same run holds if ${assumptions.join(", and if ")}.`,
-    `  If your system may assume that, give the scenario disk: () => ({ ${options.join(", ")} }).`,
+    `  Other failures may not. Only if your disks guarantee that, give the scenario disk: () => ({ ${options.join(", ")} }).`,
   ].join("\n");
 }

@@ -57,7 +57,8 @@ export async function printEnd(end: CampaignEnd, { names, reporters, terminal }:
       ? `replay: ${style.bold(replayCommand(null, scenario, seed))}`
       : `explain: ${style.bold(command(`explain ${nameOf(repro)}`))}`;
   const blocks = blockLines(report, examples, { style, isNumbered, nextOf });
-  const checked = end.checked.size > 0 || report.totals.runs === 0 ? [...end.checked] : await declaredChecks(scenarios);
+  const hasHeld = report.totals.runs > report.totals.failed + report.totals.unknown;
+  const checked = end.checked.size === 0 && hasHeld ? await declaredChecks(scenarios) : [...end.checked];
   const wish = { isVerbose, command, replayCommand, blocks, checked, isPlanGiven, places: placesOf(end, terminal) };
   for (const reporter of reporters) reporter.onSummary?.(report, wish);
 }

@@ -44,7 +44,11 @@ export function firstWrong(
     );
     const needsFinal = scenario.checks?.find(({ name }) => name === check.name)?.needsFinal === true;
     // Such a check takes the last reads of a beginning for the final ones, and may blame a read that was allowed.
-    return needsFinal && isEarly ? endOfProof(history, whole.evidence) : found;
+    if (needsFinal && isEarly) return endOfProof(history, whole.evidence);
+    // The steps must end at an operation that the description of the failure names.
+    const isNamed = history.some((event) => event.index === found.entry && endsAnyOf(whole.evidence, event));
+    const isOther = String(found.evidence.kinds) !== String(whole.evidence.kinds);
+    return (isOther && !isNamed && endOfProof(history, whole.evidence)) || found;
   } catch (error) {
     if (troubleOf(error) === null) throw error;
     return null;
@@ -54,11 +58,12 @@ export function firstWrong(
 }
 
 function endOfProof(history: readonly HistoryEvent[], evidence: Evidence): FirstWrong | null {
-  const last = history.findLast(
-    ({ type, process, timeUs }) =>
-      type !== "invoke" && evidence.proof.some((each) => each.process === process && each.returnUs === timeUs),
-  );
+  const last = history.findLast((event) => endsAnyOf(evidence, event));
   return last === undefined ? null : { entry: last.index, evidence };
+}
+
+function endsAnyOf({ proof }: Evidence, { type, process, timeUs }: HistoryEvent): boolean {
+  return type !== "invoke" && proof.some((each) => each.process === process && each.returnUs === timeUs);
 }
 
 function bisect(history: readonly HistoryEvent[], whole: Evidence, judge: (length: number) => Verdict): FirstWrong {

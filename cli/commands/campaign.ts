@@ -112,7 +112,9 @@ export async function campaignWithShrinking(
         print(event);
         if (event.type !== "run") return;
         done = `${event.done} of ${event.total} runs done; `;
-        for (const { name, verdict } of event.properties ?? []) if (verdict === "valid") checked.add(name);
+        // An entry of the corpus names the property that it was recorded with, which may be gone.
+        for (const { name, verdict } of event.line.isCorpus ? [] : (event.properties ?? []))
+          if (verdict === "valid") checked.add(name);
         onRun(event.line);
       },
       onShrinkRun: onRun,

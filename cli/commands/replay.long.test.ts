@@ -111,7 +111,7 @@ test("an artifact alone finds the scenario by its file's name, or where --scenar
   await expect(replay(artifact)).rejects.toThrow(/Give its current path with --scenario FILE/);
   const told = await replay(artifact, { scenario: path.join(copy, "mine.scenario.mjs") });
   expect(told.code).toBe(1);
-  expect(told.out).toMatch(/replay: .*repro\.json --scenario /);
+  expect(told.out).toMatch(/explain: .*repro\.json --scenario /);
 });
 
 test("of two files of one name the one that is as it was recorded is taken", async () => {

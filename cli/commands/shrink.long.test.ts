@@ -105,10 +105,8 @@ test("after a campaign the first failure of each kind is shrunk, unless --no-shr
   expect(shrunk()).toEqual([]);
   const results = fs.readFileSync("out/results.jsonl", "utf8");
   const resume = [...words.slice(0, -2), "--resume", "out", "--shrink-attempts", "2"];
-  const { err } = await captured(() => main(resume));
-  expect(err).toMatch(
-    /1 kind of failure.*shrinking mine: .* after 0 attempts.*shrunk: mine {2}pair: it is wrong \(3 runs\)/s,
-  );
+  const { out } = await captured(() => main(resume));
+  expect(out).toMatch(/FAIL {2}mine .*\(partly shrunk\)\n.*kind: pair: it is wrong, in 3 of 3 runs/s);
   expect(shrunk()).toEqual(["mine-1"]);
   expect(readRepro("out/failures/mine-1/shrunk.json").shrunk!.attempts).toBe(2);
   expect(fs.readFileSync("out/results.jsonl", "utf8")).toBe(results);

@@ -154,3 +154,10 @@ test("no line is wider than 100 columns, whatever is in the run", async () => {
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(100);
   expect(lines.at(-1)).toContain("<- violation");
 });
+
+test("of many faults in a run that is not shrunk, the steps mark the one that lost the write", async () => {
+  const { lines } = await explained(lessonStaleRead, { seed: "demo/14" });
+  expect(lines.join("\n")).toMatch(
+    /^linearizable fails: lost write: .*n1 loses its copy message to n3 [^\n]*<- fault/s,
+  );
+});

@@ -2,6 +2,7 @@
 import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
+import { familyOf, isFaultKind } from "../../nemesis/index.ts";
 import { NOTE } from "../../run/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { type ClientNames, withClientNames } from "./client-names.ts";
@@ -166,7 +167,11 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
     .map((window, i) => {
       const { links = [], order = [] } = injected[i] ?? {};
       const named = [...(window.hosts ?? []), ...links];
-      return { ...window, targets: named.length > 0 ? named : order };
+      const isEverywhere = injected[i] !== undefined && isFaultKind(window.kind) && familyOf(window.kind) === "network";
+      return {
+        ...window,
+        targets: [named, order].find(({ length }) => length > 0) ?? (isEverywhere ? ["all links"] : []),
+      };
     })
     .filter(({ startUs }) => startUs <= violationUs)
     .sort((x, y) => x.startUs - y.startUs);
@@ -177,7 +182,7 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
     ...(earlier > 0 ? [`${earlier} earlier`] : []),
     ...before
       .slice(-FAULTS_MAX)
-      .map(({ kind, targets, startUs, endUs }) => `${kind}${placeText(targets)} ${ms(startUs)}-${ms(endUs)} ms`),
+      .map(({ kind, targets, startUs, endUs }) => `${kind}${placeText(targets)} ${spanText(startUs, endUs)}`),
     ...(later > 0 ? [`${later} later`] : []),
     ...(fates === null ? [] : [`${fates}${placeText(linksOfFates(choices))}`]),
   ];
@@ -188,6 +193,7 @@ function placeText(targets: readonly string[]): string {
   return targets.length === 0 ? "" : ` (${listed(targets).replaceAll(">", "→")})`;
 }
 
-function ms(us: number): string {
-  return (us / 1000).toFixed(0);
+function spanText(startUs: number, endUs: number): string {
+  const [start, end] = [startUs, endUs].map((us) => (us / 1000).toFixed(0));
+  return start === end ? `at ${start} ms` : `${start}-${end} ms`;
 }

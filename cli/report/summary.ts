@@ -118,8 +118,8 @@ function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
   const named = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? [] : `${grouped(effective)} ${kind}`));
   const idle = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? kind : []));
   const parts = [
-    ...(named.length === 0 ? [] : [fitted(named, "more kind")]),
-    ...(idle.length === 0 ? [] : [`without effect: ${fitted(idle, "more kind")}`]),
+    ...(named.length === 0 ? [] : [fitted(named, "kinds")]),
+    ...(idle.length === 0 ? [] : [`without effect: ${fitted(idle, "kinds")}`]),
   ];
   return parts.length === 0 ? [] : [`faults: ${parts.join("; ")}`];
 }
@@ -127,9 +127,7 @@ function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
 function checkedLine({ scenarios, determinism }: CampaignReport, { checked = [], isVerbose }: SummaryWish): string[] {
   const compared = scenarios.reduce((sum, { specification }) => sum + (specification?.runs ?? 0), 0);
   const parts = [
-    ...(checked.length === 0
-      ? []
-      : [isVerbose ? checked.join(", ") : fitted(checked, "more property", "more properties")]),
+    ...(checked.length === 0 ? [] : [isVerbose ? checked.join(", ") : fitted(checked, "properties")]),
     ...(compared === 0 ? [] : [`TLA+ conformance in ${counted(compared, "run")}`]),
     ...(determinism.checked === 0 ? [] : [`determinism in ${counted(determinism.checked, "run")}`]),
   ];
@@ -137,11 +135,11 @@ function checkedLine({ scenarios, determinism }: CampaignReport, { checked = [],
 }
 
 /** As many as fit into most of a line, and the number of the others. */
-function fitted(items: readonly string[], noun: string, plural?: string): string {
+function fitted(items: readonly string[], plural: string): string {
   let count = items.length;
   while (count > 1 && items.slice(0, count).join(", ").length > WIDTH_MAX - 30) count--;
   const more = items.length - count;
-  return `${items.slice(0, count).join(", ")}${more === 0 ? "" : ` and ${counted(more, noun, plural)}`}`;
+  return more < 2 ? items.join(", ") : `${items.slice(0, count).join(", ")} and ${grouped(more)} more ${plural}`;
 }
 
 function knownLines({ failureKinds = [], scenarios }: CampaignReport): string[] {

@@ -26,7 +26,13 @@ export function countsLine(report: CampaignReport): string {
   const known = scenarios.reduce((sum, each) => sum + (each.known ?? 0), 0);
   const of =
     base === null || isRealTime(report) ? `seeds ${seeds}` : `${shellFlag("--base", base)} repeats these seeds`;
-  return `${counted(runs, "run")}, ${failed} failed, ${known === 0 ? "" : `${known} known, `}${unknown} unknown in ${(wallMs / 1000).toFixed(1)} s (${of})`;
+  const counts = [
+    `${counted(runs, "run")}, ${failed} failed`,
+    ...(known === 0 ? [] : [counted(known, "known failure")]),
+    // Next to known failures, "0 unknown" reads as "no other failures".
+    ...(known > 0 && unknown === 0 ? [] : [`${unknown} unknown`]),
+  ];
+  return `${counts.join(", ")} in ${(wallMs / 1000).toFixed(1)} s (${of})`;
 }
 
 /** Why the runs together tested too little, and then the verdict. */
@@ -45,7 +51,9 @@ export function verdictLines(report: CampaignReport, style: ChalkInstance): stri
   const line = (reason: string): string => `${head}${style.yellow.bold("unknown")}: ${reason}; ${counts}`;
   const last = vacuous.at(-1);
   if (report.totals.unknown > 0 || last === undefined) return [...reasons, line(causeOf(report))];
-  return last.includes("\n") ? [...reasons, line(last.split(/: |\n/)[0]!)] : [...reasons.slice(0, -1), line(last)];
+  // Advice keeps its own line, because it may end with a command to copy.
+  const [brief, advice] = last.split(last.includes("\n") ? /: |\n/ : /\. (?=[A-Z])/);
+  return [...(advice === undefined ? reasons.slice(0, -1) : reasons), line(brief!)];
 }
 
 /** The report names by a code why a fault was not injected. */

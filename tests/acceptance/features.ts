@@ -137,7 +137,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   maelstrom: async (project) => {
     const test = "seedbed maelstrom test -w broadcast --bin node_modules/seedbed/examples/maelstrom/broadcast.mjs";
     const flags = "--time-limit 10 --nemesis partition --seed 1 --workers 1";
-    expect(await project.expect(`${test} ${flags}`)).toMatch(/held: 1 run.*messages per operation: \d/s);
+    expect(await project.expect(`${test} ${flags}`)).toMatch(/messages per operation: \d.*held: 1 run/s);
   },
   debugger: async (project) => {
     const own = project.at("debugged");

@@ -18,13 +18,14 @@ describe.runIf(has("go"))("the installed package", () => {
     const campaign = blocksOf(section)[0]!.text.replace(/^npx (.*?) +#.*/s, "$1 --workers 1");
     const output = await project.expect(campaign, 1);
     expect(output).toMatch(/linearizable.*power-loss/s);
-    const [, seed, digest, replay] = /FAIL .*? seed "(\d+)".*?digest (\w+).*?npx (seedbed replay \S+)/s.exec(output)!;
-    expect(await project.expect(replay!, 1)).toContain(digest);
+    const [, seed] = /FAIL .*? seed "(\d+)"/.exec(output)!;
+    const replay = "seedbed replay";
+    expect(await project.expect(replay, 1)).toMatch(/digest \w+ = recorded/);
 
     const write = "check(json.NewEncoder(s.journal).Encode(entry))";
     const fix = /`(check\(.*?)`/.exec(section)![1];
     project.write({ "store.go": project.read("store.go").replace(write, `${write}\n${fix}`) });
-    expect((await project.run(replay!)).output).toMatch(/changed since the failure was recorded.*Go package quorum/);
+    expect((await project.run(replay)).output).toMatch(/changed since the failure was recorded.*Go package quorum/);
     await project.expect(campaign.replace("1..20", `${seed}..${Number(seed) + 1}`));
   });
 

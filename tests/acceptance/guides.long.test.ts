@@ -74,6 +74,6 @@ test("try writes a scenario for a service, and runs it", async () => {
   const { code, output } = await folder.run("seedbed try ./server.js --seeds 2 --base guide --workers 1");
   // The service of the guide has bugs, which these seeds may or may not find.
   expect(output).toMatch(/GET \/ +200.*2 runs/s);
-  expect(code, output).toBe(output.includes("explaining") ? 1 : 2);
+  expect(code, output).toBe(/^failed: /m.test(output) ? 1 : 2);
   expect(folder.read("server.scenario.mjs")).toContain("seedbed/services");
 });

@@ -52,7 +52,8 @@ async function runSection(name: string, folder: Project): Promise<string> {
 
 test("every fault of the example plan has an effect", async () => {
   const output = await runSection("plans", project);
-  for (const kind of ["partition", "loss", "power-loss"]) expect(output).toContain(` ${kind} 3/3`);
+  for (const kind of ["partition", "loss", "power-loss"])
+    expect(output).toMatch(RegExp(`^faults: .*\\b3 ${kind}`, "m"));
 });
 
 test("the specification of examples/backup finds its bug, and the fix holds", async () => {
@@ -63,7 +64,7 @@ test("the specification of examples/backup finds its bug, and the fix holds", as
   folder.write({
     "specs/Backup.tla": module.replace("self > copied", "self # copied").replace("acknowledged <= copied", "TRUE"),
   });
-  expect(await folder.expect(/seedbed replay .*/.exec(output)![0])).toContain("the specification has changed");
+  expect(await folder.expect("seedbed replay")).toContain("the specification has changed");
   folder.write({
     "specs/Backup.tla": module,
     "register.js": folder.read("register.js").replace("version !== stored", "version > stored"),
@@ -93,11 +94,11 @@ const INPUT = "--seed 1 --set clients=4 --plan reorder.json";
 
 test.each(["campaign -j 1", "run --quiet", "tla validate"])("the commands that %s suggests fail too", async (words) => {
   for (const output of await follow(await seedbed(`${words} 'a pair.mjs#first' ${INPUT}`, 1), 1))
-    expect(output).toContain("Copy does not allow this step");
+    expect(output.replace(/\s+/g, " ")).toMatch(/(does not allow|is not what Backup allows): Copy/);
 });
 
 test("the command for a run without a repro repeats it with its file, settings and plan", async () => {
-  const [digest] = /digest \w+/.exec(await seedbed(`run 'a pair.mjs#second' ${INPUT}`, 1))!;
+  const [, digest] = /digest (\w+)/.exec(await seedbed(`run 'a pair.mjs#second' ${INPUT}`, 1))!;
   project.write({ hangs: "" });
   const outputs = [
     await seedbed(`campaign 'a pair.mjs' --grep second ${INPUT} --run-timeout 200ms --shard 0/1 --out shard`, 2),
@@ -105,7 +106,12 @@ test("the command for a run without a repro repeats it with its file, settings a
     await seedbed(`campaign 'a pair.mjs' lesson-stale-read --grep second ${INPUT} --run-timeout 200ms`, 2),
   ];
   fs.rmSync(path.join(project.folder, "hangs"));
-  for (const output of outputs) expect((await follow(output, 1))[0]).toContain(digest);
+  for (const output of outputs) {
+    expect(output).not.toContain("checked:");
+    // A campaign prints digests only with this flag.
+    const verbose = output.replace(/npx seedbed campaign .*/, "$& --verbose --no-shrink");
+    expect((await follow(verbose, 1))[0]).toContain(digest);
+  }
 });
 
 test("the arguments and flags that errors suggest resolve them", async () => {

@@ -23,7 +23,7 @@ test("monitors that judged nothing make a campaign unknown, also when it is merg
     'the monitors "listening", "own" checked nothing in any run of watched: nothing was published on the channel "claim"';
   const { code, stdout } = await campaign("watched optional", "--seeds 1..3 --set claims=false --shard 1/1 --out idle");
   expect(code).toBe(2);
-  expect(stdout).toContain(`unknown: ${reason}\n`);
+  expect(stdout).toContain(`\nunknown: ${reason}; 6 runs`);
   expect(stdout).toContain('tested little: in optional, nothing was published on the channel "claim"\n');
   const merged = await seedbed(["merge", "idle", "--out", "merged", "--json"], { cwd });
   expect([merged.code, JSON.parse(merged.stdout).vacuous]).toEqual([2, [reason]]);
@@ -37,8 +37,8 @@ test("one run in which they judged is enough, and the summary names the faults t
     { connectionBroke: true, clientWasHit: true },
     undefined,
   ]);
-  expect(stdout).toMatch(/tested little: in mild, no connection broke; "reset"/);
-  expect(stdout).toMatch(/tested little: in mild, no client was hit; faults.clientKinds/);
+  expect(stdout).toMatch(/tested little: .*in mild, no connection broke \("reset"/);
+  expect(stdout).toMatch(/tested little: .*in mild, no client was hit \(faults.clientKinds/);
 });
 
 test("a scenario with the same error in every run is given up, and the others go on", async () => {

@@ -54,9 +54,9 @@ test("a reader that is gone changes no exit code", async () => {
 
 test("SIGTERM ends a campaign as Ctrl-C does", async () => {
   let isSent = false;
-  const { code, stdout } = await seedbed(["campaign", "lesson-stale-read", "--seeds", "1000"], {
+  const { code, stdout } = await seedbed(["campaign", "lesson-stale-read", "--seeds", "100000"], {
     onErr: (text, kill) => {
-      if (isSent || !text.includes("repeats these seeds")) return;
+      if (isSent || !text.includes("found in ")) return;
       isSent = true;
       kill("SIGTERM");
     },

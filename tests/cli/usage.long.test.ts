@@ -20,7 +20,7 @@ const bad: readonly (readonly [string, readonly string[], RegExp])[] = [
   [
     "a far command",
     ["foo"],
-    /There is no command "foo"\. Commands are: start, try, flows, record, init, lesson, .* Run .* --help\.$/,
+    /There is no command "foo"\. Commands are: start, init, campaign, explain, replay, .* Run .* --help\.$/,
   ],
   ["a near command", ["cmapaign"], /There is no command "cmapaign"\. Did you mean campaign\?/],
   ["a near command below another", ["corpus", "ad", "x"], /no command "corpus ad"\. Did you mean corpus add\?/],

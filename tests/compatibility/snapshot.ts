@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
+import yargs from "yargs";
 import { main } from "../../cli/program.ts";
 import type { Api } from "./api-shape.ts";
 import { breakingChanges } from "./compare-api.ts";
@@ -37,6 +38,10 @@ export function writeSnapshot(snapshot: Snapshot): void {
 
 async function helpOf(words: readonly string[]): Promise<string> {
   const { log } = console;
+  // The help hides the types and choices that the snapshot is made of.
+  const parser = Object.getPrototypeOf(yargs()) as { usageConfiguration: unknown };
+  const { usageConfiguration } = parser;
+  parser.usageConfiguration = (): void => {};
   let help = "";
   console.log = (text: string): void => {
     help += `${text}\n`;
@@ -45,6 +50,7 @@ async function helpOf(words: readonly string[]): Promise<string> {
     await main([...words, "--help"]);
   } finally {
     console.log = log;
+    parser.usageConfiguration = usageConfiguration;
   }
   return stripVTControlCharacters(help);
 }

@@ -40,9 +40,11 @@ const SUBJECTS = {
   workload: {
     files: {
       ...toys,
-      // A request that is sent again gets a new id, and so is executed twice.
+      // The fourth repetition of a request gets a new id, and so is executed again.
       "repeating.mjs": toys["counter.participant.mjs"].replace("./rpc", "./repeating-rpc"),
-      "repeating-rpc.mjs": toys["rpc.mjs"].replace("() => send(host, request), 400", "() => send(host, { ...request, id: Math.random() }) ?? send(host, request), 400"),
+      "repeating-rpc.mjs": toys["rpc.mjs"]
+        .replace("const timer", "let tries = 0;\n  const timer")
+        .replace("(host, request), 400", "(host, ++tries === 4 ? { ...request, id: Math.random() } : request), 400"),
       "repeating.scenario.mjs": toys["counter.scenario.mjs"].replace("counter.participant", "repeating"),
     },
     correct: "counter.scenario.mjs",
