@@ -17,7 +17,9 @@ export function corpusFoldersOf(file: string | null): string[] {
 /** The files with the entries of a scenario: those near it, and any that it left behind when it moved. */
 export function corpusFilesFor(name: string, file: string | null): string[] {
   const near = corpusFoldersOf(file);
-  const far = file === null ? [] : allCorpusFolders().filter((folder) => !near.includes(folder));
+  // It may have moved into a package of a larger repository.
+  const around = file === null ? [] : [...allCorpusFolders(), ...withOthers(upTo([".git"], path.resolve(file, "..")))];
+  const far = [...new Set(around)].filter((folder) => !near.includes(folder));
   const isLeftBehind = (corpus: string): boolean =>
     hasRepros(corpus) && recordedFilesOf(corpus).every((each) => fs.realpathSync(each) === fs.realpathSync(file!));
   return [...corpusFilesOf(name, near), ...corpusFilesOf(name, far).filter(isLeftBehind)];
@@ -69,10 +71,14 @@ function withOthers(parents: readonly string[]): string[] {
   return [...new Set([CORPUS_FOLDER, ...others])];
 }
 
-/** Only `start` if it is in no project. */
 function upToProject(start: string): string[] {
+  return upTo(["package.json", ".git"], start);
+}
+
+/** The folders from `start` up to the first that has one of these names. Only `start` if none has. */
+function upTo(names: readonly string[], start: string): string[] {
   const folders = [start];
-  for (let at = start; !["package.json", ".git"].some((name) => fs.existsSync(path.join(at, name))); folders.push(at)) {
+  for (let at = start; !names.some((name) => fs.existsSync(path.join(at, name))); folders.push(at)) {
     if (at === path.dirname(at)) return [start];
     at = path.dirname(at);
   }

@@ -34,11 +34,15 @@ export function brokenOperation(
   scenario: Scenario,
   runs: readonly { readonly input: RunInput; readonly isShrunk: boolean; readonly summary: RunSummary }[],
 ): string | undefined {
-  for (const { input, summary } of runs)
+  for (const { input, isShrunk, summary } of runs)
     for (const { f, error } of summary.failedOperations ?? []) {
       if (!isGenerated(scenario, input, (each) => each.f === f))
-        return `no ${quoted(f)} succeeds, and the scenario no longer has that operation. Rename it in the entry.`;
-      if (error !== undefined) return `every ${quoted(f)} throws (${error}). Update that operation in the entry.`;
+        return `no ${quoted(f)} succeeds, and the scenario no longer has that operation.`;
+      const shapes = new Set(input.workload?.flatMap((each) => (each.f === f ? shapeOf(each.value) : [])));
+      // Shrinking simplifies values.
+      if (!isShrunk && !isGenerated(scenario, input, (each) => each.f === f && shapes.has(shapeOf(each.value))))
+        return `no ${quoted(f)} succeeds, and the scenario now gives it another type of value.`;
+      if (error !== undefined) return `every ${quoted(f)} throws (${error}).`;
     }
   return runs.flatMap(({ input, isShrunk }) => (isShrunk ? [] : (replacedIn(scenario, input) ?? [])))[0];
 }
@@ -50,11 +54,16 @@ function replacedIn(scenario: Scenario, input: RunInput): string | undefined {
   const added = today?.map(formOf).find((form) => !recorded.has(form));
   const gone = added && [...recorded].find((form) => !isGenerated(scenario, input, (each) => formOf(each) === form));
   if (!gone) return undefined;
-  return `the scenario no longer has the operation ${gone}, and now has ${added}. Update it in the entry.`;
+  return `the scenario no longer has the operation ${gone}, and now has ${added}.`;
 }
 
 function formOf({ f, key }: PlannedOperation): string {
   return key === undefined ? quoted(f) : `${quoted(f)} with a key`;
+}
+
+function shapeOf(value: unknown = null): string {
+  if (value === null || typeof value !== "object") return value === null ? "null" : typeof value;
+  return Array.isArray(value) ? "array" : `{${Object.keys(value).sort()}}`;
 }
 
 function generated(scenario: Scenario, input: RunInput): readonly PlannedOperation[] | undefined {

@@ -79,7 +79,7 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
   const lines = [
     ...refused.map(
       ({ scenario, id, reason }) =>
-        `corpus: ${scenario} cannot run entry ${id}: ${reason.replace(/\s*\n\s*/g, " ")} To remove it: ${command(`corpus remove ${id}`)}`,
+        `corpus: ${scenario} cannot run entry ${id}: ${reason.replace(/\s*\n\s*/g, " ")} Edit the entry, or remove it: ${command(`corpus remove ${id}`)}`,
     ),
     ...gone.flatMap(({ scenario, id, kinds, ...repair }) => {
       const head = `corpus: known entry ${id} of ${scenario} no longer`;

@@ -176,6 +176,12 @@ test("a corpus that a scenario left behind still counts, unless another scenario
   expect((await run()).corpus.entries).toBe(0);
   shell("rm old/two.mjs");
   expect((await run()).corpus.failed).toHaveLength(1);
+  shell("mkdir .git; touch new/package.json; mv old/corpus .");
+  const inPackage = await seedbed("campaign two.mjs --seeds 1 -j 1 --no-shrink --json".split(" "), {
+    cwd: `${cwd}/new`,
+  });
+  expect(JSON.parse(inPackage.stdout).corpus.failed).toHaveLength(1);
+  shell("mv corpus old");
   edit("new/two.mjs", '"two"', '"three"');
   expect((await run()).vacuous.join()).toMatch(/mv old.corpus.two.jsonl old.corpus.three.jsonl/);
 });
@@ -195,12 +201,13 @@ test("an entry whose check was renamed is not excused by a known failure of its 
 });
 
 test.each([
-  ["was renamed, although it still succeeds", 'f: "put"', "ok", /"write", and now has "put"/],
-  ["has gained a key", 'f: "write", key: "k"', "ok", /"write", and now has "write" with a key/],
-  ["is gone, and fails", 'f: "put"', "fail", /no "write" succeeds/],
+  ["was renamed, although it still succeeds", 'f: "put", value: 9', "ok", /"write", and now has "put"/],
+  ["has gained a key", 'f: "write", key: "k", value: 9', "ok", /"write", and now has "write" with a key/],
+  ["fails with its old type of value", 'f: "write", value: {}', "fail", /another type of value/],
+  ["is gone, and fails", 'f: "put", value: 9', "fail", /no "write" succeeds/],
 ])("an entry is refused if its operation %s", async (_, operation, type, reason) => {
   await keep("often");
-  edit("two.mjs", 'f: "write"', operation);
+  edit("two.mjs", 'f: "write", value: random.below(20)', operation);
   edit("two.mjs", "checks:", 'livenessOperations: (process) => [{ process, afterUs: 1, f: "put", value: 9 }], checks:');
   edit("two.mjs", '({ value }) => ({ type: "ok", value })', `({ f }) => ({ type: f === "put" ? "ok" : "${type}" })`);
   expect(await report("--seeds 1 --corpus-runs 0", { BUGS: "" })).toMatchObject({
