@@ -61,21 +61,24 @@ test.each([...new Set(REGRESSIONS.map(([name]) => name))])("guest-%s holds on th
 });
 
 test("packages that only these scenarios use have one digest under all barrier policies", () => {
-  const args = ["runtime/boot.mjs", "tests/guests/policies.mjs", "guest-automerge", "guest-bullmq", "guest-postgres"];
+  const names = sweep(["guest-bullmq"], ["guest-automerge", "guest-bullmq", "guest-postgres"]);
+  const args = ["runtime/boot.mjs", "tests/guests/policies.mjs", ...names];
   const lines = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).trim().split("\n");
-  expect(lines).toEqual(Array(3).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
+  expect(lines).toEqual(Array(names.length).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
 }, 600_000);
 
-test.each([
+const MISTAKES = [
   ["bullmq", "syncsLate", "5..9"],
-  ["ws", "forgetsOffset", "1..30"],
   ["write-file-atomic", "trustsRename", "5..9"],
   ["postgres", "skipsSync", "5..9"],
+  ["ws", "forgetsOffset", "1..30"],
   ["postgres", "autocommits", "1..5"],
   ["mqtt", "hasPubrelBug", "4..20"],
   ["socket-io", "hasSessionBug", "49..400"],
   ["socket-io", "hasBufferBug", "86..400"],
-])("guest-%s fails with %s", (name, mistake, seeds) => {
+];
+
+test.each(MISTAKES.slice(0, sweep(3, undefined)))("guest-%s fails with %s", (name, mistake, seeds) => {
   const flags = ["--seeds", seeds, "--set", `${mistake}=true`, "--workers", "1", "--bail", SAME_PLANS];
   const { said } = campaign(`guest-${name}`, ...flags);
   expect(said).toMatch(/FAIL .*\n +(?:delivery|bank)[;\n]/);
@@ -128,13 +131,13 @@ const repros = fs
   .map((name) => `${repository}/tests/findings/${name}/repro.json`)
   .filter((file) => fs.existsSync(file));
 
-test("every finding replays, with the same output in a second process", () => {
+test("every finding replays with its digest, and with the same output each time", () => {
   expect(repros).not.toEqual([]);
   for (const file of repros) {
     const { node, digest, property } = JSON.parse(fs.readFileSync(file, "utf8"));
     const args = ["runtime/boot.mjs", "cli/main.ts", "replay", file];
     const outputs = Array.from(
-      { length: 2 },
+      { length: sweep(1, 2) },
       () => spawnSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).stdout,
     );
     expect(new Set(outputs).size).toBe(1);

@@ -1,6 +1,7 @@
 /** Plain `try` finds a bug of each kind without an invariant, and the fixed twins hold. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { readPage } from "../docs/pages.ts";
+import { sweep } from "../sweep.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
 const PACKAGES = [
@@ -102,14 +103,16 @@ test("a double charge through stripe and a half-done transfer in SQLite are foun
   await folder.expect("seedbed campaign pay.scenario.mjs --episodes only --workers 1");
 }, 600_000);
 
-test.each([
+const REPORTED = [
   [
     "cart",
     ["cart", "login"].map((path) => `as-if-serial: a lost update of POST /${path} in sess:* in Redis (expiring)`),
   ],
   ["ledger", ["releases-resources: the pool after a failed BEGIN"]],
   ["mail", ["recovers: an outage of redis"]],
-])(
+] as const;
+
+test.each(REPORTED.slice(sweep(-1, 0)))(
   "the reported bug of the package in %s is found",
   async (name, findings) => {
     expect(acceptedBy(await service(name, name === "ledger").expect(TRY, 1))).toEqual(findings);

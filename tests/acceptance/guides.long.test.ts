@@ -1,6 +1,7 @@
 /** The examples of the guides about guests and those in examples/, in a project that has their packages. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
+import { sweep } from "../sweep.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
 const { dependencies } = JSON.parse(readPage("scenarios/guests/programs/package.json"));
@@ -36,10 +37,13 @@ test.each(["services/guests", "servers/guests-redis"])(
   },
 );
 
-test.each([
+const CAUSES = [
   ["shop", /server\.js:5\b.*? to db: update "products".*<- not followed by the usual INSERT \(\S*server\.js:6/],
   ["invoices", /worker\.js:5\) to redis: RPUSH issued (\w+) .*<- fault.*RPUSH issued \1 .*<- wrong value written/],
-])(
+] as const;
+
+// processes.long.test.ts also finds the bug of invoices.
+test.each(CAUSES.slice(0, sweep(1, 2)))(
   "the bug of examples/%s is found and explained, and its fix holds",
   async (name, cause) => {
     const folder = filesOf("examples/README.md", "examples").at(name);

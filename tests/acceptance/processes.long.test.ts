@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import * as net from "node:net";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { exampleFiles, readPage } from "../docs/pages.ts";
+import { sweep } from "../sweep.ts";
 import { Project } from "./project.ts";
 
 const PACKAGES = "express@5.3.0 knex@3.3.0 pg@8.23.1 bullmq@6.7.12 ioredis@6.2.0 mysql2@3.27.0";
@@ -70,7 +71,9 @@ const EXAMPLES = {
 };
 
 describe.concurrent("real processes", { timeout: 900_000 }, () => {
-  const cases = Object.keys(EXAMPLES).flatMap((name) => [false, true].map((isFixed) => ({ name, isFixed })));
+  const cases = Object.keys(EXAMPLES).flatMap((name) =>
+    (sweep(name === "bank", true) ? [false, true] : [false]).map((isFixed) => ({ name, isFixed })),
+  );
   test.each(cases)("$name has the findings of its simulation (corrected: $isFixed)", async ({ name, isFixed }) => {
     const { step, fields, check, fix } = EXAMPLES[name];
     const folder = application(`${name}-${isFixed}`, exampleFiles(name), step, fields);

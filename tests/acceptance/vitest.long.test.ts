@@ -90,7 +90,7 @@ describe.each([
     );
   }, 300_000);
 
-  // package.long.test.ts has a failure under vitest 4.
+  // In the short version, the two majors share the tests. package.long.test.ts has a failure under vitest 4.
   test.runIf(sweep(major > 20, true))(
     "the tutorial's example fails in one screen, shrunk, once it must survive kills",
     async () => {
@@ -107,25 +107,31 @@ describe.each([
     },
   );
 
-  test("it holds in projects of each pool, with coverage, and keeps results with the project", async () => {
-    // Each test compares the digest of counted code with that of a runner.
-    expect(await vitest(`-c pools.config.mjs --coverage --coverage.provider ${provider}`)).toMatch(
-      /3 passed.*plain\.ts.*exit 0/s,
-    );
-    for (const pool of POOLS) expect(fs.readdirSync(path.join(cwd, pool, ".seedbed/tests"))).toHaveLength(1);
-  });
+  test.runIf(sweep(major > 20, true))(
+    "it holds in projects of each pool, with coverage, and keeps results with the project",
+    async () => {
+      // Each test compares the digest of counted code with that of a runner.
+      expect(await vitest(`-c pools.config.mjs --coverage --coverage.provider ${provider}`)).toMatch(
+        /3 passed.*plain\.ts.*exit 0/s,
+      );
+      for (const pool of POOLS) expect(fs.readdirSync(path.join(cwd, pool, ".seedbed/tests"))).toHaveLength(1);
+    },
+  );
 
-  test("what vitest does differently is refused by name, and a run that hangs is named by its seed", async () => {
-    const said = await vitest("-c odd.config.mjs odd/");
-    expect(said).toMatch(/odd\/alias.ts needs an alias or a plugin of vitest: .*@nowhere/);
-    expect(said).toContain("odd/swapped.ts uses odd/fake.ts only by an alias");
-    expect(said).toContain("odd/mocked.ts uses odd/fake.ts, which vi.mock replaces");
-    expect(said).toContain('seed "1" runs differently under vitest');
-    expect(said).toContain("the timers are fake");
-    expect(said).toContain('seed "stuck" is unknown: killed: time');
-  });
+  test.runIf(sweep(major === 20, true))(
+    "what vitest does differently is refused by name, and a run that hangs is named by its seed",
+    async () => {
+      const said = await vitest("-c odd.config.mjs odd/");
+      expect(said).toMatch(/odd\/alias.ts needs an alias or a plugin of vitest: .*@nowhere/);
+      expect(said).toContain("odd/swapped.ts uses odd/fake.ts only by an alias");
+      expect(said).toContain("odd/mocked.ts uses odd/fake.ts, which vi.mock replaces");
+      expect(said).toContain('seed "1" runs differently under vitest');
+      expect(said).toContain("the timers are fake");
+      expect(said).toContain('seed "stuck" is unknown: killed: time');
+    },
+  );
 
-  test.runIf(process.platform === "linux").each([
+  test.runIf(process.platform === "linux" && sweep(major === 20, true)).each([
     ["forks", "SIGINT"],
     ["forks", "SIGKILL"],
     ["threads", "SIGKILL"],

@@ -33,8 +33,9 @@ const inTypeScript = new Map([
 ]);
 
 test.each([
-  ["visits.scenario.mjs", guide],
   ["visits.scenario.ts", inTypeScript],
+  // The bug is also found from these files in tests/acceptance/guides.long.test.ts.
+  ...sweep([], [["visits.scenario.mjs", guide]]),
 ])(
   "%s of guests-redis.md counts a visit twice, and with the option of the page it does not",
   (file, files) => {
