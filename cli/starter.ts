@@ -181,11 +181,37 @@ export const REGISTER: Starter = {
 /** The compiled files lie one folder deeper than their sources. */
 const TOYS = new URL(`${import.meta.url.endsWith(".ts") ? ".." : "../.."}/examples/workloads/`, import.meta.url);
 
+const GO_TOYS = new URL("../go-workloads/", TOYS);
+
+const toysAmong = (files: readonly string[]): string[] =>
+  files.flatMap((file) => /^(.*)\.scenario\.mjs$/.exec(file)?.[1] ?? []);
+const fileNameOf = (workload: string): string =>
+  workload.replace(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+
+/** The same with a participant in Go, which is a module of its own. `seedbed` leads from the starter to our module. */
+export function goStarterOf(workload: string | undefined, seedbed: string): Starter {
+  const read = (file: string): string => fs.readFileSync(new URL(file, GO_TOYS), "utf8");
+  const names = toysAmong(fs.readdirSync(GO_TOYS).sort());
+  const name = fileNameOf(workload ?? "");
+  if (!names.includes(name))
+    throw new UsageError(
+      `--go needs --workload with one of ${names.join(", ")}. docs/simulation/go.md#libraries describes the other workloads.`,
+    );
+  const scenario = `${name}.scenario.mjs`;
+  const files = {
+    [scenario]: read(scenario),
+    [`${name}/main.go`]: read(`${name}/main.go`),
+    [`${name}/redis.go`]: read("redis.go"),
+    [`${name}/go.mod`]: `module toy\n\ngo 1.19\n\nrequire seedbed v0.0.0\n\nreplace seedbed => ../${seedbed}\n`,
+  };
+  return { name, scenario, files };
+}
+
 /** The toy of a workload, from the package's examples. Throws UsageError for an unknown name. */
 export function starterOf(workload: string): Starter {
   const all = fs.readdirSync(TOYS).sort();
-  const names = all.flatMap((file) => /^(.*)\.scenario\.mjs$/.exec(file)?.[1] ?? []);
-  const name = workload.replace(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  const names = toysAmong(all);
+  const name = fileNameOf(workload);
   if (!names.includes(name))
     throw new UsageError(`--workload: there is no ${quoted(workload)}. ${suggestion(name, names, "Workloads")}`);
   const own = [...all.filter((file) => file.startsWith(`${name}.`)), "rpc.mjs"];

@@ -176,6 +176,7 @@ export class Run {
     this.#workload = new Workload(stage, this.#context.clients);
     if (this.#context.settings["findsStuck"] === true)
       this.#control.world.loopStepsMax = limits.loopStepsMax ?? LOOP_STEPS_MAX;
+    this.#control.world.followsLinux = this.#context.settings["followsLinux"] === true;
     this.loops = new EndlessLoops(this.#control, options.usualLoops ?? []);
     this.#addHosts();
     this.#isSpecificationAlone = options.isSpecificationAlone ?? false;

@@ -30,4 +30,5 @@ export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
   isSliced: BOOLEAN,
   isFifo: BOOLEAN,
   findsStuck: BOOLEAN,
+  followsLinux: BOOLEAN,
 };

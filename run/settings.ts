@@ -96,6 +96,12 @@ export const COMMON_SETTINGS = {
     inOlderRepros: false,
     about: "finds programs that cannot restart, and loops that never wait; off in repros of 0.4.0",
   },
+  followsLinux: {
+    kind: "boolean",
+    truePerMillion: 1_000_000,
+    inOlderRepros: false,
+    about: "the disks and sockets of guests promise no more than Linux; off in repros of 0.4.0",
+  },
 } as const;
 
 /** The values that a declared setting can have. `--set` may hold a choice of numbers at another number. */
@@ -111,7 +117,7 @@ type ValuesOf<S extends SettingsSpec> = { readonly [Name in keyof S]: ValueOf<S[
 
 /** The values of the settings declared in `S`, and of the common settings that a scenario may need. */
 export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> &
-  ValuesOf<Omit<typeof COMMON_SETTINGS, "findsStuck">>;
+  ValuesOf<Omit<typeof COMMON_SETTINGS, "findsStuck" | "followsLinux">>;
 
 /** The settings of a scenario that declares none of its own. */
 export type NoSettings = { readonly [name in never]: Setting };

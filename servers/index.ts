@@ -3,6 +3,7 @@ export type { GuestOptions } from "../runtime/guests/boot.ts";
 export { GuestError } from "../runtime/guests/errors.ts";
 export { guest, guestClient } from "../runtime/guests/guest.ts";
 export { type GoHost, type GoHostOptions, type GoOptions, type GoProgram, go } from "../runtime/guests/go/go.ts";
+export type { GoParticipant } from "../runtime/guests/go/starter.ts";
 export type { OldVersion } from "../runtime/guests/versions/old-version.ts";
 export { redisServer } from "../runtime/guests/emulators.ts";
 export { comesToRest } from "../runtime/guests/rest.ts";

@@ -53,6 +53,8 @@ export type HostGlobals = {
   readonly deny?: (kind: "refused" | "optional" | "unresolved", what: string) => void;
   /** A Node or Go program begins. Returns null if the run does not look for stuck guests. */
   readonly startGuest?: (kind: "service" | "script") => LoopWatch | null;
+  /** False in repros of 0.4.0, whose guests keep the disk and the sockets that they had. */
+  readonly followsLinux?: boolean;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;
 };

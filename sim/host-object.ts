@@ -46,6 +46,7 @@ export class SimulatedHost {
       isAlive: true,
       isPaused: false,
       busyUntilUs: 0,
+      followsLinux: false,
       onUncaught: null,
       onStop: null,
       globals: this.#globals(boot),
@@ -218,6 +219,7 @@ export class SimulatedHost {
 
   #startGuest(kind: "service" | "script"): LoopWatch | null {
     const world = this.#world;
+    this.incarnation.followsLinux = world.followsLinux;
     if (world.loopStepsMax === null) return null;
     this.#crashes.guest = kind;
     return {
@@ -250,6 +252,7 @@ export class SimulatedHost {
         this.#world.print(this.#parts.name, stream, text);
       },
       startGuest: (kind) => this.#startGuest(kind),
+      followsLinux: this.#world.followsLinux,
       uncaught: (error) => this.#world.uncaught(this.incarnation, error),
       note: (word) => this.#world.note(word),
       hasHost: this.#parts.hasHost,

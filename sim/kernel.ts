@@ -16,6 +16,8 @@ export type Incarnation = {
   isPaused: boolean;
   /** The true time until which a blocking call occupies its thread. Earlier events are deferred. */
   busyUntilUs?: number;
+  /** It runs a Node or Go program, in a world that follows Linux. */
+  followsLinux?: boolean;
   /** Called before an uncaught error crashes the program. Returning true prevents the crash. */
   onUncaught?: UncaughtHandler | null;
   /** Called on SIGTERM. Returns false if the program does not handle it. */
@@ -149,6 +151,8 @@ export type Kernel = {
   ): void;
   /** Whether the points of sim/net/commands.ts are offered. Naming them costs time, so most runs do without. */
   readonly hasCommandPoints?: boolean;
+  /** The disks and sockets of guests behave as on Linux. Otherwise they behave as in 0.4.0, for its repros. */
+  readonly followsLinux?: boolean;
   /** True in the sampled runs that re-encode messages at delivery and check the claims of synchronous handlers. */
   readonly isDeepChecking: boolean;
 };
@@ -198,6 +202,7 @@ export const PURPOSE = {
   diskNameMood: 62,
   diskShortPrefix: 63,
   diskGarbage: 64,
+  diskListing: 65,
   buggifySite: 80,
   buggifyVisit: 81,
   clock: 90,

@@ -68,7 +68,11 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     serverOf(isRedis(each) && parts.needsNoStorage !== true ? DURABLE_REDIS : each);
   const programs = new Map(named?.map(([name, each]) => [name, programOf(each)]));
   const common = server === undefined ? undefined : programOf(server);
-  const contract = { ...parts, timeoutUs, loader: loaderOf(definition.participant) };
+  const contract = {
+    ...parts,
+    timeoutUs,
+    loader: loaderOf(definition.participant, { workload: parts.workload, timeoutUs }),
+  };
   const others = (names: readonly string[], own: string): string[] => names.filter((name) => name !== own);
   const given = passedOn(definition);
   return scenario({

@@ -47,7 +47,9 @@ export class Participant<Functions> {
     this.#contract = contract;
     this.ready = new Promise((resolve) =>
       host.spawn("participant", async () => {
-        const functions = this.#checked((await contract.loader.load(host, neighbors)).functions);
+        const loaded = await contract.loader.load(host, neighbors);
+        if (loaded.problem !== undefined) throw this.mistake(loaded.problem);
+        const functions = this.#checked(loaded.functions);
         if (await this.orRestart("start", () => functions.start?.())) resolve(functions);
       }),
     );
@@ -111,7 +113,7 @@ export class Participant<Functions> {
   /** The error for a mistake in the user's functions. Thrown in a task, it ends the command with exit code 64. */
   mistake(what: string): ScenarioError {
     const { workload, loader } = this.#contract;
-    const message = `${workload}(): ${loader.name}: ${what}\ndocs/simulation/workloads.md describes the functions.`;
+    const message = `${workload}(): ${loader.name}: ${what}\n${loader.page ?? "docs/simulation/workloads.md"} describes the functions.`;
     return new ScenarioError("participant", null, new DefinitionError(message));
   }
 

@@ -5,12 +5,14 @@ import { callerIn } from "../runtime/caller.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";
 import { entryOf } from "../runtime/guests/entry.ts";
+import { starterOf } from "../runtime/guests/go/starter.ts";
 import { guest } from "../runtime/guests/guest.ts";
 import { requireOptions } from "../runtime/guests/options.ts";
 import { programOf } from "../runtime/guests/project/program.ts";
 import { bootGuest } from "../runtime/guests/realm.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { Definition, GuestFile, Neighbors, Server } from "./definition.ts";
+import { goLoader, type Served } from "./go-participant.ts";
 
 const HERE = path.dirname(fileURLToPath(import.meta.url));
 const OWN_FOLDERS = [HERE, path.join(HERE, "maelstrom")];
@@ -22,15 +24,21 @@ export function serverOf(server: Server): (neighbors: Neighbors) => Program {
   return (neighbors) => guest(file, withNeighbors(options, neighbors));
 }
 
+/** `functions` is the object that has them. `problem` says why they cannot be used. */
+export type Loaded = { readonly functions: unknown; readonly problem?: string };
+
 export type Loader = {
   /** How messages call the participant. */
   readonly name: string;
-  /** Resolves to the object that has the functions. */
-  readonly load: (host: Host, neighbors: Neighbors) => Promise<{ readonly functions: unknown }>;
+  /** The page that describes the functions, if it is not that of the workloads. */
+  readonly page?: string;
+  readonly load: (host: Host, neighbors: Neighbors) => Promise<Loaded>;
 };
 
 /** To be called while the scenario's file calls the workload. */
-export function loaderOf(participant: Definition<unknown>["participant"]): Loader {
+export function loaderOf(participant: Definition<unknown>["participant"], served: Served): Loader {
+  const starter = starterOf(Object(participant));
+  if (starter !== undefined) return goLoader(starter, served);
   if (typeof participant === "function")
     return { name: "participant()", load: async (...given) => ({ functions: await participant(...given) }) };
   const { file, options } = locate(participant);

@@ -3,13 +3,14 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store.ts";
-import { COMPILER_SETTINGS, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
+import { COMPILER_SETTINGS, goStarterOf, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type InitArguments = {
   readonly folder: string;
   readonly workload?: string | undefined;
+  readonly go?: boolean | undefined;
   readonly color?: boolean | undefined;
 };
 
@@ -17,7 +18,12 @@ export function initCommand(args: InitArguments): number {
   if (args.folder === "") throw new UsageError("init: the folder name is empty. Omit it to use the working directory.");
   const terminal = makeTerminal(args);
   const folder = path.resolve(args.folder);
-  const starter = args.workload === undefined ? REGISTER : starterOf(args.workload);
+  const starter =
+    args.go === true
+      ? goStarterOf(args.workload, goPackagesFrom(folder))
+      : args.workload === undefined
+        ? REGISTER
+        : starterOf(args.workload);
   // The settings of a project around the starter are the project's.
   const needsSettings = starter === REGISTER && nearestWith("tsconfig.json", folder) === null;
   const files: { [name: string]: string } = {
@@ -59,6 +65,16 @@ export function initCommand(args: InitArguments): number {
   const go = folder === process.cwd() ? "" : `cd ${shellPath(args.folder)} && `;
   terminal.out(`\nNext: ${go}npx seedbed campaign ${starter.scenario} --seeds 50\n`);
   return EXIT.held;
+}
+
+/** The path from `folder` to the Go module of the Seedbed that its project has, or will have. */
+function goPackagesFrom(folder: string): string {
+  const installed = path.join("node_modules", "seedbed");
+  const project = nearestWith(installed, folder) ?? nearestWith("package.json", folder) ?? folder;
+  return path
+    .relative(folder, path.join(project, installed, "go"))
+    .split(path.sep)
+    .join("/");
 }
 
 const IGNORED = [".seedbed/", "node_modules/"];

@@ -76,7 +76,10 @@ export const STARTING: CommandGroup = {
       name: "init",
       summary: "create an example system, scenario and CI workflow",
       positionals: { folder: withDefault("the directory to write to", ".") },
-      flags: { workload: text("start from a ready workload, such as key-value, replicas, lock or queue") },
+      flags: {
+        workload: text("start from a ready workload, such as key-value, replicas, lock or queue"),
+        go: toggle("write the workload's participant in Go: key-value, lock or queue"),
+      },
       run: async (args) => (await import("../commands/init.ts")).initCommand(args),
     }),
     command({

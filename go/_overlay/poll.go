@@ -25,6 +25,9 @@ func sim_runtime_pollSetDeadline(ctx uintptr, durationNs int64, mode int) {
 	simCall(simSetDeadline, ctx, mode, durationNs)
 }
 
+// The lock of a descriptor is not fair: without this, a goroutine that writes in a loop would take it again every time.
+func simHandOff() { runtime.SimHandOff() }
+
 func sim_runtime_pollServerInit()                     {}
 func sim_runtime_pollClose(uintptr)                   {}
 func sim_runtime_pollWaitCanceled(uintptr, int)       {}

@@ -16,6 +16,7 @@ const (
 	simStall     = 1008
 	simTick      = 1012
 	simPause     = 1013
+	simCPUs      = 1014
 )
 
 const (
@@ -58,6 +59,9 @@ var (
 	// Zero until the first draw of an event, so that the draws of one event do not depend on earlier ones.
 	simRandom uint64
 
+	// What NumCPU and GOMAXPROCS report. Zero in repros of 0.4.0, which see the one processor that there is.
+	simProcessors, simProcessorsMax int
+
 	// The steps until the host hears of them (runtime/guests/go/spinning.ts).
 	simStepsLeft int64
 	// Locks minus unlocks of all goroutines, and its least value since the last tick.
@@ -67,6 +71,23 @@ var (
 func init() {
 	simYieldOneIn = uint32(simKernel(simRate, 0, 0, 0, 0, 0, 0))
 	simPreemptOneIn = uint32(simKernel(simRate, 2, 0, 0, 0, 0, 0))
+	simProcessors = int(simKernel(simCPUs, 0, 0, 0, 0, 0, 0))
+	simProcessorsMax = int(simKernel(simCPUs, 1, 0, 0, 0, 0, 0))
+}
+
+func simLimitProcessors(n int) int {
+	previous := simProcessorsMax
+	if n > 0 {
+		simProcessorsMax = n
+	}
+	return previous
+}
+
+// SimHandOff lets a goroutine that was just woken take a lock, as another processor would.
+func SimHandOff() {
+	if simProcessors != 0 {
+		Gosched()
+	}
 }
 
 // SimCall makes a call of the host, and parks the goroutine while it blocks. An error is a negative result.

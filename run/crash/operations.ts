@@ -17,7 +17,7 @@ export function describeCrash({ recording, position, fates }: CrashChoice, secto
   const point = new CrashPoint(recording, sectorBytes, (entry, { files }) => {
     if (!isOperation(entry)) return;
     entries.push(entry);
-    if (entry.verb === "sync") lastSyncs.set(entry.node, entries.length);
+    if (entry.verb === "sync" && entry.flush === undefined) lastSyncs.set(entry.node, entries.length);
     else if (entry.verb !== "note" && !("node" in entry)) nameOperations.set(entry, files.names.waiting.at(-1)!);
   });
   const inherited = entries.length;

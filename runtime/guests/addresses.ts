@@ -54,3 +54,18 @@ export function isMulticast(address: string): boolean {
 export function isLoopback(address: string): boolean {
   return address.startsWith("127.") || address === "::1";
 }
+
+/** Where a packet to an address of the own host arrives: a wildcard means loopback. */
+export function destinationOf(address: string): string {
+  return address === "0.0.0.0" ? "127.0.0.1" : address === "::" ? "::1" : address;
+}
+
+/** The address from which a host reaches one of its own, unless the socket is bound to another. */
+export function sourceOf(destination: string): string {
+  return destination.startsWith("127.") ? "127.0.0.1" : destination;
+}
+
+/** Which of the addresses that sockets of a port are bound to gets a packet: the most specific one (ip(7)). */
+export function boundTo(addresses: readonly string[], destination: string): string | undefined {
+  return [destination, ...(destination === "::1" ? [] : ["0.0.0.0"]), "::"].find((each) => addresses.includes(each));
+}

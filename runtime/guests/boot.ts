@@ -1,6 +1,8 @@
 /** What the parts of one booted guest share. */
 import type { Readable } from "node:stream";
 import type { Host } from "../../sim/host.ts";
+import { current } from "../guards/kit.ts";
+import { type Folder, folderOf } from "./files/folder.ts";
 import { countStep, STEPS } from "../guards/steps.ts";
 import type { Internals } from "./internals.ts";
 import type { MachineOptions } from "./machine.ts";
@@ -75,6 +77,10 @@ export type Boot = {
   readonly host: Host;
   readonly options: GuestOptions & { readonly pipes?: Pipes };
   readonly internals: Internals;
+  /** False in repros of 0.4.0, which keep the behaviour that they were recorded with. */
+  readonly followsLinux: boolean;
+  /** The working directory. */
+  directory: Folder;
   /** Calls back in an event of its own, by default at this instant: as the event loop does with what has completed. */
   soon(callback: () => void, delayUs?: number): void;
   /** What the program waits for: it ends when there is nothing. */
@@ -115,6 +121,8 @@ export function makeBoot(host: Host, options: Boot["options"], internals: Intern
   let printed = 0;
   const boot: Boot = {
     fingerprint,
+    followsLinux: current()?.followsLinux === true,
+    directory: folderOf(host, options.cwd ?? "/app"),
     isStopping: false,
     hasExited: false,
     isAwaiting: false,

@@ -1,6 +1,7 @@
 /** Unmodified Node programs as programs of simulated hosts. */
 import { fileURLToPath } from "node:url";
 import type { Host, Program } from "../../sim/host.ts";
+import { current } from "../guards/kit.ts";
 import type { GuestOptions } from "./boot.ts";
 import { postgresServer, redisServer } from "./emulators.ts";
 import { entryOf } from "./entry.ts";
@@ -32,7 +33,15 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
   }
   const program = programOf(file, rootOf(options), options.replace);
   const tls = WITH_TLS.get(file);
-  return (host) => void bootGuest(tls === undefined ? host : withTls(host, tls), program, options, "service");
+  const older =
+    file === fileURLToPath(redisServer) ? { ...options, env: { ...options.env, SEEDBED_OLDER_REPRO: "1" } } : options;
+  return (host) =>
+    void bootGuest(
+      tls === undefined ? host : withTls(host, tls),
+      program,
+      current()?.followsLinux ? options : older,
+      "service",
+    );
 }
 
 /** What a client that is a guest exports: a function that runs one operation and resolves to its outcome. */

@@ -8,6 +8,7 @@ import { countStep, STEPS } from "../guards/steps.ts";
 import type { Boot } from "./boot.ts";
 import { originOf } from "./call-site.ts";
 import { GuestExit, refusing } from "./errors.ts";
+import { folderOf } from "./files/folder.ts";
 import { canonical } from "./files/paths.ts";
 import { processFigures } from "./machine.ts";
 import { withoutColumns } from "./modules/stacks.ts";
@@ -41,7 +42,8 @@ export type GuestProcess = NodeJS.Process;
 export function makeProcess(boot: Boot, filename: string): GuestProcess {
   const { host, options } = boot;
   const events = new EventEmitter();
-  let cwd = options.cwd ?? "/app";
+  // Node remembers the path, so it stays as it is when the folder is renamed.
+  let cwd = boot.directory.path;
   let isExiting = false;
   const exit = (code?: number): never => {
     guest.exitCode = Number(code ?? guest.exitCode ?? 0);
@@ -76,7 +78,8 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     stderr: output(boot, "stderr", 2),
     cwd: () => cwd,
     chdir: (folder: string) => {
-      cwd = canonical(folder, cwd);
+      cwd = canonical(folder, boot.directory.path);
+      boot.directory = folderOf(host, cwd);
     },
     exit,
     reallyExit: exit,

@@ -60,9 +60,9 @@ export function bootGuest(
   // Inherits the scenario's names instead of copying them: `try` answers for every name.
   const given = options.dns ?? {};
   const dns = Object.hasOwn(given, own) ? given : Object.create(given, { [own]: { value: host.name } });
+  systemCallsOf(host.disk).install(foldersOf(program.folders, options.cwd ?? "/app"));
   const boot = makeBoot(host, { ...options, dns }, internals, fingerprint);
   const process = makeProcess(boot, program.name);
-  systemCallsOf(host.disk).install(foldersOf(program.folders, process.cwd()));
   startFineClock();
   shareBuiltIns();
   scrutinize(host);
@@ -101,7 +101,7 @@ export function bootGuest(
       zlib: makeZlib(boot),
       http_parser: makeHttpParser(boot),
       ...makeHttp2(boot),
-      ...makeFiles(boot, assets, () => process.cwd()),
+      ...makeFiles(boot, assets),
     },
     // Node's library keeps the real functions of the language for itself: these are as the guards have them.
     primordials: Object.create(internals.primordials, {

@@ -1,4 +1,5 @@
 /** A record of the operations that change a file system, from which replay.ts rebuilds it at any point. */
+import type { Flush } from "./flush.ts";
 import type { Node } from "./names.ts";
 import type { FileTimes } from "./system-calls.ts";
 
@@ -8,7 +9,8 @@ export type Change<Ref = number> = { readonly path: string; readonly site?: stri
   | { readonly verb: "rename"; readonly to: string }
   | { readonly verb: "write"; readonly node: Ref; readonly offset: number; readonly bytes: Uint8Array }
   | { readonly verb: "truncate"; readonly node: Ref; readonly length: number }
-  | { readonly verb: "sync" | "syncDir"; readonly node: Ref }
+  // `flush` and `later` are present if the sync left something out: its own part, or the number of later name changes.
+  | { readonly verb: "sync" | "syncDir"; readonly node: Ref; readonly flush?: Flush; readonly later?: number }
   | { readonly verb: "touch"; readonly node: Ref; readonly times: FileTimes }
 );
 
@@ -41,8 +43,15 @@ export class ChangeRecorder {
 
   /** Attributes the changes of a queued operation to the code that is running, which submits it. */
   located<A, T>(effect: (argument: A) => T): (argument: A) => T {
-    if (this.#callSite === null) return effect;
-    const site = this.#callSite();
+    return this.#callSite === null ? effect : this.#at(this.#callSite(), effect);
+  }
+
+  /** Attributes the changes of `effect` to the operation in progress, which it completes later. */
+  continued<A, T>(effect: (argument: A) => T): (argument: A) => T {
+    return this.#at(this.#site, effect);
+  }
+
+  #at<A, T>(site: string | undefined, effect: (argument: A) => T): (argument: A) => T {
     return (argument) => {
       this.#site = site;
       return effect(argument);

@@ -16,7 +16,7 @@ import {
   missingPages,
   orphanDirty,
 } from "./file-data.ts";
-import type { FileSystem, OpenFile } from "./file-system.ts";
+import { type FileSystem, type OpenFile, PartialWriteError } from "./file-system.ts";
 import { type DirectoryNode, diskError, eachFile } from "./names.ts";
 import { firstLatent, latentUnderPartialWrite, showHarm } from "./sector-harm.ts";
 import type { Operation } from "./service-queue.ts";
@@ -27,7 +27,7 @@ export type EffectsContext = {
   readonly consumer: Consumer;
   readonly files: FileSystem;
   readonly faults: ActiveDiskFaults;
-  readonly capacityPages: number;
+  readonly limits: { readonly capacityPages: number };
   readonly syncCommitsNames: boolean;
   onHarm(fault: ActiveFault, path: string, what: string): void;
 };
@@ -113,7 +113,7 @@ export class DiskEffects {
     const prefix = this.#draw(operation, PURPOSE.diskShortPrefix, bytes.length + 1);
     if (prefix > 0) this.#files.write(file, offset, bytes.subarray(0, prefix));
     this.#strike(fault, "disk.eio");
-    throw diskError("EIO", operation.kind.name, file.path);
+    throw new PartialWriteError(file.path, prefix, "EIO", operation.kind.name);
   }
 
   #hide(file: OpenFile, offset: number, bytes: Uint8Array, fault: ActiveFault, what: string): void {
@@ -155,22 +155,26 @@ export class DiskEffects {
 
   sync(operation: Operation, file: OpenFile): void {
     this.#files.require(file, "sync");
-    const { data } = file.node;
-    if (!this.#faults.isEmpty) {
-      this.#maybeFail(operation, file.path);
-      if (!isClean(data)) {
-        this.#maybeFailSync(operation, file);
-        const liar = this.#faults.striking("disk-lost-sync", file.path, operation.ordinal, PURPOSE.diskLostSync);
-        if (liar !== null) {
-          this.#context.kernel.mark("disk.lost-sync");
-          claimDirty(data, liar.fault);
-          return;
-        }
-      }
-    }
-    this.#makeStable(data);
+    if (!this.#faults.isEmpty && this.losesSync(operation, file)) return;
+    this.#makeStable(file.node.data);
     this.#commitNames();
     this.#files.recorder?.record({ verb: "sync", path: file.path, node: file.node });
+  }
+
+  /** Whether a fault makes the sync report success and do nothing. Throws if one makes it fail. */
+  losesSync(operation: Operation, file: OpenFile): boolean {
+    this.#maybeFail(operation, file.path);
+    if (isClean(file.node.data)) return false;
+    this.#maybeFailSync(operation, file);
+    const liar = this.#liar(operation, file.path);
+    if (liar !== null) claimDirty(file.node.data, liar);
+    return liar !== null;
+  }
+
+  #liar(operation: Operation, path: string): ActiveFault | null {
+    const liar = this.#faults.striking("disk-lost-sync", path, operation.ordinal, PURPOSE.diskLostSync);
+    if (liar !== null) this.#context.kernel.mark("disk.lost-sync");
+    return liar?.fault ?? null;
   }
 
   #commitNames(): void {
@@ -230,25 +234,25 @@ export class DiskEffects {
   }
 
   get capacityPages(): number {
-    return this.#context.capacityPages;
+    return this.#context.limits.capacityPages;
   }
 
   /** `opened` is the directory of a handle, which may have another path by now. */
   syncDir(operation: Operation, path: string, opened?: DirectoryNode): void {
-    this.#maybeFail(operation, path);
+    if (!this.#faults.isEmpty && this.losesSyncDir(operation, path, opened)) return;
     const directory = opened ?? this.#files.names.directory("syncDir", path);
-    if (!this.#faults.isEmpty && directory.pending.length > 0) {
-      const liar = this.#faults.striking("disk-lost-sync", path, operation.ordinal, PURPOSE.diskLostSync);
-      if (liar !== null) {
-        this.#context.kernel.mark("disk.lost-sync");
-        this.#files.names.claim(directory, liar.fault);
-        return;
-      }
-    }
     this.#files.names.sync(directory);
     this.#commitNames();
     this.#files.recorder?.record({ verb: "syncDir", path, node: directory });
     this.durableVersion += 1;
+  }
+
+  losesSyncDir(operation: Operation, path: string, opened?: DirectoryNode): boolean {
+    this.#maybeFail(operation, path);
+    const directory = opened ?? this.#files.names.directory("syncDir", path);
+    const liar = directory.pending.length > 0 ? this.#liar(operation, path) : null;
+    if (liar !== null) this.#files.names.claim(directory, liar);
+    return liar !== null;
   }
 
   /** The disk-eio fault that strikes this operation. */
@@ -275,7 +279,7 @@ export class DiskEffects {
     } catch (error) {
       const fault = this.#faults.of("disk-full", null)[0]?.fault;
       if (error instanceof DiskError && error.code === "ENOSPC" && fault !== undefined) {
-        const free = this.#context.capacityPages - usedBefore;
+        const free = this.capacityPages - usedBefore;
         if (Math.max(1, pagesNeeded) <= free) this.#strike(fault, "disk.full");
       }
       throw error;

@@ -30,7 +30,7 @@ type Parts = {
   readonly consumer: Consumer;
   readonly hostName: string;
   readonly files: FileSystem;
-  readonly queue: ServiceQueue;
+  readonly queues: readonly ServiceQueue[];
 };
 
 export class FaultLedger {
@@ -50,9 +50,9 @@ export class FaultLedger {
   }
 
   start(spec: DiskFaultSpec, fault: ActiveFault): () => void {
-    const { files, queue } = this.#parts;
+    const { files, queues } = this.#parts;
     const remove = this.active.add(spec, fault);
-    if (spec.kind === "disk-stall") queue.stall();
+    if (spec.kind === "disk-stall") for (const queue of queues) queue.stall();
     else if (spec.kind === "disk-rollback") this.#images.set(fault, copyImage(files.names.root, files.space));
     else if (spec.kind === "disk-full") this.#usedAtStart.set(fault, files.space.usedPages);
     else if (spec.kind === "disk-rot" || spec.kind === "disk-latent") this.#strike(spec, fault);
@@ -60,7 +60,7 @@ export class FaultLedger {
     return () => {
       if (!isActive) return;
       isActive = false;
-      if (spec.kind === "disk-stall") queue.endStall();
+      if (spec.kind === "disk-stall") for (const queue of queues) queue.endStall();
       remove();
       this.#images.delete(fault);
       this.#usedAtStart.delete(fault);

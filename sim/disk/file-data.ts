@@ -5,6 +5,7 @@
  * copies nothing: a stable sector gets a copy of its own when it is about to be overwritten, which few of a log ever are.
  */
 import type { ActiveFault } from "../kernel.ts";
+import type { Flush } from "./flush.ts";
 import type { Slab } from "./slab.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 import type { SectorHarm } from "./sector-harm.ts";
@@ -51,6 +52,8 @@ export type FileData = {
   claims: Map<number, Claim> | null;
   /** The length that a sync claimed without making it stable. */
   claimedSize: { readonly fault: ActiveFault; readonly size: number } | null;
+  /** The syncs of guests that have begun, oldest first. */
+  flushes: readonly Flush[] | null;
 };
 
 export function createFileData(space: Space, key: number): FileData {
@@ -66,6 +69,7 @@ export function createFileData(space: Space, key: number): FileData {
     orphans: null,
     claims: null,
     claimedSize: null,
+    flushes: null,
   };
 }
 
@@ -201,7 +205,7 @@ export function truncateData(data: FileData, length: number): void {
     for (const [index, page] of data.pages) {
       const start = index * pageBytes;
       if (start + pageBytes <= length || start >= data.size) continue;
-      if (!isOnDevice(page) && start >= length) {
+      if (!isOnDevice(page) && start >= length && !data.flushes?.some(({ pages }) => pages.has(index))) {
         forgetPage(data, index, page);
         continue;
       }

@@ -27,13 +27,13 @@ export type OpenFile = { readonly path: string; readonly pathHash: number; reado
 /** A directory by identity, so that the handle follows a rename. `path` is the name under which it was opened. */
 export type OpenDirectory = { readonly path: string; readonly node: DirectoryNode };
 
-/** The ENOSPC of a write whose first `writtenBytes` bytes were stored. */
+/** The error of a write whose first `writtenBytes` bytes were stored. */
 export class PartialWriteError extends DiskError {
   readonly writtenBytes: number;
 
-  constructor(path: string, writtenBytes: number) {
-    super("ENOSPC", "");
-    this.message = diskError("ENOSPC", "write", path).message;
+  constructor(path: string, writtenBytes: number, code: DiskErrorCode = "ENOSPC", verb = "write") {
+    super(code, "");
+    this.message = diskError(code, verb, path).message;
     this.writtenBytes = writtenBytes;
   }
 }

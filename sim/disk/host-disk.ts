@@ -4,7 +4,8 @@
  * Operations queue and complete in the order of submission, each in an event of the incarnation that asked for it. At
  * the end of an incarnation the queued operations have not happened; the one in service has happened as a whole or not
  * at all (a keyed outcome), as for a request that the kernel had or had not yet seen. At a power loss the latter then
- * is judged with all else that is unsynced, and a sync in service makes no promise.
+ * is judged with all else that is unsynced, and a sync in service makes no promise. The syncs of guests have a queue of
+ * their own (linux-files.ts).
  */
 import { avalanche } from "../hash.ts";
 import { type Disk, DiskError } from "../host.ts";
@@ -12,16 +13,24 @@ import { type ActiveFault, type Consumer, type Incarnation, type Kernel, PURPOSE
 import { attachDisk, type Subject, type Submit } from "./attached-disk.ts";
 import { type Judgement, judgeFile, type PowerLossReport } from "./durability.ts";
 import { type DurableFile, durableFiles, visibleFiles } from "./durable-files.ts";
-import { DiskEffects } from "./effects.ts";
+import { DiskEffects, type EffectsContext } from "./effects.ts";
 import { FaultLedger, hasClaims, type LastingHarm } from "./fault-ledger.ts";
 import type { DiskFaultSpec } from "./faults.ts";
 import { stableBytes } from "./file-data.ts";
 import { type FileSize, fileSizes } from "./file-sizes.ts";
 import { FileSystem } from "./file-system.ts";
+import { type Defer, LinuxFiles } from "./linux-files.ts";
 import { createDirectory, type DirectoryNode, eachFile, type NameOperation } from "./names.ts";
 import { type DiskOptions, diskOptions, drawLatencyUs, type LatencyRange } from "./options.ts";
 import { hashPath, splitPath } from "./paths.ts";
-import { type Effect, KINDS, type Operation, type OperationKind, ServiceQueue } from "./service-queue.ts";
+import {
+  type Effect,
+  KINDS,
+  type Operation,
+  type OperationKind,
+  type ServiceHooks,
+  ServiceQueue,
+} from "./service-queue.ts";
 import {
   readSyncBy,
   type SystemCall,
@@ -36,6 +45,8 @@ export type HostDiskOptions = Partial<DiskOptions>;
 /** The odds that the operation in service at the end of an incarnation has happened. */
 const IN_SERVICE_PER_MILLION = 500_000;
 const NAME_MOODS = [0, 300_000, 500_000, 700_000, 1_000_000] as const;
+/** Servers refuse to start on a disk with little room. Only what is written takes memory. */
+const GUEST_CAPACITY_BYTES = 64 * 1024 * 1024 * 1024;
 
 export class HostDisk {
   readonly hostName: string;
@@ -43,7 +54,11 @@ export class HostDisk {
   readonly #kernel: Kernel;
   readonly #consumer: Consumer;
   readonly #queue: ServiceQueue;
+  readonly #syncs: ServiceQueue;
   readonly #files: FileSystem;
+  readonly #linux: LinuxFiles;
+  readonly #limits: { capacityPages: number; readonly tearPerMillion: number };
+  readonly #guestCapacityBytes: number;
   readonly #effects: DiskEffects;
   readonly #faults: FaultLedger;
   #operationCount = 0;
@@ -54,26 +69,32 @@ export class HostDisk {
     this.options = diskOptions(options);
     this.#kernel = kernel;
     this.#consumer = kernel.consumer(`disk/${hostName}`);
-    this.#queue = new ServiceQueue(kernel, {
+    const hooks: ServiceHooks = {
       latencyUs: (operation) => this.#latencyUs(operation),
       complete: (operation) => this.#complete(operation),
       onDelayed: () => this.#faults.delayed(),
-    });
+    };
+    this.#queue = new ServiceQueue(kernel, hooks);
+    this.#syncs = new ServiceQueue(kernel, hooks);
     this.#files = new FileSystem(kernel, this.options.sectorBytes, () => this.#faults.pagesMax());
     const capacityPages = Math.floor(this.options.capacityBytes / this.#files.space.pageBytes);
+    this.#limits = { capacityPages, tearPerMillion: this.options.tearPerMillion };
+    this.#guestCapacityBytes = options.capacityBytes ?? GUEST_CAPACITY_BYTES;
     this.#faults = new FaultLedger(
-      { kernel, consumer: this.#consumer, hostName, files: this.#files, queue: this.#queue },
-      { capacityPages, tearPerMillion: this.options.tearPerMillion },
+      { kernel, consumer: this.#consumer, hostName, files: this.#files, queues: [this.#queue, this.#syncs] },
+      this.#limits,
     );
-    this.#effects = new DiskEffects({
+    const context: EffectsContext = {
       kernel,
       consumer: this.#consumer,
       files: this.#files,
       faults: this.#faults.active,
-      capacityPages,
+      limits: this.#limits,
       syncCommitsNames: this.options.syncCommitsNames === true,
       onHarm: (fault, path, what) => this.#faults.harm(fault.kind, path, what),
-    });
+    };
+    this.#effects = new DiskEffects(context);
+    this.#linux = new LinuxFiles(context, this.#effects);
   }
 
   /** The permanent damage that faults have done to this disk, in order, including wipes. */
@@ -107,6 +128,7 @@ export class HostDisk {
   /** The Disk for one boot. Whatever an earlier incarnation left in the queue has not happened. */
   attach(incarnation: Incarnation): Disk {
     this.#queue.drop();
+    this.#syncs.drop();
     this.#files.closeAll();
     if (!this.#faults.active.isEmpty) this.#faults.rollBack((root) => this.#replaceRoot(root));
     const submit: Submit = (kind, subject, length, effect, linkedSync) => {
@@ -117,17 +139,54 @@ export class HostDisk {
         this.#enqueue(operation, resolve, reject);
       });
     };
-    const files = (operation: Operation): SystemFiles => systemFiles(this.#effects, this.#files, operation);
+    const files = (operation: Operation): SystemFiles => this.#systemFiles(operation, atOnce);
     const block: SystemCalls["block"] = (call) => this.#block(incarnation, call, files);
     const disk = { ...attachDisk(this.#effects, submit), readSync: readSyncBy(block) };
     return withSystemCalls(disk, {
       install: (folders) => {
-        if (this.#kernel.enter(incarnation)) for (const folder of folders) this.#files.install(folder);
+        if (!this.#kernel.enter(incarnation)) return;
+        for (const folder of folders) this.#files.install(folder);
+        if (this.#kernel.followsLinux)
+          this.#limits.capacityPages = Math.floor(this.#guestCapacityBytes / this.#files.space.pageBytes);
       },
       fileSystem: this.#files,
       block,
-      submit: ({ name, path, length = 0, work }) =>
-        submit(KINDS[name], { path, pathHash: hashPath(path) }, length, (operation) => work(files(operation))),
+      submit: (call) => {
+        const { name, path, length = 0, work } = call;
+        if (this.#kernel.followsLinux && isSync(KINDS[name])) return this.#submitSync(incarnation, call);
+        return submit(KINDS[name], { path, pathHash: hashPath(path) }, length, (operation) => work(files(operation)));
+      },
+    });
+  }
+
+  #systemFiles(operation: Operation, defer: Defer): SystemFiles {
+    const files = systemFiles(this.#effects, this.#files, operation);
+    return this.#kernel.followsLinux ? this.#linux.over(files, operation, defer) : files;
+  }
+
+  /** Does the work at once, except for what waits for the device. */
+  #submitSync<T>(incarnation: Incarnation, { name, path, work }: SystemCall<T>): Promise<T> {
+    if (!this.#kernel.enter(incarnation)) return new Promise(nobody);
+    return new Promise((resolve, reject) => {
+      const finishes: (() => void)[] = [];
+      let value: T | undefined;
+      let finish: Effect = () => {
+        for (const each of finishes) each();
+        return value;
+      };
+      const subject = { path, pathHash: hashPath(path) };
+      const operation = this.#operation(incarnation, KINDS[name], subject, 0, (served) => finish(served));
+      this.#files.recorder?.locate();
+      try {
+        value = work(this.#systemFiles(operation, (each) => finishes.push(each)));
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error;
+        finishes.push(() => {
+          throw error;
+        });
+      }
+      finish = this.#files.recorder?.continued(finish) ?? finish;
+      this.#enqueue(operation, resolve, reject, this.#syncs);
     });
   }
 
@@ -189,6 +248,7 @@ export class HostDisk {
   /** Replaces the disk with an empty one. Counts an effect of `fault` if a file existed or was reported as synced. */
   wipe(fault: ActiveFault | null = null): void {
     this.#queue.drop();
+    this.#syncs.drop();
     let isEmpty = !this.#files.names.hasClaims;
     eachFile(this.#files.names.root, "stable", () => {
       isEmpty = false;
@@ -275,10 +335,13 @@ export class HostDisk {
     );
   }
 
-  /** Ends the service of an incarnation: the operation in service happens wholly or not. */
+  /** Ends the service of an incarnation: an operation in service happens or not. */
   #endService(isPowerLoss: boolean): void {
-    const operation = this.#queue.drop();
-    if (operation === null) return;
+    for (const operation of [this.#queue.drop(), this.#syncs.drop()])
+      if (operation !== null) this.#interrupt(operation, isPowerLoss);
+  }
+
+  #interrupt(operation: Operation, isPowerLoss: boolean): void {
     this.#traceInterrupted(operation);
     if (isPowerLoss && isSync(operation.kind)) return; // Its sectors and names are judged one by one.
     if (!this.#kernel.chance(IN_SERVICE_PER_MILLION, this.#consumer, operation.ordinal, PURPOSE.diskInService)) return;
@@ -318,10 +381,15 @@ export class HostDisk {
     };
   }
 
-  #enqueue(operation: Operation, resolve: Operation["resolve"], reject: Operation["reject"]): void {
+  #enqueue(
+    operation: Operation,
+    resolve: Operation["resolve"],
+    reject: Operation["reject"],
+    queue = this.#queue,
+  ): void {
     operation.resolve = resolve;
     operation.reject = reject;
-    this.#queue.push(operation);
+    queue.push(operation);
   }
 
   #latencyUs(operation: Operation): number {
@@ -378,6 +446,8 @@ export class HostDisk {
 }
 
 function nobody(): void {}
+
+const atOnce: Defer = (finish) => finish();
 
 function isSync({ name }: OperationKind): boolean {
   return name === "sync" || name === "syncDir";

@@ -94,6 +94,11 @@ export class NameTree {
     return this.#root;
   }
 
+  /** The ordinal of the latest operation. */
+  get operationCount(): number {
+    return this.#operationCount;
+  }
+
   /** The operations that a power loss may keep or lose, in order. */
   get waiting(): readonly NameOperation[] {
     return this.#waiting.filter(({ state }) => state === "waiting");
@@ -203,13 +208,18 @@ export class NameTree {
     }
   }
 
-  /** Makes what waits in this directory durable, as far as it does not wait for another one. */
-  sync(directory: DirectoryNode): void {
+  commitThrough(ordinal: number): void {
+    this.commit(this.#waiting.findLastIndex((operation) => operation.ordinal <= ordinal) + 1);
+  }
+
+  /** Makes what waits in this directory durable, up to an ordinal, as far as it does not wait for another one. */
+  sync(directory: DirectoryNode, last: number = this.#operationCount): void {
     for (const operation of directory.pending) {
+      if (operation.ordinal > last) break;
       operation.awaits = operation.awaits.filter((awaited) => awaited !== directory);
       if (operation.awaits.length === 0) settle(operation);
     }
-    directory.pending = [];
+    directory.pending = directory.pending.filter(({ ordinal }) => ordinal > last);
     // Kept in order, and short: a sync usually settles all that waits.
     this.#waiting = this.#waiting.filter((operation) => operation.state === "waiting");
     if (this.#lastDirectoryMove?.state === "durable") this.#lastDirectoryMove = null;

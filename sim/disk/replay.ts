@@ -2,6 +2,7 @@
 import type { Change } from "./changes.ts";
 import { createFileData, makeStable, truncateData, writeBytes } from "./file-data.ts";
 import type { FileSystem } from "./file-system.ts";
+import { settleFlush } from "./flush.ts";
 import { createDirectory, type DirectoryNode, type Node } from "./names.ts";
 import { hashPath } from "./paths.ts";
 import type { FileTimes } from "./system-calls.ts";
@@ -51,10 +52,12 @@ export class Replay {
   }
 
   #modify(node: Node, change: Change): void {
+    const { names } = this.files;
     if (change.verb === "touch") node.times = change.times;
-    else if (node.isDirectory) this.files.names.sync(node);
+    else if (node.isDirectory) names.sync(node, names.operationCount - ("later" in change ? change.later! : 0));
     else if (change.verb === "write") writeBytes(node.data, change.offset, change.bytes);
     else if (change.verb === "truncate") truncateData(node.data, change.length);
+    else if ("flush" in change) settleFlush(node.data, change.flush!);
     else makeStable(node.data);
   }
 

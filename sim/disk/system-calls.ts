@@ -9,11 +9,20 @@ import type { Disk } from "../host.ts";
 import { sane } from "./attached-disk.ts";
 import type { DiskEffects } from "./effects.ts";
 import type { FileSystem, OpenDirectory, OpenFile } from "./file-system.ts";
+import type { SyncScope } from "./flush.ts";
 import { diskError, type Node } from "./names.ts";
 import type { Operation, OperationName } from "./service-queue.ts";
 
 /** Milliseconds since 1970 on the clock of the host. Whoever changes a file says when: the disk has no clock. */
-export type FileTimes = { accessedMs: number; modifiedMs: number; changedMs: number; bornMs: number };
+export type FileTimes = {
+  accessedMs: number;
+  modifiedMs: number;
+  changedMs: number;
+  bornMs: number;
+  /** The nanoseconds beyond the last whole microsecond, which the numbers above cannot hold. */
+  accessedNs?: number;
+  modifiedNs?: number;
+};
 
 export type FileStatus = {
   readonly isDirectory: boolean;
@@ -39,7 +48,7 @@ export type SystemCall<T> = {
 export type SystemCalls = {
   /** Throws DiskError. Null when the program has ended: nothing was done, and its code must not go on. */
   block<T>(call: SystemCall<T>): { readonly value: T } | null;
-  /** In the order of submission. Rejects with DiskError; never settles once the program has ended. */
+  /** In the order of submission, but a sync begins at once and holds up only other syncs. Rejects with DiskError; never settles once the program has ended. */
   submit<T>(call: SystemCall<T>): Promise<T>;
   /**
    * Folders that the machine had before its first boot: durable whatever fails, and no operation. Those above one must
@@ -59,12 +68,14 @@ export type SystemFiles = {
   read(file: OpenFile, offset: number, length: number): Uint8Array;
   write(file: OpenFile, offset: number, bytes: Uint8Array): void;
   truncate(file: OpenFile, length: number): void;
-  sync(file: OpenFile): void;
+  sync(file: OpenFile, scope?: SyncScope): void;
   rename(from: string, to: string): void;
   unlink(path: string): void;
   mkdir(path: string): void;
   rmdir(path: string): void;
   list(path: string): readonly string[];
+  /** The order in which the disk gives these entries of a directory to a call that does not sort them. */
+  inStoredOrder<T>(entries: readonly T[], nameOf: (entry: T) => string): readonly T[];
   syncDir(of: string | OpenDirectory): void;
   status(of: string | OpenFile | OpenDirectory): FileStatus;
   space(): DiskSpace;
@@ -120,6 +131,7 @@ export function systemFiles(effects: DiskEffects, system: FileSystem, operation:
     mkdir: (path) => effects.mkdir(operation, path),
     rmdir: (path) => effects.rmdir(operation, path),
     list: (path) => effects.list(operation, path),
+    inStoredOrder: (entries) => entries,
     syncDir: (of) =>
       typeof of === "string" ? effects.syncDir(operation, of) : effects.syncDir(operation, of.path, of.node),
     space: () => ({ pageBytes: system.space.pageBytes, pages: effects.capacityPages, freePages: system.freePages }),

@@ -24,6 +24,8 @@ export type EndpointState = "syn-sent" | "syn-received" | "open" | "time-wait" |
 export type EndpointContext = {
   readonly kernel: Kernel;
   readonly options: StreamOptions;
+  /** In place of `options.sendBufferBytes`, for an endpoint that follows Linux. */
+  readonly linuxSendBufferBytes: number;
   transmit(endpoint: Endpoint, kind: SegmentKind, seq: number, bytes: Uint8Array | null): void;
   /** The handshake is done. */
   opened(endpoint: Endpoint): void;
@@ -55,6 +57,8 @@ export type EndpointStart = {
 const DUPLICATE_ACKS = 3;
 /** One segment in eight is cut short, so that readers never rely on the boundaries of writes. */
 const CUT_MASK = 7;
+/** Linux probes the closed window of a closed socket until the backoff reaches 120 s (`tcp_probe_timer`). */
+const LINUX_ORPHAN_US = 240_000_000;
 
 const FLUSH: EventKind = { name: "net.flush", sync: true, run: (endpoint: Endpoint) => endpoint.flushNow() };
 const RETRY: EventKind = { name: "net.retry", sync: true, run: (endpoint: Endpoint) => endpoint.retry() };
@@ -71,6 +75,8 @@ export class Endpoint {
   silencedBy: ActiveFault | null = null;
   /** When the other end was forgotten. */
   aloneSinceUs: number | null = null;
+  /** Its process is, or was, a guest. */
+  followsLinux = false;
 
   readonly #context: EndpointContext;
   readonly #sendSide: SendSide = new SendSide();
@@ -124,6 +130,11 @@ export class Endpoint {
     return this.#keepAlive !== null;
   }
 
+  get #isFull(): boolean {
+    const { linuxSendBufferBytes, options } = this.#context;
+    return this.#sendSide.bufferedBytes >= (this.followsLinux ? linuxSendBufferBytes : options.sendBufferBytes);
+  }
+
   // ---- What the process asks for ----
 
   /** Sends the SYN: of a connect, or of the answer to one. */
@@ -146,7 +157,7 @@ export class Endpoint {
       this.#sendSide.queue(bytes);
       this.#flush();
     }
-    if (this.#sendSide.bufferedBytes < this.#context.options.sendBufferBytes) return true;
+    if (!this.#isFull) return true;
     this.#mustDrain = true;
     return false;
   }
@@ -160,6 +171,8 @@ export class Endpoint {
   /** RST: both directions are dropped at once. */
   reset(): void {
     if (this.closeError !== undefined) return;
+    // Linux sends during the write, so what fits into the window is ahead of the reset.
+    if (this.followsLinux) this.flushNow();
     this.#context.transmit(this, "rst", this.#sendSide.nextSeq, null);
     this.receiveSide.read();
     this.#close(new NetError("ECONNABORTED", `connection to ${this.#peerName()} was reset by this side`));
@@ -211,7 +224,11 @@ export class Endpoint {
     this.#isOrphan = true;
     this.#sendSide.end();
     this.#flush();
-    this.#linger(2 * this.#context.options.userTimeoutUs);
+    this.#lingerAsOrphan();
+  }
+
+  #lingerAsOrphan(): void {
+    this.#linger(Math.max(2 * this.#context.options.userTimeoutUs, this.followsLinux ? LINUX_ORPHAN_US : 0));
   }
 
   /** Power loss: gone without a word. */
@@ -297,7 +314,7 @@ export class Endpoint {
   }
 
   #takeAck(segment: Segment): void {
-    const { kernel, options } = this.#context;
+    const { kernel } = this.#context;
     const sendSide = this.#sendSide;
     const wasClosed = sendSide.isWindowClosed;
     const isNew = sendSide.acknowledge(segment.ack, segment.windowBytes, kernel.nowUs);
@@ -309,7 +326,8 @@ export class Endpoint {
       if (this.#recoverSeq > sendSide.ackedSeq) this.#recover();
       if (this.#state === "syn-received") this.#opened();
       this.#arm(true);
-      if (this.#mustDrain && sendSide.bufferedBytes < options.sendBufferBytes) {
+      if (this.#isOrphan && this.followsLinux) this.#lingerAsOrphan();
+      if (this.#mustDrain && !this.#isFull) {
         this.#mustDrain = false;
         if (this.process !== null) this.process.isDrainDue = true;
         this.#context.wake(this);

@@ -34,6 +34,7 @@ export function makeProcessSide(
   makeHandlers: (connection: Connection) => ConnectionHandlers,
 ): ProcessSide {
   const { host, peer, localPort, remotePort } = endpoint.start;
+  endpoint.followsLinux = incarnation.followsLinux === true;
   const local: Address = Object.freeze({ host: host.name, port: localPort });
   const remote: Address = Object.freeze({ host: peer.name, port: remotePort });
   const connection: Connection = {

@@ -55,6 +55,9 @@ export type StreamOptions = {
   readonly backlogMax: number;
 };
 
+/** Linux lets the send buffer grow to 4 MiB (tcp_wmem), of which a part is overhead. */
+export const LINUX_SEND_BUFFER_BYTES = 1_048_576;
+
 export const STREAM_DEFAULT: StreamOptions = {
   sendBufferBytes: 65_536,
   receiveBufferBytes: 65_536,

@@ -6,6 +6,7 @@
  * it is sent again.
  */
 import {
+  type Address,
   type Connection,
   type ConnectionHandlers,
   type Listener,
@@ -23,12 +24,14 @@ import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX } from "./net-host.t
 import { makeProcessSide, nextTelling, takeTelling, traceTelling } from "./process-side.ts";
 import {
   HEADER_BYTES,
+  LINUX_SEND_BUFFER_BYTES,
   SEGMENT_CODE,
   STREAM_DEFAULT,
   type Segment,
   type SegmentKind,
   type StreamOptions,
 } from "./segment.ts";
+import type { SocketConnectOptions, SocketListenOptions } from "./socket-options.ts";
 import type { Topology } from "./topology.ts";
 import type { Wire } from "./wire.ts";
 
@@ -39,11 +42,13 @@ export type ListenerState = {
   /** Connections that the process has not been told of. */
   readonly pending: Set<Endpoint>;
   readonly backlogMax: number;
+  readonly queued: SocketListenOptions["queued"];
 };
 
 export class Streams implements Protocol, EndpointContext {
   readonly kernel: Kernel;
   readonly options: StreamOptions;
+  readonly linuxSendBufferBytes: number;
   readonly breaks: Breaks;
   /** The connection whose data or command the triggers are being offered. */
   offered: Endpoint | null = null;
@@ -65,6 +70,7 @@ export class Streams implements Protocol, EndpointContext {
     }
     this.kernel = kernel;
     this.options = options;
+    this.linuxSendBufferBytes = given.sendBufferBytes ?? LINUX_SEND_BUFFER_BYTES;
     this.breaks = new Breaks(kernel);
     this.#backlogLimit = given.backlogMax ?? Number.MAX_SAFE_INTEGER;
     this.#topology = topology;
@@ -78,7 +84,7 @@ export class Streams implements Protocol, EndpointContext {
     incarnation: Incarnation,
     wanted: number,
     accept: ListenerState["accept"],
-    options: { readonly backlogMax?: number } = {},
+    options: SocketListenOptions = {},
   ): Listener {
     const backlogMax = Math.min(options.backlogMax ?? this.options.backlogMax, this.#backlogLimit);
     assertInteger(backlogMax, 1, Number.MAX_SAFE_INTEGER, "backlogMax");
@@ -89,7 +95,7 @@ export class Streams implements Protocol, EndpointContext {
     }
     const port = wanted === 0 ? freePort(PORT_DYNAMIC_MIN, isTaken) : wanted;
     if (port === null) throw new NetError("EADDRINUSE", `${host.name} has no free port`);
-    const listener: ListenerState = { incarnation, accept, pending: new Set(), backlogMax };
+    const listener: ListenerState = { incarnation, accept, pending: new Set(), backlogMax, queued: options.queued };
     host.listeners.set(port, listener);
     return {
       address: Object.freeze({ host: host.name, port }),
@@ -104,14 +110,16 @@ export class Streams implements Protocol, EndpointContext {
   connect(
     host: NetHost,
     incarnation: Incarnation,
-    ...[to, handlers, options]: Parameters<Net["connect"]>
+    to: Address,
+    handlers: Parameters<Net["connect"]>[1],
+    options?: SocketConnectOptions,
   ): Promise<Connection> {
     const timeoutUs = options?.timeoutUs ?? this.options.connectTimeoutUs;
     assertInteger(timeoutUs, 1, Number.MAX_SAFE_INTEGER, "timeoutUs");
     assertInteger(to.port, 1, PORT_MAX, "port");
     return new Promise((resolve, reject) => {
       const link = this.#topology.linkTo(host, to.host);
-      const localPort = link === undefined ? null : this.#choosePort(host, link, to.port);
+      const localPort = link === undefined ? null : this.#choosePort(host, link, to.port, options?.localPort);
       if (link === undefined || localPort === null) {
         const error =
           link === undefined
@@ -120,6 +128,7 @@ export class Streams implements Protocol, EndpointContext {
         this.kernel.at(this.kernel.nowUs, { owner: incarnation, kind: this.#failKind, a: () => reject(error) });
         return;
       }
+      options?.onPort?.(localPort);
       const connection = ++link.connectionCount;
       const flow = this.#flow(link, `tcp/${host.name}>${to.host}/${connection}`);
       const ports = { localPort, remotePort: to.port };
@@ -379,7 +388,7 @@ export class Streams implements Protocol, EndpointContext {
     const listener = host.listeners.get(segment.toPort);
     const link = this.#topology.linkTo(host, from.name);
     if (listener === undefined || link === undefined) return false;
-    if (listener.pending.size >= listener.backlogMax) {
+    if (listener.pending.size + (listener.queued?.() ?? 0) >= listener.backlogMax) {
       this.kernel.mark("net.backlog-full");
       return true;
     }
@@ -423,7 +432,15 @@ export class Streams implements Protocol, EndpointContext {
     return endpoint;
   }
 
-  #choosePort(host: NetHost, link: Link, remotePort: number): number | null {
+  #choosePort(host: NetHost, link: Link, remotePort: number, wanted?: number): number | null {
+    if (wanted !== undefined) {
+      // Both ends would have the same key.
+      if (link.to === host && wanted === remotePort) return null;
+      const other = host.endpoints.get(endpointKey(wanted, link.to.index, remotePort));
+      if (other?.state === "time-wait") other.supersede();
+      else if (other !== undefined) return null;
+      return wanted;
+    }
     const isTaken = (port: number): boolean =>
       host.listeners.has(port) || host.endpoints.has(endpointKey(port, link.to.index, remotePort));
     const port = freePort(host.nextStreamPort, isTaken);

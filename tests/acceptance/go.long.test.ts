@@ -1,8 +1,10 @@
 /** Go programs, with the installed package: examples/quorum, and how the command ends on programs that cannot run. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { installedGo } from "../../runtime/guests/go/toolchain.ts";
 import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
 import { has } from "../setup/programs.ts";
+import { sweep } from "../sweep.ts";
 
 const project = Project.create();
 afterAll(() => project.remove(), 120_000);
@@ -27,6 +29,14 @@ describe.runIf(has("go"))("the installed package", () => {
     project.write({ "store.go": project.read("store.go").replace(write, `${write}\n${fix}`) });
     expect((await project.run(replay)).output).toMatch(/changed since the failure was recorded.*Go package quorum/);
     await project.expect(campaign.replace("1..20", `${seed}..${Number(seed) + 1}`));
+  });
+
+  test.each(sweep(["lock"], ["lock", "key-value", "queue"]))("writes a toy in Go that holds: %s", async (name) => {
+    const folder = project.at("toys");
+    await folder.expect(`seedbed init --workload ${name} --go`);
+    const output = await folder.expect(`seedbed campaign ${name}.scenario.mjs --seeds 2 --base toy --workers 1`);
+    expect(output).toMatch(/^held: /m);
+    await folder.expect(`cd ${name} && ${installedGo()!.command} vet . seedbed/workload`);
   });
 
   test.each([

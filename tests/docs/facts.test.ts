@@ -15,7 +15,11 @@ import { blocksOf, pageNames, readPage, repository } from "./pages.ts";
 
 test("every link of every page leads to a file", () => {
   const broken = pageNames().flatMap((name) =>
-    [...readPage(name).matchAll(/\]\((?!https?:)([^)#\s]+)/g)]
+    [
+      ...readPage(name)
+        .replace(/^```go\n.*?^```/gms, "")
+        .matchAll(/\]\((?!https?:)([^)#\s]+)/g),
+    ]
       .map(([, target]) => path.join(path.dirname(name), target!))
       .filter((target) => !fs.existsSync(path.join(repository, target)))
       .map((target) => `${name}: ${target}`),

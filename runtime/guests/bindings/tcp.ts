@@ -3,16 +3,18 @@
  * the states of a socket are Node's own code above it.
  */
 import type { Connection, ConnectionHandlers, KeepAliveOptions, Listener, NetError } from "../../../sim/host.ts";
-import { addressOf, isOwnAddress } from "../addresses.ts";
+import { addressOf, destinationOf, isOwnAddress, sourceOf } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import { Handle } from "./handle.ts";
 import { routeTo } from "./names.ts";
+import { TcpPorts } from "./tcp-ports.ts";
 
 /** What Node hands to a call that completes later. */
 export type Request = { oncomplete(...results: unknown[]): void; [name: string]: unknown };
 /** An error number, or 0. Node 26 gives no request, and gets one back when the write has to wait. */
 type Written = number | Request;
+type Destination = { readonly accepted?: string | undefined; readonly dialed?: string | undefined };
 type NodeName = { address?: string; port?: number; family?: string };
 
 /** Linux sends a SYN seven times before it gives up (tcp_syn_retries): programs have shorter limits of their own. */
@@ -23,13 +25,6 @@ const BACKLOG_MAX = 4_096;
 const KEEP_IDLE_S_MAX = 32_767;
 /** The defaults of tcp(7). */
 const LINUX_KEEP_ALIVE: KeepAliveOptions = { idleUs: 7_200_000_000, intervalUs: 75_000_000, probesMax: 9 };
-
-/**
- * What `listen(0)` gets, in turn. The host would give a freed port to the very next socket, which may be the one that
- * connects to it; Linux hardly ever does.
- */
-const ANY_PORT_FIRST = 33_000;
-const ANY_PORT_COUNT = 7_000;
 
 /** How a stream tells its numbers to the code above it (src/stream_base.h); they are read at once, so all share them. */
 type StreamState = {
@@ -52,14 +47,10 @@ export function makeTcp(boot: Boot): Internal {
     lastWriteWasAsync: realStream["kLastWriteWasAsync"],
     lastWriteError: realStream["kLastWriteErr"],
   };
-  let portCount = 0;
+  const ports = new TcpPorts(boot.host);
   class TCP extends TcpHandle {
     constructor() {
-      super(boot, state, () => new TCP());
-    }
-
-    override bind(address: string, port: number): number {
-      return super.bind(address, port === 0 ? ANY_PORT_FIRST + (portCount++ % ANY_PORT_COUNT) : port);
+      super(boot, state, ports, () => new TCP());
     }
   }
   return { ...real, TCP };
@@ -74,7 +65,10 @@ class TcpHandle extends Handle {
   onread: ((buffer: ArrayBuffer | undefined) => Uint8Array | undefined) | undefined;
   onconnection: ((status: number, client: TcpHandle) => void) | undefined;
   readonly #state: StreamState;
+  readonly #ports: TcpPorts;
   readonly #makeClient: () => TcpHandle;
+  /** The port that the program has chosen itself, or 0. */
+  #ownPort = 0;
   #listener: Listener | null = null;
   #connection: Connection | null = null;
   #isKeptAlive = false;
@@ -93,17 +87,20 @@ class TcpHandle extends Handle {
   #local: NodeName = { address: "0.0.0.0", port: 0 };
   #remote: NodeName | null = null;
 
-  constructor(boot: Boot, state: StreamState, makeClient: () => TcpHandle) {
+  constructor(boot: Boot, state: StreamState, ports: TcpPorts, makeClient: () => TcpHandle) {
     super(boot);
     this.#state = state;
+    this.#ports = ports;
     this.#makeClient = makeClient;
   }
 
   // ---- Servers ----
 
-  bind(address: string, port: number): number {
+  bind(address: string, given: number): number {
+    const port = given === 0 ? this.#ports.free() : given;
     if (!isOwnAddress(address, this.boot.host.name)) return this.boot.errno("EADDRNOTAVAIL");
     this.#local = { address, port };
+    if (this.boot.followsLinux) this.#ownPort = given;
     return 0;
   }
 
@@ -126,15 +123,17 @@ class TcpHandle extends Handle {
   listen(backlog: number): number {
     const accept = (connection: Connection): ConnectionHandlers => {
       const client = this.#makeClient();
-      const handlers = client.#attach(connection);
+      const handlers = client.#attach(connection, { accepted: this.#ports.destinationOf(connection) });
       this.boot.beforeAccept?.();
       this.onconnection?.(0, client);
       return handlers;
     };
     // The queue of Linux holds one connection more than the backlog.
     const backlogMax = Math.min(backlog >>> 0, BACKLOG_MAX) + 1;
+    const { address = "0.0.0.0", port = 0 } = this.#local;
+    const listen = this.boot.followsLinux ? this.#ports.listenerAt(address) : this.boot.host.net.listen;
     try {
-      this.#listener = this.boot.host.net.listen(this.#local.port ?? 0, accept, { backlogMax });
+      this.#listener = listen(port, accept, { backlogMax });
     } catch (error) {
       return this.boot.errno((error as NetError).code);
     }
@@ -145,7 +144,6 @@ class TcpHandle extends Handle {
   // ---- Clients ----
 
   connect(request: Request, address: string, port: number): number {
-    const { host } = this.boot;
     const target = routeTo(this.boot, address);
     if (target === null) return this.boot.errno("ENETUNREACH");
     if (port === 0) return this.boot.errno("ECONNREFUSED");
@@ -159,13 +157,21 @@ class TcpHandle extends Handle {
         this.boot.soon(() => settled(this.boot.errno("ECANCELED")));
       };
     };
-    host.net
-      .connect({ host: target, port }, (connection) => this.#attach(connection), { timeoutUs: CONNECT_US, onStart })
-      .then(
-        // As ticks: inside a microtask the callback's own microtasks would overtake its ticks.
-        () => process.nextTick(settled, 0),
-        (error: NetError) => process.nextTick(settled, this.boot.errno(error.code)),
-      );
+    const dialed =
+      this.boot.followsLinux && isOwnAddress(address, this.boot.host.name) ? destinationOf(address) : undefined;
+    // A name that the scenario maps to this host reaches it as other hosts do.
+    const connect =
+      target === this.boot.host.name && dialed === undefined
+        ? this.boot.host.net.connect
+        : this.#ports.dialerOf(address, this.#ownPort);
+    connect({ host: target, port }, (connection) => this.#attach(connection, { dialed }), {
+      timeoutUs: CONNECT_US,
+      onStart,
+    }).then(
+      // As ticks: inside a microtask the callback's own microtasks would overtake its ticks.
+      () => process.nextTick(settled, 0),
+      (error: NetError) => process.nextTick(settled, this.boot.errno(error.code)),
+    );
     return 0;
   }
 
@@ -192,18 +198,20 @@ class TcpHandle extends Handle {
     return 0;
   }
 
-  #attach(connection: Connection): ConnectionHandlers {
+  /** Within the host, `accepted` or `dialed` is the address of the listening end. */
+  #attach(connection: Connection, { accepted, dialed }: Destination): ConnectionHandlers {
     this.#connection = connection;
     if (!this.#isReading) connection.pause();
     if (this.#isKeptAlive) connection.setKeepAlive(this.#probing);
     const { local, remote } = connection;
     const isLocal = local.host === remote.host;
-    const nameOf = ({ host, port }: typeof local): NodeName => ({
-      address: isLocal ? "127.0.0.1" : addressOf(host),
+    const source = sourceOf(accepted ?? dialed ?? "127.0.0.1");
+    const nameOf = ({ host, port }: typeof local, own: string = source): NodeName => ({
+      address: isLocal ? own : addressOf(host),
       port,
     });
-    this.#local = nameOf(local);
-    this.#remote = nameOf(remote);
+    this.#local = nameOf(local, accepted);
+    this.#remote = nameOf(remote, dialed);
     return {
       onData: (bytes) => {
         this.bytesRead += bytes.length;

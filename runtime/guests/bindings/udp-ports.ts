@@ -2,8 +2,9 @@
 import { type Codec, NetError } from "../../../sim/host.ts";
 import { type GroupSocket, type Origin, openWithGroups } from "../../../sim/net/groups.ts";
 import { describeText, messageText, plainText } from "../../message-text.ts";
-import { addressOf, isBroadcast, isMulticast, isWildcard } from "../addresses.ts";
+import { addressOf, boundTo, destinationOf, isBroadcast, isMulticast, isWildcard, sourceOf } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
+import { AnyPort } from "./any-port.ts";
 
 /** Without a source, the datagrams of every sender are accepted. */
 export type Membership = {
@@ -22,10 +23,14 @@ export type Receiver = {
   readonly memberships: Membership[];
   /** A connected socket accepts only its peer. */
   accepts(from: Origin): boolean;
-  receive(bytes: Uint8Array, from: Origin): void;
+  /** `source` is the sender's address, if it is on the same host. */
+  receive(bytes: Uint8Array, from: Origin, source?: string): void;
 };
 
 type Port = { readonly socket: GroupSocket<Uint8Array>; readonly receivers: Set<Receiver> };
+
+/** net.core.rmem_max and wmem_max. */
+export const BUFFER_BYTES_MAX = 212_992;
 
 const BYTES: Codec<Uint8Array> = {
   typeOf: () => "udp",
@@ -37,14 +42,28 @@ const BYTES: Codec<Uint8Array> = {
 
 export class UdpPorts {
   readonly #host: Boot["host"];
+  readonly #followsLinux: boolean;
   readonly #ports: Map<number, Port> = new Map();
+  readonly #any: AnyPort;
+  /** The addresses of the datagrams within the host, which the simulated network does not carry. */
+  readonly #local: WeakMap<Uint8Array, { readonly source: string; readonly destination: string }> = new WeakMap();
 
-  constructor({ host }: Pick<Boot, "host">) {
+  constructor({ host, followsLinux }: Pick<Boot, "host" | "followsLinux">) {
     this.#host = host;
+    this.#followsLinux = followsLinux;
+    this.#any = new AnyPort(host);
+  }
+
+  /** To be called before `bytes` are sent from a socket that is bound to `from`, to an address of the own host. */
+  addressLocally(bytes: Uint8Array, from: string, to: string): void {
+    const destination = destinationOf(to);
+    if (this.#followsLinux)
+      this.#local.set(bytes, { source: isWildcard(from) ? sourceOf(destination) : from, destination });
   }
 
   /** Throws NetError EADDRINUSE. */
-  bind(number: number, receiver: Receiver): GroupSocket<Uint8Array> {
+  bind(wanted: number, receiver: Receiver): GroupSocket<Uint8Array> {
+    const number = wanted === 0 && this.#followsLinux ? this.#any.next((each) => this.#ports.has(each)) : wanted;
     const port = this.#ports.get(number) ?? this.#open(number);
     for (const { address, isShared, isIpv6Only } of port.receivers) {
       if (isIpv6Only !== receiver.isIpv6Only) continue;
@@ -70,14 +89,15 @@ export class UdpPorts {
       codec: BYTES,
       hears: (from) => this.#receiversOf(receivers, from).length > 0,
       onMessage: (bytes, from) => {
-        for (const receiver of this.#receiversOf(receivers, from)) receiver.receive(bytes, from);
+        const { source, destination } = this.#local.get(bytes) ?? {};
+        for (const receiver of this.#receiversOf(receivers, from, destination)) receiver.receive(bytes, from, source);
       },
     });
     this.#ports.set(socket.address.port, { socket, receivers });
     return { socket, receivers };
   }
 
-  #receiversOf(receivers: ReadonlySet<Receiver>, from: Origin): Receiver[] {
+  #receiversOf(receivers: ReadonlySet<Receiver>, from: Origin, destination = addressOf(this.#host.name)): Receiver[] {
     const { group } = from;
     const isLocal = from.host === this.#host.name;
     const willing = [...receivers].filter(
@@ -85,6 +105,14 @@ export class UdpPorts {
     );
     if (group !== undefined)
       return willing.filter((each) => (isWildcard(each.address) || each.address === group) && this.#isIn(each, from));
+    if (this.#followsLinux) {
+      const able = willing.filter(({ isIpv6Only }) => !isIpv6Only || destination === "::1");
+      const best = boundTo(
+        able.map(({ address }) => address),
+        destination,
+      );
+      return able.filter(({ address }) => address === best).slice(-1);
+    }
     // Any other datagram goes to one socket: the one bound last to the interface that it came by, or else to any.
     const unicast = willing.filter(({ address }) => !isBroadcast(address) && !isMulticast(address));
     const chosen =

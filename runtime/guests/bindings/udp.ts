@@ -8,7 +8,7 @@ import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import { Handle } from "./handle.ts";
 import { routeTo } from "./names.ts";
-import { type Receiver, UdpPorts } from "./udp-ports.ts";
+import { BUFFER_BYTES_MAX, type Receiver, UdpPorts } from "./udp-ports.ts";
 
 type Target = { address: string; port: number; family?: string; size?: number };
 /** `host` is null for a group, and for an address that no host has. */
@@ -16,8 +16,6 @@ type Peer = { readonly address: string; readonly port: number; readonly host: st
 type Options = { mayBroadcast: boolean; loopsBack: boolean; hasHops: boolean; isOnLoopback: boolean };
 
 const ANY = "0.0.0.0";
-/** The default of Linux. */
-const BUFFER_BYTES = 212_992;
 const INT_MAX = 0x7fff_ffff;
 /** Flags of uv_udp_bind. */
 const IPV6_ONLY = 1;
@@ -70,7 +68,7 @@ class UdpHandle extends Handle {
       isIpv6Only: address === "::1" || (flags & IPV6_ONLY) !== 0,
       memberships: [],
       accepts: (from) => this.#peer === null || (this.#peer.port === from.port && this.#peer.host === from.host),
-      receive: (bytes, from) => this.#receive(bytes, from),
+      receive: (bytes, from, source) => this.#receive(bytes, from, source),
     };
     try {
       this.#bound = Object.assign(receiver, { socket: this.#ports.bind(Number(port) & 0xffff, receiver) });
@@ -101,7 +99,8 @@ class UdpHandle extends Handle {
     if (isBroadcast(address) && !mayBroadcast) return this.boot.errno("EACCES");
     const reaches = (name: string): boolean =>
       isBroadcast(address) || (name === this.boot.host.name ? loopsBack || isOnLoopback : hasHops && !isOnLoopback);
-    const { socket } = this.#bound!; // Node binds before it sends
+    const { socket, address: own } = this.#bound!; // Node binds before it sends
+    if (isOwnAddress(address, this.boot.host.name)) this.#ports.addressLocally(bytes, own, address);
     if (isGroup(address)) socket.sendToGroup({ group: address, port, reaches }, bytes);
     else if (host !== null) socket.send({ host, port }, bytes);
     return bytes.length + 1;
@@ -111,10 +110,15 @@ class UdpHandle extends Handle {
     return { address, port, host: isGroup(address) ? null : routeTo(this.boot, address) };
   }
 
-  #receive(bytes: Uint8Array, { host, port, group }: Origin): void {
+  #receive(bytes: Uint8Array, { host, port, group }: Origin, source = "127.0.0.1"): void {
     if (!this.#isReceiving || this.isClosed) return;
-    const address = host === this.boot.host.name && group === undefined ? "127.0.0.1" : addressOf(host);
-    this.onmessage?.(bytes.length, this, Buffer.from(bytes), { address, family: "IPv4", port, size: bytes.length });
+    const address = host === this.boot.host.name && group === undefined ? source : addressOf(host);
+    this.onmessage?.(bytes.length, this, Buffer.from(bytes), {
+      address,
+      family: isIPv6(address) ? "IPv6" : "IPv4",
+      port,
+      size: bytes.length,
+    });
   }
 
   recvStart(): number {
@@ -147,7 +151,7 @@ class UdpHandle extends Handle {
 
   // ---- Options ----
 
-  /** A size of 0 asks. Linux doubles what is set. An error goes into `context`. */
+  /** A size of 0 asks. Linux limits what is set, and doubles it. An error goes into `context`. */
   bufferSize(size: number, isReceiving: boolean, context: object): number | undefined {
     if (size > INT_MAX || this.#bound === null) {
       const [code, message] = size > INT_MAX ? ["EINVAL", "invalid argument"] : ["EBADF", "bad file descriptor"];
@@ -155,8 +159,9 @@ class UdpHandle extends Handle {
       Object.assign(context, { errno: this.boot.errno(code), code, message, syscall });
       return undefined;
     }
-    if (size > 0) this.#bufferBytes.set(isReceiving, 2 * size);
-    return this.#bufferBytes.get(isReceiving) ?? BUFFER_BYTES;
+    if (size > 0)
+      this.#bufferBytes.set(isReceiving, 2 * (this.boot.followsLinux ? Math.min(size, BUFFER_BYTES_MAX) : size));
+    return this.#bufferBytes.get(isReceiving) ?? BUFFER_BYTES_MAX;
   }
 
   /** There is no router, so one hop reaches every host. */

@@ -23,7 +23,7 @@ const CASES = [
   ["ws://nowhere", "", FAILED],
   ["/refuse", "socket.addEventListener('error', () => socket.close())", FAILED],
   ["/", "socket.close(); log(socket.readyState)", `2, ${FAILED}`],
-  ["/drop", "", `open 1, ${FAILED}`],
+  ["/drop", "", "open 1, close 3 1006 false"],
   ["/8101ff", "", `open 1, ${FAILED}`],
   [`/${A}${B}${BYE}`, "", "open 1, message a, message b, close 3 4000 true"],
   [

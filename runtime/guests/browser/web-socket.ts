@@ -16,6 +16,7 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
   class WebSocket extends EventTarget {
     readonly #inner: Internal;
     #state = CONNECTING;
+    #hasOpened = false;
     #binaryType = "blob";
     /** What was sent too late stays in `bufferedAmount`. */
     #unsentBytes = 0;
@@ -27,7 +28,8 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
       this.#inner = Object.assign(inner, { binaryType: "arraybuffer" });
       inner.onopen = () => tasks.run(() => this.#open());
       inner.onmessage = ({ data }: MessageEvent) => tasks.run(() => this.#receive(data));
-      inner.onerror = () => tasks.run(() => this.#end(ABNORMAL));
+      // Only a violation of the protocol has a reason. Newer versions also report a lost connection here.
+      inner.onerror = ({ error }: Internal) => tasks.run(() => this.#end(ABNORMAL, Boolean(error?.["message"])));
       inner.onclose = (event: typeof ABNORMAL) => tasks.run(() => this.#end(event));
     }
 
@@ -67,6 +69,7 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
     #open(): void {
       if (this.#state !== CONNECTING) return;
       this.#state = OPEN;
+      this.#hasOpened = true;
       this.dispatchEvent(new Event("open"));
     }
 
@@ -76,10 +79,12 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
       this.dispatchEvent(new undici["MessageEvent"]("message", { data, origin: new URL(this.#inner["url"]).origin }));
     }
 
-    #end({ code, reason, wasClean }: typeof ABNORMAL): void {
+    #end({ code, reason, wasClean }: typeof ABNORMAL, isViolation = false): void {
       if (this.#state === CLOSED) return;
       this.#state = CLOSED;
-      if (code === ABNORMAL.code) this.dispatchEvent(new Event("error"));
+      // An open connection that is lost only closes.
+      const hasFailed = isViolation || !this.#hasOpened || !boot.followsLinux;
+      if (code === ABNORMAL.code && hasFailed) this.dispatchEvent(new Event("error"));
       this.dispatchEvent(new undici["CloseEvent"]("close", { code, reason, wasClean }));
     }
 

@@ -2,7 +2,7 @@
  * Node's file binding over the simulated disk. Each function can be called in three ways: with a request that hears of
  * the result later, with a mark that asks for a promise, or with neither, when it blocks.
  */
-import { type SystemCall, systemCallsOf } from "../../../sim/disk/system-calls.ts";
+import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
 import { GuestExit } from "../errors.ts";
 import { countStep, STEPS } from "../../guards/steps.ts";
@@ -11,10 +11,11 @@ import type { Internal } from "../internals.ts";
 import type { Assets } from "./assets.ts";
 import { Descriptors } from "./descriptors.ts";
 import { fileJobs } from "./jobs.ts";
-import { checkPathLength, LinuxError } from "./linux-error.ts";
+import { checkLastName, checkPathLength, LinuxError } from "./linux-error.ts";
 import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "./operations.ts";
-import { canonical, parentOf } from "./paths.ts";
+import { canonical, parentOf, textOfPath } from "./paths.ts";
 import { writeToStream } from "./standard-streams.ts";
+import { withSync } from "./synchronous.ts";
 import { type ThreadPool, threadPoolOf } from "./thread-pool.ts";
 import { treeCalls } from "./trees.ts";
 import { inertWatcher } from "./watchers.ts";
@@ -34,7 +35,7 @@ type ErrorContext = { errno?: number; code?: string; syscall?: string; path?: st
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 /** The bindings by their names in Node. */
-export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { readonly [name: string]: Internal } {
+export function makeFiles(boot: Boot, assets: Assets): { readonly [name: string]: Internal } {
   const real = boot.internals.internalBinding("fs");
   const { host } = boot;
   const stdin = boot.options.stdin === undefined ? undefined : Buffer.from(boot.options.stdin);
@@ -43,6 +44,7 @@ export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { read
     descriptors,
     assets,
     stdin,
+    followsLinux: boot.followsLinux,
     nowMs: () => host.clock.wallUs() / 1000,
     soon: boot.soon,
     statfsFieldCount: real["statFsValues"].length,
@@ -58,7 +60,7 @@ export function makeFiles(boot: Boot, assets: Assets, cwd: () => string): { read
   const kUsePromises: unknown = real["kUsePromises"];
   const pool = threadPoolOf(boot);
   for (const [name, operation] of Object.entries(FILE_OPERATIONS))
-    binding[name] = callable(boot, files, { name, operation, kUsePromises, cwd, pool });
+    binding[name] = callable(boot, files, { name, operation, kUsePromises, pool });
   Object.assign(
     binding,
     wholeFiles(binding),
@@ -83,11 +85,10 @@ type Callable = {
   readonly name: string;
   readonly operation: FileOperation;
   readonly kUsePromises: unknown;
-  readonly cwd: () => string;
   readonly pool: ThreadPool;
 };
 
-function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromises, cwd, pool }: Callable): Call {
+function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromises, pool }: Callable): Call {
   const { arity, paths, systemCall = name, work } = operation;
   const calls = systemCallsOf(boot.host.disk);
   return (...all) => {
@@ -95,7 +96,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     const args = all.slice(0, arity);
     // The prefix may end with a slash, which a canonical path would lose.
     if (name === "mkdtemp") args[0] = `${args[0]}XXXXXX`;
-    for (let i = 0; i < paths; i++) args[i] = canonical(args[i] as string, cwd());
+    for (let i = 0; i < paths; i++) args[i] = pathOf(boot, args[i] as string | Uint8Array);
     const [request, context] = all.slice(arity);
     const written = writeToStream(boot, operation, args);
     if (written !== null) {
@@ -107,15 +108,17 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     // Errors name paths as the program wrote them.
     const names = all.slice(0, paths).map(String);
     const path = paths > 0 ? (args[0] as string) : files.descriptors.pathOf(args[0] as number);
-    const call = {
+    const asked = {
       ...{ name: operation.name, path, length: lengthOf(operation.name, args) },
       work: (system: Parameters<typeof work>[0]) => {
         names.forEach(checkPathLength);
+        if (boot.followsLinux) for (const each of names) checkLastName(name, each);
         const result = work(system, files, ...args);
         return name === "mkdtemp" ? names[0] + String(result).slice(-6) : result;
       },
     };
-    const sync = operation.name === "write" && paths === 0 ? syncAfterWrite(files, args[0] as number) : null;
+    const isWrite = operation.name === "write" && paths === 0;
+    const [call, sync = null] = isWrite ? withSync(files.descriptors, args[0] as number, asked) : [asked];
     const described = (error: unknown): Error => {
       countStep(STEPS.failure);
       if (!(error instanceof DiskError)) return error as Error;
@@ -125,9 +128,9 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
       const pending = { hasRef: () => true };
       boot.waiting.add(pending);
       // The caller is not on the stack when a thread of the pool submits the call.
-      call.work = calls.fileSystem.recorder?.located(call.work) ?? call.work;
+      const located = { ...call, work: calls.fileSystem.recorder?.located(call.work) ?? call.work };
       const synced = pool(() => {
-        const done = calls.submit(call);
+        const done = calls.submit(located);
         return sync === null ? done : done.then((count) => calls.submit(sync).then(() => count));
       });
       return synced.finally(() => boot.waiting.delete(pending));
@@ -159,14 +162,8 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
   };
 }
 
-/**
- * The sync that completes a write on a descriptor with O_SYNC or O_DSYNC. It is a disk operation of its own, so it has
- * the latency and the faults of a sync, and a power loss can tear the write before it returns.
- */
-function syncAfterWrite({ descriptors }: FilesOfBoot, fd: number): SystemCall<void> | null {
-  const file = descriptors.synchronousFile(fd);
-  // A write in progress keeps its file open, even if the program closes the descriptor.
-  return file && { name: "sync", path: file.path, work: (system) => system.sync({ ...file, isOpen: true }) };
+function pathOf({ followsLinux, directory }: Boot, given: string | Uint8Array): string {
+  return canonical(followsLinux && typeof given !== "string" ? textOfPath(given) : given, directory.path);
 }
 
 /** Bytes that a read or a write moves. */

@@ -11,6 +11,10 @@ export type Descriptor = {
   readonly isWritable: boolean;
   /** Opened with O_SYNC or O_DSYNC: a write is durable when it returns. */
   readonly isSynchronous: boolean;
+  /** Not O_SYNC, but at most O_DSYNC. */
+  readonly isDataOnly?: boolean;
+  /** With O_DIRECT, positions and lengths must be multiples of DIRECT_BYTES. */
+  isDirect?: boolean;
   position: number;
 };
 
@@ -18,8 +22,12 @@ export type Descriptor = {
 const FIRST = 3;
 
 export const STDIN_PATH = "/dev/stdin";
+/** The logical block size of most devices. */
+export const DIRECT_BYTES = 512;
 
 export class Descriptors {
+  /** The bytes of the latest write to any file. */
+  written: readonly [start: number, end: number] = [0, 0];
   readonly #open: Map<number, Descriptor> = new Map();
 
   constructor(stdin?: Uint8Array) {
@@ -49,10 +57,10 @@ export class Descriptors {
     throw new DiskError("directory" in is ? "EISDIR" : "EBADF", `${path} cannot be changed`);
   }
 
-  /** The file if it was opened with O_SYNC or O_DSYNC, otherwise null. */
-  synchronousFile(number: number): OpenFile | null {
-    const found = this.#open.get(number);
-    return found?.isSynchronous && "file" in found.is ? found.is.file : null;
+  /** Null unless it is a file that was opened with O_SYNC or O_DSYNC. */
+  synchronous(number: number): { readonly file: OpenFile; readonly isDataOnly: boolean } | null {
+    const { is, isSynchronous, isDataOnly = false } = this.#open.get(number) ?? {};
+    return isSynchronous && is !== undefined && "file" in is ? { file: is.file, isDataOnly } : null;
   }
 
   /** Throws DiskError EBADF unless it is open or a standard stream. */

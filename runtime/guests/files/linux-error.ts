@@ -7,7 +7,7 @@ const PATH_BYTES_MAX = 4095;
 
 /** The disk records it as EINVAL; the guest sees `linuxCode`. */
 export class LinuxError extends DiskError {
-  readonly linuxCode: "ENAMETOOLONG" | "ENOTSUP";
+  readonly linuxCode: "ENAMETOOLONG" | "ENOTSUP" | "EBUSY";
 
   constructor(linuxCode: LinuxError["linuxCode"], message: string) {
     super("EINVAL", message);
@@ -21,4 +21,13 @@ export function checkPathLength(path: string): void {
   const isLong = (name: string): boolean => Buffer.byteLength(name) > NAME_BYTES_MAX;
   if (isLong(path) && (Buffer.byteLength(path) > PATH_BYTES_MAX || path.split("/").some(isLong)))
     throw new LinuxError("ENAMETOOLONG", "the path or one of its names is too long");
+}
+
+/** A path that ends in "." or ".." names a folder, but not an entry that could be removed or renamed. */
+export function checkLastName(operation: string, path: string): void {
+  if (operation !== "rmdir" && operation !== "rename") return;
+  const dots = /(?:^|\/)(\.\.?)\/*$/.exec(path)?.[1];
+  if (dots === undefined) return;
+  if (operation === "rename") throw new LinuxError("EBUSY", `${path} cannot be renamed`);
+  throw new DiskError(dots === "." ? "EINVAL" : "ENOTEMPTY", `${path} cannot be removed`);
 }

@@ -7,16 +7,17 @@ import type { OperationName } from "../../../sim/disk/service-queue.ts";
 import type { FileStatus, FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
 import type { Assets } from "./assets.ts";
-import { type Descriptors, STDIN_PATH } from "./descriptors.ts";
+import { type Descriptor, type Descriptors, DIRECT_BYTES, STDIN_PATH } from "./descriptors.ts";
 import { DirectoryHandle } from "./directory-handle.ts";
 import { LinuxError } from "./linux-error.ts";
-import { parentOf } from "./paths.ts";
+import { bytesOfPath, parentOf } from "./paths.ts";
 import { spaceNumbers, statusNumbers } from "./status.ts";
 
 export type FilesOfBoot = {
   readonly descriptors: Descriptors;
   readonly assets: Pick<Assets, "status" | "read" | "list" | "copy" | "copyParents">;
   readonly stdin: Uint8Array | undefined;
+  readonly followsLinux: boolean;
   /** The wall clock of the host. */
   nowMs(): number;
   /** Calls back in an event of its own. */
@@ -40,8 +41,10 @@ export type FileOperation = {
   readonly work: (files: SystemFiles, boot: FilesOfBoot, ...args: any[]) => unknown;
 };
 
+type Listing = { readonly encoding: string; readonly hasTypes: boolean; readonly isSorted: boolean };
+
 const { O_ACCMODE = 3, O_APPEND, O_CREAT, O_EXCL, O_TRUNC } = constants as typeof constants & { O_ACCMODE?: number };
-const { O_DIRECTORY, O_DSYNC, O_SYNC } = constants;
+const { O_DIRECT, O_DIRECTORY, O_DSYNC, O_SYNC } = constants;
 const DIRECTORY_TYPE = 2;
 const FILE_TYPE = 1;
 
@@ -67,6 +70,8 @@ function open(files: SystemFiles, boot: FilesOfBoot, path: string, flags: number
     isReadable: (flags & O_ACCMODE) !== constants.O_WRONLY,
     isWritable: isWriting,
     isSynchronous: has(O_SYNC | O_DSYNC),
+    isDataOnly: (flags & O_SYNC) !== O_SYNC,
+    isDirect: boot.followsLinux && has(O_DIRECT),
   };
   if (has(O_DIRECTORY)) {
     if (has(O_CREAT)) throw new DiskError("EINVAL", "O_DIRECTORY cannot create");
@@ -111,6 +116,7 @@ function read(files: SystemFiles, boot: FilesOfBoot, fd: number, into: Uint8Arra
   if ("directory" in is) throw new DiskError("EISDIR", `${path} is a directory`);
   const isGiven = position !== null && position !== undefined && Number(position) >= 0;
   const offset = isGiven ? Number(position) : descriptor.position;
+  requireAligned(descriptor, offset, into.length);
   const found =
     "bytes" in is ? is.bytes.subarray(offset, offset + into.length) : files.read(is.file, offset, into.length);
   into.set(found);
@@ -118,7 +124,12 @@ function read(files: SystemFiles, boot: FilesOfBoot, fd: number, into: Uint8Arra
   return found.length;
 }
 
-/** Returns a short count when only a part fits on the disk; the next write then fails. */
+function requireAligned({ isDirect, path }: Descriptor, offset: number, length: number): void {
+  if (isDirect && length > 0 && (offset % DIRECT_BYTES !== 0 || length % DIRECT_BYTES !== 0))
+    throw new DiskError("EINVAL", `${path} has O_DIRECT, and the range is not aligned`);
+}
+
+/** Returns a short count when only a part was stored. */
 function write(files: SystemFiles, boot: FilesOfBoot, fd: number, bytes: Uint8Array, position: unknown): number {
   const descriptor = boot.descriptors.get(fd);
   if (!descriptor.isWritable) throw new DiskError("EBADF", `${descriptor.path} is not open for writing`);
@@ -126,13 +137,16 @@ function write(files: SystemFiles, boot: FilesOfBoot, fd: number, bytes: Uint8Ar
   const isGiven = position !== null && position !== undefined && Number(position) >= 0;
   const end = (): number => files.status(file).size;
   const offset = descriptor.isAppending ? end() : isGiven ? Number(position) : descriptor.position;
+  requireAligned(descriptor, offset, bytes.length);
   let count = bytes.length;
   try {
     files.write(file, offset, new Uint8Array(bytes));
   } catch (error) {
-    if (!(error instanceof PartialWriteError)) throw error;
+    if (!(error instanceof PartialWriteError) || error.writtenBytes === 0) throw error;
+    if (error.code !== "ENOSPC" && !boot.followsLinux) throw error;
     count = error.writtenBytes;
   }
+  boot.descriptors.written = [offset, offset + count];
   if (!isGiven) descriptor.position = offset + count;
   modified(files, boot, file);
   return count;
@@ -140,7 +154,7 @@ function write(files: SystemFiles, boot: FilesOfBoot, fd: number, bytes: Uint8Ar
 
 function modified(files: SystemFiles, boot: FilesOfBoot, of: Parameters<SystemFiles["touch"]>[0]): void {
   const now = boot.nowMs();
-  files.touch(of, { modifiedMs: now, changedMs: now });
+  files.touch(of, { modifiedMs: now, modifiedNs: 0, changedMs: now });
 }
 
 function bytesOf(buffer: ArrayBufferView, offset = 0, length = buffer.byteLength - offset): Uint8Array {
@@ -170,7 +184,13 @@ function mkdir(files: SystemFiles, boot: FilesOfBoot, path: string, isRecursive:
   return first;
 }
 
-function readdir(files: SystemFiles, boot: FilesOfBoot, path: string, encoding: string, hasTypes: boolean): unknown {
+/** libuv sorts the result of `scandir`, but not that of `readdir`. */
+function readdir(
+  files: SystemFiles,
+  boot: FilesOfBoot,
+  path: string,
+  { encoding, hasTypes, isSorted }: Listing,
+): unknown {
   const list = (): readonly string[] => {
     const installed = boot.assets.list(path);
     if (installed === undefined && boot.assets.status(path) !== undefined)
@@ -178,8 +198,8 @@ function readdir(files: SystemFiles, boot: FilesOfBoot, path: string, encoding: 
     if (installed === undefined) return files.list(path);
     return isMissing(files, path) ? installed : [...new Set([...files.list(path), ...installed])].sort();
   };
-  const plain = list();
-  const names = encoding === "buffer" ? plain.map((name) => Buffer.from(name)) : [...plain];
+  const plain = isSorted ? list() : files.inStoredOrder(list(), String);
+  const names = plain.map(bytesOfPath).map((name) => (encoding === "buffer" ? name : name.toString()));
   if (!hasTypes) return names;
   const typeOf = (name: string): number =>
     statusOf(files, boot, `${path === "/" ? "" : path}/${name}`).isDirectory ? DIRECTORY_TYPE : FILE_TYPE;
@@ -222,16 +242,16 @@ function close(files: SystemFiles, { descriptors }: FilesOfBoot, fd: number): vo
   if ("file" in is) files.close(is.file);
 }
 
-function sync(files: SystemFiles, { descriptors }: FilesOfBoot, fd: number): void {
+function sync(files: SystemFiles, { descriptors }: FilesOfBoot, fd: number, isDataOnly = false): void {
   const { is } = descriptors.get(fd);
   if ("directory" in is) files.syncDir(is.directory);
-  else if ("file" in is) files.sync(is.file);
+  else if ("file" in is) files.sync(is.file, { isDataOnly });
 }
 
 function fstat(files: SystemFiles, boot: FilesOfBoot, fd: number, isBig: boolean): unknown {
   const { is, path } = boot.descriptors.get(fd);
-  if ("bytes" in is) return statusNumbers(path, statusOf(files, boot, path), isBig);
-  return statusNumbers(path, files.status("file" in is ? is.file : is.directory), isBig);
+  if ("bytes" in is) return statusNumbers(path, statusOf(files, boot, path), isBig, boot);
+  return statusNumbers(path, files.status("file" in is ? is.file : is.directory), isBig, boot);
 }
 
 function moved(files: SystemFiles, boot: FilesOfBoot, from: string, to: string): void {
@@ -250,7 +270,7 @@ function exists(files: SystemFiles, boot: FilesOfBoot, path: string): void {
 }
 
 const stat: FileOperation["work"] = (files, boot, path, isBig) =>
-  statusNumbers(path, statusOf(files, boot, path), isBig);
+  statusNumbers(path, statusOf(files, boot, path), isBig, boot);
 
 const touchFile = (files: SystemFiles, of: Parameters<SystemFiles["touch"]>[0], access: number, change: number): void =>
   files.touch(of, { accessedMs: access * 1000, modifiedMs: change * 1000 });
@@ -293,7 +313,7 @@ export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
       write(files, boot, fd, Buffer.from(text, encoding ?? "utf8"), position),
   },
   fsync: { name: "sync", arity: 1, paths: 0, work: sync },
-  fdatasync: { name: "sync", arity: 1, paths: 0, work: sync },
+  fdatasync: { name: "sync", arity: 1, paths: 0, work: (files, boot, fd) => sync(files, boot, fd, true) },
   ftruncate: {
     ...{ name: "truncate", arity: 2, paths: 0 },
     work: (files, boot, fd, length) => {
@@ -310,7 +330,7 @@ export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
     ...{ name: "size", arity: 2, paths: 1 },
     work: (files, boot, path, isBig) => {
       exists(files, boot, path);
-      return spaceNumbers(files.space(), boot.statfsFieldCount, isBig);
+      return spaceNumbers(files.space(), boot.statfsFieldCount, isBig, boot);
     },
   },
   access: { name: "size", arity: 2, paths: 1, work: exists },
@@ -345,11 +365,15 @@ export const FILE_OPERATIONS: { readonly [name: string]: FileOperation } = {
       return path;
     },
   },
-  readdir: { name: "list", arity: 3, paths: 1, systemCall: "scandir", work: readdir },
+  readdir: {
+    ...{ name: "list", arity: 3, paths: 1, systemCall: "scandir" },
+    work: (files, boot, path, encoding, hasTypes) => readdir(files, boot, path, { encoding, hasTypes, isSorted: true }),
+  },
   opendir: {
     ...{ name: "list", arity: 2, paths: 1 },
     work: (files, boot, path, encoding) => {
-      const [names, types] = readdir(files, boot, path, encoding, true) as [unknown[], number[]];
+      const listing = { encoding, hasTypes: true, isSorted: false };
+      const [names, types] = readdir(files, boot, path, listing) as [unknown[], number[]];
       return new DirectoryHandle(names, types, boot.soon);
     },
   },

@@ -1,4 +1,5 @@
 /** Paths as the simulated disk wants them: absolute and canonical. */
+import { isUtf8 } from "node:buffer";
 
 /** `name` may be relative to `cwd`, and may come as bytes. */
 export function canonical(name: string | Uint8Array, cwd: string): string {
@@ -13,4 +14,23 @@ export function canonical(name: string | Uint8Array, cwd: string): string {
 
 export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/")) || "/";
+}
+
+/** Names are bytes on Linux. In one that is not UTF-8, each byte above 127 becomes a lone surrogate (PEP 383). */
+const ESCAPE = 0xdc00;
+const ESCAPED = /[\udc80-\udcff]/u;
+
+export function textOfPath(bytes: Uint8Array): string {
+  const path = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (isUtf8(path)) return path.toString();
+  const textOf = (name: Buffer): string =>
+    isUtf8(name) ? name.toString() : String.fromCharCode(...[...name].map((byte) => (byte < 128 ? 0 : ESCAPE) + byte));
+  const names = path.toString("latin1").split("/");
+  return names.map((name) => textOf(Buffer.from(name, "latin1"))).join("/");
+}
+
+export function bytesOfPath(path: string): Buffer {
+  if (!ESCAPED.test(path)) return Buffer.from(path);
+  // Latin-1 keeps the low byte of each unit.
+  return Buffer.concat(path.split(/(?=\/)/).map((name) => Buffer.from(name, ESCAPED.test(name) ? "latin1" : "utf8")));
 }

@@ -6,15 +6,33 @@ import { hashText } from "../../../sim/hash.ts";
 const BLOCK_BYTES = 512;
 const DIRECTORY_BYTES = 4096;
 const EXT4_MAGIC = 0xef53;
+/** The default of mke2fs. */
+const BYTES_PER_INODE = 16_384;
+
+type Model = { readonly followsLinux: boolean };
 
 /** Modes and owners are not simulated: everything belongs to the program. */
-export function statusNumbers(path: string, status: FileStatus, isBig: boolean): Float64Array | BigInt64Array {
+export function statusNumbers(
+  path: string,
+  status: FileStatus,
+  isBig: boolean,
+  { followsLinux }: Model,
+): Float64Array | BigInt64Array {
   const mode = status.isDirectory ? constants.S_IFDIR | 0o755 : constants.S_IFREG | 0o644;
   const size = status.isDirectory ? DIRECTORY_BYTES : status.size;
-  const { accessedMs = 0, modifiedMs = 0, changedMs = 0, bornMs = 0 } = status.times ?? {};
-  const times = [accessedMs, modifiedMs, changedMs, bornMs].flatMap((ms) => {
+  const {
+    accessedMs = 0,
+    modifiedMs = 0,
+    changedMs = 0,
+    bornMs = 0,
+    accessedNs = 0,
+    modifiedNs = 0,
+  } = status.times ?? {};
+  const times = [accessedMs, modifiedMs, changedMs, bornMs].flatMap((ms, i) => {
     const seconds = Math.floor(ms / 1000);
-    return [seconds, Math.round((ms - seconds * 1000) * 1_000_000)];
+    const restMs = ms - seconds * 1000;
+    if (!followsLinux) return [seconds, Math.round(restMs * 1_000_000)];
+    return [seconds, Math.round(restMs * 1000) * 1000 + ([accessedNs, modifiedNs][i] ?? 0)];
   });
   // Device, mode, links, owner, group, special device, block size, inode, size, blocks.
   const head = [
@@ -33,9 +51,15 @@ export function statusNumbers(path: string, status: FileStatus, isBig: boolean):
   return isBig ? BigInt64Array.from(numbers, BigInt) : Float64Array.from(numbers);
 }
 
-/** Inodes are not counted, which Linux reports as 0. `count` is 8 where Node has the field `frsize`, otherwise 7. */
-export function spaceNumbers(space: DiskSpace, count: number, isBig: boolean): Float64Array | BigInt64Array {
+/** Inodes never run out before the pages do. `count` is 8 where Node has the field `frsize`, otherwise 7. */
+export function spaceNumbers(
+  space: DiskSpace,
+  count: number,
+  isBig: boolean,
+  { followsLinux }: Model,
+): Float64Array | BigInt64Array {
   const { pageBytes, pages, freePages } = space;
-  const numbers = [EXT4_MAGIC, pageBytes, ...(count > 7 ? [pageBytes] : []), pages, freePages, freePages, 0, 0];
+  const inodes = [pages, freePages].map((each) => (followsLinux ? Math.ceil((each * pageBytes) / BYTES_PER_INODE) : 0));
+  const numbers = [EXT4_MAGIC, pageBytes, ...(count > 7 ? [pageBytes] : []), pages, freePages, freePages, ...inodes];
   return isBig ? BigInt64Array.from(numbers, BigInt) : Float64Array.from(numbers);
 }

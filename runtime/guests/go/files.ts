@@ -2,8 +2,10 @@
 import { constants } from "node:fs";
 import { type SystemCalls, type SystemFiles, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError, type Host } from "../../../sim/host.ts";
+import { current } from "../../guards/kit.ts";
 import { foldersOf } from "../files/binding.ts";
 import { Descriptors } from "../files/descriptors.ts";
+import { folderOf } from "../files/folder.ts";
 import { checkPathLength, LinuxError } from "../files/linux-error.ts";
 import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "../files/operations.ts";
 import { canonical } from "../files/paths.ts";
@@ -20,14 +22,18 @@ export type StandardStreams = {
 
 type Callback = (error: { readonly code: string } | null, value?: unknown) => void;
 
-const { open, close, ftruncate, writeBuffer } = FILE_OPERATIONS;
+const { open, close, ftruncate, readdir, writeBuffer } = FILE_OPERATIONS;
 const SAME_NAMES =
-  "open close read fsync ftruncate fstat stat lstat rename unlink rmdir mkdir readdir utimes chmod fchmod chown lchown fchown link symlink readlink";
+  "open close read fsync ftruncate fstat stat lstat rename unlink rmdir mkdir utimes chmod fchmod chown lchown fchown link symlink readlink";
 
 /** By the name that Go calls. */
 const OPERATIONS: { readonly [name: string]: FileOperation } = {
   ...Object.fromEntries(SAME_NAMES.split(" ").map((name) => [name, FILE_OPERATIONS[name]!])),
   write: writeBuffer!,
+  readdir: {
+    ...readdir!,
+    work: (files, boot, path) => files.inStoredOrder(readdir!.work(files, boot, path) as string[], String),
+  },
   truncate: {
     ...{ name: "truncate", arity: 2, paths: 1 },
     work: (files, boot, path, length) => {
@@ -64,6 +70,7 @@ export function mountDisk(host: Host): { readonly calls: SystemCalls; readonly b
     descriptors: new Descriptors(),
     assets: NO_ASSETS,
     stdin: undefined,
+    followsLinux: current()?.followsLinux === true,
     nowMs: () => host.clock.wallUs() / 1000,
     // Go calls none of the operations that use these.
     ...{ soon: () => {}, letter: () => "", statfsFieldCount: 0 },
@@ -78,7 +85,7 @@ export function makeFiles(
   onMissing: (path: string) => void,
 ): { readonly fs: object; readonly path: object; readonly process: object } {
   const { calls, boot } = mountDisk(host);
-  let cwd = FIRST_DIRECTORY;
+  let cwd = folderOf(host, FIRST_DIRECTORY);
 
   const onStream = (name: string, descriptor: number, bytes: Uint8Array, callback: Callback): void => {
     if (name === "read" && descriptor === 0) streams.stdin.read(bytes, (count) => callback(null, count));
@@ -91,7 +98,7 @@ export function makeFiles(
 
   const onDisk = ({ name, paths, work }: FileOperation, args: unknown[], callback: Callback): void => {
     const given = args.slice(0, paths) as string[];
-    for (const [i, path] of given.entries()) args[i] = canonical(path, cwd);
+    for (const [i, path] of given.entries()) args[i] = canonical(path, cwd.path);
     const complete = scheduler.expect();
     const path = paths > 0 ? (args[0] as string) : boot.descriptors.pathOf(args[0] as number);
     const length = name === "read" || name === "write" ? (args[3] as number) : 0;
@@ -120,17 +127,17 @@ export function makeFiles(
       else onStream(name, args[0] as number, args[1] as Uint8Array, callback);
     };
   const chdir = (path: string): void => {
-    const folder = canonical(path, cwd);
+    const folder = canonical(path, cwd.path);
     calls.fileSystem.names.directory("chdir", folder);
-    cwd = folder;
+    cwd = folderOf(host, folder);
   };
   const root = (): number => 0;
   const pid = host.random.between(2, PID_MAX);
   const ids = { pid, ppid: 1, getuid: root, getgid: root, geteuid: root, getegid: root, getgroups: () => [0] };
   return {
     fs,
-    path: { resolve: (path: string) => canonical(path, cwd) },
-    process: { ...ids, umask: () => 0o22, cwd: () => cwd, chdir },
+    path: { resolve: (path: string) => canonical(path, cwd.path) },
+    process: { ...ids, umask: () => 0o22, cwd: () => cwd.path, chdir },
   };
 }
 

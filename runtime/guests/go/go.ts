@@ -7,6 +7,8 @@ import { quoted, UsageError } from "../../errors.ts";
 import { requireKnown } from "../options.ts";
 import { loadGo } from "./module.ts";
 import { startGo } from "./process.ts";
+import { type GoParticipant, withStarter } from "./starter.ts";
+import type { Sink } from "./streams.ts";
 
 /** The host that a program is about to start on. The lists are empty outside of a workload. */
 export type GoHost = { readonly name: string; readonly peers: readonly string[]; readonly servers: readonly string[] };
@@ -58,7 +60,7 @@ const OPTIONS: { readonly [Name in keyof GoOptions]-?: readonly [string, (value:
  * module built for GOOS=js; a relative path is resolved from the calling file. It builds the package now, with the
  * installed toolchain, and throws UsageError if that fails.
  */
-export function go(source: string | URL, options: GoHostOptions = {}): GoProgram {
+export function go(source: string | URL, options: GoHostOptions = {}): GoParticipant {
   requireKnown(options, Object.keys(OPTIONS), "go()");
   for (const [name, value] of Object.entries(options)) {
     const isLater = typeof value === "function" && (name === "argv" || name === "env");
@@ -67,16 +69,17 @@ export function go(source: string | URL, options: GoHostOptions = {}): GoProgram
   const { argv = [], env = {}, tags = [], preempt = false, mustRun = false, isScript = false } = options;
   if (mustRun && isScript) throw new UsageError("go(): a program cannot have both mustRun and isScript.");
   const module = loadGo(absolute(source), tags, { preempt });
-  return (host, neighbors) => {
+  const start = (host: Host, neighbors: Parameters<GoProgram>[1], onDevice?: Sink): ((text: string) => void) => {
     const place: GoHost = { name: host.name, peers: neighbors?.peers ?? [], servers: neighbors?.servers ?? [] };
     let isStarting = true;
-    startGo(host, module, {
+    const { toDevice } = startGo(host, module, {
       argv: typeof argv === "function" ? checked("argv", argv(place), "return") : argv,
       env: {
         ...(neighbors && { PEERS: neighbors.peers.join(), SERVERS: neighbors.servers.join() }),
         ...(typeof env === "function" ? checked("env", env(place), "return") : env),
       },
       isScript,
+      ...(onDevice && { onDevice }),
       onExit: (code, lastWords) => {
         const mayEnd = isScript || !(mustRun || (isStarting && host.boot.incarnation === 1));
         const when = isStarting ? "as soon as it had started" : "while it was running";
@@ -85,7 +88,10 @@ export function go(source: string | URL, options: GoHostOptions = {}): GoProgram
       },
     });
     isStarting = false;
+    return toDevice;
   };
+  const program: GoProgram = (host, neighbors) => void start(host, neighbors);
+  return withStarter(program, { command: module.command, canServe: module.canServe, start });
 }
 
 function checked<T>(name: keyof GoOptions, value: T, verb: "be" | "return"): T {

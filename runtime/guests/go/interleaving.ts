@@ -21,9 +21,9 @@ const STALLED_ONE_IN = 10;
 const CREDIT_MAX = 4;
 const ONE_IN_MAX = 1 << 20;
 
-/** The functions of the standard library. Its locks are many and well tested, so they get no stalls. */
+/** The functions of the standard library and of ours. Their locks are not under test, so they get no stalls. */
 const STANDARD =
-  /^(?:compress|context|crypto|database|encoding|expvar|html|internal|io|log|math|mime|net|os|reflect|runtime|sync|syscall|text|time|unique|vendor)[./]/;
+  /^(?:compress|context|crypto|database|encoding|expvar|html|internal|io|log|math|mime|net|os|reflect|runtime|seedbed|sync|syscall|text|time|unique|vendor)[./]/;
 
 const [YIELDS, STALLS, PREEMPTIONS] = [0, 1, 2];
 

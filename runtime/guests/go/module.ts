@@ -24,6 +24,8 @@ export type GoModule = {
   readonly glue: Glue;
   /** It makes Linux's system calls. Otherwise it is a plain build for GOOS=js. */
   readonly isLinux: boolean;
+  /** It uses the package seedbed/workload. */
+  readonly canServe: boolean;
 };
 
 const WASM_MAGIC = "\0asm";
@@ -55,6 +57,7 @@ function load(file: string, options: BuildOptions): GoModule {
   const toolchain = toolchainFor(status.isDirectory() ? file : path.dirname(file));
   const { bytes, compiled, memoryPages } = given ?? compile(file, build(toolchain, file, options));
   requireVersion(file, compiled, toolchain);
+  const isLinux = engine.Module.imports(compiled).some(({ name }) => name === "runtime.simKernel");
   const importPath = importPathOf(bytes) ?? path.basename(file);
   return {
     name: `${GO_PROGRAM}${importPath}${tags.length === 0 ? "" : ` (${tags.join()})`}`,
@@ -63,7 +66,8 @@ function load(file: string, options: BuildOptions): GoModule {
     compiled,
     memoryPages,
     glue: compileGlue(toolchain.glue),
-    isLinux: engine.Module.imports(compiled).some(({ name }) => name === "runtime.simKernel"),
+    isLinux,
+    canServe: isLinux && bytes.includes("seedbed/workload.Serve"),
   };
 }
 

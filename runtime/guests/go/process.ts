@@ -25,12 +25,14 @@ export type GoProcessOptions = {
   /** They get chunks, not lines, and are never called from inside Go. By default the output goes to the host's prints. */
   readonly onStdout?: Sink;
   readonly onStderr?: Sink;
+  /** Gets each write to /dev/seedbed, in the same way. Without it, there is no such device. */
+  readonly onDevice?: Sink;
   /** Called before the host exits, if `main` has returned or called `os.Exit` unasked, with its last write to stderr. */
   readonly onExit?: (code: number, lastWords: string) => void;
 };
 
-/** Standard input. A call runs Go at once, so it must come from an event of its host. */
-export type GoProcess = { write(data: string | Uint8Array): void; end(): void };
+/** Standard input, and /dev/seedbed. A call runs Go at once, so it must come from an event of its host. */
+export type GoProcess = { write(data: string | Uint8Array): void; end(): void; toDevice(text: string): void };
 
 /** The property of a run with a loop that cannot be paused: that of a plain build, or one without any counted step. */
 const ENDLESS_LOOP = "endless-loop";
@@ -110,9 +112,10 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   const onReading = (): void => {
     if (++readings > readingsMax) throw SPINNING;
   };
+  const env = { HOSTNAME: host.name, HOME: "/root", ...options.env };
   const runtime = instantiate(module.glue, module.compiled, {
     argv: [module.command, ...(options.argv ?? [])],
-    env: { HOSTNAME: host.name, HOME: "/root", ...options.env },
+    env,
     memory: module.memoryPages === null ? null : takeMemory(module.compiled, module.memoryPages),
     globals: isLinux
       ? { fs: { writeSync } }
@@ -141,14 +144,17 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     exitCode = code;
     throw EXITED;
   };
-  const hooks = { ...runtime, scheduler, command: module.command, isStdinOpen, write, onMissing, onStop, exit };
+  const hooks = { ...runtime, scheduler, command: module.command, env, isStdinOpen, write, onMissing, onStop, exit };
   const spinning = watch && new Spinning(host, watch);
   const onTick = (): void => {
     readings = 0;
   };
-  const kernel = isLinux ? makeKernel(host, { ...hooks, spinning, onTick, stallUsMax: options.stallUsMax }) : null;
+  const { onDevice, stallUsMax } = options;
+  const writeDevice = onDevice && ((bytes: Uint8Array): void => void output.push([onDevice, bytes]));
+  const kernel = isLinux ? makeKernel(host, { ...hooks, spinning, onTick, stallUsMax, writeDevice }) : null;
   scheduler.post(runtime.start);
-  return kernel?.stdin ?? stdin;
+  const input = kernel?.stdin ?? stdin;
+  return { write: (data) => input.write(data), end: () => input.end(), toDevice: (text) => kernel?.toDevice(text) };
 }
 
 function unpausable(host: Host, { command }: GoModule, readings: number): Undecided {

@@ -4,33 +4,33 @@
  * Users may vendor the Go half, so this interface only grows.
  */
 import type { Address, Connection, ConnectionHandlers, Host, KeepAliveOptions } from "../../../sim/host.ts";
-import type { Listener, NetError } from "../../../sim/host.ts";
+import type { Listener, Net, NetError } from "../../../sim/host.ts";
+import type { SocketListenOptions } from "../../../sim/net/socket-options.ts";
 import { current } from "../../guards/kit.ts";
 import { addressOf, hostAt, isLoopback, isOwnAddress } from "../addresses.ts";
+import { AnyPort } from "../bindings/any-port.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { takeInto } from "./streams.ts";
 
 /** As on Linux (tcp_syn_retries). */
 const CONNECT_US = 127_000_000;
-const BACKLOG_MAX = 4096;
+/** net.core.somaxconn. */
+export const BACKLOG_MAX = 4096;
 /** What Go sets on every connection. */
 const KEEP_ALIVE = { idleUs: 15_000_000, intervalUs: 15_000_000, probesMax: 9 };
 /** From here on the connection's own receive buffer fills, and then the peer blocks. */
 const UNREAD_BYTES_MAX = 4096;
-/** What `Listen` gets for port 0, in turn. */
-export const ANY_PORT_FIRST = 33_000;
-export const ANY_PORT_COUNT = 7000;
 const IP_ADDRESS = /^[\d.]+$|:/;
 
 export function makeSockets(host: Host, scheduler: Scheduler): object {
   const { hasHost, deny } = current()!; // a program starts in an event of its host
   const isOwn = (name: string): boolean => ["", "localhost", host.name].includes(name) || isOwnAddress(name, host.name);
-  let portCount = 0;
+  const anyPort = new AnyPort(host);
   return {
     listen: (name: string, port: number): Socket | string => {
       if (!isOwn(name)) return "EADDRNOTAVAIL";
       const ip = name === "localhost" ? "127.0.0.1" : name === host.name ? addressOf(name) : name || "::";
-      return new Socket(scheduler).listen(host, ip, port || ANY_PORT_FIRST + (portCount++ % ANY_PORT_COUNT));
+      return new Socket(scheduler).listen(host, ip, port || anyPort.next());
     },
     dial: (name: string, port: number): Socket | string => {
       const target = isOwn(name) ? host.name : IP_ADDRESS.test(name) ? hostAt(name) : name;
@@ -91,12 +91,13 @@ export class Socket {
     return this.#hasEnded || this.#error !== null || (this.#connection !== null && !this.#isFull) || !this.#again();
   }
 
-  listen(host: Host, ip: string, port: number): Socket | string {
+  /** Beyond `backlog`, a SYN is ignored. Without it, a connection beyond BACKLOG_MAX is reset. */
+  listen(host: Host, ip: string, port: number, { listen = host.net.listen, backlog }: Listening = {}): Socket | string {
     const accept = (connection: Connection): ConnectionHandlers => {
       const socket = new Socket(this.#scheduler, this.#keepAlive);
       const handlers = socket.#attach(connection);
       const isForeign = isLoopback(ip) && connection.remote.host !== host.name;
-      if (isForeign || this.#accepted.length >= BACKLOG_MAX) connection.reset();
+      if (isForeign || (backlog === undefined && this.#accepted.length >= BACKLOG_MAX)) connection.reset();
       else {
         this.#accepted.push(socket);
         // Not now: the connection has no handlers yet.
@@ -104,8 +105,13 @@ export class Socket {
       }
       return handlers;
     };
+    // The queue of Linux holds one connection more than the backlog.
+    const options: SocketListenOptions =
+      backlog === undefined
+        ? { backlogMax: BACKLOG_MAX }
+        : { backlogMax: backlog + 1, queued: () => this.#accepted.length };
     try {
-      this.#listener = host.net.listen(port, accept, { backlogMax: BACKLOG_MAX });
+      this.#listener = listen(port, accept, options);
     } catch (error) {
       return (error as NetError).code;
     }
@@ -113,10 +119,10 @@ export class Socket {
     return this;
   }
 
-  dial(host: Host, to: Address): Socket {
+  dial(host: Host, to: Address, connect: Net["connect"] = host.net.connect): Socket {
     const options = { timeoutUs: CONNECT_US, onStart: (cancel: () => void) => (this.#cancelDial = cancel) };
     host.spawn("dial", async () => {
-      const connecting = host.net.connect(to, (connection) => this.#attach(connection), options);
+      const connecting = connect(to, (connection) => this.#attach(connection), options);
       await connecting.catch((error: NetError) => (this.#error = error.code));
       this.#cancelDial = null;
       this.#notify();
@@ -133,10 +139,11 @@ export class Socket {
   }
 
   /** As on Linux, data that has arrived is read before an error. */
-  read(length: number): Uint8Array | string {
+  read(length: number, isPeeking = false): Uint8Array | string {
     if (this.#unreadBytes === 0) return this.#hasPeerEnded ? "EOF" : (this.#error ?? this.#again());
     const bytes = new Uint8Array(Math.min(length, this.#unreadBytes));
-    this.#unreadBytes -= takeInto(bytes, this.#unread);
+    const count = takeInto(bytes, isPeeking ? [...this.#unread] : this.#unread);
+    if (!isPeeking) this.#unreadBytes -= count;
     if (this.#unreadBytes < UNREAD_BYTES_MAX) this.#connection!.resume();
     return bytes;
   }
@@ -211,4 +218,5 @@ export class Socket {
   }
 }
 
+type Listening = { readonly listen?: Net["listen"]; readonly backlog?: number };
 type Endpoint = { readonly ip: string; readonly port: number };

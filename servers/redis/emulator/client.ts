@@ -11,6 +11,8 @@ export class Client {
   readonly address: string;
   readonly send: (reply: Reply) => void;
   name: string = "";
+  /** What CLIENT SETINFO has set. */
+  readonly library: { [name: string]: string } = {};
   /** False until it has sent the password, if the server has one. */
   isAuthenticated: boolean = true;
   protocol: Protocol = 2;

@@ -22,6 +22,8 @@ export type RedisParts = {
   readonly journal: (change: Change) => void;
   readonly onTimeToLive?: (ms: number) => void;
   readonly onExpire?: (key: string) => void;
+  /** Subcommands that it answers as unknown. */
+  readonly lacks?: readonly string[];
 };
 
 const DATABASES = 16;
@@ -117,7 +119,7 @@ export class Redis implements Listener {
     if (CONTAINERS.has(id)) {
       if (second === undefined) throw wrongArity(id);
       const command = COMMANDS.get(`${id}|${second.toLowerCase()}`);
-      if (command === undefined)
+      if (command === undefined || this.#parts.lacks?.includes(`${id}|${second.toLowerCase()}`))
         throw new RedisError(`ERR unknown subcommand '${second.slice(0, 128)}'. Try ${name.toUpperCase()} HELP.`);
       return checkArity(command, `${id}|${second.toLowerCase()}`, words);
     }

@@ -41,6 +41,8 @@ const redis = new Redis({
   journal: (change) => file?.append(change),
   onTimeToLive,
   onExpire,
+  // Set for repros of 0.4.0, whose clients got errors for these.
+  lacks: process.env["SEEDBED_OLDER_REPRO"] ? ["client|setinfo", "client|no-evict", "client|no-touch"] : [],
 });
 const file = options.appendonly === "yes" ? load() : null;
 

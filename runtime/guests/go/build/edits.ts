@@ -35,6 +35,12 @@ const PORTS: { readonly [importPath: string]: Port } = {
       replace("the call of eventHandler", /(?<=^\t(?:if !)?)eventHandler\(\)/gm, "simEvent()"),
       // WebAssembly's pages have 64 kB, and databases would adopt that size.
       replace("Getpagesize", /(?<=Getpagesize\(\) int \{ return )int\(physPageSize\)/g, "4096"),
+      replace("NumCPU", /^func NumCPU\(\) int \{$/gm, "$& if simProcessors != 0 { return simProcessors };"),
+      replace(
+        "GOMAXPROCS",
+        /^func GOMAXPROCS\(n int\) int \{$/gm,
+        "$& if simProcessors != 0 { return simLimitProcessors(n) };",
+      ),
       counted("chansend1"),
       counted("selectnbsend"),
       counted("selectnbrecv"),
@@ -66,7 +72,10 @@ const PORTS: { readonly [importPath: string]: Port } = {
   },
   "internal/poll": {
     shim: "poll.go",
-    edits: [...POLL_HOOKS.map((name) => `runtime_poll${name}`), "runtime_isPollServerDescriptor"].map(redirect),
+    edits: [
+      ...[...POLL_HOOKS.map((name) => `runtime_poll${name}`), "runtime_isPollServerDescriptor"].map(redirect),
+      replace("the release of a descriptor's lock", /runtime_Semrelease\(mutexSema\)/g, "$&; simHandOff()"),
+    ],
   },
   "internal/syscall/unix": { shim: "unix.go", edits: ["fcntl", "vgetrandom"].map(redirect).map(optional) },
   os: { shim: "os.go", edits: ["ignoreSIGSYS", "restoreSIGSYS"].map(redirect).map(optional) },

@@ -24,14 +24,14 @@ const IMPORTS_C = /^(?:import)?\s*"C"\s*$/m;
 const UNDEFINED_CALL = new RegExp(`${String.fromCharCode(0x41, 0, 0x10)}[\\x80-\\xff]\\x60`);
 const INVALID_OPCODE = 0xff;
 
+const ADD_SEEDBED = "go mod edit -require seedbed@v0.0.0 -replace seedbed=./node_modules/seedbed/go";
+
 /** By Go's output. The first match applies. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/main redeclared/, "This folder holds several programs. Give the .go file of one of them."],
   [/go\.mod file not found|cannot find main module/, "Run `go mod init NAME` and `go mod tidy` in the project."],
-  [
-    /\bseedbed(?:\/simnet\b|@| =>)/,
-    "Use the package net instead, or add Seedbed's: go mod edit -require seedbed@v0.0.0 -replace seedbed=./node_modules/seedbed/go",
-  ],
+  [/(?:package|import|module) "?seedbed\/simnet\b/, `Use the package net instead, or add Seedbed's: ${ADD_SEEDBED}`],
+  [/(?:package|import|module) "?seedbed\/workload\b|\bseedbed(?:@| =>)/, `Add Seedbed's Go packages: ${ADD_SEEDBED}`],
   [
     /requires go ?>=|requires Go 1|download go1|invalid go version/,
     `Install that Go, and set ${GO_VARIABLE} to its bin.`,

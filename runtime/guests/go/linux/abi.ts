@@ -3,7 +3,7 @@
 /** A call that fails returns one of these. */
 // biome-ignore format: a table
 export const ERRNO = {
-  EPERM: -1, ENOENT: -2, ESRCH: -3, EIO: -5, EBADF: -9, ECHILD: -10, EAGAIN: -11, EACCES: -13, EEXIST: -17,
+  EPERM: -1, ENOENT: -2, ESRCH: -3, EIO: -5, EBADF: -9, ECHILD: -10, EAGAIN: -11, EACCES: -13, EBUSY: -16, EEXIST: -17,
   ENODEV: -19, ENOTDIR: -20, EISDIR: -21, EINVAL: -22, EMFILE: -24, ENOTTY: -25, ENOSPC: -28, ESPIPE: -29,
   EPIPE: -32, ERANGE: -34, ENAMETOOLONG: -36, ENOSYS: -38, ENOTEMPTY: -39, ENOTSOCK: -88, EDESTADDRREQ: -89,
   EMSGSIZE: -90, ENOPROTOOPT: -92, EPROTONOSUPPORT: -93, ENOTSUP: -95, EADDRINUSE: -98, EADDRNOTAVAIL: -99,
@@ -17,7 +17,8 @@ export const errnoOf = (code: string): number => ERRNO[code as keyof typeof ERRN
 // biome-ignore format: a table
 export const OPEN = {
   access: 3, writeOnly: 1, readWrite: 2, create: 0o100, exclusive: 0o200, truncate: 0o1000, append: 0o2000,
-  nonBlocking: 0o4000, dataSync: 0o10000, directory: 0o200000, temporary: 0o20000000,
+  nonBlocking: 0o4000, dataSync: 0o10000, direct: 0o40000, directory: 0o200000, sync: 0o4000000,
+  temporary: 0o20000000,
 } as const;
 
 export const FILE_TYPE = { pipe: 0o10000, device: 0o20000, regular: 0o100000, socket: 0o140000 } as const;
@@ -56,7 +57,7 @@ const NAMES: { readonly [first: number]: string } = {
   434: "pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2",
   452: "fchmodat2",
   1000: `await pollOpen pollWait pollReset pollSetDeadline pollUnblock completed interleavingRate stall mappingBytes
-    signalAction signalReceive tick pause`,
+    signalAction signalReceive tick pause processors`,
 };
 
 export const CALL_NAMES: ReadonlyMap<number, string> = new Map(

@@ -22,6 +22,7 @@ export function descriptorCalls(task: Task, volume: Volume): Calls {
   };
   const write = (descriptor: number, from: readonly Span[]): number => {
     const description = task.get(descriptor);
+    if (description.resource instanceof DiskFile && !description.resource.accepts(from)) return ERRNO.EINVAL;
     return task.attempt(description, () => description.resource.write(memory.gather(from)));
   };
   const setNonBlocking = (descriptor: number, isOn: boolean): number => {
@@ -63,8 +64,13 @@ export function descriptorCalls(task: Task, volume: Volume): Calls {
       // Close-on-exec has no meaning without child processes.
       if (command === FCNTL.getFd || command === FCNTL.setFd) return 0;
       if (command === FCNTL.getFlags) return description.flags;
-      if (command === FCNTL.setFlags && ((argument ^ description.flags) & OPEN.append) === 0)
+      if (command === FCNTL.setFlags && ((argument ^ description.flags) & OPEN.append) === 0) {
+        if (description.resource instanceof DiskFile && task.followsLinux) {
+          description.flags = (description.flags & ~OPEN.direct) | (argument & OPEN.direct);
+          description.resource.open.isDirect = (argument & OPEN.direct) !== 0;
+        }
         return setNonBlocking(descriptor, (argument & OPEN.nonBlocking) !== 0);
+      }
       if (RECORD_LOCKS.includes(command)) return volume.locks.record(volume.fileOf(descriptor), command, argument);
       // As beyond the limit of /proc/sys/fs/pipe-max-size. Go asks for it before `splice`.
       if (command === SET_PIPE_SIZE) return ERRNO.EPERM;

@@ -11,6 +11,13 @@ export type Endpoint = { readonly name: string; readonly port: number };
 /** The options of a socket, by the keys of OPTION. */
 export type SocketOptions = Map<number, number>;
 
+export type Receiving = {
+  /** Gets the sender of a datagram, and whether it was cut. */
+  readonly from?: (sender: Endpoint, isCut: boolean) => void;
+  /** The data stays for the next call. */
+  readonly isPeeking?: boolean;
+};
+
 /** The methods return what a call returns. One that is absent fails with ENOTSUP. */
 export type Transport = Pick<Resource, "close"> & {
   readonly readiness: NonNullable<Resource["readiness"]>;
@@ -18,10 +25,9 @@ export type Transport = Pick<Resource, "close"> & {
   peer(): Endpoint | null;
   bind(to: Endpoint): number;
   connect(to: Endpoint): number;
-  /** `from` gets the sender of a datagram, and whether it was cut. */
-  receive(into: readonly Span[], from?: (sender: Endpoint, isCut: boolean) => void): number;
+  receive(into: readonly Span[], how?: Receiving): number;
   send(bytes: Uint8Array, to: Endpoint | null): number;
-  listen?(): number;
+  listen?(backlog: number): number;
   accept?(options: SocketOptions): Transport | number;
   shutdown?(ends: { readonly reading: boolean; readonly writing: boolean }): number;
   /** SO_ERROR, as a negative errno. */

@@ -1,7 +1,8 @@
 /** The calls that take the descriptor of a file or a folder. */
 import type { SystemFiles } from "../../../../sim/disk/system-calls.ts";
-import { canonical } from "../../files/paths.ts";
+import { bytesOfPath, canonical } from "../../files/paths.ts";
 import { ERRNO, FILE_TYPE } from "./abi.ts";
+import type { Span } from "./memory.ts";
 import { inodeOf, socketNodes, storeSpace, storeStatus, storeType } from "./status.ts";
 import type { Calls, Task } from "./task.ts";
 import { DiskFile, type Volume } from "./volume.ts";
@@ -21,7 +22,10 @@ export function fileCalls(task: Task, volume: Volume): Calls {
     };
   const positioned = (call: (file: DiskFile, address: number, count: number, position: number) => number) =>
     onFile(ERRNO.ESPIPE, (file, address, count, at) => (at < 0 ? ERRNO.EINVAL : call(file, address, count, at)));
-  const sync = onFile(ERRNO.EINVAL, (file) => file.submit("sync", (files) => file.sync(files)));
+  const sync = (name: string): Calls[string] =>
+    onFile(ERRNO.EINVAL, (file) => file.submit("sync", (files) => volume.operate(files, name, file.handle)));
+  const write = (file: DiskFile, from: readonly Span[], position: number): number =>
+    file.accepts(from) ? file.write(memory.gather(from), position) : ERRNO.EINVAL;
   const advice = onFile(ERRNO.ESPIPE, () => 0);
   const seek = onFile(ERRNO.ESPIPE, (file, offset, whence) => {
     const base = [0, file.open.position, sizeOf(file)][whence];
@@ -33,12 +37,12 @@ export function fileCalls(task: Task, volume: Volume): Calls {
   });
   return {
     pread64: positioned((file, address, length, at) => file.read([[address, length]], at)),
-    pwrite64: positioned((file, address, length, at) => file.write(memory.gather([[address, length]]), at)),
+    pwrite64: positioned((file, address, length, at) => write(file, [[address, length]], at)),
     preadv: positioned((file, address, count, at) => file.read(memory.spans(address, count), at)),
-    pwritev: positioned((file, address, count, at) => file.write(memory.gather(memory.spans(address, count)), at)),
+    pwritev: positioned((file, address, count, at) => write(file, memory.spans(address, count), at)),
     lseek: (...args) => (task.get(args[0]).resource.type === FILE_TYPE.device ? 0 : seek(...args)),
-    fsync: sync,
-    fdatasync: sync,
+    fsync: sync("fsync"),
+    fdatasync: sync("fdatasync"),
     // These promise nothing about durability.
     ...{ sync_file_range: advice, fadvise64: advice, readahead: advice },
     ftruncate: onFile(ERRNO.EINVAL, (file, size) =>
@@ -58,15 +62,13 @@ export function fileCalls(task: Task, volume: Volume): Calls {
       const numbers = (files: SystemFiles): unknown => volume.operate(files, "fstat", file.handle);
       return file.submit("size", (files) => storeStatus(volume, address, file.node, numbers(files)));
     },
-    fstatfs: onFile(ERRNO.EINVAL, (file, address) =>
-      file.submit("size", (files) => storeSpace(memory, address, files)),
-    ),
+    fstatfs: onFile(ERRNO.EINVAL, (file, address) => file.submit("size", (files) => storeSpace(task, address, files))),
     getdents64: onFile(ERRNO.ENOTDIR, (file, address, length) =>
       file.submit("list", (files) => list(volume, files, file, [address, length])),
     ),
-    fchdir: onFile(ERRNO.ENOTDIR, ({ node, open }) => {
-      if (node.isDirectory) volume.directory = open.path;
-      return node.isDirectory ? 0 : ERRNO.ENOTDIR;
+    fchdir: onFile(ERRNO.ENOTDIR, ({ folder }) => {
+      volume.directory = folder ?? volume.directory;
+      return folder === null ? ERRNO.ENOTDIR : 0;
     }),
     // Modes and owners are not simulated.
     ...{ fchmod: onFile(0, () => 0), fchown: onFile(0, () => 0) },
@@ -83,13 +85,13 @@ export function resize(volume: Volume, files: SystemFiles, file: DiskFile, size:
 
 function list(volume: Volume, files: SystemFiles, file: DiskFile, [address, length]: [number, number]): number {
   const { memory } = volume.task;
-  const { path } = file.open;
-  file.unlisted ??= files.list(path).toReversed();
+  const { path } = file;
+  file.unlisted ??= files.inStoredOrder(files.list(path), String).toReversed();
   let used = 0;
   for (const names = file.unlisted; names.length > 0; names.pop()) {
     const node = volume.nodeAt(canonical(names.at(-1)!, path));
     if (node === null) continue;
-    const name = Buffer.from(names.at(-1)!);
+    const name = bytesOfPath(names.at(-1)!);
     const size = (ENTRY.nameAt + name.length + 8) & ~7;
     if (used + size > length) return used || ERRNO.EINVAL;
     memory.setFields(address + used, size, [inodeOf(volume, node)]);

@@ -29,7 +29,7 @@ const afterOneSecond = (fault: (control: Control) => unknown) => async (control:
 };
 
 describe.runIf(has("go"))("a Go program for Linux", () => {
-  const KINDS = ["paths", "mappings", "streams", "datagrams", "pipes"];
+  const KINDS = ["paths", "mappings", "streams", "datagrams", "pipes", "folders", "addresses"];
   test.runIf(process.platform === "linux").each(KINDS)("sees the same %s as on Linux", async (name) => {
     const native = path.join(root, "native");
     const env = { ...process.env, CGO_ENABLED: "0" };
@@ -38,6 +38,13 @@ describe.runIf(has("go"))("a Go program for Linux", () => {
     const expected = execFileSync(native, [name], { cwd: root, encoding: "utf8" }).trimEnd().split("\n");
     expect(expected.length).toBeGreaterThan(5);
     expect(await play([probe(name)])).toMatchObject({ lines: expected, errors: [], notes: [], undecided: [] });
+  });
+
+  test.each([
+    ["direct", "direct [<nil> invalid argument invalid argument]"],
+    ["heartbeat", "heartbeat [4]"],
+  ])("meets the rules of Linux: %s", async (name, line) => {
+    expect(await play([probe(name)])).toMatchObject({ lines: [line], errors: [] });
   });
 
   test("reaches other hosts by name, over TCP and UDP, in the same way for a seed", async () => {

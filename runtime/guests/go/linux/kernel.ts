@@ -12,7 +12,7 @@ import { errnoOfDisk, Volume } from "./volume.ts";
 import { fileCalls } from "./file-calls.ts";
 import { Memory } from "./memory.ts";
 import { pathCalls } from "./path-calls.ts";
-import { openStandardStreams, type StandardInput } from "./pipes.ts";
+import { makeDevice, openStandardStreams, type StandardInput } from "./pipes.ts";
 import { pollCalls } from "./poll-calls.ts";
 import { processCalls } from "./process-calls.ts";
 import { socketCalls } from "./socket-calls.ts";
@@ -22,6 +22,7 @@ import { type Calls, Task } from "./task.ts";
 export type KernelHooks = {
   readonly scheduler: Scheduler;
   readonly command: string;
+  readonly env: { readonly [name: string]: string };
   readonly isStdinOpen: boolean;
   readonly stallUsMax: number | undefined;
   /** Null if the run does not look for loops. */
@@ -33,6 +34,8 @@ export type KernelHooks = {
   resume(): void;
   /** The bytes are not used again. */
   write(descriptor: number, bytes: Uint8Array): void;
+  /** Gets the writes to /dev/seedbed, if the program has that device. */
+  readonly writeDevice: ((bytes: Uint8Array) => void) | undefined;
   onMissing(path: string): void;
   /** A `stop` fault has sent SIGTERM. */
   onStop(): void;
@@ -45,6 +48,7 @@ export type Kernel = {
   /** Tells Go that nothing can wake it, so that it prints its goroutines and exits. */
   reportDeadlock(): void;
   readonly stdin: StandardInput;
+  toDevice(text: string): void;
 };
 
 /** Go's library tries these first, and uses other calls if the kernel lacks them. */
@@ -57,6 +61,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
   const memory = new Memory(hooks.memory);
   const task = new Task(host, { ...hooks, memory });
   const stdin = openStandardStreams(task, hooks);
+  const device = hooks.writeDevice && makeDevice(task, hooks.writeDevice);
   const volume = new Volume(task, hooks.onMissing);
   const interleaving = new Interleaving(host, hooks.stallUsMax);
   const calls: Calls = {
@@ -65,14 +70,14 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
     splice: () => ERRNO.EINVAL,
     ...descriptorCalls(task, volume),
     ...fileCalls(task, volume),
-    ...pathCalls(task, volume),
+    ...pathCalls(task, volume, device?.resource),
     ...volume.mappings.calls(volume),
     ...socketCalls(task, volume),
     ...pollCalls(task),
     ...processCalls(task, hooks),
     interleavingRate: (which) => interleaving.rate(which),
     stall: (caller) => {
-      const delayUs = interleaving.stallUs(memory.text(caller));
+      const delayUs = interleaving.stallUs(memory.string(caller).toString());
       return delayUs === 0 ? 0 : task.delay(delayUs);
     },
     tick: (entry) => {
@@ -113,6 +118,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
     call: (stackPointer) => memory.setInt64((stackPointer >>> 0) + 64, dispatch((stackPointer >>> 0) + 8)),
     reportDeadlock: () => task.wake(DEADLOCK),
     stdin,
+    toDevice: (text) => device?.send(text),
   };
 }
 

@@ -7,16 +7,20 @@ type Lock = "shared" | "exclusive" | null;
 /** Linux keeps the locks of `flock` apart from those of `fcntl`. */
 type Holders = Map<DiskFile, Lock>;
 
+/** A POSIX lock. It belongs to the process, so it conflicts only with the locks of open files. */
+type Range = { readonly node: DiskFile["node"]; readonly start: number; readonly end: number; readonly lock: Lock };
+
 const FLOCK: { readonly [operation: number]: Lock } = { 1: "shared", 2: "exclusive", 8: null };
 const FLOCK_NO_WAIT = 4;
 /** By `l_type`. */
 const RECORD: readonly Lock[] = ["shared", "exclusive", null];
-const [GET, OPEN_FILE_GET, OPEN_FILE_WAIT] = [5, 36, 38];
+const [GET, WAIT, OPEN_FILE_GET, OPEN_FILE_WAIT] = [5, 7, 36, 38];
 
 export class Locks {
   readonly #task: Task;
   readonly #whole: Holders = new Map();
   readonly #records: Holders = new Map();
+  #ranges: readonly Range[] = [];
   readonly #released = new Readiness(
     () => true,
     () => true,
@@ -43,21 +47,30 @@ export class Locks {
     if (!isOfProcess && (memory.int64(address + 8) !== 0 || memory.int64(address + 16) !== 0))
       return this.#task.refuse("locked a part of a file with the system call fcntl, which is not simulated");
     if (command === GET || command === OPEN_FILE_GET) {
-      memory.view.setInt16(address, RECORD.indexOf(conflict(this.#records, file, lock)), true);
+      memory.view.setInt16(address, RECORD.indexOf(this.#conflict(this.#records, file, lock, isOfProcess)), true);
       return 0;
     }
     if (lock !== null && !(lock === "shared" ? file.open.isReadable : file.open.isWritable)) return ERRNO.EBADF;
-    // The locks of a process never exclude each other.
-    return isOfProcess ? 0 : this.#take(this.#records, file, lock, command === OPEN_FILE_WAIT);
+    if (!isOfProcess) return this.#take(this.#records, file, lock, command === OPEN_FILE_WAIT);
+    if (!this.#task.followsLinux) return 0;
+    const size = file.node.isDirectory ? 0 : file.node.data.size;
+    const from =
+      ([0, file.open.position, size][memory.view.getInt16(address + 2, true)] ?? 0) + memory.int64(address + 8);
+    const to = from + (memory.int64(address + 16) || Infinity);
+    const range = { node: file.node, start: Math.min(from, to), end: Math.max(from, to), lock };
+    const attempt = (): number => (this.#conflict(this.#records, file, lock, true) ? ERRNO.EAGAIN : this.#set(range));
+    return command === WAIT ? this.#task.until(this.#released, attempt) : attempt();
   }
 
+  /** Closing any descriptor of a file also ends all POSIX locks on it. */
   release(file: DiskFile): void {
+    if (this.#ranges.length > 0) this.#set({ node: file.node, start: 0, end: Infinity, lock: null });
     for (const holders of [this.#whole, this.#records]) this.#take(holders, file, null, false);
   }
 
   #take(holders: Holders, file: DiskFile, lock: Lock, mayWait: boolean): number {
     const attempt = (): number => {
-      if (conflict(holders, file, lock) !== null) return ERRNO.EAGAIN;
+      if (this.#conflict(holders, file, lock, false) !== null) return ERRNO.EAGAIN;
       if (lock === null) holders.delete(file);
       else holders.set(file, lock);
       this.#released.changed();
@@ -65,12 +78,26 @@ export class Locks {
     };
     return mayWait ? this.#task.until(this.#released, attempt) : attempt();
   }
-}
 
-/** The lock of another open file that is in the way. */
-function conflict(holders: Holders, file: DiskFile, wanted: Lock): Lock {
-  if (wanted === null) return null;
-  for (const [other, held] of holders)
-    if (other !== file && other.node === file.node && (held === "exclusive" || wanted === "exclusive")) return held;
-  return null;
+  #set(range: Range): number {
+    const around = (old: Range): Range[] => [
+      { ...old, end: Math.min(old.end, range.start) },
+      { ...old, start: Math.max(old.start, range.end) },
+    ];
+    const all = [...this.#ranges.flatMap((old) => (old.node === range.node ? around(old) : old)), range];
+    this.#ranges = all.filter(({ start, end, lock }) => start < end && lock !== null);
+    this.#released.changed();
+    return 0;
+  }
+
+  /** The lock of another owner that is in the way. */
+  #conflict(holders: Holders, file: DiskFile, wanted: Lock, isOfProcess: boolean): Lock {
+    if (wanted === null) return null;
+    const ofFiles = [...holders].filter(([other]) => other !== file || (isOfProcess && this.#task.followsLinux));
+    const others = [
+      ...ofFiles.map(([{ node }, lock]) => ({ node, lock })),
+      ...(holders === this.#records && !isOfProcess ? this.#ranges : []),
+    ];
+    return others.find(({ node, lock }) => node === file.node && [lock, wanted].includes("exclusive"))?.lock ?? null;
+  }
 }

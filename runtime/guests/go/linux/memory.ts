@@ -57,9 +57,9 @@ export class Memory {
   }
 
   /** A string that ends with NUL. */
-  text(address: number): string {
+  string(address: number): Buffer {
     const { buffer } = this.view;
-    return Buffer.from(buffer, address, this.#bytes.indexOf(0, address) - address).toString();
+    return Buffer.from(buffer, address, this.#bytes.indexOf(0, address) - address);
   }
 
   /** An array of `struct iovec`. */

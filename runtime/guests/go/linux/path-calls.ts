@@ -1,12 +1,14 @@
 /** The calls that take a path. */
 import { constants } from "node:fs";
 import type { SystemFiles } from "../../../../sim/disk/system-calls.ts";
+import { folderOf } from "../../files/folder.ts";
 import { FILE_OPERATIONS } from "../../files/operations.ts";
+import { bytesOfPath, textOfPath } from "../../files/paths.ts";
 import { ERRNO, OPEN, WORKING_DIRECTORY } from "./abi.ts";
 import { resize } from "./file-calls.ts";
 import { storeSpace, storeStatus, storeType } from "./status.ts";
 import { systemFile } from "./system-files.ts";
-import type { Calls, Task } from "./task.ts";
+import type { Calls, Resource, Task } from "./task.ts";
 import { DiskFile, type Place, type Volume } from "./volume.ts";
 
 const REMOVE_DIRECTORY = 0x200;
@@ -20,12 +22,14 @@ const NODE_FLAGS = [
   [OPEN.truncate, constants.O_TRUNC],
   [OPEN.append, constants.O_APPEND],
   [OPEN.dataSync, constants.O_DSYNC],
+  [OPEN.sync, constants.O_SYNC],
   [OPEN.directory, constants.O_DIRECTORY],
 ] as const;
 
-export function pathCalls(task: Task, volume: Volume): Calls {
+export function pathCalls(task: Task, volume: Volume, device: Resource | undefined): Calls {
   const { memory } = task;
-  const at = (folder: number, address: number): Place => volume.place(folder, memory.text(address));
+  const textOf = task.followsLinux ? textOfPath : String;
+  const at = (folder: number, address: number): Place => volume.place(folder, textOf(memory.string(address)));
   const operate = (name: string, place: Place, ...args: unknown[]): number =>
     volume.atPlaces(FILE_OPERATIONS[name]!.name, [place], (files) => volume.operate(files, name, place.path, ...args));
   const exists: Calls[string] = (folder, path) => {
@@ -33,7 +37,12 @@ export function pathCalls(task: Task, volume: Volume): Calls {
     return systemFile(task, volume, place.path) === undefined ? operate("access", place) : 0;
   };
   return {
-    openat: (folder, path, flags) => open(volume, at(folder, path), flags),
+    openat: (folder, path, flags) => {
+      const place = at(folder, path);
+      return device !== undefined && place.path === "/dev/seedbed"
+        ? task.open(device, flags)
+        : open(volume, place, flags);
+    },
     mkdirat: (folder, path) => operate("mkdir", at(folder, path), 0, false),
     unlinkat: (folder, path, flags) => operate((flags & REMOVE_DIRECTORY) === 0 ? "unlink" : "rmdir", at(folder, path)),
     renameat2: (fromFolder, fromPath, toFolder, toPath, flags) => {
@@ -56,11 +65,7 @@ export function pathCalls(task: Task, volume: Volume): Calls {
     },
     statfs: (path, address) => {
       const place = at(WORKING_DIRECTORY, path);
-      return volume.atPlaces(
-        "size",
-        [place],
-        (files) => files.status(place.path) && storeSpace(memory, address, files),
-      );
+      return volume.atPlaces("size", [place], (files) => files.status(place.path) && storeSpace(task, address, files));
     },
     truncate: (path, size) => {
       const place = at(WORKING_DIRECTORY, path);
@@ -74,25 +79,25 @@ export function pathCalls(task: Task, volume: Volume): Calls {
       });
     },
     utimensat: (folder, path, times) => {
-      const place = path === 0 ? volume.place(WORKING_DIRECTORY, volume.fileOf(folder).open.path) : at(folder, path);
+      const place = path === 0 ? volume.place(WORKING_DIRECTORY, volume.fileOf(folder).path) : at(folder, path);
       const timeOf = (key: string, address: number): object => {
         const nanoseconds = times === 0 ? TIME_NOW : memory.int64(address + 8);
         if (nanoseconds === TIME_OMITTED) return {};
-        return {
-          [key]: nanoseconds === TIME_NOW ? volume.boot.nowMs() : memory.int64(address) * 1000 + nanoseconds / 1e6,
-        };
+        if (nanoseconds === TIME_NOW) return { [`${key}Ms`]: volume.boot.nowMs(), [`${key}Ns`]: 0 };
+        const rest = task.followsLinux ? nanoseconds % 1000 : 0;
+        return { [`${key}Ms`]: memory.int64(address) * 1000 + (nanoseconds - rest) / 1e6, [`${key}Ns`]: rest };
       };
-      const given = { ...timeOf("accessedMs", times), ...timeOf("modifiedMs", times + 16) };
+      const given = { ...timeOf("accessed", times), ...timeOf("modified", times + 16) };
       return volume.atPlaces("size", [place], (files) => files.touch(place.path, given));
     },
     chdir: (path) => {
       const place = at(WORKING_DIRECTORY, path);
       return volume.atPlaces("size", [place], (files) => {
-        volume.directory = files.openDirectory(place.path).path;
+        volume.directory = folderOf(task.host, files.openDirectory(place.path).path);
       });
     },
     getcwd: (address, length) => {
-      const bytes = Buffer.from(`${volume.directory}\0`);
+      const bytes = bytesOfPath(`${volume.directory.path}\0`);
       return bytes.length > length ? ERRNO.ERANGE : memory.scatter([[address, length]], bytes);
     },
     readlinkat: (folder, path, address, length) => {
@@ -119,6 +124,7 @@ function open(volume: Volume, place: Place, flags: number): number {
   return volume.atPlaces("open", [place], (files) => {
     const file = openFile(volume, files, place.path, flags);
     if ((flags & OPEN.truncate) !== 0) volume.mappings.refresh(file.node, 0, Infinity);
+    file.open.isDirect = task.followsLinux && (flags & OPEN.direct) !== 0;
     return task.open(file, flags);
   });
 }

@@ -28,10 +28,12 @@ export class Pipe {
   readonly canRead = (): boolean => this.#chunks.length > 0 || !this.hasWriter || !this.hasReader;
   readonly canWrite = (): boolean => this.#room >= ATOMIC_BYTES || !this.hasWriter || !this.hasReader;
 
-  read(into: readonly Span[]): number {
+  read(into: readonly Span[], isPeeking = false): number {
     if (!this.canRead()) return ERRNO.EAGAIN;
     let count = 0;
-    for (const [address, length] of into) count += takeInto(this.#task.memory.bytes(address, length), this.#chunks);
+    const chunks = isPeeking ? [...this.#chunks] : this.#chunks;
+    for (const [address, length] of into) count += takeInto(this.#task.memory.bytes(address, length), chunks);
+    if (isPeeking) return count;
     this.#room += count;
     this.#changed();
     return count;
@@ -66,6 +68,19 @@ export class Pipe {
   #changed(): void {
     for (const readiness of this.watchers) readiness.changed();
   }
+}
+
+/** What connects a participant to its workload. It has no limit, takes no virtual time, and meets no fault. */
+export function makeDevice(
+  task: Task,
+  onWrite: (bytes: Uint8Array) => void,
+): { readonly resource: Resource; send(text: string): void } {
+  const input = new Pipe(task, Infinity);
+  const write = (bytes: Uint8Array): number => {
+    onWrite(bytes);
+    return bytes.length;
+  };
+  return { resource: { ...input.ends()[0], write }, send: (text) => void input.write(Buffer.from(text)) };
 }
 
 /** Opens the descriptors 0, 1 and 2. They have no limit, and take no virtual time. */

@@ -6,6 +6,8 @@ import { type Calls, DESCRIPTORS_MAX, Readiness, type Task } from "./task.ts";
 
 const PID_MAX = 4_194_303;
 const MEMORY_BYTES = 0x1_0000_0000;
+/** Only one goroutine runs at a time, but programs choose the number of their workers by this. */
+const PROCESSORS = 4;
 const UNAME_FIELD_BYTES = 65;
 const OPEN_FILES_LIMIT = 7;
 const UNLIMITED = -1;
@@ -55,9 +57,13 @@ export function processCalls(task: Task, hooks: KernelHooks): Calls {
     getrlimit: storeLimit,
     setrlimit: setLimit,
     prlimit64: (_pid, resource, next, previous) => setLimit(resource, next) || storeLimit(resource, previous),
-    // Computing takes no time, and there is one processor.
+    // Zero leaves the runtime as it is in repros of 0.4.0.
+    processors: (isLimit) =>
+      task.followsLinux ? (isLimit && Math.max(0, Number(hooks.env["GOMAXPROCS"]) | 0)) || PROCESSORS : 0,
+    // Computing takes no time.
     getrusage: (_who, address) => memory.setFields(address, 144, []),
-    sched_getaffinity: (_pid, length, address) => memory.setFields(address, length, [1]) + 8,
+    sched_getaffinity: (_pid, length, address) =>
+      memory.setFields(address, length, [task.followsLinux ? (1 << PROCESSORS) - 1 : 1]) + 8,
     sched_yield: () => task.sleep(0),
     getrandom: (address, length) => memory.scatter([[address, length]], randomBytes(task, length)),
     gettimeofday: (address) => storeTime(address, host.clock.wallUs(), 1),

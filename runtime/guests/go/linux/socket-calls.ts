@@ -1,11 +1,12 @@
 /** The calls for sockets: they decode addresses, messages and options, and leave the rest to each kind of socket. */
-import { UdpPorts } from "../../bindings/udp-ports.ts";
+import { TcpPorts } from "../../bindings/tcp-ports.ts";
+import { BUFFER_BYTES_MAX, UdpPorts } from "../../bindings/udp-ports.ts";
 import { ERRNO, FAMILY, FILE_TYPE, OPEN } from "./abi.ts";
 import { type Endpoint, loadEndpoint, OPTION, optionKey, type SocketOptions } from "./endpoints.ts";
 import { storeEndpoint, type Transport } from "./endpoints.ts";
 import type { Span } from "./memory.ts";
 import type { Arguments, Calls, Description, Resource, Task } from "./task.ts";
-import { TcpPorts, TcpSocket } from "./tcp.ts";
+import { TcpSocket } from "./tcp.ts";
 import { netlinkSocket, UdpSocket } from "./udp.ts";
 import { type UnixNames, UnixSocket } from "./unix.ts";
 import type { Volume } from "./volume.ts";
@@ -15,13 +16,12 @@ type SocketCall = (socket: OpenSocket, description: Description, args: Arguments
 
 const [STREAM, DATAGRAM, TYPE_MASK] = [1, 2, 15];
 const [TCP, UDP, MULTIPATH_TCP] = [6, 17, 262];
-const MESSAGE = { cut: 0x20, noWait: 0x40, noSignal: 0x4000, more: 0x8000, closeOnExec: 0x4000_0000 } as const;
+const MESSAGE = { peek: 2, cut: 0x20, noWait: 0x40, noSignal: 0x4000, more: 0x8000, closeOnExec: 0x4000_0000 } as const;
 /** Of `struct msghdr`. */
 const HEADER = { nameLength: 8, vectors: 16, vectorCount: 24, controlLength: 40, flags: 48 } as const;
-const BUFFER_BYTES = 212_992;
 const DEFAULTS: readonly (readonly [number, number])[] = [
-  [OPTION.sendBuffer, BUFFER_BYTES],
-  [OPTION.receiveBuffer, BUFFER_BYTES],
+  [OPTION.sendBuffer, BUFFER_BYTES_MAX],
+  [OPTION.receiveBuffer, BUFFER_BYTES_MAX],
   [OPTION.keepIdle, 7200],
   [OPTION.keepInterval, 75],
   [OPTION.keepCount, 9],
@@ -46,8 +46,8 @@ export function socketCalls(task: Task, volume: Volume): Calls {
     });
   const calls: { readonly [name: string]: SocketCall } = {
     bind: ({ transport }, _, [, address, length]) => transport.bind(loadEndpoint(memory, [address, length])),
-    listen: ({ transport, options }) => {
-      const result = transport.listen?.() ?? ERRNO.ENOTSUP;
+    listen: ({ transport, options }, _, [, backlog]) => {
+      const result = transport.listen?.(backlog) ?? ERRNO.ENOTSUP;
       if (result === 0) options.set(OPTION.isListening, 1);
       return result;
     },
@@ -130,7 +130,7 @@ function creatingCalls(task: Task, volume: Volume): Calls {
 function messageCalls(task: Task): { readonly [name: string]: SocketCall } {
   const { memory } = task;
   const transfer = (call: string, description: Description, flags: number, attempt: () => number): number => {
-    const others = flags & ~(MESSAGE.noWait | MESSAGE.noSignal | MESSAGE.more | MESSAGE.closeOnExec);
+    const others = flags & ~(MESSAGE.peek | MESSAGE.noWait | MESSAGE.noSignal | MESSAGE.more | MESSAGE.closeOnExec);
     if (others !== 0)
       return task.refuse(`made the system call ${call} with the flags ${others}, which are not simulated`);
     return (flags & MESSAGE.noWait) === 0 ? task.attempt(description, attempt) : attempt();
@@ -145,9 +145,10 @@ function messageCalls(task: Task): { readonly [name: string]: SocketCall } {
       ),
     recvfrom: (socket, description, [, address, length, flags, name, lengthAt]) =>
       transfer("recvfrom", description, flags, () =>
-        socket.transport.receive([[address, length]], (sender) =>
-          storeEndpoint(memory, [name, lengthAt], familyOf(socket), sender),
-        ),
+        socket.transport.receive([[address, length]], {
+          from: (sender) => storeEndpoint(memory, [name, lengthAt], familyOf(socket), sender),
+          isPeeking: (flags & MESSAGE.peek) !== 0,
+        }),
       ),
     sendmsg: ({ transport }, description, [, header, flags]) => {
       if (memory.int64(header + HEADER.controlLength) > 0)
@@ -162,7 +163,8 @@ function messageCalls(task: Task): { readonly [name: string]: SocketCall } {
         storeEndpoint(memory, [memory.int64(header), header + HEADER.nameLength], familyOf(socket), sender);
         memory.setInt32(header + HEADER.flags, isCut ? MESSAGE.cut : 0);
       };
-      return transfer("recvmsg", description, flags, () => socket.transport.receive(spansOf(header), from));
+      const how = { from, isPeeking: (flags & MESSAGE.peek) !== 0 };
+      return transfer("recvmsg", description, flags, () => socket.transport.receive(spansOf(header), how));
     },
   };
 }
@@ -177,8 +179,9 @@ function optionCalls(task: Task): { readonly [name: string]: SocketCall } {
       if (!KNOWN_OPTIONS.includes(option)) return decline("setsockopt", level, name);
       const value = length < 4 ? memory.view.getUint8(address) : memory.int32(address);
       if (value < 1 && POSITIVE_OPTIONS.includes(option)) return ERRNO.EINVAL;
-      // Linux doubles the size of a buffer.
-      options.set(option, option === OPTION.sendBuffer || option === OPTION.receiveBuffer ? 2 * value : value);
+      // Linux limits the size of a buffer, and doubles it.
+      const size = 2 * (task.followsLinux ? Math.min(value, BUFFER_BYTES_MAX) : value);
+      options.set(option, option === OPTION.sendBuffer || option === OPTION.receiveBuffer ? size : value);
       return transport.configure?.(option, address) ?? 0;
     },
     getsockopt: ({ transport, options }, _, [, level, name, address, lengthAt]) => {

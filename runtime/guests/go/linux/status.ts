@@ -5,6 +5,7 @@ import type { SystemFiles } from "../../../../sim/disk/system-calls.ts";
 import { spaceNumbers } from "../../files/status.ts";
 import { FILE_TYPE } from "./abi.ts";
 import { type Memory, WORD } from "./memory.ts";
+import type { Task } from "./task.ts";
 import type { Volume } from "./volume.ts";
 
 const STATUS_BYTES = 128;
@@ -36,7 +37,7 @@ export function storeType(memory: Memory, address: number, type: number): number
   return memory.setFields(address, STATUS_BYTES, [0, 1, (type | 0o666) + WORD]);
 }
 
-export function storeSpace(memory: Memory, address: number, files: SystemFiles): number {
-  const numbers = spaceNumbers(files.space(), 7, false) as Float64Array;
-  return memory.setFields(address, SPACE_BYTES, [...numbers, 0, NAME_BYTES_MAX, numbers[1]!]);
+export function storeSpace(task: Task, address: number, files: SystemFiles): number {
+  const numbers = spaceNumbers(files.space(), 7, false, task) as Float64Array;
+  return task.memory.setFields(address, SPACE_BYTES, [...numbers, 0, NAME_BYTES_MAX, numbers[1]!]);
 }

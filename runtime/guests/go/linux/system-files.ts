@@ -1,5 +1,6 @@
 /** The files that every Linux machine has, and that are not on the simulated disk. */
 import { addressOf } from "../../addresses.ts";
+import { BACKLOG_MAX } from "../sockets.ts";
 import { ERRNO, FILE_TYPE } from "./abi.ts";
 import { lengthOf } from "./memory.ts";
 import { NAME_SERVER } from "./resolver.ts";
@@ -13,6 +14,7 @@ const TEXTS: { readonly [path: string]: (hostName: string) => string } = {
   "/etc/nsswitch.conf": () => "hosts: files dns\n",
   "/etc/passwd": () => "root:x:0:0:root:/root:/bin/sh\n",
   "/etc/group": () => "root:x:0:\n",
+  "/proc/sys/net/core/somaxconn": () => `${BACKLOG_MAX}\n`,
 };
 
 /** What a read of each device gives. */
@@ -31,6 +33,7 @@ export function systemFile(task: Task, volume: Volume, path: string): Resource |
     const read: Resource["read"] = (into) => task.memory.scatter(into, device(task, lengthOf(into)));
     return { type: FILE_TYPE.device, read, write: (bytes) => bytes.length, close };
   }
+  if (path.startsWith("/proc/") && !task.followsLinux) return undefined;
   if (text === undefined || volume.nodeAt(path) !== null) return undefined;
   let unread = Buffer.from(text(task.host.name));
   const read: Resource["read"] = (into) => {

@@ -67,6 +67,8 @@ export class Task {
   readonly #resume: () => void;
   readonly command: string;
   readonly spinning: Spinning | null;
+  /** False in repros of 0.4.0, which keep the behaviour that they were recorded with. */
+  readonly followsLinux: boolean = current()!.followsLinux === true;
   readonly #deny = current()!.deny; // a program starts in an event of its host
   /** Go names the waiter of a ticket in its next call. */
   #latest = { waiter: 0 };

@@ -1,13 +1,20 @@
 /** TCP sockets with the calls and the errors of Linux, over the sockets that `simnet` also uses. */
-import { type Host, type Listener, type Net, NetError } from "../../../../sim/host.ts";
-import { isLoopback, isOwnAddress, isWildcard } from "../../addresses.ts";
-import { ANY_PORT_COUNT, ANY_PORT_FIRST, Socket, type Waits } from "../sockets.ts";
+import { isLoopback, isOwnAddress, isWildcard, sourceOf } from "../../addresses.ts";
+import type { TcpPorts } from "../../bindings/tcp-ports.ts";
+import { BACKLOG_MAX, Socket, type Waits } from "../sockets.ts";
 import { ERRNO, errnoOf } from "./abi.ts";
-import { type Endpoint, OPTION, route, type SocketOptions, sourceFor, type Transport, UNBOUND } from "./endpoints.ts";
+import {
+  type Endpoint,
+  OPTION,
+  type Receiving,
+  route,
+  type SocketOptions,
+  sourceFor,
+  type Transport,
+  UNBOUND,
+} from "./endpoints.ts";
 import { lengthOf, type Span } from "./memory.ts";
 import { Readiness, type Task } from "./task.ts";
-
-type Accept = Parameters<Net["listen"]>[1];
 
 /** A Socket takes a whole write or nothing, so a large one is split, and meets backpressure. */
 const WRITE_BYTES_MAX = 65_536;
@@ -19,48 +26,6 @@ const KEEP_ALIVE_OPTIONS: readonly number[] = [
   OPTION.keepInterval,
   OPTION.keepCount,
 ];
-
-/** The listening ports of one boot. Servers often listen twice on a port: on loopback, and on their own address. */
-export class TcpPorts {
-  readonly #host: Host;
-  readonly #ports = new Map<number, { readonly listener: Listener; readonly accepts: Map<string, Accept> }>();
-  #count = 0;
-
-  constructor(host: Host) {
-    this.#host = host;
-  }
-
-  free(): number {
-    const port = ANY_PORT_FIRST + (this.#count++ % ANY_PORT_COUNT);
-    return this.#ports.has(port) && this.#ports.size < ANY_PORT_COUNT ? this.free() : port;
-  }
-
-  isTaken({ name, port }: Endpoint): boolean {
-    const others = [...(this.#ports.get(port)?.accepts.keys() ?? [])];
-    const covers = (wide: string, ip: string): boolean => wide === "::" || (wide === "0.0.0.0" && ip !== "::1");
-    return others.some((other) => other === name || covers(other, name) || covers(name, other));
-  }
-
-  /** The host as a Socket sees it that listens on this address. */
-  hostAt(name: string): Host {
-    const listen: Net["listen"] = (port, accept, options) => {
-      if (this.isTaken({ name, port })) throw new NetError("EADDRINUSE", `port ${port} is taken`);
-      const accepts = this.#ports.get(port)?.accepts ?? new Map<string, Accept>();
-      const choose: Accept = (connection) => {
-        const isLocal = connection.remote.host === this.#host.name;
-        const all = [...accepts];
-        return (all.find(([ip]) => isLoopback(ip) === isLocal && ip !== "::1") ?? all[0]!)[1](connection);
-      };
-      const listener = this.#ports.get(port)?.listener ?? this.#host.net.listen(port, choose, options);
-      this.#ports.set(port, { listener, accepts: accepts.set(name, accept) });
-      const close = (): void => {
-        if (accepts.delete(name) && accepts.size === 0 && this.#ports.delete(port)) listener.close();
-      };
-      return { address: listener.address, close };
-    };
-    return { ...this.#host, net: { ...this.#host.net, listen } };
-  }
-}
 
 export class TcpSocket implements Transport {
   readonly readiness: Readiness;
@@ -99,20 +64,22 @@ export class TcpSocket implements Transport {
     if (this.#socket.connection === null) return this.#bound;
     const { ip, port } = this.#socket.local;
     if (this.#dialed !== null) return { name: sourceFor(this.#task, this.#dialed.name), port };
-    return { name: isWildcard(this.#bound.name) ? ip : this.#bound.name, port };
+    return { name: isWildcard(this.#bound.name) ? (this.#destination() ?? ip) : this.#bound.name, port };
   }
 
   peer(): Endpoint | null {
     if (this.#socket.connection === null) return null;
     const { ip, port } = this.#socket.remote;
     if (this.#dialed !== null) return isWildcard(this.#dialed.name) ? { name: ip, port } : this.#dialed;
+    const destination = this.#destination();
+    if (destination !== undefined) return { name: sourceOf(destination), port };
     return { name: isLoopback(ip) ? sourceFor(this.#task, this.#bound.name) : ip, port };
   }
 
   bind({ name, port }: Endpoint): number {
     if (this.#bound !== UNBOUND || this.#state !== "new") return ERRNO.EINVAL;
     if (!isOwnAddress(name, this.#task.host.name)) return ERRNO.EADDRNOTAVAIL;
-    if (this.#ports.isTaken({ name: this.#reachedAt(name), port })) {
+    if (this.#ports.isTaken(this.#reachedAt(name), port)) {
       const isShared = Boolean(this.#options.get(OPTION.reusePort));
       return isShared ? this.#task.decline("a second listener with SO_REUSEPORT", ERRNO.EADDRINUSE) : ERRNO.EADDRINUSE;
     }
@@ -120,10 +87,14 @@ export class TcpSocket implements Transport {
     return 0;
   }
 
-  listen(): number {
+  listen(wanted: number): number {
     if (this.#state !== "new") return this.#state === "listening" ? 0 : ERRNO.EINVAL;
     const [name, port] = [this.#reachedAt(this.#bound.name), this.#bound.port || this.#ports.free()];
-    const result = this.#socket.listen(this.#ports.hostAt(name), name, port);
+    const backlog = this.#task.followsLinux && { backlog: Math.min(wanted >>> 0, BACKLOG_MAX) };
+    const result = this.#socket.listen(this.#task.host, name, port, {
+      listen: this.#ports.listenerAt(name),
+      ...backlog,
+    });
     if (typeof result === "string") return errnoOf(result);
     this.#bound = { name: this.#bound.name, port };
     this.#state = "listening";
@@ -142,12 +113,12 @@ export class TcpSocket implements Transport {
 
   connect(to: Endpoint): number {
     if (this.#state !== "new") return ERRNO.EISCONN;
-    if (this.#bound.port !== 0)
-      return this.#task.refuse("made the system call connect from a port of its own choice, which is not simulated");
     const host = route(this.#task, to.name);
     if (host === null) return ERRNO.ENETUNREACH;
     [this.#state, this.#dialed, this.#isDialing] = ["connected", to, true];
-    this.#socket.dial(this.#task.host, { host, port: to.port }).connected();
+    this.#socket
+      .dial(this.#task.host, { host, port: to.port }, this.#ports.dialerOf(to.name, this.#bound.port))
+      .connected();
     return ERRNO.EINPROGRESS;
   }
 
@@ -156,9 +127,9 @@ export class TcpSocket implements Transport {
     return error === null || error === "EPIPE" ? 0 : this.#once(error, 0);
   }
 
-  receive(into: readonly Span[]): number {
+  receive(into: readonly Span[], { isPeeking }: Receiving = {}): number {
     if (this.#state !== "connected") return ERRNO.ENOTCONN;
-    const result = this.#socket.read(lengthOf(into));
+    const result = this.#socket.read(lengthOf(into), isPeeking);
     if (typeof result !== "string") return this.#task.memory.scatter(into, result);
     if (result === "EAGAIN") return this.#isReadShut ? 0 : ERRNO.EAGAIN;
     return result === "EOF" ? 0 : this.#once(result, 0);
@@ -191,6 +162,11 @@ export class TcpSocket implements Transport {
     if (this.#resetsOnClose) this.#socket.connection?.reset();
     this.#socket.close();
     return 0;
+  }
+
+  /** For a connection that was accepted from the own host. */
+  #destination(): string | undefined {
+    return this.#ports.destinationOf(this.#socket.connection!); // the callers have checked
   }
 
   /** No other host has an address of IPv6. */

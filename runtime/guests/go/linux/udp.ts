@@ -4,7 +4,16 @@ import type { GroupSocket, Origin } from "../../../../sim/net/groups.ts";
 import { addressOf, hostAt, isBroadcast, isLoopback, isMulticast, isOwnAddress, isWildcard } from "../../addresses.ts";
 import type { Receiver, UdpPorts } from "../../bindings/udp-ports.ts";
 import { ERRNO, errnoOf } from "./abi.ts";
-import { type Endpoint, OPTION, route, type SocketOptions, sourceFor, type Transport, UNBOUND } from "./endpoints.ts";
+import {
+  type Endpoint,
+  OPTION,
+  type Receiving,
+  route,
+  type SocketOptions,
+  sourceFor,
+  type Transport,
+  UNBOUND,
+} from "./endpoints.ts";
 import type { Span } from "./memory.ts";
 import { answerDns, answerNetlink, DNS_PORT, NAME_SERVER } from "./resolver.ts";
 import { Readiness, type Task } from "./task.ts";
@@ -30,10 +39,10 @@ class Inbox {
     this.readiness.changed();
   }
 
-  take(task: Task, into: readonly Span[], from?: (sender: Endpoint, isCut: boolean) => void): number {
-    const [bytes, sender] = this.#datagrams.shift() ?? [];
+  take(task: Task, into: readonly Span[], { from, isPeeking }: Receiving = {}): number {
+    const [bytes, sender] = (isPeeking ? this.#datagrams[0] : this.#datagrams.shift()) ?? [];
     if (bytes === undefined) return ERRNO.EAGAIN;
-    this.chargedBytes -= bytes.length + OVERHEAD_BYTES;
+    if (!isPeeking) this.chargedBytes -= bytes.length + OVERHEAD_BYTES;
     const count = task.memory.scatter(into, bytes);
     from?.(sender!, count < bytes.length);
     return count;
@@ -45,7 +54,7 @@ export function netlinkSocket(task: Task): Transport {
   return {
     ...{ readiness: inbox.readiness, local: () => UNBOUND, peer: () => null },
     ...{ bind: () => 0, connect: () => 0, close: () => 0 },
-    receive: (into, from) => inbox.take(task, into, from),
+    receive: (into, how) => inbox.take(task, into, how),
     send: (bytes) => {
       const response = answerNetlink(task.host.name, bytes);
       if (response === null) return task.decline(`a netlink request of type ${bytes[4]}`, ERRNO.ENOTSUP);
@@ -92,7 +101,7 @@ export class UdpSocket implements Transport {
       accepts: (from) =>
         (!isLoopback(name) || from.host === this.#task.host.name) &&
         (this.#peer === null || (this.#peer.port === from.port && this.#peer.host === from.host)),
-      receive: (bytes, from) => this.#arrive(bytes, from),
+      receive: (bytes, from, source) => this.#arrive(bytes, from, source),
     };
     try {
       this.#bound = { receiver, socket: this.#ports.bind(port, receiver) };
@@ -110,8 +119,8 @@ export class UdpSocket implements Transport {
     return this.#bound === null && !isNameServer(to) ? this.bind(UNBOUND) : 0;
   }
 
-  receive(into: readonly Span[], from?: (sender: Endpoint, isCut: boolean) => void): number {
-    return this.#inbox.take(this.#task, into, from);
+  receive(into: readonly Span[], how?: Receiving): number {
+    return this.#inbox.take(this.#task, into, how);
   }
 
   send(bytes: Uint8Array, given: Endpoint | null): number {
@@ -130,6 +139,7 @@ export class UdpSocket implements Transport {
       isBroadcast(to.name) ||
       this.#options.get(name === this.#task.host.name ? OPTION.multicastLoop : OPTION.multicastHops) !== 0;
     const host = isGroup(to.name) ? null : route(this.#task, to.name);
+    if (host === this.#task.host.name) this.#ports.addressLocally(bytes, this.#bound.receiver.address, to.name);
     if (isGroup(to.name)) this.#bound.socket.sendToGroup({ group: to.name, port: to.port, reaches }, bytes);
     else if (host !== null) this.#bound.socket.send({ host, port: to.port }, bytes);
     return bytes.length;
@@ -151,13 +161,13 @@ export class UdpSocket implements Transport {
     return 0;
   }
 
-  #arrive(bytes: Uint8Array, { host, port, group }: Origin): void {
+  #arrive(bytes: Uint8Array, { host, port, group }: Origin, source?: string): void {
     const { host: own } = this.#task;
     if (this.#inbox.chargedBytes >= this.#options.get(OPTION.receiveBuffer)!) {
       own.log(`UDP port ${this.local().port} dropped a datagram: its receive buffer is full`);
       return;
     }
     const name = host === own.name && group === undefined ? sourceFor(this.#task, this.local().name) : addressOf(host);
-    this.#inbox.add(bytes, this.#peer ?? { name, port });
+    this.#inbox.add(bytes, this.#peer ?? { name: source ?? name, port });
   }
 }

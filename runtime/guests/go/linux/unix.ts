@@ -1,7 +1,7 @@
 /** Unix stream sockets. They connect the goroutines of one program, and a bound path is a file on the disk. */
 import type { Node } from "../../../../sim/disk/names.ts";
 import { ERRNO, OPEN, WORKING_DIRECTORY } from "./abi.ts";
-import type { Endpoint, Transport } from "./endpoints.ts";
+import type { Endpoint, Receiving, Transport } from "./endpoints.ts";
 import type { Span } from "./memory.ts";
 import { openFile } from "./path-calls.ts";
 import { Pipe } from "./pipes.ts";
@@ -99,8 +99,8 @@ export class UnixSocket implements Transport {
     return 0;
   }
 
-  receive(into: readonly Span[]): number {
-    return this.#link?.incoming.read(into) ?? ERRNO.ENOTCONN;
+  receive(into: readonly Span[], how?: Receiving): number {
+    return this.#link?.incoming.read(into, how?.isPeeking) ?? ERRNO.ENOTCONN;
   }
 
   send(bytes: Uint8Array, to: Endpoint | null): number {

@@ -2,10 +2,12 @@
 import type { Node } from "../../../../sim/disk/names.ts";
 import type { SystemCall, SystemCalls, SystemFiles } from "../../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../../sim/host.ts";
-import type { Descriptor } from "../../files/descriptors.ts";
-import { checkPathLength, LinuxError } from "../../files/linux-error.ts";
+import { type Descriptor, DIRECT_BYTES } from "../../files/descriptors.ts";
+import { type Folder, folderOf } from "../../files/folder.ts";
+import { checkLastName, checkPathLength, LinuxError } from "../../files/linux-error.ts";
 import { FILE_OPERATIONS, type FilesOfBoot } from "../../files/operations.ts";
 import { canonical } from "../../files/paths.ts";
+import { withSync } from "../../files/synchronous.ts";
 import { FIRST_DIRECTORY, mountDisk } from "../files.ts";
 import { ERRNO, errnoOf, FILE_TYPE, WORKING_DIRECTORY } from "./abi.ts";
 import { Locks } from "./locks.ts";
@@ -31,12 +33,13 @@ export class Volume {
   readonly boot: FilesOfBoot;
   readonly locks: Locks;
   readonly mappings: Mappings;
-  directory: string = FIRST_DIRECTORY;
+  directory: Folder;
   readonly #onMissing: (path: string) => void;
 
   constructor(task: Task, onMissing: (path: string) => void) {
     this.task = task;
     ({ calls: this.calls, boot: this.boot } = mountDisk(task.host));
+    this.directory = folderOf(task.host, FIRST_DIRECTORY);
     this.locks = new Locks(task);
     this.mappings = new Mappings(task);
     this.#onMissing = onMissing;
@@ -52,7 +55,7 @@ export class Volume {
   /** `folder` is a descriptor, or WORKING_DIRECTORY. Throws DiskError. */
   place(folder: number, given: string): Place {
     checkPathLength(given);
-    const base = folder === WORKING_DIRECTORY || given.startsWith("/") ? this.directory : this.fileOf(folder).open.path;
+    const base = folder === WORKING_DIRECTORY || given.startsWith("/") ? this.directory.path : this.fileOf(folder).path;
     return { given, base, path: canonical(given, base) };
   }
 
@@ -94,6 +97,7 @@ export class Volume {
     }
     const checked = (files: SystemFiles): unknown => {
       for (const place of places) this.#walk(files, place);
+      if (this.task.followsLinux) for (const { given } of places) checkLastName(name, given);
       return work(files);
     };
     return this.submit({ name, path, work: checked });
@@ -121,6 +125,8 @@ export class DiskFile implements Resource {
   readonly node: Node;
   /** The entries of a folder that `getdents64` has yet to return, last first. */
   unlisted: string[] | null = null;
+  /** Null for a file. */
+  readonly folder: Folder | null;
   readonly #volume: Volume;
 
   constructor(volume: Volume, handle: number) {
@@ -128,6 +134,16 @@ export class DiskFile implements Resource {
     this.handle = handle;
     this.open = volume.boot.descriptors.get(handle);
     this.node = "directory" in this.open.is ? this.open.is.directory.node : volume.boot.descriptors.file(handle).node;
+    this.folder = this.node.isDirectory ? folderOf(volume.task.host, this.open.path, this.node) : null;
+  }
+
+  get path(): string {
+    return this.folder?.path ?? this.open.path;
+  }
+
+  /** O_DIRECT needs aligned buffers too. */
+  accepts(spans: readonly Span[]): boolean {
+    return !this.open.isDirect || spans.every(([address, length]) => length === 0 || address % DIRECT_BYTES === 0);
   }
 
   submit(name: SystemCall<unknown>["name"], work: (files: SystemFiles) => unknown, length = 0): number {
@@ -135,6 +151,7 @@ export class DiskFile implements Resource {
   }
 
   read(into: readonly Span[], position: number | null = null): number {
+    if (!this.accepts(into)) return ERRNO.EINVAL;
     const { task } = this.#volume;
     const views = (): Uint8Array[] => into.map(([address, length]) => task.memory.bytes(address, length));
     const work = (files: SystemFiles): unknown =>
@@ -153,13 +170,9 @@ export class DiskFile implements Resource {
         this.#volume.mappings.refresh(node, offset, offset + bytes.length);
       }
     };
-    const sync = { name: "sync", path: open.path, work: (files) => this.sync(files) } satisfies SystemCall<void>;
-    const write = { name: "write", path: open.path, length: bytes.length, work } as const;
-    return open.isSynchronous ? this.#volume.submit(write, sync) : this.#volume.submit(write);
-  }
-
-  sync(files: SystemFiles): void {
-    this.#volume.operate(files, "fsync", this.handle);
+    const call = { name: "write", path: open.path, length: bytes.length, work } as const;
+    const [write, sync] = withSync(this.#volume.boot.descriptors, handle, call);
+    return sync === undefined ? this.#volume.submit(write) : this.#volume.submit(write, sync);
   }
 
   /** `result` is what the call returns if it succeeds. */

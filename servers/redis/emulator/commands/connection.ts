@@ -60,6 +60,10 @@ export const CONNECTION: Commands = {
   "client|id": reads(2, ({ client }) => client.id, "noscript"),
   "client|getname": reads(2, ({ client }) => (client.name === "" ? null : client.name), "noscript"),
   "client|setname": reads(3, ({ client }, [name]) => setName(client, name!), "noscript"),
+  "client|setinfo": reads(4, ({ client }, [name, value]) => setInfo(client, name!, value!), "noscript"),
+  // Nothing is ever evicted, so these have nothing to change.
+  "client|no-evict": reads(3, onOrOff, "noscript"),
+  "client|no-touch": reads(3, onOrOff, "noscript"),
   "client|info": reads(2, ({ client }) => ({ kind: "verbatim", text: describe(client) }), "noscript"),
   "client|list": reads(
     2,
@@ -113,10 +117,34 @@ function setName(client: Client, name: string): Reply {
   return OK;
 }
 
-function describe({ id, address, name, selected, channels, patterns, queue, watched, protocol }: Client): string {
+function setInfo(client: Client, name: string, value: string): Reply {
+  if (!/^lib-(?:name|ver)$/i.test(name)) throw new RedisError(`ERR Unrecognized option '${name}'`);
+  if (!/^[!-~]*$/.test(value))
+    throw new RedisError(`ERR ${name} cannot contain spaces, newlines or special characters.`);
+  client.library[name.toLowerCase()] = value;
+  return OK;
+}
+
+function onOrOff(_call: Call, [value]: readonly string[]): Reply {
+  if (!/^(?:on|off)$/i.test(value!)) throw syntaxError();
+  return OK;
+}
+
+function describe({
+  id,
+  address,
+  name,
+  selected,
+  channels,
+  patterns,
+  queue,
+  watched,
+  protocol,
+  library,
+}: Client): string {
   const facts = { id, addr: address, name, db: selected, sub: channels.size, psub: patterns.size };
   const more = { multi: queue?.length ?? -1, watch: watched.length, resp: protocol };
-  return `${Object.entries({ ...facts, ...more })
+  return `${Object.entries({ ...facts, ...more, ...library })
     .map(([key, value]) => `${key}=${value}`)
     .join(" ")}\n`;
 }

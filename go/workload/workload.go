@@ -1,0 +1,285 @@
+// Package workload makes a Go program the participant of one of Seedbed's workloads.
+//
+// The program sets up its library, and then calls the Serve function of its workload. That function does not return.
+// Each call of a method has a goroutine of its own, so calls can overlap.
+//
+// A method that returns nil has taken effect. One that returns ErrRefused has certainly had none. After any other
+// error the outcome is unknown. A context ends after the scenario's timeoutUs, unless the method says otherwise.
+package workload
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"strconv"
+)
+
+// ErrRefused says that a call certainly had no effect, as on a follower. It may be wrapped.
+var ErrRefused = errors.New("refused")
+
+// KeyValue is the participant of keyValue. With the option hasCas, it must also be a Swapper.
+type KeyValue interface {
+	// Read returns "" for a key without a value.
+	Read(ctx context.Context, key string) (string, error)
+	Write(ctx context.Context, key, value string) error
+}
+
+// A Swapper writes to if the value is from, and returns whether it did.
+type Swapper interface {
+	CompareAndSwap(ctx context.Context, key, from, to string) (bool, error)
+}
+
+func ServeKeyValue(p KeyValue) {
+	s := newServer("keyValue", functions{
+		"read": func(c call) (any, error) {
+			value, err := p.Read(c, c.text(0))
+			if value == "" {
+				return nil, err
+			}
+			return value, err
+		},
+		"write": func(c call) (any, error) { return nil, p.Write(c, c.text(0), c.text(1)) },
+	})
+	optional(s, "cas", p, methods(p).MethodByName("CompareAndSwap"), func(p Swapper, c call) (any, error) {
+		return p.CompareAndSwap(c, c.text(0), c.text(1), c.text(2))
+	})
+	s.serve()
+}
+
+// Lock is the participant of lock. G is a grant, such as the library's lock object. It may also be a Fencer and a
+// Holder. The contexts of a lock never end.
+type Lock[G any] interface {
+	// Acquire waits for the lock, or returns ErrRefused if it is taken. Call lost when this grant is lost.
+	Acquire(ctx context.Context, lost func()) (G, error)
+	// Release is called once for each grant, also after its loss.
+	Release(ctx context.Context, grant G) error
+}
+
+// A Fencer returns the fencing token of a grant.
+type Fencer[G any] interface {
+	Token(grant G) int64
+}
+
+// A Holder says whether a grant is still valid, for a library that gives no notice. Holds is polled, and must not block.
+type Holder[G any] interface {
+	Holds(grant G) bool
+}
+
+func ServeLock[G any](p Lock[G]) {
+	var grants table[G]
+	s := newServer("lock", functions{
+		"acquire": func(c call) (any, error) {
+			grant, err := p.Acquire(context.Background(), func() { c.notify("") })
+			if err != nil {
+				return nil, err
+			}
+			return grants.add(grant), nil
+		},
+		"release": func(c call) (any, error) { return nil, p.Release(context.Background(), grants.take(c.number(0))) },
+	})
+	optional(s, "token", p, methods(p).MethodByName("Token"), func(p Fencer[G], c call) (any, error) {
+		grant, _ := grants.find(c.number(0))
+		return strconv.FormatInt(p.Token(grant), 10), nil
+	})
+	optional(s, "holds", p, methods(p).MethodByName("Holds"), func(p Holder[G], c call) (any, error) {
+		grant, isOpen := grants.find(c.number(0))
+		return isOpen && p.Holds(grant), nil
+	})
+	s.serve()
+}
+
+// Election is the participant of election. It campaigns by itself, and may also be a Follower.
+type Election interface {
+	// IsLeader is polled. The term is the leader's fencing token, or 0 if the library has none.
+	IsLeader(ctx context.Context) (leads bool, term int64, err error)
+}
+
+// A Follower returns the host name that it takes for the leader, or "".
+type Follower interface {
+	Leader(ctx context.Context) (string, error)
+}
+
+func ServeElection(p Election) {
+	s := newServer("election", functions{
+		"isLeader": func(c call) (any, error) {
+			leads, term, err := p.IsLeader(c)
+			return map[string]any{"leads": leads, "term": strconv.FormatInt(term, 10)}, err
+		},
+	})
+	optional(s, "leader", p, methods(p).MethodByName("Leader"), func(p Follower, c call) (any, error) {
+		name, err := p.Leader(c)
+		if name == "" {
+			return nil, err
+		}
+		return name, err
+	})
+	s.serve()
+}
+
+// Queue is the participant of queue.
+type Queue interface {
+	Enqueue(ctx context.Context, job string) error
+	// Work starts the worker, which calls handle for each job and acknowledges it when handle has returned. It need
+	// not return, and its context never ends. After an error, the process restarts.
+	Work(ctx context.Context, handle func(job string)) error
+}
+
+func ServeQueue(p Queue) {
+	newServer("queue", functions{
+		"enqueue": func(c call) (any, error) { return nil, p.Enqueue(c, c.text(0)) },
+		"work":    func(c call) (any, error) { return nil, p.Work(context.Background(), c.await) },
+	}).serve()
+}
+
+// PubSub is the participant of pubSub.
+type PubSub interface {
+	Publish(ctx context.Context, message string) error
+	// Subscribe calls hear for each message. It need not return, and its context never ends. After an error, the
+	// process restarts.
+	Subscribe(ctx context.Context, hear func(message string)) error
+}
+
+func ServePubSub(p PubSub) {
+	newServer("pubSub", functions{
+		"publish":   func(c call) (any, error) { return nil, p.Publish(c, c.text(0)) },
+		"subscribe": func(c call) (any, error) { return nil, p.Subscribe(context.Background(), c.notify) },
+	}).serve()
+}
+
+// RateLimit is the participant of rateLimit. Admit must not wait for a free slot.
+type RateLimit interface {
+	Admit(ctx context.Context) (bool, error)
+}
+
+func ServeRateLimit(p RateLimit) {
+	newServer("rateLimit", functions{"admit": func(c call) (any, error) { return p.Admit(c) }}).serve()
+}
+
+// Membership is the participant of membership. View returns the host names that it considers alive.
+type Membership interface {
+	View(ctx context.Context) ([]string, error)
+}
+
+func ServeMembership(p Membership) {
+	newServer("membership", functions{"view": func(c call) (any, error) { return list(p.View(c)) }}).serve()
+}
+
+// Replica is the participant of replicas. It may also be a Remover, a Stater, an Updater, a Settler and a ServerReader.
+type Replica interface {
+	Edit(ctx context.Context, item string) error
+	Read(ctx context.Context) ([]string, error)
+}
+
+// A Remover removes an item that Read has returned.
+type Remover interface {
+	Remove(ctx context.Context, item string) error
+}
+
+// A Stater returns anything else that must become equal on all replicas. It is encoded as JSON.
+type Stater interface {
+	State(ctx context.Context) (any, error)
+}
+
+// An Updater overwrites a key that replicas edit concurrently. State must show the result.
+type Updater interface {
+	Update(ctx context.Context, key, value string) error
+}
+
+// A Settler says whether the library has nothing left to send or to receive.
+type Settler interface {
+	IsSettled(ctx context.Context) (bool, error)
+}
+
+// A ServerReader returns the items of the server's own copy.
+type ServerReader interface {
+	ReadServer(ctx context.Context) ([]string, error)
+}
+
+func ServeReplicas(p Replica) {
+	s := newServer("replicas", functions{
+		"edit": func(c call) (any, error) { return nil, p.Edit(c, c.text(0)) },
+		"read": func(c call) (any, error) { return list(p.Read(c)) },
+	})
+	optional(s, "remove", p, methods(p).MethodByName("Remove"), func(p Remover, c call) (any, error) {
+		return nil, p.Remove(c, c.text(0))
+	})
+	optional(s, "state", p, methods(p).MethodByName("State"), func(p Stater, c call) (any, error) { return p.State(c) })
+	optional(s, "update", p, methods(p).MethodByName("Update"), func(p Updater, c call) (any, error) {
+		return nil, p.Update(c, c.text(0), c.text(1))
+	})
+	optional(s, "isSettled", p, methods(p).MethodByName("IsSettled"), func(p Settler, c call) (any, error) {
+		return p.IsSettled(c)
+	})
+	optional(s, "readServer", p, methods(p).MethodByName("ReadServer"), func(p ServerReader, c call) (any, error) {
+		return list(p.ReadServer(c))
+	})
+	s.serve()
+}
+
+// Set is the participant of set.
+type Set interface {
+	Add(ctx context.Context, element string) error
+	Read(ctx context.Context) ([]string, error)
+}
+
+func ServeSet(p Set) {
+	newServer("set", functions{
+		"add":  func(c call) (any, error) { return nil, p.Add(c, c.text(0)) },
+		"read": func(c call) (any, error) { return list(p.Read(c)) },
+	}).serve()
+}
+
+// Counter is the participant of counter.
+type Counter interface {
+	Add(ctx context.Context, amount int64) error
+	Read(ctx context.Context) (int64, error)
+}
+
+func ServeCounter(p Counter) {
+	newServer("counter", functions{
+		"add":  func(c call) (any, error) { return nil, p.Add(c, c.number(0)) },
+		"read": func(c call) (any, error) { return p.Read(c) },
+	}).serve()
+}
+
+// UniqueIDs is the participant of uniqueIds. For the guarantee "increasing", an id is an integer in decimal digits.
+type UniqueIDs interface {
+	Generate(ctx context.Context) (string, error)
+}
+
+func ServeUniqueIDs(p UniqueIDs) {
+	newServer("uniqueIds", functions{"generate": func(c call) (any, error) { return p.Generate(c) }}).serve()
+}
+
+// A Step appends Value to the list of Key if F is "append", and reads that list if F is "read".
+type Step struct {
+	F, Key string
+	Value  int
+}
+
+// Transactions is the participant of transactions.
+type Transactions interface {
+	// Transact returns one entry for each step, which for a read is the list. After an abort it returns ErrRefused.
+	Transact(ctx context.Context, steps []Step) ([][]int, error)
+}
+
+func ServeTransactions(p Transactions) {
+	newServer("transactions", functions{
+		"transact": func(c call) (any, error) { return list(p.Transact(c, argument[[]Step](c, 0))) },
+	}).serve()
+}
+
+// list makes an empty list of nil, which JSON would have as null.
+func list[T any](items []T, err error) (any, error) {
+	return append([]T{}, items...), err
+}
+
+// methods returns a value that also has the methods with a pointer receiver. The callers ask it for constant names, so
+// that the linker can still drop unused methods.
+func methods(participant any) reflect.Value {
+	value := reflect.ValueOf(participant)
+	if value.Kind() == reflect.Pointer {
+		return value
+	}
+	return reflect.New(value.Type())
+}

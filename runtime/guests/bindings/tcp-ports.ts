@@ -1,0 +1,89 @@
+/**
+ * The TCP ports of one boot, with the addresses of its host. The simulated network knows only hosts and ports, so a
+ * connection within the host is matched to its listener here.
+ */
+import { type Connection, type Host, type Listener, type Net, NetError } from "../../../sim/host.ts";
+import type { SocketConnectOptions } from "../../../sim/net/socket-options.ts";
+import { current } from "../../guards/kit.ts";
+import { addressOf, boundTo, destinationOf, isLoopback } from "../addresses.ts";
+import { AnyPort } from "./any-port.ts";
+
+type Accept = Parameters<Net["listen"]>[1];
+type Port = { readonly listener: Listener; readonly accepts: Map<string, Accept> };
+
+export class TcpPorts {
+  readonly #host: Host;
+  readonly #followsLinux: boolean = current()?.followsLinux === true;
+  /** Servers often listen twice on a port: on loopback, and on their own address. */
+  readonly #ports: Map<number, Port> = new Map();
+  /** The address that each connection within the host was made to, by its two ports. */
+  readonly #dialed: Map<string, string> = new Map();
+  readonly #any: AnyPort;
+
+  constructor(host: Host) {
+    this.#host = host;
+    this.#any = new AnyPort(host);
+  }
+
+  /** For a listener on port 0. */
+  free(): number {
+    return this.#any.next((port) => this.#ports.has(port));
+  }
+
+  isTaken(address: string, port: number): boolean {
+    const others = [...(this.#ports.get(port)?.accepts.keys() ?? [])];
+    const covers = (wide: string, ip: string): boolean => wide === "::" || (wide === "0.0.0.0" && ip !== "::1");
+    return others.some((other) => other === address || covers(other, address) || covers(address, other));
+  }
+
+  /** `listen` of the host, on one of its addresses. */
+  listenerAt(address: string): Net["listen"] {
+    return (port, accept, options) => {
+      if (this.isTaken(address, port)) throw new NetError("EADDRINUSE", `port ${port} is taken`);
+      const accepts = this.#ports.get(port)?.accepts ?? new Map<string, Accept>();
+      const choose: Accept = (connection) => this.#acceptOf(accepts, connection)(connection);
+      const listener = this.#ports.get(port)?.listener ?? this.#host.net.listen(port, choose, options);
+      this.#ports.set(port, { listener, accepts: accepts.set(address, accept) });
+      const close = (): void => {
+        if (accepts.delete(address) && accepts.size === 0 && this.#ports.delete(port)) listener.close();
+      };
+      return { address: listener.address, close };
+    };
+  }
+
+  /** `connect` of the host, to an address of the target. With `localPort` 0, any port will do. */
+  dialerOf(address: string, localPort: number): Net["connect"] {
+    const { name, net, timers } = this.#host;
+    return (to, handlers, given) => {
+      const options: SocketConnectOptions = { ...given, ...(localPort !== 0 && { localPort }) };
+      if (to.host !== name || !this.#followsLinux) return net.connect(to, handlers, options);
+      const destination = destinationOf(address);
+      const listening = this.#ports.get(to.port)?.accepts.keys();
+      if (listening === undefined || boundTo([...listening], destination) !== undefined) {
+        const onPort = (port: number): void => void this.#dialed.set(`${port} ${to.port}`, destination);
+        return net.connect(to, handlers, { ...options, onPort } as SocketConnectOptions);
+      }
+      return new Promise((_, reject) => {
+        const refusal = new NetError("ECONNREFUSED", `nothing listens on port ${to.port} of ${destination}`);
+        const timer = timers.after(0, () => reject(refusal));
+        given?.onStart?.(() => timer.cancel());
+      });
+    };
+  }
+
+  /** For an accepted connection, the address that was dialed. Undefined if it comes from another host. */
+  destinationOf({ local, remote }: Connection): string | undefined {
+    return remote.host === this.#host.name ? this.#dialed.get(`${remote.port} ${local.port}`) : undefined;
+  }
+
+  /** A connection from another host goes to a listener on loopback if there is no other, which may then reset it. */
+  #acceptOf(accepts: Port["accepts"], connection: Connection): Accept {
+    const { name } = this.#host;
+    const addresses = [...accepts.keys()];
+    const isLocal = connection.remote.host === name;
+    const chosen = this.#followsLinux
+      ? boundTo(addresses, this.destinationOf(connection) ?? addressOf(name))
+      : addresses.find((ip) => isLoopback(ip) === isLocal && ip !== "::1");
+    return accepts.get(chosen ?? addresses[0]!)!; // a port has at least one listener
+  }
+}

@@ -1,0 +1,51 @@
+import { describe, expect, test } from "vitest";
+import { run } from "../run/execute.ts";
+import { go } from "../runtime/guests/go/go.ts";
+import { has } from "../tests/setup/programs.ts";
+import * as all from "./index.ts";
+
+const workloads = { ...all };
+
+const participant = (...argv) => go(new URL("./fixtures/participant", import.meta.url), { argv });
+
+async function resultOf(name, fields, ...argv) {
+  const definition = { participants: 1, withinUs: 5_000_000, faults: { participants: ["pause"] }, ...fields };
+  return run(workloads[name]({ ...definition, participant: participant(...argv) }), { seed: "go" });
+}
+
+describe.runIf(has("go"))("a participant in Go", () => {
+  test.each([
+    ["keyValue", { hasCas: true }, "linearizable"],
+    ["lock", { participants: 2, overlapUs: 100_000 }, "one-holder"],
+    ["election", { participants: 2, overlapUs: 1_000_000 }, "one-leader"],
+    ["membership", { participants: 2 }, "live-members-seen"],
+    ["uniqueIds", { guarantee: "increasing" }, "linearizable"],
+    ["queue", {}, "at-least-once"],
+    ["pubSub", {}, "best-effort"],
+    ["rateLimit", { limit: 1, windowUs: 1_000_000 }, "within-limit"],
+    ["transactions", {}, "list-append"],
+    ["set", {}, "set-full"],
+    ["replicas", {}, "replicas-converge"],
+    ["counter", {}, "counter-bounds"],
+  ])("holds %s, and fails it with a bug", async (name, fields, property) => {
+    const violated = ({ properties }) => properties.filter(({ verdict }) => verdict !== "valid");
+    const held = await resultOf(name, fields, name);
+    expect([held.verdict, violated(held)]).toEqual(["held", []]);
+    expect((await resultOf(name, fields, name)).digest).toBe(held.digest);
+    const failed = await resultOf(name, fields, name, "bug");
+    expect(violated(failed)).toContainEqual(expect.objectContaining({ name: property, verdict: "invalid" }));
+  });
+
+  test.each([
+    ["counter", "it calls workload.ServeCounter, and not workload.ServeLock."],
+    ["badToken", "Token must be a func(int) int64, and is a func(int) uint64."],
+    ["badReceiver", "Holds has a pointer receiver, so pass a *main.badReceiver."],
+  ])("is refused as a lock: %s", async (name, message) => {
+    await expect(resultOf("lock", { participants: 2, overlapUs: 0 }, name)).rejects.toThrow(message);
+  });
+
+  test("must use the package seedbed/workload", () => {
+    const plain = go(new URL("../runtime/guests/go/fixtures/linux", import.meta.url));
+    expect(() => workloads.queue({ participant: plain })).toThrow("Its main must call workload.ServeQueue");
+  });
+});
