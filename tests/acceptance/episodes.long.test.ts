@@ -73,35 +73,43 @@ test("a limit that only requests with different values exceed is found", async (
   expect(acceptedBy(output)).toEqual(["as-if-serial: duplicate rows in tags"]);
 }, 600_000);
 
-test("files are data too, and findings can be accepted", async () => {
-  const folder = service("notes");
-  const found = acceptedBy(await folder.expect(`${TRY} --env FIXED=0`, 1));
-  expect(found).toEqual([
-    "all-or-nothing: POST /notes",
-    "as-if-serial: a lost update of POST /notes in files in /app/notes/",
-    "no-new-errors: errors of GET /notes",
-    "no-new-errors: errors of POST /notes",
-  ]);
-  const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
-  edit(folder, "notes.scenario.mjs", "episodes: true,", `episodes: true, accept: ${JSON.stringify(found)},`);
-  expect(await folder.expect(campaign)).toContain("warning: accepted: all-or-nothing: POST /notes");
-  edit(folder, "notes.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
-  expect(await folder.expect(campaign)).not.toContain("accepted");
-}, 600_000);
+test.runIf(sweep(false, true))(
+  "files are data too, and findings can be accepted",
+  async () => {
+    const folder = service("notes");
+    const found = acceptedBy(await folder.expect(`${TRY} --env FIXED=0`, 1));
+    expect(found).toEqual([
+      "all-or-nothing: POST /notes",
+      "as-if-serial: a lost update of POST /notes in files in /app/notes/",
+      "no-new-errors: errors of GET /notes",
+      "no-new-errors: errors of POST /notes",
+    ]);
+    const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
+    edit(folder, "notes.scenario.mjs", "episodes: true,", `episodes: true, accept: ${JSON.stringify(found)},`);
+    expect(await folder.expect(campaign)).toContain("warning: accepted: all-or-nothing: POST /notes");
+    edit(folder, "notes.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
+    expect(await folder.expect(campaign)).not.toContain("accepted");
+  },
+  600_000,
+);
 
-test("a double charge through stripe and a half-done transfer in SQLite are found, and not in the twin", async () => {
-  const folder = service("pay");
-  folder.write({ "schema.sql": readPage("tests/acceptance/episodes/pay.sql") });
-  const output = await folder.expect(`${TRY} --env FIXED=0`, 1);
-  expect(acceptedBy(output)).toEqual([
-    "all-or-nothing: POST /transfers",
-    "all-or-nothing: PUT /orders/:id/payment",
-    "as-if-serial: a second call of POST api.stripe.com/v1/charges",
-    "safe-to-retry: a lost reply to POST api.stripe.com/v1/charges in PUT /orders/:id/payment",
-  ]);
-  edit(folder, "pay.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
-  await folder.expect("seedbed campaign pay.scenario.mjs --episodes only --workers 1");
-}, 600_000);
+test.runIf(sweep(false, true))(
+  "a double charge through stripe and a half-done transfer in SQLite are found, and not in the twin",
+  async () => {
+    const folder = service("pay");
+    folder.write({ "schema.sql": readPage("tests/acceptance/episodes/pay.sql") });
+    const output = await folder.expect(`${TRY} --env FIXED=0`, 1);
+    expect(acceptedBy(output)).toEqual([
+      "all-or-nothing: POST /transfers",
+      "all-or-nothing: PUT /orders/:id/payment",
+      "as-if-serial: a second call of POST api.stripe.com/v1/charges",
+      "safe-to-retry: a lost reply to POST api.stripe.com/v1/charges in PUT /orders/:id/payment",
+    ]);
+    edit(folder, "pay.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
+    await folder.expect("seedbed campaign pay.scenario.mjs --episodes only --workers 1");
+  },
+  600_000,
+);
 
 const REPORTED = [
   [

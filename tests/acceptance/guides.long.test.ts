@@ -62,7 +62,7 @@ test.each(CAUSES.slice(0, sweep(1, 2)))(
     };
     replaceIn(/\S+\.mjs/.exec(campaign!)![0], "invariants: [", `invariants: [${folder.read("invariant")}`);
     const seed = /FAIL .* seed "(.*)"/.exec(
-      await folder.expect(`${campaign} --seeds 30 --strategy swarm --no-shrink ${flags}`, 1),
+      await folder.expect(`${campaign} --seeds 30 --strategy swarm --bail --no-shrink ${flags}`, 1),
     )![1];
     const explained = await folder.expect("seedbed explain .seedbed/runs/latest/failures/*/repro.json --workers 1", 1);
     expect(explained.replace(/\s+/g, " ")).toMatch(cause);

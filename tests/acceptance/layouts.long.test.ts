@@ -7,6 +7,7 @@ import { nodeOf } from "../majors/nodes.ts";
 import { repository } from "../package/pack.ts";
 import { addFixtures, FEATURES, type FeatureName } from "./features.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { sweep } from "../sweep.ts";
 
 type Layout = {
   readonly name: string;
@@ -99,7 +100,7 @@ const LAYOUTS: readonly Layout[] = [
       return root.at("packages/app");
     },
     features: [
-      ...WITH_PACKAGES,
+      ...sweep(["entries", "level", "vitest", "dashboard", "queue"], WITH_PACKAGES),
       "postgresFromWorkspaceRoot",
       "gateway",
       "gatewayScenarios",

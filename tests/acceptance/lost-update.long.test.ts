@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { exampleFiles } from "../docs/pages.ts";
 import { Project } from "./project.ts";
+import { sweep } from "../sweep.ts";
 
 const TRY = "seedbed try --base bank --workers 1";
 
@@ -47,20 +48,24 @@ test("with FOR UPDATE it holds", async () => {
   expect(await folder.expect(`${TRY} --seeds 3 --setup schema.sql`)).toContain("3 runs: none failed\n");
 }, 600_000);
 
-test("a statement that the engine refuses in a run restarts try on PGlite, though the program ignores the error", async () => {
-  // The probe sends fewer requests.
-  const late = `if ((globalThis.count = (globalThis.count ?? 0) + 1) === 12)
+test.runIf(sweep(false, true))(
+  "a statement that the engine refuses in a run restarts try on PGlite, though the program ignores the error",
+  async () => {
+    // The probe sends fewer requests.
+    const late = `if ((globalThis.count = (globalThis.count ?? 0) + 1) === 12)
     await db.raw("SELECT to_tsvector('a')").catch(() => {});`;
-  const folder = bank("late", "  await db.transaction", `  ${late}\n  await db.transaction`);
-  const command = `${TRY} --seeds 1 --setup schema.sql`;
-  const missing = await folder.expect(command, 64);
-  expect(missing).toMatch(
-    /does not support .*to_tsvector.*\nA real Postgres can serve it.*\nThe fallback to PGlite needs @electric-sql\/pglite/,
-  );
-  await project.follow(missing);
-  const output = await folder.expect(command);
-  expect(output).toMatch(
-    /starting again with PGlite\n.*Postgres is PGlite, because .*to_tsvector.*never overlap.*1 run: none failed\n/s,
-  );
-  expect(folder.read("bank.scenario.mjs")).not.toContain("engine");
-}, 600_000);
+    const folder = bank("late", "  await db.transaction", `  ${late}\n  await db.transaction`);
+    const command = `${TRY} --seeds 1 --setup schema.sql`;
+    const missing = await folder.expect(command, 64);
+    expect(missing).toMatch(
+      /does not support .*to_tsvector.*\nA real Postgres can serve it.*\nThe fallback to PGlite needs @electric-sql\/pglite/,
+    );
+    await project.follow(missing);
+    const output = await folder.expect(command);
+    expect(output).toMatch(
+      /starting again with PGlite\n.*Postgres is PGlite, because .*to_tsvector.*never overlap.*1 run: none failed\n/s,
+    );
+    expect(folder.read("bank.scenario.mjs")).not.toContain("engine");
+  },
+  600_000,
+);

@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { describe, type TestContext, test } from "vitest";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { canIsolate } from "./live.fixture.ts";
+import { sweep } from "../sweep.ts";
 
 const ISOLATION = { kind: "partition", shape: "isolate", atUs: 1_000_000, forUs: 8_000_000 };
 /** Leaves time for a failover and for writes after it, even on a loaded machine. */
@@ -46,19 +47,23 @@ async function live(
 }
 
 describe.runIf(canIsolate()).concurrent("built-in targets", { timeout: TIMEOUT_MS }, () => {
-  test.for([
+  const WORKLOADS = [
     ["etcd", "txn"],
     ["etcd", "register"],
     ["etcd", "watch"],
     ["serve-etcd", "lease"],
     ["serve-etcd", "lock"],
     ["serve-etcd", "txn"],
-  ] as const)("%s holds under the %s workload", async ([target, workload], context) => {
-    const { verdict, output } = await live(context, target, workload, ETCD_FAULTS);
-    context.expect(verdict, output).toBe("held");
-  });
+  ] as const;
+  test.for(WORKLOADS.slice(sweep(2, 0), sweep(4, undefined)))(
+    "%s holds under the %s workload",
+    async ([target, workload], context) => {
+      const { verdict, output } = await live(context, target, workload, ETCD_FAULTS);
+      context.expect(verdict, output).toBe("held");
+    },
+  );
 
-  test.for(["etcd", "serve-etcd"])(
+  test.for(sweep(["etcd"], ["etcd", "serve-etcd"]))(
     "an isolated member of %s serves stale serializable reads",
     async (target, context) => {
       const { unmet, output } = await live(context, target, "serializable-reads", [
@@ -69,7 +74,7 @@ describe.runIf(canIsolate()).concurrent("built-in targets", { timeout: TIMEOUT_M
     },
   );
 
-  test.for(["etcd", "serve-etcd"])(
+  test.for(sweep(["serve-etcd"], ["etcd", "serve-etcd"]))(
     "a stalled holder of a lock of %s overwrites later updates",
     async (target, context) => {
       const { unmet, output } = await live(context, target, "unfenced-lock", []);
