@@ -48,6 +48,8 @@ const TAIL_US = { min: 200_000, max: 10_000_000 };
 const PERIODIC_FAULTS_MAX = 4;
 /** Many commands occur only after a failover or a restart, so most of these triggers never fire. */
 const COMMAND_FAULTS = { min: 3, max: 10 };
+/** Of a timeout: a reply is then late, but comes before the next timeout. */
+const LATE_PER_MILLE = { min: 1_050, max: 1_600 };
 const ROLE_PAUSES = { min: 3, max: 8 };
 const BRIEF_US = { min: 10_000, max: 2_000_000 };
 
@@ -184,7 +186,8 @@ function betweenCommands(random: Random, stage: Stage): Fault[] {
   const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us * 6 <= spanUs);
   const kind = random.pick(kindsOf(random.pick(hosts)));
   const fitting = hosts.filter((host) => kindsOf(host).includes(kind));
-  return Array.from({ length: random.between(COMMAND_FAULTS.min, COMMAND_FAULTS.max) }, () => {
+  const late = kind === "hold" ? fitting.flatMap((host) => lateReply(random.fork(host), stage, host)) : [];
+  const brief = Array.from({ length: random.between(COMMAND_FAULTS.min, COMMAND_FAULTS.max) }, () => {
     const host = random.pick(fitting);
     // Any client may be the one that takes a lock or a job.
     const target =
@@ -195,6 +198,25 @@ function betweenCommands(random: Random, stage: Stage): Fault[] {
     const forUs = random.logarithmic(BRIEF_US.min, Math.max(BRIEF_US.min, Math.min(longestUs, spanUs >> 3)));
     return { kind, hosts: ["trigger"], when, forUs };
   });
+  return [...brief, ...late];
+}
+
+/**
+ * A reply arrives just after its client has given up, while the next command may wait for its own. A reset comes
+ * first, since many commands occur only on a new connection.
+ */
+function lateReply(random: Random, stage: Stage, host: string): Fault[] {
+  const { commands = [], timeoutsUs } = profileOf(stage, host);
+  const { startUs, endUs } = stage;
+  const longest = timeoutsUs.filter((us) => 2 * us <= endUs - startUs).sort((x, y) => y - x);
+  if (longest.length === 0) return [];
+  const forUs = Math.ceil(
+    (random.pick(longest.slice(0, 2)) * random.between(LATE_PER_MILLE.min, LATE_PER_MILLE.max)) / 1_000,
+  );
+  const atUs = startUs + random.below(Math.ceil((endUs - startUs - forUs) / 2));
+  const when = { on: "command", name: random.pick(commands), target: host, count: 1, afterUs: atUs } as const;
+  const hold: Fault = { kind: "hold", hosts: ["trigger"], when, forUs };
+  return canAffect(stage, "reset", host) ? [{ kind: "reset", hosts: [host], atUs, forUs: BRIEF_US.min }, hold] : [hold];
 }
 
 /** The holder of a lock or a leader is suspended again and again, often for long enough to be replaced. */

@@ -63,7 +63,7 @@ test.each([
   ["slow-storage", ({ minUs, kind }) => kind === "disk-slow" && minUs],
   ["refused-connections", ({ refuses }) => refuses],
   ["periodic-work", ({ atUs, forUs, when }) => when?.afterUs === 15.1e6 || (atUs < 15.1e6 && atUs + forUs > 15.1e6)],
-  ["between-commands", ({ when }) => when?.on === "command"],
+  ["between-commands", ({ kind, when }) => when?.on === "command" || kind === "reset"],
   ["paused-role", ({ kind, hosts }) => kind === "pause" && hosts[0] === "holder"],
   ["silent-connections", ({ isSilent }) => isSilent],
 ])("%s is added to its share of plans, and moves no other fault", (name, isIts) => {

@@ -33,11 +33,11 @@ const ACCEPTS_IN_ORDER: Setting = {
   about: "a server accepts waiting connections oldest first; off in repros of 0.3.0",
 };
 
-const CHECKS_LATE_ANSWERS: Setting = {
+export const CHECKS_LATE_ANSWERS: Setting = {
   kind: "boolean",
   truePerMillion: 1_000_000,
   inOlderRepros: false,
-  about: "an answer after timeoutUs enters the history; off in repros of 0.4.0",
+  about: "an answer after timeoutUs, or a grant after its loss, is checked; off in repros of 0.4.0",
 };
 
 const SILENT = { what: "silent TCP connections (hasSilentConnections: true)", unless: HALF_OPEN };

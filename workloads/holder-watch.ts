@@ -10,6 +10,7 @@ import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch, WatchOptions } from "../run/scenario.ts";
 import type { Sentences } from "../run/sentences.ts";
 import type { Control } from "../sim/control.ts";
+import { onLateToken } from "./lost-grants.ts";
 import type { Participant } from "./participant.ts";
 
 export type HolderGuarantee = {
@@ -67,6 +68,8 @@ export function watchHolders(
   rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
 ): Watch {
   const tenures: Tenure[] = [];
+  /** Also the grants that nobody has held. */
+  const grants: Tenure[] = [];
   const open = new Map<string, { endUs: number }>();
   const askedUs = new Map<string, number>();
   const end = (host: string, { timeUs }: Moment): void => {
@@ -81,9 +84,15 @@ export function watchHolders(
     const fence = token === undefined ? undefined : BigInt(token);
     const tenure = { holder: host, startUs: timeUs, endUs: timeUs, askedUs: askedUs.get(host), token: fence };
     tenures.push(tenure);
+    grants.push(tenure);
     open.set(host, tenure);
   };
   listenTo(control, { holder, "host.down": end }, context.clients);
+  if (context.settings["checksLateAnswers"] === true)
+    onLateToken(context, (host, token) => {
+      const { nowUs } = control;
+      grants.push({ holder: host, startUs: nowUs, endUs: nowUs, askedUs: askedUs.get(host), token: BigInt(token) });
+    });
   const monitor = (name: string, find: () => HolderViolation | null): NonNullable<Watch["monitors"]>[number] => ({
     name,
     verdict: () => {
@@ -97,7 +106,7 @@ export function watchHolders(
   const blindTimesOf = (host: string): Interval[] => blindTimes(control, context, host, rules);
   const all = [
     monitor(rules.name, () => firstOverlap(tenures, { ...rules, blindTimesOf })),
-    monitor("fencing-tokens", () => firstBadToken(tenures)),
+    monitor("fencing-tokens", () => firstBadToken(grants)),
   ];
   const holders = (): string[] => [...open.keys()].sort();
   const monitors = rules.hasMonitors ? all : [];

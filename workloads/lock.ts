@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { assemble, chaosFor, spread } from "./assemble.ts";
+import { assemble, CHECKS_LATE_ANSWERS, chaosFor, spread } from "./assemble.ts";
 import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";
 import {
   HOLDER_FIELDS,
@@ -14,7 +14,7 @@ import {
   tokenOf,
   watchHolders,
 } from "./holder-watch.ts";
-import { lostGrantsGap, noteGrant, watchLostGrants } from "./lost-grants.ts";
+import { lostGrantsGap, noteGrant, noteLateToken, watchLostGrants } from "./lost-grants.ts";
 import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 import { TURN_SENTENCES, type TurnBounds, type TurnStep, watchTurns } from "./turn-watch.ts";
@@ -75,7 +75,7 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
         turnTaker(participant, context, { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds }),
       scenario: {
         title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
-        settings: chaosFor(holdUs / 3),
+        settings: { ...chaosFor(holdUs / 3), checksLateAnswers: CHECKS_LATE_ANSWERS },
         limits: { livenessUsMax: withinUs + holdUs * participants },
         operations: (random, { clients, settings }) => {
           const turns = Math.ceil((4 * settings.chaosUs) / holdUs / clients.length) + 2;
@@ -146,6 +146,7 @@ function turnTaker<Grant>(
       noteGrant(context, participant.host.name, "granted");
       if (!holds(grant)) {
         note("expired");
+        if (token) noteLateToken(context, participant.host.name, token.token);
         noteGrant(context, participant.host.name, "lost");
         return false;
       }

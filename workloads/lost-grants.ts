@@ -16,6 +16,17 @@ export function noteGrant(context: ScenarioContext, host: string, step: Step): v
   listeners.get(context)?.(host, step);
 }
 
+const tokenListeners: WeakMap<ScenarioContext, (host: string, token: string) => void> = new WeakMap();
+
+/** For a grant that was already lost when `acquire` returned. The program has its token all the same. */
+export function noteLateToken(context: ScenarioContext, host: string, token: string): void {
+  tokenListeners.get(context)?.(host, token);
+}
+
+export function onLateToken(context: ScenarioContext, listener: (host: string, token: string) => void): void {
+  tokenListeners.set(context, listener);
+}
+
 /** A loss that is reported within `noticeUs` may have preceded the grant. Returns the function that counts them. */
 export function watchLostGrants(control: Control, context: ScenarioContext, noticeUs: number): () => number {
   const grantedUs = new Map<string, number>();
