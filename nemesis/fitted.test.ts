@@ -75,6 +75,17 @@ test.each([
   expect(added.flat().every(isIts)).toBe(true);
 });
 
+test("some holds between commands just outlast a timeout, after a reset", () => {
+  const plansOfHolds = conditioned.filter((faults) =>
+    faults.some(({ kind, when }) => kind === "hold" && when?.on === "command"),
+  );
+  const isLate = ({ forUs, when }, faults) =>
+    [500_000, 8_000_000].some((us) => forUs > us && forUs < 2 * us) &&
+    faults.some(({ kind, atUs }) => kind === "reset" && atUs !== undefined && atUs === when?.afterUs);
+  expect(plansOfHolds.length).toBeGreaterThan(20);
+  expect(plansOfHolds.every((faults) => faults.some((each) => isLate(each, faults)))).toBe(true);
+});
+
 test("plans are valid, start after start-up, and use only the allowed kinds on hosts that are not spared", () => {
   const context = { hosts: ["db", "c1", "c2"], groups: [], targets: ["holder"], kinds: ALL };
   for (const faults of conditioned.slice(0, 200)) parsePlan({ format: 1, faults }, context);

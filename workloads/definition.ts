@@ -7,7 +7,6 @@ import { LATENCIES, type LatencyPreset } from "../run/latencies.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";
-import type { GoParticipant } from "../runtime/guests/go/starter.ts";
 import type { Host } from "../sim/host.ts";
 
 export type Awaitable<T> = T | PromiseLike<T>;
@@ -53,10 +52,7 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   /** How many run `server` (default 1), or a program for each host name. */
   readonly servers?: number | { readonly [name: string]: Server };
   /** A module that exports the functions, a Go program, or a function of a `Host` that returns them. Each boot loads it again. */
-  readonly participant:
-    | GuestFile
-    | GoParticipant
-    | ((host: Host, neighbors: Neighbors) => Awaitable<Functions & Startable>);
+  readonly participant: GuestFile | ((host: Host, neighbors: Neighbors) => Awaitable<Functions & Startable>);
   /** How many participants there are. Default: 3. */
   readonly participants?: number;
   readonly faults?: Survived;

@@ -6,8 +6,8 @@ import type { Sink } from "./streams.ts";
 /** Registered, because a scenario may have its programs from another copy of this module. */
 const STARTER = Symbol.for("seedbed.goStarter");
 
-/** The result of `go`, which can also be the participant of a workload. */
-export type GoParticipant = GoProgram & { readonly language: "go" };
+/** The result of `go`. The second signature makes it fit the `participant` of every workload, which never calls it. */
+export type GoParticipant = GoProgram & ((host: Host, neighbors: Parameters<GoProgram>[1]) => never);
 
 export type GoStarter = {
   readonly command: string;
@@ -18,7 +18,7 @@ export type GoStarter = {
 };
 
 export function withStarter(program: GoProgram, starter: GoStarter): GoParticipant {
-  return Object.assign(program, { language: "go" as const, [STARTER]: starter });
+  return Object.assign(program as GoParticipant, { [STARTER]: starter });
 }
 
 export function starterOf(program: object): GoStarter | undefined {

@@ -59,3 +59,18 @@ test("a command whose name is damaged begins the corrupt tail", async () => {
   });
   expect(lines.filter((line) => line.startsWith(":"))).toEqual([":1", ":3"]);
 });
+
+test.each([
+  [true, "+OK"],
+  [false, "-ERR unknown subcommand 'SETINFO'. Try CLIENT HELP."],
+])("CLIENT SETINFO is accepted, except in older repros: %s", async (followsLinux, expected) => {
+  let reply = "";
+  const client: Program = async ({ net, timers }) => {
+    await timers.sleep(100_000);
+    const onData = (bytes: Uint8Array): void => void (reply += Buffer.from(bytes));
+    const connection = await net.connect({ host: "n1", port: 6379 }, () => ({ onData }));
+    connection.write(Buffer.from("CLIENT SETINFO LIB-NAME mine\r\n"));
+  };
+  await simulate({ n1: guest(redisServer), c1: client }, (control) => control.run(500_000), { followsLinux });
+  expect(reply).toBe(`${expected}\r\n`);
+});
