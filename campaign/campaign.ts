@@ -148,7 +148,7 @@ export class Campaign {
       else this.#options.onEvent?.({ type: "search", ...this.#progress, ...this.#search.progress() });
     };
     if (elsewhere === undefined)
-      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement }, rounds, take);
+      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement, use: "seeds" }, rounds, take);
     else
       for (const tasks of rounds)
         await elsewhere.run(tasks, {

@@ -82,7 +82,11 @@ export class Controls {
   }
 
   async #run(as: RunsAs, input: RunInput): Promise<RunSummary | undefined> {
-    const laboratory = new RunnerLaboratory({ workers: 1, ...(this.#signal && { signal: this.#signal }) });
+    const laboratory = new RunnerLaboratory({
+      workers: 1,
+      use: "repeats",
+      ...(this.#signal && { signal: this.#signal }),
+    });
     try {
       const [result] = await laboratory.run(as, [input]);
       return result?.type === "done" ? result.summary : undefined;

@@ -59,7 +59,7 @@ export class Crew {
 
   /** As `run`, with the same processes for all rounds. A round is asked for when the one before has its results. */
   async runRounds<T extends Task>(
-    runners: Pick<PoolOptions, "workers" | "isLongLived" | "measurement">,
+    runners: Pick<PoolOptions, "workers" | "isLongLived" | "measurement" | "use">,
     rounds: Iterable<Iterable<T>>,
     onResult: (task: T, result: PoolResult) => void,
   ): Promise<void> {

@@ -12,7 +12,7 @@ import { askRunningHost } from "../runtime/watchdog.ts";
 import type { Measurement } from "./coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
-import { startRunner } from "./runner-process.ts";
+import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
 
 export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
 
@@ -32,6 +32,8 @@ export type PoolOptions = {
   readonly execPath?: string;
   /** See SpawnOptions. Default false. */
   readonly isLongLived?: boolean;
+  /** Within a campaign, its runners come from and go to other pools of this use. Default: they are its own. */
+  readonly use?: Use | undefined;
   /** The runner of another build of the tool; default: our own. */
   readonly entry?: URL;
   /**
@@ -114,15 +116,15 @@ export class Pool {
     this.#waiting = [];
   }
 
-  /** Ends every runner at once. What had no result gets none. */
+  /** Gives up every runner at once. What had no result gets none. */
   close(): void {
     this.#isClosing = true;
     clearInterval(this.#watch);
     this.dropWaiting();
     for (const runner of this.#runners) {
-      runner.sent.length = 0;
       runner.process.removeAllListeners();
-      runner.process.kill("SIGKILL");
+      if (runner.sent.splice(0).length === 0) releaseRunner(runner.process, this.#options);
+      else runner.process.kill("SIGKILL");
     }
     this.#runners.clear();
     this.#settleIfIdle();

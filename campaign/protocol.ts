@@ -16,6 +16,7 @@ export type Job = {
   readonly hasStates?: boolean;
   /** With deep checks, for the second execution of a sampled run. */
   readonly isDeepChecking: boolean;
+  readonly isSampling?: boolean;
   /** For every second execution. */
   readonly isDisturbed?: boolean;
   /** Also when the run holds: resolved input and trace are wanted. */

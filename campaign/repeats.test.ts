@@ -35,7 +35,7 @@ test.each([
   const jobs = scenarioOf(`jobs.sweep(() => ${reason});`);
   const first = await execute(jobs, { seed: "1" });
   const crew = {
-    run: async (_workers, tasks, take) => {
+    runRounds: async (_runners, [tasks], take) => {
       for (const task of tasks) {
         const details = await execute(jobs, task.job.input, task.job);
         expect(describeKinds(details)).toEqual(describeKinds(first));

@@ -55,7 +55,8 @@ export class Repeats {
   writeTraces(records: Records, isLate: boolean): Promise<void> {
     const origins = new Set<string>();
     const hasOrigin = (lines: readonly string[]): boolean => lines.includes(ORIGINS.rejection);
-    return this.#crew.run(1, this.traces.tasks.slice(0, isLate ? 1 : undefined), (task, result) => {
+    const tasks = this.traces.tasks.slice(0, isLate ? 1 : undefined);
+    return this.#crew.runRounds<Repeated>({ workers: 1, use: "repeats" }, [tasks], (task, result) => {
       if (result.type !== "done" || result.details === null) return;
       records.writeTrace(task, result.details);
       if (result.summary.digest !== task.digest) this.diverged(task, null);

@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { startRunner, withSpareRunner } from "./runner-process.ts";
+import { releaseRunner, startRunner, withSpareRunner } from "./runner-process.ts";
 
 const started: ChildProcess[] = [];
 const onStart = (message: unknown): void => void started.push((message as { process: ChildProcess }).process);
@@ -22,4 +22,19 @@ test("a runner that was started ahead is ended if it is not needed, or has the w
   await expect(withSpareRunner(() => Promise.reject(new Error("no plan")))).rejects.toThrow("no plan");
   await withSpareRunner(async () => startRunner({ isLongLived: true }));
   expect(started.map(({ killed }) => killed)).toEqual([true, true, false]);
+});
+
+test("a runner of seeds is kept for shrinking, and never repeats a run", async () => {
+  await withSpareRunner(async () => {
+    const [seeds, repeats] = ["seeds", "repeats"].map((use) => {
+      const runner = startRunner({ use });
+      releaseRunner(runner, { use });
+      return runner;
+    });
+    expect(new Set([seeds.pid, repeats.pid, startRunner({}).pid]).size).toBe(3);
+    expect(startRunner({ use: "repeats" }).pid).toBe(repeats.pid);
+    expect(startRunner({ use: "shrinking" }).pid).toBe(seeds.pid);
+    releaseRunner(seeds, { use: "shrinking" });
+  });
+  expect(started.map(({ killed }) => killed)).toEqual([true, false, false]);
 });

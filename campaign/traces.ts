@@ -19,7 +19,9 @@ export class Traces {
   add(task: Task, input: RunInput, { digest, properties }: RunLine): void {
     // Only a run that traces contents knows where a rejected promise was created.
     const isTracingContents = properties.some(({ name }) => name === "no-uncaught-error");
-    this.tasks.push({ ...task, job: { ...task.job, input, isTracing: true, isTracingContents }, digest });
+    // The trace and the digest end at a missed deadline, and a run that may be stopped has no overtime after it.
+    const how = isTracingContents ? { isTracingContents } : { untilUs: Number.MAX_SAFE_INTEGER };
+    this.tasks.push({ ...task, job: { ...task.job, input, isTracing: true, ...how }, digest });
     this.tasks.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
   }
 }

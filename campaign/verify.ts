@@ -30,16 +30,23 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
   // A new process compiles each system that it runs, so further processes pay off for other systems or for many runs.
   const families = new Set(tasks.map(({ job }) => familyOf(job))).size;
   const few = Math.min(workers, Math.max(1, families, Math.floor(tasks.length / 8)));
-  await crew.run(few, tasks, (task, result) => {
+  const sampled = tasks.map((task) => ({ ...task, job: { ...task.job, isSampling: true } }));
+  const sharing = new Map<string, Repeated>();
+  await crew.run(few, sampled, (task, result) => {
     if (result.type === "error") onError(task, result);
     if (result.type !== "done") return;
     onChecked();
-    for (const line of sharedStateOf(result.summary)) shared.add(line);
+    for (const line of sharedStateOf(result.summary)) if (!sharing.has(line)) sharing.set(line, task);
     const leak = result.summary.properties.find(({ name }) => name === SYSTEM_PROPERTY);
     if (leak !== undefined) onDiverged(task, `The second execution ended with ${leak.name}: ${leak.reason}`);
     else if (result.summary.digest !== task.digest) differing.push(task);
   });
-  for (const task of differing) onDiverged(task, await explain(task, crew, shared));
+  for (const task of differing) onDiverged(task, await explain(task, crew));
+  // What made them differ may be state that guests share. Only a comparison after each event names who changed it.
+  for (const task of new Set([...sharing.values(), ...differing]))
+    await crew.run(1, [{ ...task, job: { ...task.job, isDeepChecking: true, isSampling: false } }], (_task, result) => {
+      if (result.type === "done") for (const line of sharedStateOf(result.summary)) shared.add(line);
+    });
   for (const line of shared) onSharedState(line);
 }
 
@@ -49,7 +56,7 @@ export function sharedStateOf({ scenario, marks }: Pick<RunSummary, "scenario" |
 }
 
 /** Runs a differing seed twice more with traces, in two processes, to name the first event that differs. */
-async function explain(task: Task, crew: Crew, shared: Set<string>): Promise<string | null> {
+async function explain(task: Task, crew: Crew): Promise<string | null> {
   const traces: (readonly string[])[] = [];
   for (let i = 0; i < 2; i++) {
     const job = { ...task.job, isTracing: true, isDeepChecking: i === 1 && task.job.isDeepChecking };
@@ -57,10 +64,6 @@ async function explain(task: Task, crew: Crew, shared: Set<string>): Promise<str
       if (result.type === "done") traces.push(result.details?.trace ?? []);
     });
   }
-  // What made them differ may be state that guests share, which only deep checks name.
-  await crew.run(1, [{ ...task, job: { ...task.job, isDeepChecking: true } }], (_task, result) => {
-    if (result.type === "done") for (const line of sharedStateOf(result.summary)) shared.add(line);
-  });
   return traces.length === 2 ? firstDifference(traces[0]!, traces[1]!) : null;
 }
 

@@ -117,6 +117,7 @@ async function executeGuarded(
     ...(options.yieldPolicy === undefined ? {} : { yieldPolicy: options.yieldPolicy }),
     isTracingContents: options.isTracing === true && options.isTracingContents === true,
     isDisturbed: options.isDisturbed ?? false,
+    isSampling: options.isSampling ?? false,
     isCheckingClaims: options.isDeepChecking ?? false,
   };
   const isValidating = (options.isValidating ?? hasOwnSpecification(sound)) && sound.specification !== undefined;

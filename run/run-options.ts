@@ -10,6 +10,8 @@ export type RunOptions = {
   readonly isTracingContents?: boolean;
   /** Verifies that messages are not modified and that `sync` handlers are synchronous. Does not change the digest. */
   readonly isDeepChecking?: boolean;
+  /** With `isDeepChecking`, compares what guests share only now and then. A change is found, but not who made it. */
+  readonly isSampling?: boolean;
   /** Adds real delays and garbage collection pressure to guests, to verify that the digest does not change. */
   readonly isDisturbed?: boolean;
   /** Set to false to see what the client history alone reveals. Default: true. */

@@ -11,6 +11,8 @@ export type NodeEngineOptions = {
   readonly yieldPolicy?: YieldPolicy;
   /** Detects handlers that are wrongly declared `sync`. Several times slower. */
   readonly isCheckingClaims?: boolean;
+  /** With `isCheckingClaims`: see Scrutiny. */
+  readonly isSampling?: boolean;
   /** Adds real delays and garbage collection pressure to guests. */
   readonly isDisturbed?: boolean;
   /** Makes guests note which line of their code writes to a connection. */
@@ -32,8 +34,8 @@ export async function withNodeEngine<T>(options: NodeEngineOptions, use: (engine
   try {
     removeGuards = installGuards();
     jobs = options.isCheckingClaims === true ? startJobCount() : null;
-    const { isDisturbed = false, isTracingContents = false } = options;
-    startRun({ isDisturbed, isTracingContents, isDeepChecking: jobs !== null });
+    const { isDisturbed = false, isSampling = false, isTracingContents = false } = options;
+    startRun({ isDisturbed, isSampling, isTracingContents, isDeepChecking: jobs !== null });
     const drive = makeDrive(options.yieldPolicy);
     return await use({ drive, setCurrent, jobCount: jobs?.count ?? null, bindContext, usesContexts, noteTime });
   } finally {

@@ -7,6 +7,7 @@
  */
 import type { HostGlobals } from "../sim/engine.ts";
 import type { Properties } from "../sim/properties.ts";
+import { type LibraryCall, stopFollowingLibraries } from "./library-calls.ts";
 import type { Undecided } from "./undecided.ts";
 import { current, runAs, setCurrent } from "./guards/kit.ts";
 
@@ -17,8 +18,12 @@ export type EventHooks = {
   readonly afterBoot: (() => void)[];
   readonly afterRun: (() => void)[];
   needsTurn: boolean;
+  /** Called for the last boot of a host when the run is over, before its other hooks. */
+  atEnd?: () => void;
   /** The line of the guest's own code that is running. */
   callSite?: () => string | undefined;
+  /** The calls of its libraries that are running, the innermost first. */
+  libraryCalls?: () => readonly LibraryCall[];
   /** Where a promise was created. Set together with `callSite`. */
   stackOf?: (promise: object) => string | undefined;
   /** Set before a guest boots, to have `callSite` without a trace. It works while this returns true. */
@@ -30,6 +35,8 @@ export type EventHooks = {
   onTimers?: (timers: object, promises: object) => void;
   onModule?: (file: string, exports: unknown) => void;
   sharedFunctions?: () => readonly SharedFunction[];
+  /** With deep checks, the marks for what has changed since the last comparison. */
+  lastChanges?: () => readonly string[];
 };
 
 /** A function that a guest's module put on a built-in object, and that other guests saw there too. */
@@ -39,13 +46,15 @@ export type SharedFunction = { readonly name: string; readonly module: string };
 export type Scrutiny = {
   readonly isDisturbed: boolean;
   readonly isDeepChecking: boolean;
+  /** Deep checks compare shared state only now and then, so a mark may name the wrong host. */
+  readonly isSampling: boolean;
   readonly isTracingContents: boolean;
 };
 
 /** Begins the marks that name what a guest has changed of the state that all hosts share. */
 export const SHARED_STATE_MARK = "shared state changed: ";
 
-let present: Scrutiny = { isDisturbed: false, isDeepChecking: false, isTracingContents: false };
+let present: Scrutiny = { isDisturbed: false, isDeepChecking: false, isSampling: false, isTracingContents: false };
 const realSetImmediate = setImmediate;
 const hooks = new Map<HostGlobals | null, EventHooks>();
 /** The host whose event the loop turns in. */
@@ -73,6 +82,7 @@ export const scrutiny = (): Scrutiny => present;
 export function startRun(wanted: Scrutiny): void {
   present = wanted;
   uncaughtOrigins.clear();
+  stopFollowingLibraries();
 }
 
 /** The hooks of the boot whose event runs now. */
@@ -87,8 +97,16 @@ export function guestCallSite(): EventHooks["callSite"] {
   return hooks.get(current())?.callSite;
 }
 
+/** Empty unless the event that runs now is a guest's. */
+export function libraryCalls(): readonly LibraryCall[] {
+  return hooks.get(current())?.libraryCalls?.() ?? [];
+}
+
 /** Marks the functions that guests have shared by accident, and returns why they make a failure unknown. */
 export function doubtOfSharing(properties: Properties, hasFailed: boolean): Undecided | undefined {
+  if (present.isSampling)
+    for (const mark of [...hooks.values()].find((each) => each.lastChanges)?.lastChanges?.() ?? [])
+      properties.mark(mark);
   const all = [...hooks.values()].find((each) => each.sharedFunctions)?.sharedFunctions?.() ?? [];
   const names = [...new Set(all.map(({ name, module }) => `${name}, by ${module}`))];
   for (const name of names) properties.mark(SHARED_STATE_MARK + name);
@@ -137,5 +155,6 @@ export function finishEvent(goOn: () => void): boolean {
 export function finishRun(): void {
   const all = [...hooks.values()];
   hooks.clear();
+  for (const { atEnd } of all) if (atEnd !== undefined) runAs(null, atEnd);
   for (const { afterBoot, afterRun } of all) for (const hook of [...afterBoot, ...afterRun]) runAs(null, hook);
 }

@@ -1,6 +1,7 @@
 /** Where the candidates of a shrinker are run. */
 import { Pool, type PoolResult } from "../pool.ts";
 import type { Job, RunSummary } from "../protocol.ts";
+import type { Use } from "../runner-process.ts";
 import type { RunInput } from "../../run/result.ts";
 
 /** How the failure was recorded, and so how it is run again. */
@@ -18,6 +19,7 @@ export type RunsAs = Pick<
 
 export type LaboratoryOptions = {
   readonly workers: number;
+  readonly use?: Use;
   /** Ends the search; the smallest so far is kept. */
   readonly signal?: AbortSignal;
   readonly onRun?: ((summary: RunSummary) => void) | undefined;
@@ -43,10 +45,11 @@ export class RunnerLaboratory implements Laboratory {
   #nextId = 0;
 
   /** `entry`: the runner of another build of the tool. */
-  constructor({ workers, signal, onRun }: LaboratoryOptions, entry?: URL) {
+  constructor({ workers, use, signal, onRun }: LaboratoryOptions, entry?: URL) {
     this.workers = workers;
     this.#pool = new Pool({
       workers,
+      use,
       residentMbMax: RESIDENT_MB_MAX,
       ...(entry === undefined ? {} : { entry }),
       onResult: (job, result) => {

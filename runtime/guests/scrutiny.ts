@@ -7,6 +7,8 @@ import type { Host } from "../../sim/host.ts";
 import { changes } from "./shared.ts";
 
 const EVENTS_PER_DISTURBANCE = 100;
+/** To compare all shared objects after each event is over half of the cost of a run. */
+const EVENTS_PER_COMPARISON = 64;
 const DELAY_MS_MAX = 4;
 const GARBAGE_ITEMS_MAX = 200_000;
 
@@ -14,8 +16,12 @@ const GARBAGE_ITEMS_MAX = 200_000;
 export function scrutinize(host: Host): void {
   if (scrutiny().isDisturbed) eventHooks().afterEvent.push(makeDisturbance());
   if (!scrutiny().isDeepChecking) return;
+  const compare = (): string[] => [...changes()].map((name) => `${SHARED_STATE_MARK}${name}, by ${host.name}`);
+  const period = scrutiny().isSampling ? EVENTS_PER_COMPARISON : 1;
+  let events = 0;
+  eventHooks().lastChanges = compare;
   eventHooks().afterEvent.push(() => {
-    for (const name of changes()) host.mark(`${SHARED_STATE_MARK}${name}, by ${host.name}`);
+    if (events++ % period === 0) for (const mark of compare()) host.mark(mark);
   });
 }
 

@@ -1,6 +1,7 @@
 /** The free variables of a guest's code are the properties of its own global object: `global.db = …`, then `db`. */
 import { eventHooks } from "../../event-hooks.ts";
 import type { Internal } from "../internals.ts";
+import { PROTOTYPE_NAME, prototypeToFill } from "./quick-prototypes.ts";
 
 /**
  * Read once for a boot: a lookup through `with` is slow, and these are used in inner loops and hardly ever replaced.
@@ -18,7 +19,7 @@ export type ScopedCode = (this: Scopes) => (...bound: unknown[]) => Code;
 /** The texts before and after a module's code. */
 export function inScope(parameters: readonly string[]): readonly [head: string, tail: string] {
   return [
-    `(function () { with (this.undeclared) with (this.globals) return (${BOUND}) => function (${parameters}) {`,
+    `(function () { with (this.undeclared) with (this.globals) return (${BOUND},${PROTOTYPE_NAME}) => function (${parameters}) {`,
     "} })",
   ];
 }
@@ -37,7 +38,7 @@ export function makeScope(globals: Internal): (code: ScopedCode, hidden: readonl
       has: (_, name) => name in globals && !(hidden.includes(name) && lazy.has(getterOf(name as string))),
     });
   return (code, hidden) =>
-    code.call({ globals: hidden.length === 0 ? globals : without(hidden), undeclared })(...bound);
+    code.call({ globals: hidden.length === 0 ? globals : without(hidden), undeclared })(...bound, prototypeToFill);
 }
 
 /**

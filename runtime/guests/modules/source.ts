@@ -10,6 +10,7 @@ import { hashOf } from "../project/fingerprint.ts";
 import { isInPackages, manifestFolder, manifestOf } from "../project/project.ts";
 import { touchedPaths } from "../project/touched.ts";
 import { FUNCTION_NAME, IMPORT_NAME, withOwnImports } from "./dynamic-imports.ts";
+import { withQuickPrototypes } from "./quick-prototypes.ts";
 import { inScope, type ScopedCode } from "./scope.ts";
 import { type Format, transform } from "./transform.ts";
 import { isTypeScript } from "./tsconfig.ts";
@@ -56,7 +57,7 @@ export class Source {
     const compiled = isScript
       ? null
       : transform(file, text.replace(MAP_COMMENT, ""), this.format, ownMap?.text ?? null);
-    this.#code = withOwnImports(compiled?.code ?? text);
+    this.#code = withQuickPrototypes(withOwnImports(compiled?.code ?? text));
     // With the code, so that it changes with tsconfig.json too.
     this.hash = hashOf(contents + (compiled?.code ?? ""));
     this.hasImportCalls = this.#code.includes(IMPORT_NAME);
@@ -66,6 +67,11 @@ export class Source {
   /** Null if the code that runs is the text of the file. */
   get map(): SourceMapText | null {
     return this.#map();
+  }
+
+  /** The map that the file of a package names. Stacks do not use it. */
+  packageMap(): SourceMapText | null {
+    return runAs(null, () => mapOf(this.file, this.text));
   }
 
   /** The column in the code, for one that V8 reports. */

@@ -2,6 +2,7 @@
  * Lua 5.1, the version in Redis, compiled to WebAssembly (wasmoon-lua5.1). Its C API is called directly, because the
  * package's own bridge takes strings for UTF-8 and those of Redis are bytes.
  */
+import { withSmallMemory } from "./memory.ts";
 import { JSON_NULL, LuaError, type LuaFunction, type LuaTable, type LuaValue, OPAQUE } from "./values.ts";
 
 type Reading = "type" | "gettop" | "toboolean" | "tonumber" | "tolstring" | "objlen" | "next";
@@ -30,7 +31,7 @@ export async function loadWasm(): Promise<Wasm | null> {
     if (String((error as NodeJS.ErrnoException).code).endsWith("MODULE_NOT_FOUND")) return null;
     throw error;
   }
-  return (await found.LuaApi.initialize()).module as Wasm;
+  return (await withSmallMemory(() => found.LuaApi.initialize())).module as Wasm;
 }
 
 /** A Lua state with one entry point: the function that its first chunk returns. */
