@@ -63,7 +63,7 @@ export type CampaignRequest = {
 };
 
 /** `budgetMs` covers all failures together, `attemptsMax` each of them. */
-export type ShrinkBudget = { readonly budgetMs: number; readonly attemptsMax?: number };
+export type ShrinkBudget = Pick<FailureLimits, "budgetMs" | "firstStepsMs" | "attemptsMax">;
 
 export type CampaignStep =
   /** The store is open, and the first run is about to start. */
@@ -220,6 +220,7 @@ async function shrinkAfterwards(
     const limits = {
       ...shrinking,
       budgetMs,
+      ...(running.timeLimitMs !== undefined && { firstStepsMs: budgetMs }),
       workers: running.workers,
       signal,
       onProgress: onShrinking,

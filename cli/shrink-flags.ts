@@ -12,13 +12,16 @@ export type ShrinkFlags = {
 
 /** For all failures of a campaign together. */
 const BUDGET_MS = 30_000;
+/** Unless the user has set a limit, each failure gets its first step within this time. */
+const FIRST_STEPS_MS = 300_000;
 
 /** Undefined with --no-shrink. A number of attempts lifts the default time limit. Throws UsageError. */
 export function shrinkBudgetOf({ shrink, shrinkAttempts, shrinkBudget }: ShrinkFlags): ShrinkBudget | undefined {
   const attempts = attemptsOf(shrinkAttempts);
   const usualMs = attempts.attemptsMax === undefined ? BUDGET_MS : TIMER_MS_MAX;
   const budgetMs = shrinkBudget === undefined ? usualMs : millisecondsOf("--shrink-budget", shrinkBudget);
-  return shrink === true ? { budgetMs, ...attempts } : undefined;
+  const isUsual = shrinkBudget === undefined && attempts.attemptsMax === undefined;
+  return shrink === true ? { budgetMs, ...attempts, ...(isUsual && { firstStepsMs: FIRST_STEPS_MS }) } : undefined;
 }
 
 /** The longest delay that a timer accepts. */

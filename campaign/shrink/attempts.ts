@@ -15,6 +15,8 @@ export type Attempt = {
   readonly input: WholeInput;
   /** Only a step towards something smaller: a search that ends here does not keep it. */
   readonly isDetour?: boolean;
+  /** It is made even if the share of the budget is used up. */
+  readonly isFirstStep?: boolean;
   /** The attempt after this one. `found`: the run of this input, if the failure is still there. */
   readonly next: (found: Failing | null) => Attempt | null;
 };

@@ -30,7 +30,7 @@ export function sizeOf({ plan, workload, settings, choices }: WholeInput): Input
 }
 
 /** An operation that a process came to. */
-type CalledOperation = {
+export type CalledOperation = {
   readonly planned: PlannedOperation;
   readonly calledUs: number;
   /** When its process was free for the next one; infinite when it never was. */

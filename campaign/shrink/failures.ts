@@ -25,6 +25,8 @@ export type ShrunkFailure = FailureKind & {
 export type FailureLimits = {
   readonly workers: number;
   readonly budgetMs: number;
+  /** The first step of each failure may go on until this much time has passed. Default: `budgetMs`. */
+  readonly firstStepsMs?: number;
   /** For each failure. */
   readonly attemptsMax?: number;
   readonly signal?: AbortSignal | undefined;
@@ -42,14 +44,16 @@ export function isFailureOf({ first }: Pick<FailureKind, "first">, property: str
 export async function shrinkFailures(
   kinds: readonly FailureKind[],
   entries: readonly Cataloged[],
-  { workers, budgetMs, attemptsMax, signal, onProgress, onRun }: FailureLimits,
+  { workers, budgetMs, firstStepsMs = budgetMs, attemptsMax, signal, onProgress, onRun }: FailureLimits,
   onShrunk: (failure: ShrunkFailure) => void,
 ): Promise<void> {
   const endMs = performance.now() + budgetMs;
-  const timeout = AbortSignal.timeout(budgetMs);
+  const firstUntilMs = performance.now() + firstStepsMs;
+  const timeout = AbortSignal.timeout(firstStepsMs);
   const provenance = new Provenance();
   const laboratory = new RunnerLaboratory({
     workers,
+    use: "shrinking",
     onRun,
     signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
   });
@@ -66,6 +70,7 @@ export async function shrinkFailures(
       const untilMs = performance.now() + (endMs - performance.now()) / (kinds.length - i);
       const limits = {
         untilMs,
+        firstUntilMs,
         pass: everyPass(entry.scenario),
         onProgress: (progress: ShrinkProgress) => onProgress?.(kind, progress),
         ...(attemptsMax === undefined ? {} : { attemptsMax }),

@@ -15,17 +15,24 @@ import {
 } from "./attempts.ts";
 import { bluntFault } from "./blunt.ts";
 import { ownEpisodes } from "./episodes.ts";
+import { byEvidence } from "./evidence.ts";
 import { calledIn, type Failing, withFaults, withSettings, workloadOf } from "./failing.ts";
+import { clients, fewerNodes, mergedClients } from "./hosts.ts";
 import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
-import { anchoredFaults, milderFaults, type Rename, withHosts } from "./plans.ts";
+import { anchoredFaults, milderFaults } from "./plans.ts";
 import { aroundFailure, chaos, lateFaults, lately, sooner } from "./time.ts";
 
-const faults = removing(
-  "faults",
-  ({ input }) => input.plan.faults.length,
-  ({ input }, from, to) => withFaults(input, input.plan.faults.toSpliced(from, to - from)),
-);
+function fewerFaults(piecesMax?: number): Pass {
+  return removing(
+    "faults",
+    ({ input }) => input.plan.faults.length,
+    ({ input }, from, to) => withFaults(input, input.plan.faults.toSpliced(from, to - from)),
+    piecesMax,
+  );
+}
+
+const faults = fewerFaults();
 
 /** Operations that the run never came to change nothing: one attempt takes them all. */
 const uncalled = replacing(
@@ -65,67 +72,6 @@ function fewerSorts(field: "key" | "f"): Pass {
     },
     COARSE_PIECES_MAX,
   );
-}
-
-/** Clients with all that they do. */
-export const clients: Pass = removing(
-  "clients",
-  ({ input }) => Number(input.settings["clients"]),
-  (failing, from, to) => withoutClients(failing, from, to, () => null),
-);
-
-/** Clients whose operations another one can do. */
-const mergedClients = removing(
-  "clients",
-  ({ input }) => Number(input.settings["clients"]),
-  (failing, from, to) => (to - from > 1 ? null : withoutClients(failing, from, to, () => (from === 0 ? 1 : from - 1))),
-);
-
-/** `heirOf`: which client does what one of those that go would have done. */
-function withoutClients(
-  failing: Failing,
-  from: number,
-  to: number,
-  heirOf: (process: number) => number | null,
-): WholeInput | null {
-  const { input } = failing;
-  const count = Number(input.settings["clients"]) - (to - from);
-  if (count < 1) return null;
-  const isGone = (process: number): boolean => process >= from && process < to;
-  const called = calledIn(failing);
-  const kept = called.filter(({ planned }) => !isGone(planned.process) || heirOf(planned.process) !== null);
-  const workload = workloadOf(called, kept, (process) => {
-    const heir = isGone(process) ? heirOf(process)! : process; // of those that are kept
-    return heir < from ? heir : heir - (to - from);
-  });
-  return {
-    ...withSettings(input, { clients: count }),
-    workload,
-    plan: withHosts(input.plan, renumbered("c", from, to)),
-  };
-}
-
-export function fewerNodes({ nodes: countMin = 1 }: LeastSettings): Pass {
-  return removing(
-    "nodes",
-    ({ input }) => Number(input.settings["nodes"]),
-    ({ input }, from, to) => {
-      const count = Number(input.settings["nodes"]) - (to - from);
-      if (count < countMin) return null;
-      return { ...withSettings(input, { nodes: count }), plan: withHosts(input.plan, renumbered("n", from, to)) };
-    },
-  );
-}
-
-/** Hosts are numbered without gaps: those behind the ones that go move up. */
-function renumbered(letter: string, from: number, to: number): Rename {
-  return (host) => {
-    const match = /^([a-z])(\d+)$/.exec(host);
-    if (match === null || match[1] !== letter) return host;
-    const place = Number(match[2]) - 1;
-    if (place < from) return host;
-    return place < to ? null : `${letter}${place + 1 - (to - from)}`;
-  };
 }
 
 /** Settings under which a run is easier to follow, and removals disturb less of what is left. */
@@ -246,9 +192,21 @@ const schedules = removing(
   ({ input }, from, to) => ({ ...input, reseeds: input.reseeds.toSpliced(from, to - from) }),
 );
 
+/** An attempt with guests takes up to seconds, so a budget may end long before the passes do. These take most away. */
+const halves = untilNothingChanges(
+  inTurn([where(({ workload }) => workload.length > FEW, fewerOperations(2)), fewerFaults(4)]),
+);
+
 export function everyPass(scenario: Scenario): Pass {
   const [ofEpisodes, ofFaults] = [inTurn([ownEpisodes, fewerOperations()]), passesOfFaults(scenario)];
-  return (failing, then) => (failing.details.result.episodes === undefined ? ofFaults : ofEpisodes)(failing, then);
+  const ofGuests = inTurn([byEvidence, halves, ofFaults]);
+  return (failing, then) => {
+    const { episodes, programs = {} } = failing.details.result;
+    return (episodes !== undefined ? ofEpisodes : Object.keys(programs).length > 0 ? ofGuests : ofFaults)(
+      failing,
+      then,
+    );
+  };
 }
 
 function passesOfFaults(scenario: Scenario): Pass {

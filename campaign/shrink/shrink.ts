@@ -15,6 +15,8 @@ export type ShrinkLimits = {
   readonly attemptsMax?: number;
   /** On the clock of performance.now(). */
   readonly untilMs?: number;
+  /** The same for the attempts of the first step. Default: `untilMs`. */
+  readonly firstUntilMs?: number;
   /** What is tried, in its order: `everyPass`, but for a comparison. */
   readonly pass: Pass;
   readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
@@ -31,8 +33,9 @@ export async function shrink(
   as: RunsAs,
   failing: Failing,
   kept: readonly Signature[],
-  { attemptsMax = Number.POSITIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY, pass, onProgress }: ShrinkLimits,
+  limits: ShrinkLimits,
 ): Promise<Shrunk> {
+  const { attemptsMax = Infinity, untilMs = Infinity, firstUntilMs = untilMs, pass, onProgress } = limits;
   const refused = new Set<string>();
   const candidates = new Candidates(laboratory, as, failing, kept);
   const tried: Record<string, { attempts: number; smaller: number }> = {};
@@ -46,7 +49,8 @@ export async function shrink(
     pass(failing, () => null),
     refused,
   );
-  while (next !== null && attempts < attemptsMax && performance.now() < untilMs) {
+  const hasTime = ({ isFirstStep }: Attempt): boolean => performance.now() < (isFirstStep ? firstUntilMs : untilMs);
+  while (next !== null && attempts < attemptsMax && hasTime(next)) {
     onProgress?.({ attempts, size: sizeOf(smallest.input) });
     const ahead = lookAhead(next, Math.min(laboratory.workers, attemptsMax - attempts), refused);
     const mayFail = await candidates.mayFail(

@@ -20,7 +20,8 @@ import { type Failing, failingOf, sizeOf } from "../../campaign/shrink/failing.t
 import type { Laboratory } from "../../campaign/shrink/laboratory.ts";
 import { leastSettings } from "../../campaign/shrink/least.ts";
 import { detailsOf, localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
-import { clients, everyPass, fewerNodes } from "../../campaign/shrink/passes.ts";
+import { clients, fewerNodes } from "../../campaign/shrink/hosts.ts";
+import { everyPass } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
 import { type Signature, kindsOf } from "../../campaign/signature.ts";
 import type { WholeInput } from "../../run/resolve.ts";

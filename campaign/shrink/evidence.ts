@@ -1,0 +1,130 @@
+/**
+ * The large cuts that a failure suggests, for runs that are too slow for a blind search: no faults at all, only the
+ * items, keys and participants that it names, and only the faults that touched those.
+ */
+import type { Evidence } from "../../checkers/verdict.ts";
+import type { Fault } from "../../nemesis/index.ts";
+import type { WholeInput } from "../../run/resolve.ts";
+import { type Attempt, inTurn, type Pass, replacing } from "./attempts.ts";
+import { type CalledOperation, calledIn, type Failing, failedUs, withFaults, workloadOf } from "./failing.ts";
+import { anchoredFaults } from "./plans.ts";
+
+/** What a failure names. */
+type Named = {
+  readonly words: ReadonlySet<string>;
+  readonly proof: Evidence["proof"];
+  readonly processes: ReadonlySet<number>;
+  readonly hosts: ReadonlySet<string>;
+  /** The time of the last operation that it names, or else of the failure. */
+  readonly atUs: number;
+};
+
+/** An operation is near another one, or a fault, if it is called within this time. */
+const NEAR_US = 1_000_000;
+
+function wordsIn(value: unknown): string[] {
+  return JSON.stringify(value ?? null).match(/\b[a-z]+\d+\b/g) ?? [];
+}
+
+function namedIn(failing: Failing): Named {
+  const [{ about, lines = [], proof = [] } = {}] = failing.details.verdicts.flatMap(({ verdict }) =>
+    verdict.kind === "invalid" ? (verdict.evidence as Partial<Evidence>) : [],
+  );
+  const clients = Number(failing.input.settings["clients"]);
+  const words = new Set(wordsIn([about, lines[0], proof.map(({ key, input, output }) => [key, input, output])]));
+  // Without servers, the participants have the names of nodes.
+  const letter = [...words].some((word) => /^c\d+$/.test(word)) || proof.length > 0 ? "c" : "n";
+  const numbers = [...words].flatMap((word) =>
+    word[0] === letter && /^.\d+$/.test(word) ? Number(word.slice(1)) : [],
+  );
+  const items = calledIn(failing).filter((each) => isItem(each, { words, proof }));
+  const processes = new Set([
+    ...numbers.map((number) => number - 1),
+    ...[...proof, ...items.map(({ planned }) => planned)].map(({ process }) => process % clients),
+  ]);
+  const hosts = new Set([...words, ...[...processes].map((process) => `${letter}${process + 1}`)]);
+  return { words, proof, processes, hosts, atUs: Math.min(failedUs(failing), items.at(-1)?.freeUs ?? Infinity) };
+}
+
+function isItem({ planned, calledUs }: CalledOperation, { words, proof }: Pick<Named, "words" | "proof">): boolean {
+  const isOfProof = proof.some(({ f, key, callUs }) => callUs === calledUs && f === planned.f && key === planned.key);
+  return isOfProof || wordsIn(planned.value).some((word) => words.has(word));
+}
+
+/** A trigger counts points, and most of those go with the operations. */
+function anchored(input: WholeInput): WholeInput {
+  const faults = input.plan.faults.flatMap((fault) =>
+    fault.when === undefined ? fault : fault.struck === undefined ? [] : (anchoredFaults(fault)[2] ?? fault),
+  );
+  return withFaults(input, faults);
+}
+
+const noFaults = replacing(
+  "faults",
+  () => 1,
+  ({ input }) => (input.plan.faults.length === 0 ? [] : [withFaults(input, [])]),
+);
+
+/** The selections that take something away, each once. */
+function smaller<T>(all: readonly T[], selections: readonly (readonly T[])[]): (readonly T[])[] {
+  const fewer = selections.filter(({ length }) => length < all.length);
+  return [...new Map(fewer.map((kept) => [kept.map((each) => all.indexOf(each)).join(), kept])).values()];
+}
+
+const namedOperations = replacing(
+  "operations",
+  () => 1,
+  (failing) => {
+    const [called, named] = [calledIn(failing), namedIn(failing)];
+    const items = called.filter((each) => isItem(each, named));
+    const hasKey = ({ planned: { key } }: CalledOperation): boolean => key === undefined || named.words.has(key);
+    const isOwn = ({ planned }: CalledOperation): boolean =>
+      named.processes.size === 0 || named.processes.has(planned.process);
+    const timesUs = items.length > 0 ? items.map(({ calledUs }) => calledUs) : [named.atUs];
+    const isNear = ({ calledUs }: CalledOperation): boolean => timesUs.some((us) => Math.abs(calledUs - us) <= NEAR_US);
+    // The first operation of a participant often sets up what the failure needs, such as a connection.
+    const isFirst = (each: CalledOperation): boolean =>
+      called.find(({ planned }) => planned.process === each.planned.process) === each;
+    const selections = [
+      items,
+      called.filter((each) => items.includes(each) || isFirst(each)),
+      called.filter((each) => items.includes(each) || isFirst(each) || (hasKey(each) && isNear(each))),
+      called.filter((each) => items.includes(each) || (hasKey(each) && isOwn(each))),
+      called.filter((each) => each.calledUs <= named.atUs),
+    ];
+    return smaller(called, selections).map((kept) => ({
+      ...anchored(failing.input),
+      workload: workloadOf(called, kept),
+    }));
+  },
+);
+
+const touchingFaults = replacing(
+  "faults",
+  () => 1,
+  (failing) => {
+    const { input } = failing;
+    const { hosts, atUs } = namedIn(failing);
+    const startOf = ({ struck }: Fault): number => struck?.timeUs ?? Infinity;
+    const isTouching = ({ struck }: Fault): boolean => {
+      const targets = [...struck!.hosts, ...(struck!.links ?? []).flatMap((link) => link.split(">"))];
+      // Every participant depends on the servers.
+      return targets.length === 0 || targets.some((host) => hosts.has(host) || !/^c\d+$/.test(host));
+    };
+    const { faults } = input.plan;
+    const touching = faults.filter((fault) => startOf(fault) <= atUs + NEAR_US && isTouching(fault));
+    const latest = touching.filter((fault) => startOf(fault) + fault.forUs >= atUs - NEAR_US);
+    const selections = [latest, touching].filter(({ length }) => length > 0);
+    return smaller(faults, selections).map((kept) => withFaults(input, kept));
+  },
+);
+
+/** Its attempts have `isFirstStep`. */
+export const byEvidence: Pass = (failing, then) => {
+  let rest: Attempt | null | undefined;
+  const marked = (attempt: Attempt | null): Attempt | null =>
+    attempt === null || attempt === rest
+      ? attempt
+      : { ...attempt, isFirstStep: true, next: (found) => marked(attempt.next(found)) };
+  return marked(inTurn([noFaults, namedOperations, touchingFaults])(failing, (left) => (rest = then(left))));
+};
