@@ -18,6 +18,8 @@ export const CONDITIONS = [
   "paused-role",
   "missed-bulk",
   "silent-connections",
+  "slow-resets",
+  "quiet-period",
 ] as const;
 
 export type Condition = (typeof CONDITIONS)[number];
@@ -28,6 +30,8 @@ export type Conditioning = {
   readonly isExtended?: boolean;
   /** When the workload invokes hundreds of operations at once, in ascending order. */
   readonly bulksUs?: readonly number[];
+  /** A long time in which the workload invokes nothing. */
+  readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };
 
 type Stage = Cluster &
@@ -51,6 +55,12 @@ const COMMAND_FAULTS = { min: 3, max: 10 };
 /** Of a timeout: a reply is then late, but comes before the next timeout. */
 const LATE_PER_MILLE = { min: 1_050, max: 1_600 };
 const ROLE_PAUSES = { min: 3, max: 8 };
+const RESETS = { min: 2, max: 6 };
+/** The delay of a slow link, unless a timeout suggests one. */
+const SLOW_US = { min: 20_000, max: 500_000 };
+/** A handshake takes this many trips one way. */
+const TRIPS = { min: 3, max: 8 };
+const QUIET_FAULTS = { min: 2, max: 3 };
 const BRIEF_US = { min: 10_000, max: 2_000_000 };
 
 const DRAWS: { readonly [name in Condition]: Draw } = {
@@ -61,13 +71,15 @@ const DRAWS: { readonly [name in Condition]: Draw } = {
   "paused-role": pausedRole,
   "missed-bulk": missedBulk,
   "silent-connections": silentConnections,
+  "slow-resets": slowResets,
+  "quiet-period": quietPeriod,
 };
 
-/** Adds conditions to `faults`. An extended run and one with a bulk are costly, and get only what they are for, if allowed. */
+/** Adds conditions to `faults`. A run that is extended, or has a bulk or a quiet period, gets only what that is for, if allowed. */
 export function withConditions(random: Random, faults: readonly Fault[], stage: Stage): Fault[] {
   const { conditions = [], isExtended = false, bulksUs = [] } = stage;
   const draw = (name: Condition): Fault[] => (conditions.includes(name) ? DRAWS[name](random.fork(name), stage) : []);
-  const own = bulksUs.length > 0 ? draw("missed-bulk") : [];
+  const own = draw(bulksUs.length > 0 ? "missed-bulk" : "quiet-period");
   if (own.length > 0) return own;
   if (isExtended) {
     const aimed = aimAtPeriods(random.fork("extended"), stage, stage.endUs - 2 * TAIL_US.max);
@@ -144,6 +156,44 @@ function silentConnections(random: Random, stage: Stage): Fault[] {
   const { atUs } = lasting(random, stage);
   const which = random.pick([{}, { pick: random.below(1_000) }]);
   return [{ kind: "blackhole", isSilent: true, hosts: [random.pick(hosts)], ...which, atUs, forUs: BRIEF_US.max }];
+}
+
+/** Each new connection takes about as long as a timeout, so it may be ready just after its caller has given up. */
+function slowResets(random: Random, stage: Stage): Fault[] {
+  const hosts = hostsWhere(stage, (host) => canAffect(stage, "reset", host) && canAffect(stage, "delay", host));
+  if (hosts.length === 0) return [];
+  const [host, time] = [random.pick(hosts), lasting(random, stage)];
+  const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => 2 * us <= time.forUs);
+  const fitted = timeouts.map((us) => Math.ceil(us / random.between(TRIPS.min, TRIPS.max)));
+  const meanUs = random.pick([
+    random.logarithmic(SLOW_US.min, SLOW_US.max),
+    ...fitted.filter((us) => us >= SLOW_US.min),
+  ]);
+  const resets = inSlots(random, time, random.between(RESETS.min, RESETS.max));
+  return [
+    { kind: "delay", shape: "constant", meanUs, hosts: [host], ...time },
+    ...resets.map((atUs): Fault => ({ kind: "reset", hosts: [host], atUs, forUs: BRIEF_US.min })),
+  ];
+}
+
+/** One host recovers several times with no traffic in between, so each recovery begins with what the last one left. */
+function quietPeriod(random: Random, stage: Stage): Fault[] {
+  const kindsOf = (host: string) => (["reset", "kill"] as const).filter((kind) => canAffect(stage, kind, host));
+  const hosts = hostsWhere(stage, (host) => kindsOf(host).length > 0);
+  if (stage.quiet === undefined || hosts.length === 0) return [];
+  const { fromUs, untilUs } = stage.quiet;
+  const host = random.pick(hosts);
+  const kind = random.pick([kindsOf(host)[0]!, ...kindsOf(host)]);
+  // Operations take time, so the period begins later than planned.
+  const atUs = fromUs + Math.ceil((untilUs - fromUs) / 8);
+  const timesUs = inSlots(random, { atUs, forUs: untilUs - atUs }, random.between(QUIET_FAULTS.min, QUIET_FAULTS.max));
+  return timesUs.map((each) => ({ kind, hosts: [host], atUs: each, forUs: BRIEF_US.min }));
+}
+
+/** A time early in each of `count` equal parts, so that there is time to recover before the next. */
+function inSlots(random: Random, { atUs, forUs }: ReturnType<typeof lasting>, count: number): number[] {
+  const slotUs = Math.floor(forUs / count);
+  return Array.from({ length: count }, (_, i) => atUs + i * slotUs + random.below(1 + Math.floor(slotUs / 4)));
 }
 
 /** Outages, each of which begins just before a timer is due, if that timer is first due after `fromUs`. */

@@ -39,5 +39,8 @@ export const CHANCES = {
     "missed-bulk": 0,
     /** The user has asked for it. */
     "silent-connections": 400_000,
+    "slow-resets": 150_000,
+    /** It is drawn for every workload that has such a period, and for no other. */
+    "quiet-period": 0,
   },
 } as const;

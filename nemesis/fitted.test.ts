@@ -66,6 +66,7 @@ test.each([
   ["between-commands", ({ kind, when }) => when?.on === "command" || kind === "reset"],
   ["paused-role", ({ kind, hosts }) => kind === "pause" && hosts[0] === "holder"],
   ["silent-connections", ({ isSilent }) => isSilent],
+  ["slow-resets", ({ kind }) => kind === "delay" || kind === "reset"],
 ])("%s is added to its share of plans, and moves no other fault", (name, isIts) => {
   const added = plans({ conditions: [name] }).map((faults, i) => {
     expect(faults).toEqual(expect.arrayContaining(usual[i]));

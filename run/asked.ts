@@ -158,6 +158,7 @@ function guardedConditions(field: string, conditions: readonly Eventually[]): re
     name: claim.name,
     withinUs: claim.withinUs,
     measuredUs: claim.measuredUs ?? 0,
+    applies: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.applies?.() ?? true, Boolean),
     pending: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.pending(), answers.requirePending),
     mismatch: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.mismatch?.() ?? {}, answers.requireMismatch),
     lateReason: guard(

@@ -406,7 +406,8 @@ export class Run {
   }
 
   /** The bounds of the claims count from `startUs`. */
-  async #prove(eventually: readonly Eventually[], startUs: number, absent = "faults"): Promise<void> {
+  async #prove(claims: readonly Eventually[], startUs: number, absent = "faults"): Promise<void> {
+    const eventually = claims.filter((claim) => claim.applies?.() !== false);
     const firstUs = this.#control.nowUs - startUs;
     let pending: readonly (Eventually & { readonly reason: string })[] = [];
     const poll = (): string | null => {

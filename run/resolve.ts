@@ -18,6 +18,7 @@ import { policyOf } from "./fault-policy.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import { HOSTS_MAX } from "./setting-rules.ts";
 import { olderSettings, resolveSettings, SettingError, type Settings, settingsSpec } from "./settings.ts";
+import { bulksUs, quietPeriodOf } from "./workload-shape.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
 import { underGuards } from "./under-guards.ts";
@@ -218,28 +219,16 @@ function fittingOf(scenario: Scenario, seed: string, context: ScenarioContext): 
   const { profile, lastingHarmMax, clientTargets = [], conditions = [] } = scenario.faults;
   if (profile === undefined) return {};
   const { settings } = context;
-  const isNeeded = !profile.isBusyAlone || conditions.includes("missed-bulk");
+  const isNeeded = !profile.isBusyAlone || conditions.includes("missed-bulk") || conditions.includes("quiet-period");
   const workload = isNeeded ? workloadOf(scenario, { seed }, context) : [];
   const busyUntilUs = profile.isBusyAlone ? chaosEndUs(settings) : workloadEndUs(workload, profile.operationUs);
   const mayHarm = (lastingHarmMax?.(settings) ?? 0) > 0;
   const isExtended = extension(scenario, seed).chaosUs === settings.chaosUs;
-  return {
-    fitting: { profile, busyUntilUs, clientTargets, mayHarm, conditions, isExtended, bulksUs: bulksUs(workload) },
+  const ofWorkload = {
+    bulksUs: bulksUs(workload, WORKLOAD_START_US),
+    quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),
   };
-}
-
-/** A bulk has more concurrent operations than this. */
-const BULK_MIN = 100;
-
-/** When each bulk would be invoked, if operations took no time. */
-function bulksUs(workload: readonly PlannedOperation[]): number[] {
-  const latest = new Map<number, { readonly atUs: number; readonly followers: number }>();
-  const timesUs = workload.flatMap(({ process, afterUs, isConcurrent }) => {
-    const { atUs, followers } = latest.get(process) ?? { atUs: WORKLOAD_START_US, followers: 0 };
-    latest.set(process, isConcurrent ? { atUs, followers: followers + 1 } : { atUs: atUs + afterUs, followers: 0 });
-    return isConcurrent && followers === BULK_MIN ? [atUs] : [];
-  });
-  return timesUs.sort((x, y) => x - y);
+  return { fitting: { profile, busyUntilUs, clientTargets, mayHarm, conditions, isExtended, ...ofWorkload } };
 }
 
 /** What the faults of a run are drawn from. */

@@ -101,6 +101,8 @@ export type Eventually = {
   readonly withinUs: number;
   /** For a condition that is measured over time: it does not fail until it has been polled for this long. Default: 0. */
   readonly measuredUs?: number;
+  /** Return false if this run has nothing to check: the condition is then neither polled nor reported. Default: true. */
+  applies?(): boolean;
   /** Returns why the condition is still false, or null if it is true. Polled between events after healing. */
   pending(): string | null;
   /** The objects that `pending` is about, with their values. Called at the deadline, and after `limits.overtimeUs`. */

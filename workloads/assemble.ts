@@ -6,8 +6,10 @@ import { linkOf } from "../run/phases.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { US_MAX } from "../run/setting-rules.ts";
 import type { Setting } from "../run/settings.ts";
+import { QUIET_SHARE } from "../run/workload-shape.ts";
 import { redisServer } from "../runtime/guests/emulators.ts";
 import type { Random } from "../sim/random.ts";
+import { atRest } from "./at-rest.ts";
 import {
   type Definition,
   hasServers,
@@ -100,6 +102,11 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       acceptsInOrder: settings["acceptsInOrder"] === true,
     }),
     ...parts.scenario,
+    watch: (control, context, options) => {
+      const watch = parts.scenario.watch?.(control, context, options) ?? {};
+      const { eventually = [] } = watch;
+      return { ...watch, eventually: [...eventually, atRest({ control, context, definition }, eventually)] };
+    },
     ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
     leftOut: [
       ...unstressed(stress, parts),
@@ -145,19 +152,25 @@ export function chaosFor(scaleUs: number): { readonly chaosUs: Setting } {
   return { chaosUs: { kind: "integer", min, max: 2 * min, isExtensible: true, about } };
 }
 
+/** In some runs, all participants pause for long, which the condition "quiet-period" fills with faults. */
+const QUIET = { runsPerMillion: 100_000, fromShare: 0.25, countMin: 10 };
+
 /**
  * About `count` operations for each participant, which last for the whole chaos phase. Half of them follow the one
- * before closely, so that there are bursts and quiet periods. `draw` gets a number that is unique in the run.
+ * before closely, so that there are bursts and pauses. `draw` gets a number that is unique in the run.
  */
 export function spread(count: number, draw: (random: Random, id: number) => Step): Scenario["operations"] {
   return (random, { settings, clients }) => {
     const gapUs = Math.max(2, Math.ceil(settings.chaosUs / count));
+    const isQuiet = count >= QUIET.countMin && random.fork("quiet").chance(QUIET.runsPerMillion);
+    const [quietFromUs, quietUs] = [QUIET.fromShare * settings.chaosUs, Math.ceil(QUIET_SHARE * settings.chaosUs)];
     const operations: PlannedOperation[] = [];
     for (const process of clients.keys()) {
       for (let atUs = 0; atUs < settings.chaosUs; ) {
         const isClose = atUs === 0 || random.chance(500_000);
         const afterUs = isClose ? random.logarithmic(Math.ceil(gapUs / 200), gapUs) : random.below(4 * gapUs);
-        operations.push({ process, afterUs, ...draw(random, operations.length + 1) });
+        const pauseUs = isQuiet && atUs < quietFromUs && atUs + afterUs >= quietFromUs ? quietUs : 0;
+        operations.push({ process, afterUs: afterUs + pauseUs, ...draw(random, operations.length + 1) });
         atUs += afterUs;
       }
     }

@@ -31,6 +31,8 @@ export type Server = GuestFile | ((host: Host, neighbors: Neighbors) => void | P
 export type Startable = {
   /** Called once at each boot. No other function is called before it has finished. If it throws, the host restarts. */
   readonly start?: () => unknown;
+  /** Returns what is still wrong once all is quiet after healing, such as a leaked connection, or nothing. */
+  readonly atRest?: () => unknown;
 };
 
 /** The fault kinds that the system claims to survive. A list replaces the workload's default. */

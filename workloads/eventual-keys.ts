@@ -1,34 +1,36 @@
-/** `keyValue` with `guarantee: "eventual"`: reads may be stale, but not for good. */
+/** `keyValue` for caches: reads may be stale, but not for good. */
 import type { PlainJson } from "../checkers/history.ts";
 import type { Moment } from "../checkers/monitor.ts";
-import { listenTo } from "../run/monitors.ts";
+import { listenTo, watchMonitors } from "../run/monitors.ts";
 import type { Client, Floors, Scenario } from "../run/scenario.ts";
 import { type Parts, stepsOf } from "./assemble.ts";
-import { type Definition, TIMEOUT_US } from "./definition.ts";
-import type { KeyValueFunctions } from "./models.ts";
-import { type Participant, uniqueAttempts } from "./participant.ts";
+import { TIMEOUT_US } from "./definition.ts";
+import type { KeyValueDefinition, KeyValueFunctions } from "./models.ts";
+import { OwnWrites, type Read, type Write } from "./own-writes.ts";
+import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { type Poll, type Problem, polled, some } from "./polling.ts";
 
 type Event = { readonly key: string; readonly value: string; readonly stage: "begun" | "done" | "refused" };
-type Write = { readonly value: string; readonly host: string; readonly startUs: number; endUs: number };
 
 /** Each key that retires is one chance for a stale value to stay. */
 const KEYS = 30;
 const OPERATIONS_PER_KEY = 8;
+const LOOK_BACK_MAX = 12;
 
 const WORDS = { begun: "begins to write", done: "has written", refused: "is refused to write" };
 
 export function eventualKeys(
-  definition: Definition<KeyValueFunctions>,
+  definition: KeyValueDefinition,
   floors: Floors,
 ): Pick<Parts<KeyValueFunctions>, "invoker" | "scenario"> {
-  const watch: Scenario["watch"] = (control, context) => {
+  const readsOwn = definition.guarantee === "read-your-writes";
+  const watch: Scenario["watch"] = (control, context, options) => {
     const writes = new Map<string, Write[]>();
-    const note = ({ key, value, stage }: Event, { host, timeUs }: Moment): void => {
+    const note = ({ key, value, stage }: Event, by: Moment): void => {
       const all = writes.get(key) ?? [];
       const own = all.findLastIndex((each) => each.value === value);
-      if (stage === "begun") all.push({ value, host, startUs: timeUs, endUs: Number.POSITIVE_INFINITY });
-      if (stage === "done") all[own]!.endUs = timeUs;
+      if (stage === "begun") all.push({ value, by, endUs: Number.POSITIVE_INFINITY });
+      if (stage === "done") all[own]!.endUs = by.timeUs;
       if (stage === "refused") all.splice(own, 1);
       writes.set(key, all);
     };
@@ -46,19 +48,24 @@ export function eventualKeys(
     // A round reads every key, each with its own timeout.
     const timeoutUs = KEYS * (definition.timeoutUs ?? TIMEOUT_US);
     const stage = { control, context, definition: { ...definition, timeoutUs } };
-    return { silently: [polled(stage, poll)], eventually: [polled(stage, poll)] };
+    const monitors = readsOwn ? watchMonitors(control, context.clients, options, [new OwnWrites(writes)]).monitors : [];
+    return { monitors, silently: [polled(stage, poll)], eventually: [polled(stage, poll)] };
   };
   return {
-    invoker,
+    invoker: (participant) => invoker(participant, readsOwn),
     scenario: {
-      title: "all participants eventually read the latest value of each key",
-      operations,
+      title: `all participants ${readsOwn ? "read their own writes, and " : ""}eventually read the latest value of each key`,
+      operations: readsOwn ? withLaterReads : operations,
       // Every participant has read these keys by then, so a cache that gets no invalidations any more shows.
       livenessOperations: (process) =>
         stepsOf(process, { f: "write", key: `k${process}`, value: `last${process + 1}` }),
       watch,
       floors,
       sentences: () => ({
+        "key.read": ({ key, value }: Read) => ({
+          text: `reads ${JSON.stringify(value)} from "${key}"`,
+          about: [`"${key}"`, JSON.stringify(value)],
+        }),
         "key.write": ({ key, value, stage }: Event) => ({
           text: `${WORDS[stage]} "${value}" to "${key}"`,
           about: [`"${key}"`, `"${value}"`],
@@ -84,10 +91,27 @@ const operations: Scenario["operations"] = (random, { clients, settings }) => {
   });
 };
 
-function invoker(participant: Participant<KeyValueFunctions>): Client["invoke"] {
+/** A stale value may arrive after its key has retired, so no key is read ahead, and earlier ones are read again. */
+const withLaterReads: Scenario["operations"] = (random, context) =>
+  operations(random, context).flatMap((operation, i) => {
+    const current = Math.floor(i / OPERATIONS_PER_KEY);
+    const key = `k${Math.max(0, current - random.logarithmic(1, LOOK_BACK_MAX))}`;
+    const later = { ...operation, afterUs: 0, f: "read", key, value: null };
+    return [{ ...operation, key: `k${current}` }, ...(random.chance(500_000) ? [later] : [])];
+  });
+
+function invoker(participant: Participant<KeyValueFunctions>, readsOwn: boolean): Client["invoke"] {
   const unique = uniqueAttempts();
+  const written = new Map<string, string>();
+  const read = async (functions: KeyValueFunctions, key: string): Promise<unknown> => {
+    const after = written.get(key);
+    const value = await functions.read(key);
+    if (after !== undefined && value !== "refused")
+      participant.host.observe("key.read", () => ({ key, value: toJson(value), after }));
+    return value;
+  };
   return ({ f, key = "", value: planned }) => {
-    if (f === "read") return participant.read((functions) => functions.read(key));
+    if (f === "read") return participant.read((functions) => (readsOwn ? read(functions, key) : functions.read(key)));
     const value = unique(planned);
     const report = (stage: Event["stage"]): void =>
       participant.host.observe("key.write", () => ({ key, value, stage }));
@@ -95,6 +119,7 @@ function invoker(participant: Participant<KeyValueFunctions>): Client["invoke"] 
       report("begun");
       const isRefused = (await functions.write(key, value)) === "refused";
       report(isRefused ? "refused" : "done");
+      if (!isRefused) written.set(key, value);
       return isRefused ? "refused" : null;
     });
   };
@@ -111,9 +136,9 @@ function problemWith(writes: ReadonlyMap<string, Write[]>, answers: ReadonlyMap<
       const write = all.findLast((each) => each.value === value);
       if (value !== null && write === undefined)
         return problem(`${text}, which no write wrote`, "a value was never written");
-      const later = all.findLast(({ startUs, endUs }) => Number.isFinite(endUs) && startUs > (write?.endUs ?? -1));
+      const later = all.findLast(({ by, endUs }) => Number.isFinite(endUs) && by.timeUs > (write?.endUs ?? -1));
       if (later === undefined) continue;
-      const what = `${text}, but ${later.host} replaced that with "${later.value}" at ${Math.round(later.endUs / 1000)} ms`;
+      const what = `${text}, but ${later.by.host} replaced that with "${later.value}" at ${Math.round(later.endUs / 1000)} ms`;
       const isEverywhere = reads.every((each) => each.value === value);
       return problem(what, isEverywhere ? "a write is on no participant" : "a stale value stays");
     }

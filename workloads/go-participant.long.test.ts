@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { run } from "../run/execute.ts";
+import { record } from "../explain/reruns/recording.ts";
+import { execute, run } from "../run/execute.ts";
 import { go } from "../runtime/guests/go/go.ts";
 import { has } from "../tests/setup/programs.ts";
 import * as all from "./index.ts";
@@ -42,6 +43,22 @@ describe.runIf(has("go"))("a participant in Go", () => {
     ["badReceiver", "Holds has a pointer receiver, so pass a *main.badReceiver."],
   ])("is refused as a lock: %s", async (name, message) => {
     await expect(resultOf("lock", { participants: 2, overlapUs: 0 }, name)).rejects.toThrow(message);
+  });
+
+  test("says what is wrong at rest, and a recording has its stacks and the same digest", async () => {
+    const scenario = all.counter({ participants: 1, withinUs: 2_000_000, participant: participant("leaky") });
+    const input = { seed: "go" };
+    const traced = (variant) => execute(variant, input, { isTracing: true });
+    const { outcome, waiting } = await record(traced, scenario, new Set(), 0);
+    expect(outcome.result.digest).toBe((await run(scenario, input)).digest);
+    expect(outcome.result.properties.map(({ reason }) => reason).join()).toContain("n1 says: a goroutine is left");
+    expect(waiting.get("n1")).toEqual([
+      {
+        count: expect.any(Number),
+        state: "chan send",
+        calls: [expect.stringMatching(/^main\.leaky\.AtRest.*main\.go:\d+\)$/)],
+      },
+    ]);
   });
 
   test("must use the package seedbed/workload", () => {

@@ -112,8 +112,29 @@ test("a topic is held to what it promises", async () => {
   ]);
 });
 
+test("a client that queues while offline must deliver what it could not acknowledge", async () => {
+  const dropping = (message: string) => {
+    if (message.endsWith("5")) throw new Error("offline");
+    return [message];
+  };
+  expect(await topic(dropping, { guarantee: "at-least-once" })).toEqual([]);
+  expect(await topic(dropping, { guarantee: "offline-queue" })).toEqual(["a subscriber missed a message"]);
+  expect(await topic((message) => [message, message], { guarantee: "offline-queue" })).toEqual([]);
+});
+
+test("what is wrong at rest fails a run, and is checked only if a participant can say it", async () => {
+  const view = () => ["n1", "n2", "n3"];
+  const withRest = (atRest) =>
+    membership({ participant: () => ({ view, atRest }), withinUs, faults: { participants: ["pause"] } });
+  const namesOf = async (scenario) => (await run(scenario, { seed: "1" })).properties.map(({ name }) => name);
+  expect(await kindsOf(withRest(() => "a connection is open"))).toEqual(["something is wrong at rest"]);
+  expect(await kindsOf(withRest(() => []))).toEqual([]);
+  expect(await namesOf(withRest(() => {}))).toContain("at-rest");
+  expect(await namesOf(withRest(undefined))).not.toContain("at-rest");
+});
+
 /** Each participant caches one shared store, for `ttlUs`. */
-function cache(ttlUs: number, stored: (value: string) => string | null = (value) => value): Promise<readonly string[]> {
+function cache(ttlUs: number, stored = (value) => value, guarantee = "eventual"): Promise<readonly string[]> {
   const store = new Map<string, string | null>();
   const participant = (host: Host) => {
     const cached = new Map<string, string | null | undefined>();
@@ -126,7 +147,7 @@ function cache(ttlUs: number, stored: (value: string) => string | null = (value)
       },
     };
   };
-  return kindsOf(keyValue({ participant, withinUs, guarantee: "eventual", limits: { overtimeUs: 0 } }));
+  return kindsOf(keyValue({ participant, withinUs, guarantee, limits: { overtimeUs: 0 } }));
 }
 
 test("a cache may be stale, but not for good", async () => {
@@ -134,6 +155,11 @@ test("a cache may be stale, but not for good", async () => {
   expect(await cache(1_000_000_000)).toContain("a stale value stays");
   expect(await cache(1_000_000, () => null)).toEqual(["a write is on no participant"]);
   expect(await cache(1_000_000, () => "stray")).toEqual(["a value was never written"]);
+});
+
+test("a cache that must read its own writes may not be stale for its writer", async () => {
+  expect(await cache(0, undefined, "read-your-writes")).toEqual([]);
+  expect(await cache(1_000_000, undefined, "read-your-writes")).toEqual(["a read misses an own write"]);
 });
 
 test("a limiter must limit, admit, and be asked often enough", async () => {

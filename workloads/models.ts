@@ -34,8 +34,11 @@ export type KeyValueFunctions = {
 };
 
 export type KeyValueDefinition = Definition<KeyValueFunctions> & {
-  /** With "sequential", a read may be stale. With "eventual", only reads after healing count. Default: "linearizable". */
-  readonly guarantee?: "linearizable" | "sequential" | "eventual";
+  /**
+   * With "sequential", a read may be stale. With "eventual", only reads after healing count. "read-your-writes" also
+   * forbids a read that is older than a write of the same process. Default: "linearizable".
+   */
+  readonly guarantee?: "linearizable" | "sequential" | "eventual" | "read-your-writes";
   /** Whether the participant has `cas`. Default: false. */
   readonly hasCas?: boolean;
 };
@@ -44,18 +47,21 @@ export type KeyValueDefinition = Definition<KeyValueFunctions> & {
 export function keyValue(definition: KeyValueDefinition): Scenario {
   const { guarantee = "linearizable", hasCas = false } = definition ?? {};
   const options = guarantee === "sequential" ? { "consistency-models": guarantee } : {};
-  if (guarantee === "eventual" && hasCas)
-    throw new UsageError('keyValue(): hasCas: the guarantee "eventual" does not check cas(). Remove one of the two.');
+  const isCache = guarantee === "eventual" || guarantee === "read-your-writes";
+  if (isCache && hasCas)
+    throw new UsageError(
+      `keyValue(): hasCas: the guarantee "${guarantee}" does not check cas(). Remove one of the two.`,
+    );
   return assemble(definition, {
     workload: "keyValue",
     fields: {
-      guarantee: z.enum(["linearizable", "sequential", "eventual"]).optional(),
+      guarantee: z.enum(["linearizable", "sequential", "eventual", "read-your-writes"]).optional(),
       hasCas: z.boolean().optional(),
     },
     signatures: { read: "key", write: "key, value", [hasCas ? "cas" : "cas?"]: "key, from, to" },
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
-    ...(guarantee !== "eventual" && { bulks: [(item) => ({ f: "write", key: `b${item}`, value: `b${item}` })] }),
+    ...(!isCache && { bulks: [(item) => ({ f: "write", key: `b${item}`, value: `b${item}` })] }),
     invoker:
       (participant) =>
       async ({ f, key = "", value }) => {
@@ -90,7 +96,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
       checks: [{ ...linearizable("kv", options), name: guarantee }],
       floors: floorsOf("write"),
     },
-    ...(guarantee === "eventual" && eventualKeys(definition, floorsOf("write"))),
+    ...(isCache && eventualKeys(definition, floorsOf("write"))),
   });
 }
 

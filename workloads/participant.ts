@@ -41,6 +41,7 @@ export class Participant<Functions> {
   readonly ready: Promise<Functions>;
   readonly #contract: Contract<Functions>;
   #notReady = "it is still starting";
+  #functions: Startable = {};
 
   constructor(host: Host, neighbors: Neighbors, contract: Contract<Functions>) {
     this.host = host;
@@ -50,9 +51,15 @@ export class Participant<Functions> {
         const loaded = await contract.loader.load(host, neighbors);
         if (loaded.problem !== undefined) throw this.mistake(loaded.problem);
         const functions = this.#checked(loaded.functions);
+        this.#functions = functions;
         if (await this.orRestart("start", () => functions.start?.())) resolve(functions);
       }),
     );
+  }
+
+  /** False until it has loaded. */
+  has(name: keyof Startable): boolean {
+    return typeof this.#functions[name] === "function";
   }
 
   /** If `task` throws, the process ends, as one does whose main function fails. Resolves to whether it succeeded. */
@@ -127,7 +134,7 @@ export class Participant<Functions> {
   #checked(found: unknown): Functions & Startable {
     const { signatures, problemWith } = this.#contract;
     const functions: { readonly [name: string]: unknown } = Object(found);
-    const all = Object.entries({ ...signatures, "start?": "" }).map(([key, parameters]) => {
+    const all = Object.entries({ ...signatures, "start?": "", "atRest??": "" }).map(([key, parameters]) => {
       const name = key.replaceAll("?", "");
       return { name, isOptional: name !== key, isLater: key.endsWith("??"), signature: `${name}(${parameters})` };
     });

@@ -10,6 +10,10 @@ import type { Answer, Participant } from "./participant.ts";
 /** The latest boot of each participant, for each run. */
 const booted: WeakMap<ScenarioContext, Map<string, unknown>> = new WeakMap();
 
+export function participantsOf(context: ScenarioContext): Participant<unknown>[] {
+  return [...(booted.get(context)?.values() ?? [])] as Participant<unknown>[];
+}
+
 export function register<Functions>(context: ScenarioContext, participant: Participant<Functions>): void {
   booted.set(context, (booted.get(context) ?? new Map()).set(participant.host.name, participant));
 }

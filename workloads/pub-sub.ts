@@ -15,10 +15,13 @@ export type PubSubFunctions = {
   readonly subscribe: (hear: (message: string | Uint8Array) => void) => unknown;
 };
 
-const GUARANTEES = ["best-effort", "at-most-once", "at-least-once", "exactly-once"] as const;
+const GUARANTEES = ["best-effort", "at-most-once", "at-least-once", "exactly-once", "offline-queue"] as const;
 
 export type PubSubDefinition = Definition<PubSubFunctions> & {
-  /** How often a subscriber hears a message. With "best-effort", the default, it may miss or repeat some. */
+  /**
+   * How often a subscriber hears a message. With "best-effort", the default, it may miss or repeat some.
+   * "offline-queue" is "at-least-once" for every message of a process that survives, acknowledged or not.
+   */
   readonly guarantee?: (typeof GUARANTEES)[number];
   /** Whether a subscriber hears the messages of one publisher in their order. Default: false. */
   readonly isOrdered?: boolean;
@@ -27,7 +30,14 @@ export type PubSubDefinition = Definition<PubSubFunctions> & {
 type Event = { readonly message: string; readonly stage: "offered" | "refused" | "published" | "heard" };
 
 /** `offered` and `acknowledged` are positions among all events, because several can have the same time. */
-type Message = { readonly name: string; readonly by: Moment; readonly offered: number; acknowledged?: number };
+type Message = {
+  readonly name: string;
+  readonly by: Moment;
+  readonly offered: number;
+  acknowledged?: number;
+  /** Its publisher must deliver it even without an acknowledgement, for as long as that process lives. */
+  isQueued: boolean;
+};
 
 /** One boot of a subscriber. */
 type Subscriber = {
@@ -41,22 +51,26 @@ type Subscriber = {
 /** The prefix of the messages that are published after healing. */
 const PROBE = "last";
 
+/** A program that relies on the queue of its client does not wait longer before it publishes again. */
+const QUEUED_US = 400_000;
+
 const WORDS = { offered: "publishes", refused: "is refused", published: null, heard: "hears" };
 
 /** Subscribers hear only what was published, as often as the guarantee says, and each hears again after healing. */
 export function pubSub(definition: PubSubDefinition): Scenario {
   const { guarantee = "best-effort", isOrdered = false, withinUs = WITHIN_US } = definition ?? {};
   const mayLose = guarantee === "best-effort" || guarantee === "at-most-once";
+  const isQueuing = guarantee === "offline-queue";
   return assemble(definition, {
     workload: "pubSub",
     fields: { guarantee: z.enum(GUARANTEES).optional(), isOrdered: z.boolean().optional() },
     signatures: { publish: "message", subscribe: "hear" },
     killsParticipants: mayLose,
     needsNoStorage: mayLose,
-    invoker,
+    invoker: (participant) => invoker(participant, isQueuing),
     scenario: {
       title: `each subscriber hears again after healing, and delivery is ${guarantee}${isOrdered ? " and ordered" : ""}`,
-      operations: spread(20, (_, id) => ({ f: "publish", value: `m${id}` })),
+      operations: spread(isQueuing ? 60 : 20, (_, id) => ({ f: "publish", value: `m${id}` })),
       livenessOperations: (process) => stepsOf(process, { f: "publish", value: PROBE }),
       watch: (control, context, options) => {
         const topic = new Topic(guarantee, isOrdered);
@@ -82,13 +96,18 @@ export function pubSub(definition: PubSubDefinition): Scenario {
   });
 }
 
-function invoker(participant: Participant<PubSubFunctions>): Client["invoke"] {
+function invoker(participant: Participant<PubSubFunctions>, isQueuing: boolean): Client["invoke"] {
   const hear = (given: unknown): void => {
     const json = toJson(given);
     report(participant, typeof json === "string" ? json : JSON.stringify(json).slice(0, 80), "heard");
   };
   void participant.ready.then((functions) => participant.orRestart("subscribe", () => functions.subscribe(hear)));
-  return ({ value }) => publish(participant, `${value}`);
+  const goOn = (): Promise<Outcome> =>
+    participant.host.timers.sleep(QUEUED_US).then(() => ({ type: "info", error: "it is still queued" }));
+  return ({ value }) =>
+    isQueuing && value !== PROBE
+      ? Promise.race([publish(participant, `${value}`), goOn()])
+      : publish(participant, `${value}`);
 }
 
 const namers: WeakMap<object, ReturnType<typeof uniqueAttempts>> = new WeakMap();
@@ -114,7 +133,10 @@ class Topic implements Monitor<{ message: Event }> {
   readonly violations: Violation[] = [];
   readonly listens: Listeners<{ message: Event } & HostRecords> = {
     message: (event, moment) => this.#note(event, moment),
-    "host.down": (host) => void this.#subscribers.delete(host),
+    "host.down": (host) => {
+      this.#subscribers.delete(host);
+      for (const message of this.#messages.values()) if (message.by.host === host) message.isQueued = false;
+    },
   };
   readonly #messages: Map<string, Message> = new Map();
   readonly #subscribers: Map<string, Subscriber> = new Map();
@@ -125,7 +147,7 @@ class Topic implements Monitor<{ message: Event }> {
 
   constructor(guarantee: (typeof GUARANTEES)[number], isOrdered: boolean) {
     this.name = guarantee;
-    this.#mayRepeat = guarantee === "best-effort" || guarantee === "at-least-once";
+    this.#mayRepeat = !["at-most-once", "exactly-once"].includes(guarantee);
     this.#isOrdered = isOrdered;
   }
 
@@ -155,7 +177,7 @@ class Topic implements Monitor<{ message: Event }> {
   }
 
   loss(): Problem | null {
-    const messages = this.#acknowledged();
+    const messages = [...this.#messages.values()].filter((each) => each.isQueued || each.acknowledged !== undefined);
     for (const [host, { since, heard }] of this.#subscribers) {
       const isOwed = ({ by }: Message): boolean => by.host !== host || [...heard].some((each) => each.by.host === host);
       const lost = messages.find((each) => each.offered > since && !heard.has(each) && isOwed(each));
@@ -172,7 +194,8 @@ class Topic implements Monitor<{ message: Event }> {
 
   #note({ message: name, stage }: Event, moment: Moment): void {
     const position = ++this.#position;
-    if (stage === "offered") this.#messages.set(name, { name, by: moment, offered: position });
+    if (stage === "offered")
+      this.#messages.set(name, { name, by: moment, offered: position, isQueued: this.name === "offline-queue" });
     if (stage === "refused") this.#messages.delete(name);
     if (stage === "published") this.#messages.get(name)!.acknowledged = position;
     if (stage === "heard") this.#hear(name, moment);
@@ -206,6 +229,6 @@ class Topic implements Monitor<{ message: Event }> {
   }
 }
 
-function origin({ by }: Message): string {
-  return `which ${by.host} published at ${Math.round(by.timeUs / 1000)} ms`;
+function origin({ by, acknowledged }: Message): string {
+  return `which ${by.host} ${acknowledged === undefined ? "began to publish" : "published"} at ${Math.round(by.timeUs / 1000)} ms`;
 }

@@ -46,8 +46,10 @@ type call struct {
 	server *server
 }
 
-func newServer(workload string, required functions) *server {
-	return &server{workload: workload, functions: required, mistakes: []string{}}
+func newServer(workload string, p any, required functions) *server {
+	s := &server{workload: workload, functions: required, mistakes: []string{}}
+	optional(s, "atRest", p, methods(p).MethodByName("AtRest"), func(p Rester, c call) (any, error) { return p.AtRest(c) })
+	return s
 }
 
 // optional adds a function if the participant is an I. A method of that name that does not fit is a mistake.

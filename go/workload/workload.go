@@ -17,6 +17,12 @@ import (
 // ErrRefused says that a call certainly had no effect, as on a follower. It may be wrapped.
 var ErrRefused = errors.New("refused")
 
+// A Rester is any participant that can say what is still wrong once all is quiet, such as a leaked connection.
+type Rester interface {
+	// AtRest returns "" if nothing is.
+	AtRest(ctx context.Context) (string, error)
+}
+
 // KeyValue is the participant of keyValue. With the option hasCas, it must also be a Swapper.
 type KeyValue interface {
 	// Read returns "" for a key without a value.
@@ -30,7 +36,7 @@ type Swapper interface {
 }
 
 func ServeKeyValue(p KeyValue) {
-	s := newServer("keyValue", functions{
+	s := newServer("keyValue", p, functions{
 		"read": func(c call) (any, error) {
 			value, err := p.Read(c, c.text(0))
 			if value == "" {
@@ -67,7 +73,7 @@ type Holder[G any] interface {
 
 func ServeLock[G any](p Lock[G]) {
 	var grants table[G]
-	s := newServer("lock", functions{
+	s := newServer("lock", p, functions{
 		"acquire": func(c call) (any, error) {
 			grant, err := p.Acquire(context.Background(), func() { c.notify("") })
 			if err != nil {
@@ -100,7 +106,7 @@ type Follower interface {
 }
 
 func ServeElection(p Election) {
-	s := newServer("election", functions{
+	s := newServer("election", p, functions{
 		"isLeader": func(c call) (any, error) {
 			leads, term, err := p.IsLeader(c)
 			return map[string]any{"leads": leads, "term": strconv.FormatInt(term, 10)}, err
@@ -125,7 +131,7 @@ type Queue interface {
 }
 
 func ServeQueue(p Queue) {
-	newServer("queue", functions{
+	newServer("queue", p, functions{
 		"enqueue": func(c call) (any, error) { return nil, p.Enqueue(c, c.text(0)) },
 		"work":    func(c call) (any, error) { return nil, p.Work(context.Background(), c.await) },
 	}).serve()
@@ -140,7 +146,7 @@ type PubSub interface {
 }
 
 func ServePubSub(p PubSub) {
-	newServer("pubSub", functions{
+	newServer("pubSub", p, functions{
 		"publish":   func(c call) (any, error) { return nil, p.Publish(c, c.text(0)) },
 		"subscribe": func(c call) (any, error) { return nil, p.Subscribe(context.Background(), c.notify) },
 	}).serve()
@@ -152,7 +158,7 @@ type RateLimit interface {
 }
 
 func ServeRateLimit(p RateLimit) {
-	newServer("rateLimit", functions{"admit": func(c call) (any, error) { return p.Admit(c) }}).serve()
+	newServer("rateLimit", p, functions{"admit": func(c call) (any, error) { return p.Admit(c) }}).serve()
 }
 
 // Membership is the participant of membership. View returns the host names that it considers alive.
@@ -161,7 +167,7 @@ type Membership interface {
 }
 
 func ServeMembership(p Membership) {
-	newServer("membership", functions{"view": func(c call) (any, error) { return list(p.View(c)) }}).serve()
+	newServer("membership", p, functions{"view": func(c call) (any, error) { return list(p.View(c)) }}).serve()
 }
 
 // Replica is the participant of replicas. It may also be a Remover, a Stater, an Updater, a Settler and a ServerReader.
@@ -196,7 +202,7 @@ type ServerReader interface {
 }
 
 func ServeReplicas(p Replica) {
-	s := newServer("replicas", functions{
+	s := newServer("replicas", p, functions{
 		"edit": func(c call) (any, error) { return nil, p.Edit(c, c.text(0)) },
 		"read": func(c call) (any, error) { return list(p.Read(c)) },
 	})
@@ -223,7 +229,7 @@ type Set interface {
 }
 
 func ServeSet(p Set) {
-	newServer("set", functions{
+	newServer("set", p, functions{
 		"add":  func(c call) (any, error) { return nil, p.Add(c, c.text(0)) },
 		"read": func(c call) (any, error) { return list(p.Read(c)) },
 	}).serve()
@@ -236,7 +242,7 @@ type Counter interface {
 }
 
 func ServeCounter(p Counter) {
-	newServer("counter", functions{
+	newServer("counter", p, functions{
 		"add":  func(c call) (any, error) { return nil, p.Add(c, c.number(0)) },
 		"read": func(c call) (any, error) { return p.Read(c) },
 	}).serve()
@@ -248,7 +254,7 @@ type UniqueIDs interface {
 }
 
 func ServeUniqueIDs(p UniqueIDs) {
-	newServer("uniqueIds", functions{"generate": func(c call) (any, error) { return p.Generate(c) }}).serve()
+	newServer("uniqueIds", p, functions{"generate": func(c call) (any, error) { return p.Generate(c) }}).serve()
 }
 
 // A Step appends Value to the list of Key if F is "append", and reads that list if F is "read".
@@ -264,7 +270,7 @@ type Transactions interface {
 }
 
 func ServeTransactions(p Transactions) {
-	newServer("transactions", functions{
+	newServer("transactions", p, functions{
 		"transact": func(c call) (any, error) { return list(p.Transact(c, argument[[]Step](c, 0))) },
 	}).serve()
 }

@@ -1,0 +1,9 @@
+import { pubSub } from "seedbed/workloads";
+
+export const report = pubSub({
+  server: "./server.cjs",
+  participant: "./participant.cjs",
+  guarantee: "offline-queue",
+  hasSilentConnections: true,
+  stress: true,
+});

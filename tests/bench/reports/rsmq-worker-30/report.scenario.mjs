@@ -1,0 +1,8 @@
+import { redisServer } from "seedbed/guests";
+import { queue } from "seedbed/workloads";
+
+export const report = queue({
+  servers: { db: redisServer },
+  participant: "./participant.cjs",
+  stress: true,
+});

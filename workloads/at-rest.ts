@@ -1,0 +1,37 @@
+/** The optional `atRest()` of any participant: what is still wrong once all is quiet, such as a leaked connection. */
+import type { PlainJson } from "../checkers/history.ts";
+import type { Eventually } from "../run/scenario.ts";
+import type { Startable } from "./definition.ts";
+import { type Problem, participantsOf, polled, type Stage } from "./polling.ts";
+
+const TEXT_MAX = 200;
+
+/** It waits for the `others`, since their questions are work for the participants. */
+export function atRest(stage: Stage, others: readonly Eventually[]): Eventually {
+  const isHeldDown = (name: string): boolean => stage.control.host(name).isHeldDown;
+  const condition = polled<Startable>(stage, {
+    name: "at-rest",
+    ask: (participant) => participant.read((functions) => functions.atRest?.()),
+    problemWith,
+    // A workload may have stopped a participant for good.
+    begin: () => stage.context.clients.filter((name) => !isHeldDown(name)),
+  });
+  let isQuiet = false;
+  return {
+    ...condition,
+    applies: () => participantsOf(stage.context).some((participant) => participant.has("atRest")),
+    pending: () => {
+      isQuiet ||= others.every((other) => other.pending() === null);
+      return isQuiet ? condition.pending() : null;
+    },
+  };
+}
+
+function problemWith(answers: ReadonlyMap<string, PlainJson>): Problem | null {
+  for (const [host, answer] of answers) {
+    if (!answer || (Array.isArray(answer) && answer.length === 0)) continue;
+    const said = (typeof answer === "string" ? answer : JSON.stringify(answer)).split("\n")[0]!.slice(0, TEXT_MAX);
+    return { text: `atRest() of ${host} says: ${said}`, about: [host], kinds: ["something is wrong at rest"] };
+  }
+  return null;
+}
