@@ -1,7 +1,9 @@
 /** Explains a failing run: reruns it under other schedules in worker processes, and records it and its contrasts here. */
 import { explain, type Explanation } from "./reruns/explain.ts";
 import { kindsIn, type Recording, record } from "./reruns/recording.ts";
-import { inputWithout, suspectsOf } from "./reruns/without.ts";
+import { inputWithout, type Suspect, suspectsOf } from "./reruns/without.ts";
+import { failingIn as failingLike } from "../campaign/shrink/candidates.ts";
+import { kindsOf } from "../campaign/signature.ts";
 import { type Failing, failingOf } from "../campaign/shrink/failing.ts";
 import { type Laboratory, RunnerLaboratory, type RunsAs } from "../campaign/shrink/laboratory.ts";
 import type { execute } from "../run/execute.ts";
@@ -10,6 +12,7 @@ import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { originIn } from "../runtime/event-hooks.ts";
 import { counted } from "../runtime/numbers.ts";
+import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
 import { type Contrast, failedIn, storyOf } from "./story/story.ts";
 
@@ -30,6 +33,8 @@ export type AskOptions = {
   readonly onProgress?: ((text: string) => void) | undefined;
   /** The story has every step, instead of a selection. */
   readonly hasAllSteps?: boolean | undefined;
+  /** Gets the runs that are traced, for use elsewhere: the failing one, and then each without a suspect. */
+  readonly onTraced?: (outcome: RunOutcome, without?: Suspect) => void;
 };
 
 /** Message contents make a run several times slower, so longer runs are explained without them, and have source lines only for their end. */
@@ -56,7 +61,7 @@ export async function explainRun(run: ExplainableRun, options: AskOptions): Prom
 export async function explainIn(
   laboratory: Laboratory,
   { outcome, scenario, execute, as: recordedAs }: ExplainableRun,
-  { signal, onProgress, hasAllSteps }: Omit<AskOptions, "workers">,
+  { signal, onProgress, hasAllSteps, onTraced }: Omit<AskOptions, "workers">,
 ): Promise<Explanation | null> {
   // Only the first violation is explained, so a run that was recorded past it ends there.
   const { goesOnAfterMonitors: _, ...as } = recordedAs;
@@ -77,23 +82,46 @@ export async function explainIn(
   );
   const failing = failingIn(recording.outcome);
   if (failing === null) throw new Error(`${scenario.name} did not fail when it was run again: it is not deterministic`);
+  onTraced?.(recording.outcome);
   const onRerun = (reruns: number, spent: number): void =>
     onProgress?.(`explaining: ${counted(reruns, "rerun")}, ${Math.round(spent * 100)}% of the budget`);
   const explanation = await explain(laboratory, { scenario, as, failing, trace: recording.outcome.trace }, { onRerun });
   if (explanation === null) return null;
   const contrasts: Contrast[] = [];
   let spent = 0;
-  for (const suspect of suspectsOf(explanation, recording.outcome).slice(0, CONTRASTS_MAX)) {
+  const needsNoFault = await failsWithoutFaults(laboratory, as, failing, explanation);
+  for (const suspect of needsNoFault ? [] : suspectsOf(explanation, recording.outcome).slice(0, CONTRASTS_MAX)) {
     if (signal.aborted) return null;
     if (spent > CONTRAST_EVENTS_MAX) break;
     onProgress?.(`explaining: comparing with the run without fault ${contrasts.length + 1}`);
     const without = await recorded(inputWithout(failing, suspect), { eventsMax: events + CONTRAST_EVENTS_MAX });
     contrasts.push({ suspect, recording: without });
+    onTraced?.(without.outcome, suspect);
     spent += without.outcome.result.events;
   }
-  const story = storyOf(explanation, recording, contrasts, scenario, hasAllSteps);
+  const story = storyOf({ ...explanation, needsNoFault }, recording, contrasts, scenario, hasAllSteps);
   const [heading, ...calls] = originIn(failedIn(recording.outcome).evidence.lines).map((line) => line.trim());
   const origin =
     heading === undefined ? [] : [{ part: "fault", text: `${heading} ${calls.join(", ")}`, step: null } as const];
-  return { ...explanation, story: [...origin, ...withSources(story, recording)] };
+  return {
+    ...explanation,
+    ...(needsNoFault && { needsNoFault }),
+    story: [...origin, ...withSources(withLibraryCalls(story, recording), recording)],
+  };
+}
+
+/**
+ * The control run of a campaign. A fault also shifts the schedule, so a failure that needs none can vanish with any single
+ * one. Reruns under other schedules tell that apart, and where they have shown a fault to be needed, they decide.
+ */
+async function failsWithoutFaults(
+  laboratory: Laboratory,
+  as: RunsAs,
+  { input, details }: Failing,
+  { faults }: Explanation,
+): Promise<boolean> {
+  if (faults.length === 0 || faults.some((each) => each.isNeeded && each.without.failed === 0)) return false;
+  const bounded = { ...as, eventsMax: details.result.events + CONTRAST_EVENTS_MAX };
+  const [result] = await laboratory.run(bounded, [{ ...input, plan: { ...input.plan, faults: [] }, choices: [] }]);
+  return result !== undefined && failingLike(result, kindsOf(details)) !== null;
 }

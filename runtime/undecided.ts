@@ -44,3 +44,6 @@ export const REPLY_OF = "reply of ";
  * is unknown if a fault affects the simulated disk of that host.
  */
 export const WITHOUT_DISK = "seedbed.without-disk";
+
+/** Begins the log line with which the simulator notes that it has held up a goroutine. */
+export const STALL = "a goroutine stalls for";

@@ -1,6 +1,7 @@
 /** `seedbed report`: the HTML report of a repro, a seed or a stored campaign. */
 import { StoredCampaign } from "../../campaign/stored-campaign.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { optimizeLate } from "../../runtime/spawn.ts";
 import { isReproFile } from "../input.ts";
 import { interruptible } from "../interruptible.ts";
 import { latestCampaign, targetOf } from "../latest-campaign.ts";
@@ -23,6 +24,7 @@ export type ReportArguments = Omit<TracedArguments, "target"> & {
 };
 
 export async function reportCommand(given: ReportArguments): Promise<number> {
+  optimizeLate();
   const terminal = makeTerminal(given);
   const { target } = targetOf("report", given.target ?? latestCampaign("report"), given.seed);
   const args = { ...given, target };

@@ -8,9 +8,10 @@ import { episodeNumber } from "../../run/episodes.ts";
 import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
-import { explainRun, failingIn } from "../../explain/explain-run.ts";
+import { isFate } from "../../sim/fates.ts";
+import { type AskOptions, explainRun, failingIn } from "../../explain/explain-run.ts";
 import { describing, recordedOptions } from "../open-repro.ts";
-import { nearestHolding } from "../report/comparison.ts";
+import { type Comparison, nearestHolding, nearestOf, type Variant } from "../report/comparison.ts";
 import { episodesPage } from "../report/html/campaign-data.ts";
 import { explanationPart, stepsPart } from "../report/html/explanation-data.ts";
 import type { PageExplanation } from "../report/html/page-data.ts";
@@ -50,6 +51,14 @@ export type ReportResult = {
   readonly seed?: string;
 };
 
+/** `isPlain`: a failing run whose trace has no contents. */
+type Traced = TracedRun & { readonly isPlain?: boolean };
+type Parts = {
+  readonly shown: RunOutcome;
+  readonly comparison: Comparison | null;
+  readonly explanation: PageExplanation | null;
+};
+
 const OPTIONS = {
   ...REPRO_OPTIONS,
   out: PATH_OPTION,
@@ -70,21 +79,40 @@ export async function writeReport(target: string, options: ReportOptions = {}): 
 }
 
 /** Writes the page of a run that has been executed with a trace. */
-export async function writeRunReport(traced: TracedRun, file: string, options: ReportOptions): Promise<ReportResult> {
-  const { outcome, replay, run } = traced;
+export async function writeRunReport(traced: Traced, file: string, options: ReportOptions): Promise<ReportResult> {
+  const { outcome, replay } = traced;
   const { scenario, seed, verdict } = outcome.result;
   const { episodes } = outcome.result;
   if (episodes !== undefined && (episodes.findings.length > 0 || outcome.trace.length === 0)) {
     writeOut(file, await formatPage({ page: episodesPage(outcome.result, episodes, replay) }));
     return { scenario, seed, verdict, file };
   }
-  options.onProgress?.("report: looking for a similar run that holds");
-  const comparison = verdict === "failed" ? await nearestHolding(outcome, run) : null;
-  const explanation = options.hasExplanation === false ? null : await explanationOf(traced, options);
+  const { shown, ...parts } = await (traced.isPlain ? fromExplanation : fromOwnRuns)(traced, options);
   options.signal?.throwIfAborted();
   options.onProgress?.("report: writing the page");
-  writeOut(file, await formatPage(runPage(outcome, { replay, comparison, explanation, around: options.aroundEvent })));
+  writeOut(file, await formatPage(runPage(shown, { replay, ...parts, around: options.aroundEvent })));
   return { scenario, seed, verdict, file };
+}
+
+async function fromOwnRuns(traced: TracedRun, options: ReportOptions): Promise<Parts> {
+  const { outcome, run } = traced;
+  options.onProgress?.("report: looking for a similar run that holds");
+  const comparison = outcome.result.verdict === "failed" ? await nearestHolding(outcome, run) : null;
+  const explanation = options.hasExplanation === false ? null : await explanationOf(traced, options);
+  return { shown: outcome, comparison, explanation };
+}
+
+/** Each run of guests is costly, so the page makes do with those of the explanation. */
+async function fromExplanation(traced: TracedRun, options: ReportOptions): Promise<Parts> {
+  const { plan, choices } = traced.outcome.result.input;
+  const variants: Variant[] = [];
+  let shown = traced.outcome;
+  const explanation = await explanationOf(traced, options, (holding, without) => {
+    if (without === undefined) shown = holding;
+    else if (without === "messages") variants.push({ faults: [], fates: choices.filter(isFate), holding });
+    else variants.push({ faults: without.map((index) => plan!.faults[index]!), fates: [], holding });
+  });
+  return { shown, comparison: nearestOf(traced.outcome, variants), explanation };
 }
 
 async function writeCampaignReport(folder: string, options: ReportOptions): Promise<ReportResult> {
@@ -108,7 +136,7 @@ function replayCommand(repro: string): string {
   return `${toolCommand()} replay ${shellPath(repro)}`;
 }
 
-async function traceRepro(target: string, options: ReproOptions): Promise<TracedRun> {
+async function traceRepro(target: string, options: ReportOptions): Promise<Traced> {
   options.onProgress?.("report: running the failure with its trace");
   const opened = await openReproFile(target, options);
   const execute = describing(opened);
@@ -117,15 +145,20 @@ async function traceRepro(target: string, options: ReproOptions): Promise<Traced
   const isTracing = episodeNumber(repro.input.seed) === null;
   const run = (input: RunInput): Promise<RunOutcome> =>
     execute(entry.scenario, input, { ...recorded, isTracing, isTracingContents: isTracing });
-  const outcome = await run(repro.input).catch((error) => {
+  const refuse = (error: unknown): never => {
     throw asUsageError(error, reproPlaces(target));
-  });
+  };
+  const mayBePlain = isTracing && repro.programs !== undefined && options.hasExplanation !== false;
+  const plain = mayBePlain && (await execute(entry.scenario, repro.input, { ...recorded, isTracing }).catch(refuse));
+  const isPlain = plain !== false && failingIn(plain) !== null;
+  const outcome = isPlain ? plain : await run(repro.input).catch(refuse);
   const { digest } = outcome.result;
   if (digest !== repro.digest)
     options.onNotice?.({ kind: "info", message: `The digest is now ${digest}; the repro recorded ${repro.digest}.` });
   const as = { scenario: entry.ref, ...recorded };
   return {
     outcome,
+    isPlain,
     run,
     as,
     execute,
@@ -136,11 +169,20 @@ async function traceRepro(target: string, options: ReproOptions): Promise<Traced
 }
 
 /** Null when there is nothing to explain, or when it takes too long and the run is not that of a service. */
-async function explanationOf(run: TracedRun, options: ReproOptions): Promise<PageExplanation | null> {
+async function explanationOf(
+  run: TracedRun,
+  options: ReproOptions,
+  onTraced: AskOptions["onTraced"] = () => {},
+): Promise<PageExplanation | null> {
   if (failingIn(run.outcome) === null) return null;
   const timeout = AbortSignal.timeout(EXPLAIN_MS_MAX);
   const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
-  const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress: options.onProgress });
+  const explanation = await explainRun(run, {
+    workers: workersOf(options),
+    signal,
+    onProgress: options.onProgress,
+    onTraced,
+  });
   if (explanation !== null) return explanationPart(explanation);
   const steps = timeout.aborted ? stepsPart(run.outcome, run.scenario) : null;
   if (steps !== null) return steps;

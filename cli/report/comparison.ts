@@ -23,6 +23,10 @@ export type Comparison = {
   readonly there: readonly TraceRecord[];
 };
 
+/** `same`: for how many records the two runs agree. */
+type Measured = Comparison & { readonly same: number };
+export type Variant = Pick<Comparison, "faults" | "fates" | "holding">;
+
 /** Each question costs a run: of long runs fewer are asked. */
 const EVENTS_MAX = 2_000_000;
 const RECORDS_SHOWN = 8;
@@ -34,22 +38,14 @@ export async function nearestHolding(
 ): Promise<Comparison | null> {
   const { input, events } = failing.result;
   const faults = (input.plan?.faults ?? []).toSorted((x, y) => startOf(x) - startOf(y));
-  const trace = failing.trace.filter(isOfHost);
   let left = Math.max(1, Math.floor(EVENTS_MAX / Math.max(events, 1)));
-  const without = async (
-    removed: readonly Fault[],
-    fates: readonly Choice[] = [],
-  ): Promise<(Comparison & { readonly same: number }) | null> => {
+  const without = async (removed: readonly Fault[], fates: readonly Choice[] = []): Promise<Measured | null> => {
     left--;
     const plan = { format: 1, faults: input.plan!.faults.filter((fault) => !removed.includes(fault)) };
     const holding = await run({ ...input, plan, choices: input.choices.filter((choice) => !fates.includes(choice)) });
-    if (!isMended(failing, holding)) return null;
-    const other = holding.trace.filter(isOfHost);
-    const same = sameLength(trace, other);
-    const part = (records: readonly TraceRecord[]): TraceRecord[] => records.slice(same, same + RECORDS_SHOWN);
-    return { faults: removed, fates, holding, here: part(trace), there: part(other), same };
+    return compared(failing, { faults: removed, fates, holding });
   };
-  let best: (Comparison & { readonly same: number }) | null = null;
+  let best: Measured | null = null;
   for (let i = faults.length - 1; i >= 0 && left > 0; i--) {
     const found = await without([faults[i]!]);
     if (found !== null && found.same > (best?.same ?? -1)) best = found;
@@ -60,6 +56,19 @@ export async function nearestHolding(
   }
   for (let i = faults.length - 2; best === null && i >= 0 && left > 0; i--) best = await without(faults.slice(i));
   return best;
+}
+
+/** The nearest of runs that were made already. Null if none holds. */
+export function nearestOf(failing: RunOutcome, variants: readonly Variant[]): Comparison | null {
+  return variants.flatMap((each) => compared(failing, each) ?? []).sort((x, y) => y.same - x.same)[0] ?? null;
+}
+
+function compared(failing: RunOutcome, variant: Variant): Measured | null {
+  if (!isMended(failing, variant.holding)) return null;
+  const [trace, other] = [failing.trace.filter(isOfHost), variant.holding.trace.filter(isOfHost)];
+  const same = sameLength(trace, other);
+  const part = (records: readonly TraceRecord[]): TraceRecord[] => records.slice(same, same + RECORDS_SHOWN);
+  return { ...variant, here: part(trace), there: part(other), same };
 }
 
 /**

@@ -36,7 +36,7 @@ export function explanationLines({ story = [] }: Explanation, outcome: RunOutcom
     ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
-      return [...(heading === undefined ? [] : [heading]), ...printed(line, eventWidth)];
+      return [...(heading === undefined ? [] : [heading]), ...printed(line, story.slice(0, i), eventWidth)];
     }),
   ];
 }
@@ -55,16 +55,25 @@ export function debugLine({ story = [] }: Explanation, replay: string, evidence?
   return `Debug: ${replay} ${event === undefined ? "--inspect" : `--break-at ${event}`}`;
 }
 
-function printed({ part, text, step }: StoryLine, eventWidth: number): readonly string[] {
-  if (step === null) return paragraph(part === "end" ? "  " : "", text);
+function printed({ part, text, step }: StoryLine, earlier: readonly StoryLine[], eventWidth: number): string[] {
+  if (step === null) return [...paragraph(part === "end" ? "  " : "", text)];
   const lead = `${ms(step.timeUs).padStart(TIME_WIDTH)}  ${`#${step.event}`.padEnd(eventWidth)}  `;
+  const indent = " ".repeat(lead.length + 2);
   const lines = paragraph(lead, text);
-  const tail = [step.source === undefined ? "" : `at ${step.source}`, step.mark === "" ? "" : `<- ${step.mark}`]
-    .filter((each) => each !== "")
+  // A stack that an earlier step has too is not repeated.
+  const same = step.calls && earlier.find((line) => `${line.step?.calls}` === `${step.calls}`)?.step;
+  const verb = step.isSent === true ? "sent" : "called";
+  const calls = step.calls === undefined || same ? [] : paragraph(indent, `${verb} from ${step.calls.join(" < ")}`);
+  const tail = [
+    same && `${verb} like #${same.event}`,
+    step.source && `at ${step.source}`,
+    step.mark && `<- ${step.mark}`,
+  ]
+    .filter(Boolean)
     .join("  ");
-  if (tail === "") return lines;
+  if (tail === "") return [...lines, ...calls];
   const marked = `${lines.at(-1)}  ${tail}`;
-  return marked.length <= WIDTH_MAX ? lines.with(-1, marked) : [...lines, `${" ".repeat(lead.length + 2)}${tail}`];
+  return [...(marked.length <= WIDTH_MAX ? lines.with(-1, marked) : [...lines, indent + tail]), ...calls];
 }
 
 /** The first line says it, but for an uncaught error: that stands in front of its stack. */

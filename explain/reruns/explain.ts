@@ -27,6 +27,8 @@ export type Explanation = FaultAnswers & {
   readonly decision: Decision | null;
   /** Where the history first became invalid. Null for a monitor, whose violation is in the trace. */
   readonly wrong: FirstWrong | null;
+  /** The same input fails in the same way without any of its faults. */
+  readonly needsNoFault?: boolean;
   /** How many reruns were made. A share that the budget left unmeasured is 0 of 0. */
   readonly effort?: Effort;
   /** What the text says below the violated property, sentence by sentence and step by step. */
@@ -45,6 +47,10 @@ export type StoryLine = {
     readonly mark: string;
     /** "file:line" of the code under test that observed, sent or logged it. Absent where that is not known. */
     readonly source?: string;
+    /** For a guest, the calls of its libraries at this step, the innermost first: "name (file:line)". */
+    readonly calls?: readonly string[];
+    /** With `calls`: the step is a message. Otherwise a library has called back or logged. */
+    readonly isSent?: boolean;
   } | null;
 };
 

@@ -5,6 +5,8 @@
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/sentences.ts";
+import { libraryCalls } from "../../runtime/event-hooks.ts";
+import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/library-calls.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Fields, fieldsOf } from "./fields.ts";
 import { type Narrator, narratorOf } from "./sentences.ts";
@@ -38,6 +40,10 @@ export type Recording = {
   readonly outcome: RunOutcome;
   readonly reports: readonly Report[];
   readonly sites?: readonly Site[];
+  /** For guests. A record of the trace has its index, and a report its `at` minus 0.5. */
+  readonly libraryCalls?: ReadonlyMap<number, readonly LibraryCall[]>;
+  /** By host, its goroutines at the end of the run. */
+  readonly waiting?: ReadonlyMap<string, readonly Waiting[]> | undefined;
 };
 
 /** Executes a variant of the scenario with a trace, in this process. */
@@ -64,14 +70,18 @@ export async function record(
 ): Promise<Recording> {
   const reports: Report[] = [];
   const sites: Site[] = [];
+  const calls = new Map<number, readonly LibraryCall[]>();
+  let waiting: Recording["waiting"];
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
-    listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites));
+    if (Number.isFinite(sitesFrom)) waiting = followLibraries();
+    listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls));
     return scenario.watch?.(control, context, options) ?? {};
   };
   const outcome = await execute({ ...scenario, watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
-  return all.size > kinds.size ? record(execute, scenario, all, sitesFrom) : { outcome, reports, sites };
+  if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom);
+  return { outcome, reports, sites, libraryCalls: calls, waiting };
 }
 
 function listen(
@@ -96,9 +106,16 @@ function listen(
 }
 
 /** Returns the function that notes the site of a report. */
-function followSites({ world }: Control, from: number, sites: Site[]): (report: Report) => void {
+function followSites(
+  { world }: Control,
+  from: number,
+  sites: Site[],
+  calls: Map<number, readonly LibraryCall[]>,
+): (report: Report) => void {
   const add = (report: Report | null, label: string, known?: unknown): void => {
     if (world.eventCount < from) return;
+    const [at, found] = [world.traceRecords.length - (report === null ? 0 : 0.5), libraryCalls()];
+    if (found.length > 0 && !calls.has(at)) calls.set(at, found);
     const code = known ?? world.callSite();
     const callers = typeof code === "string" ? code.split(" < ") : [];
     if (callers.length > 0 || report !== null) sites.push({ event: world.eventCount, report, label, callers });

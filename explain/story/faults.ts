@@ -18,6 +18,7 @@ import { listed, ms } from "./words.ts";
 const EFFECTS_TRACED_MAX = 1_000;
 const DEEDS_MAX = 3;
 const FRAGILE = 0.25;
+const FRAGILE_FAULTS = 3;
 
 export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TraceRecord[] {
   if (suspect === "messages") return trace.filter(isMessageFault);
@@ -60,13 +61,29 @@ export function neededSentence(suspect: Suspect, explanation: Explanation, outco
   return `Needs ${isEnough ? "any one" : "more than one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
 }
 
+/** A run that passes without any one of many faults, and has no reruns to tell more, shows only that it is fragile. */
+export function neededSentences(suspects: readonly Suspect[], explanation: Explanation, outcome: RunOutcome): string[] {
+  const isOfOneRun = (suspect: Suspect): boolean =>
+    suspect !== "messages" &&
+    suspect.every((i) => !isTelling(explanation.faults[i]!.with, explanation.faults[i]!.without));
+  const isFragile = suspects.length >= FRAGILE_FAULTS && struckBeforeFailure(outcome).length > suspects.length;
+  if (!isFragile || !suspects.every(isOfOneRun))
+    return suspects.map((each) => neededSentence(each, explanation, outcome));
+  const texts = suspects.flatMap((each) => strikesOf(each, outcome.trace)).map((strike) => faultText(strike, outcome));
+  return [
+    `The same run does not fail without any one of these faults, which may only shift its timing: ${texts.join("; ")}.`,
+  ];
+}
+
 /** What is left to say when `told` faults have had their sentences; null if nothing. */
 export function otherFaultsSentence(
   told: readonly Suspect[],
   explanation: Explanation,
   outcome: RunOutcome,
 ): string | null {
-  const { faults, whole } = explanation;
+  const { faults, whole, needsNoFault } = explanation;
+  if (needsNoFault && struckBeforeFailure(outcome).length > 0)
+    return "Needs no fault: the same input fails in the same way without any.";
   const struck = struckBeforeFailure(outcome).map((index) => faults[index]!);
   const others = struck.filter(
     ({ index }) => !told.some((suspect) => suspect !== "messages" && suspect.includes(index)),
@@ -173,9 +190,12 @@ function effectsText(effects: readonly TraceRecord[]): string {
         all.flatMap(({ data }) => ((data?.[field] ?? null) === null ? [] : [String(data![field])])),
         3,
       );
+    // Without its reset, one end of a connection does not learn that the other is gone.
+    const resets = all.filter(({ data }) => data?.["segment"] === "rst");
+    const what = resets.length > 0 ? ` (${count(resets, "reset")} of a connection)` : of("type") && ` (${of("type")})`;
     if (action === "net.drop")
       return [
-        `dropped ${count(all, "packet")}${of("type") === "" ? "" : ` (${of("type")})`} on ${listed(
+        `dropped ${count(all, "packet")}${what} on ${listed(
           all.map(({ host, data }) => `${host}→${data!["to"]}`),
           3,
         )}`,

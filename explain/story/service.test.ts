@@ -2,7 +2,8 @@ import assert from "node:assert";
 import { expect, test } from "vitest";
 import { execute } from "../../run/execute.ts";
 import { application } from "../../services/application.ts";
-import { serviceSteps } from "./service.ts";
+import { serviceFindings } from "./service.ts";
+import { trafficSteps } from "./traffic.ts";
 import { failedIn } from "./story.ts";
 
 const invoices = application({
@@ -27,20 +28,26 @@ test("an expired lock is told in Redis commands, with their source lines, the pa
   const { trace } = outcome;
   const strikes = trace.filter(({ action }) => action === "nemesis.strike");
   const end = trace.findIndex(({ action, data }) => action === "client.ok" && data.f === "invariant");
-  const steps = serviceSteps({ trace, evidence: failedIn(outcome).evidence, end, clients: ["c1"], strikes });
+  const { evidence } = failedIn(outcome);
+  const findings = serviceFindings({ trace, evidence, end, clients: ["c1"], strikes });
+  const failure = { recording: { outcome, reports: [] }, habits: new Map(), evidence, end, suspects: [[0]], findings };
+  const steps = trafficSteps(failure).filter(({ step }) => step !== null);
   expect(steps.map(({ text, step }) => `${text}${step.mark && ` <- ${step.mark}`}`).join("\n")).toMatchInlineSnapshot(`
     "worker-1 (invoices.cjs:9 < invoices.cjs:14) to redis: SET lock 1 NX PX 30000 -> nil
     worker-1 (invoices.cjs:9 < invoices.cjs:14) to redis: SET lock 1 NX PX 30000 -> OK
     worker-1 (invoices.cjs:9 < invoices.cjs:15) to redis: LLEN invoices -> 1
-    pause of worker-1 for 45.000 s <- fault
+    pause of worker-1 until 55009.833 ms <- fault
+    worker-2 (invoices.cjs:9 < invoices.cjs:14) to redis: SET lock 1 NX PX 30000 -> nil
     worker-2 (invoices.cjs:9 < invoices.cjs:14) to redis: SET lock 1 NX PX 30000 -> nil
     redis prints: Key lock has expired.
     worker-2 (invoices.cjs:9 < invoices.cjs:14) to redis: SET lock 1 NX PX 30000 -> OK
     worker-2 (invoices.cjs:9 < invoices.cjs:15) to redis: LLEN invoices -> 1
     worker-2 (invoices.cjs:9 < invoices.cjs:16) to redis: RPUSH invoices inv-1 -> 2
     worker-2 prints: issued inv-1
+    worker-1 resumes (1 queued event)
     worker-1 (invoices.cjs:9 < invoices.cjs:16) to redis: RPUSH invoices inv-1 -> 3 <- wrong value written
     worker-1 prints: issued inv-1
+    worker-1 (invoices.cjs:9 < invoices.cjs:18) to redis: DEL lock -> 0
     c1 completes invariant numbers are unique -> {"rows":[],"reply":["inv-0","inv-1","inv-1","inv-3","inv-4"],"seen":5} <- violation"
   `);
 });

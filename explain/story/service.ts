@@ -1,7 +1,7 @@
 /**
- * The steps that led to the failure of a service, in its own terms. The values in the violation are followed back to the
- * requests and writes that carry them, and from each write to what its host had asked just before. Where no write carries
- * them, the steps are writes that a fault left unfinished.
+ * The requests that the failure of a service rests on, for traffic.ts to show among its steps. The values in the violation
+ * are followed back to the requests and writes that carry them, and from each write to what its host had asked just before.
+ * Where no write carries them, they are writes that a fault left unfinished.
  */
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
@@ -22,7 +22,7 @@ import { type Unfinished, unfinishedIn } from "./unfinished.ts";
 import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
 import { lockWaitMarks } from "./lock-waits.ts";
 import { lastLossIn, lostDataLines, mayLoseData, NOT_SYNCED } from "./lost-data.ts";
-import type { Origin, TracedLine } from "./sources.ts";
+import type { Origin } from "./sources.ts";
 import { cut } from "./words.ts";
 
 export type ServiceFailure = {
@@ -35,7 +35,17 @@ export type ServiceFailure = {
   readonly strikes: readonly TraceRecord[];
 };
 
-type Line = { readonly at: number; readonly text: string; readonly mark: string; readonly origin?: Origin };
+type Finding = { readonly at: number; readonly text: string; readonly mark: string; readonly origin?: Origin };
+
+export type Findings = {
+  /** They are always shown. */
+  readonly steps: readonly Finding[];
+  /** By their index in the plan, the faults that may have interrupted those steps. */
+  readonly faults: readonly number[];
+  readonly values: readonly string[];
+  /** The places of the requests that are never shown: the set-up, and the queries of invariants. */
+  readonly bystanders: ReadonlySet<number>;
+};
 
 /** The mark of the last write that carries a value of the violation. */
 export const WRONG_WRITE = "wrong value written";
@@ -51,7 +61,7 @@ const UNFINISHED_MAX = 2;
 const LOG_LINES_MAX = 3;
 
 /** Null if the run has no decoded traffic. */
-export function serviceSteps(failure: ServiceFailure): readonly TracedLine[] | null {
+export function serviceFindings(failure: ServiceFailure): Findings | null {
   const { trace, evidence, end, clients } = failure;
   const isOfClient = ({ record }: Exchange): boolean => clients.includes(record.host!);
   const isInTime = ({ at }: Exchange): boolean => at <= (end ?? trace.length);
@@ -102,26 +112,20 @@ export function serviceSteps(failure: ServiceFailure): readonly TracedLine[] | n
   const near = suspects.flatMap((each) => faultNear(each) ?? (each.response === null ? lastCrash(windows, each) : []));
   const values = [...tellingOf(weights).keys()];
   const waits = lockWaitMarks(trace, chosen, end ?? trace.length);
-  const lines: Line[] = [
-    ...[...new Set([...chosen, ...all.filter(({ at }) => waits.has(at))])].map((each) => ({
-      at: each.at,
-      text: exchangeText(withCode(each, all), values),
-      mark: [marks.get(each), waits.get(each.at)].filter(Boolean).join("; "),
-    })),
-    ...faultLines(failure, near),
-    ...logLines(failure, weights, chosen),
-    ...(end === null
-      ? []
-      : [{ at: end, text: cut(sentenceOf(trace[end]!), 200), mark: "violation", origin: { isLast: true } }]),
-  ];
-  return lines
-    .sort((x, y) => x.at - y.at)
-    .map(({ at, text, mark, origin }) => ({
-      part: "step",
-      origin,
-      text,
-      step: { event: trace[at]!.event, timeUs: trace[at]!.timeUs, mark },
-    }));
+  const requests = [...new Set([...chosen, ...all.filter(({ at }) => waits.has(at))])].map((each) => ({
+    at: each.at,
+    text: exchangeText(withCode(each, all), values),
+    mark: [marks.get(each), waits.get(each.at)].filter(Boolean).join("; "),
+  }));
+  const losses = lastLossIn(trace.slice(0, end ?? trace.length));
+  return {
+    steps: [...requests, ...lossLines(failure, losses), ...logLines(failure, weights, chosen)].sort(
+      (x, y) => x.at - y.at,
+    ),
+    faults: [...new Set([...losses, ...near].map(({ data }) => Number(data!["fault"])))],
+    values,
+    bystanders: new Set(all.flatMap((each) => (exchanges.includes(each) ? [] : each.at))),
+  };
 }
 
 function tellingOf(weights: Weights): Weights {
@@ -180,25 +184,20 @@ function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
   );
 }
 
-function faultLines({ trace, strikes: known, end }: ServiceFailure, near: readonly TraceRecord[]): Line[] {
-  const strikes = [...known, ...lastLossIn(trace.slice(0, end ?? trace.length))];
-  const needed = new Set([...strikes, ...near].map(({ data }) => data!["fault"]));
-  const struck = new Set(strikes.flatMap(({ data }) => data!["hosts"] ?? []));
-  return trace.slice(0, end ?? trace.length).flatMap((record, at): Line[] => {
-    const { action, host, data = {}, timeUs } = record;
-    if (action === "disk.power-loss" && struck.has(host)) return lostDataLines(trace, at);
-    if (action === "disk.interrupted" && struck.has(host) && /^(?:write|append|sync)$/.test(`${data["operation"]}`))
-      return mayLoseData([record]) ? [{ at, text: sentenceOf(record), mark: NOT_SYNCED }] : [];
-    if (action !== "nemesis.strike" || !needed.has(data["fault"])) return [];
-    const heal = trace.find((other) => other.action === "nemesis.heal" && other.data!["fault"] === data["fault"]);
-    const where = [data["hosts"], data["links"]].flat().join(", ");
-    const text = `${data["kind"]}${where === "" ? "" : ` of ${where}`}${heal === undefined || heal.timeUs - timeUs < 1000 ? "" : ` for ${((heal.timeUs - timeUs) / 1e6).toFixed(3)} s`}`;
-    return [{ at, text, mark: "fault" }];
+/** What a power loss could take from the hosts of these faults. */
+function lossLines({ trace, strikes, end }: ServiceFailure, losses: readonly TraceRecord[]): Finding[] {
+  const struck = new Set([...strikes, ...losses].flatMap(({ data }) => data!["hosts"] ?? []));
+  return trace.slice(0, end ?? trace.length).flatMap((record, at): Finding[] => {
+    const { action, host, data = {} } = record;
+    if (!struck.has(host)) return [];
+    if (action === "disk.power-loss") return lostDataLines(trace, at);
+    const isCut = action === "disk.interrupted" && /^(?:write|append|sync)$/.test(`${data["operation"]}`);
+    return isCut && mayLoseData([record]) ? [{ at, text: `${host} ${describeRecord(record)}`, mark: NOT_SYNCED }] : [];
   });
 }
 
 /** Log lines with a value of the violation, keys of the chosen requests that expired, and the last error messages. */
-function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: readonly Exchange[]): Line[] {
+function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: readonly Exchange[]): Finding[] {
   if (chosen.length === 0) return [];
   const from = Math.min(...chosen.map(({ at }) => at));
   const last = chosen.reduce((x, y) => (y.at > x.at ? y : x), chosen[0]!);
@@ -209,7 +208,7 @@ function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: read
   const complaint = last.response === null ? trace.findIndex(isComplaint) : -1;
   const keys = new Set(chosen.flatMap(({ request }) => request.split(" ")));
   const telling = [...tellingOf(weights).keys()];
-  const lines = trace.slice(0, end ?? trace.length).flatMap((record, at): Line[] => {
+  const lines = trace.slice(0, end ?? trace.length).flatMap((record, at): Finding[] => {
     if (record.action !== "host.print" || at < from) return [];
     const text = String(record.data!["text"]);
     const words = wordsIn(text);
@@ -217,12 +216,8 @@ function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: read
     const isError =
       (at <= until || at === complaint) && record.data!["stream"] === "stderr" && !/^\s|\] LOG: /.test(text);
     return isExpiry || isError || telling.some((value) => words.has(value))
-      ? [{ at, text: cut(sentenceOf(record), 160), mark: "", origin: {} }]
+      ? [{ at, text: cut(`${record.host} ${describeRecord(record)}`, 160), mark: "", origin: {} }]
       : [];
   });
   return lines.slice(-LOG_LINES_MAX);
-}
-
-function sentenceOf(record: TraceRecord): string {
-  return `${record.host} ${describeRecord(record)}`;
 }

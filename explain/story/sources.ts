@@ -13,8 +13,8 @@ export type Origin = {
   readonly isLast?: boolean;
 };
 
-/** A fault, a missed deadline and a message that names its sender's line have no origin. */
-export type TracedLine = StoryLine & { readonly origin?: Origin | undefined };
+/** A fault, a missed deadline and a message that names its sender's line have no origin. `at`: its place in the trace. */
+export type TracedLine = StoryLine & { readonly origin?: Origin | undefined; readonly at?: number };
 
 export function withSources(story: readonly TracedLine[], { sites = [] }: Recording): readonly StoryLine[] {
   const byEvent = groupedBy(sites, ({ event }) => String(event));

@@ -117,8 +117,9 @@ export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null
   if (action === "host.log" || action === "host.print") {
     if (isContinued(record, trace[at + 1])) return null;
     let text = String(data["message"] ?? data["text"]);
-    for (let i = at - 1; isContinued(trace[i], trace[i + 1]); i--) text = trace[i]!.data!["text"] + text;
-    const whole = action === "host.print" ? { ...record, data: { text } } : record;
+    for (let i = at - 1; isContinued(trace[i], trace[i + 1]); i--)
+      text = `${trace[i]!.data!["text"]}${trace[i]!.data!["isPartial"] ? "" : " "}${text}`;
+    const whole = action === "host.print" ? { ...record, data: { text: text.replace(/ {2,}/g, " ") } } : record;
     const label = `says ${text.replace(/\d+/g, "").slice(0, 30)}`;
     return text === "" ? null : { ...notice(label, describeRecord(whole)), record: whole };
   }
@@ -135,10 +136,11 @@ export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null
   return { ...notice(action, describeRecord(record)), ...(!("error" in data) && { sort: "step", isInput: true }) };
 }
 
-/** Whether two writes of one event belong to one line. */
+/** Whether two writes of one event belong to one line, or to one object or stack that is printed over several. */
 function isContinued(write: TraceRecord | undefined, next: TraceRecord | undefined): boolean {
-  if (write?.data?.["isPartial"] !== true || next?.action !== "host.print") return false;
-  return write.event === next.event && write.host === next.host && write.data["stream"] === next.data!["stream"];
+  if (write?.action !== "host.print" || next?.action !== "host.print") return false;
+  if (write.data!["isPartial"] !== true && !/^[\s}\]]/.test(String(next.data!["text"]))) return false;
+  return write.event === next.event && write.host === next.host && write.data!["stream"] === next.data!["stream"];
 }
 
 /** Whether the host's state changed or it reported something, as opposed to passing messages and naming steps. */

@@ -16,17 +16,17 @@ import { causalTrace } from "../trace/chain.ts";
 import { allSteps } from "./all-steps.ts";
 import { Ranking } from "./choose.ts";
 import { firstDifference } from "./difference.ts";
-import { deedsOf, hasEffect, neededSentence, otherFaultsSentence, strikesOf } from "./faults.ts";
+import { deedsOf, hasEffect, neededSentence, neededSentences, otherFaultsSentence, strikesOf } from "./faults.ts";
 import { habitsOf } from "./habits.ts";
 import { callsOf, leadsTo, wrongRecord } from "./leads.ts";
 import { lostUpdateSteps } from "./lost-update.ts";
 import { isNamedIn } from "./objects.ts";
 import { sentenceSteps } from "./sentences.ts";
-import { serviceSteps } from "./service.ts";
+import { serviceFindings } from "./service.ts";
 import type { TracedLine } from "./sources.ts";
 import { stallOf, waitingLines } from "./stall.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
-import { SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/undecided.ts";
+import { GO_PROGRAM, SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/undecided.ts";
 import { Terms } from "./terms.ts";
 import { isOfTraffic, trafficSteps } from "./traffic.ts";
 import { Timeline } from "./timeline.ts";
@@ -74,26 +74,21 @@ export function storyOf(
   );
   // Servers that only speak HTTP and keep their own data go wrong in what they send each other, and when that arrives.
   const hasStore = trace.some(({ data }) => data?.["requests"] !== undefined && data["protocol"] !== "http");
-  const ofService =
-    isObserved || (scenario.service === undefined && !hasStore)
-      ? null
-      : (lostUpdateSteps(trace, evidence) ??
-        serviceSteps({
-          trace,
-          evidence,
-          end,
-          clients: context.clients,
-          strikes: suspects.flatMap((each) => strikesOf(each, trace)),
-        }));
-  const told = suspects.map((suspect) => neededSentence(suspect, explanation, outcome));
+  const isOfService = !isObserved && (scenario.service !== undefined || hasStore);
+  const strikesBefore = suspects.flatMap((each) => strikesOf(each, trace));
+  const told = neededSentences(suspects, explanation, outcome);
   const ofFaults = sentences("fault", rest === null ? told : [...told, rest]);
   if (hasAllSteps) return [...ofFaults, ...allSteps(recording, habits, end)];
-  if (ofService !== null) return [...ofFaults, ...ofService];
-  if (isOfTraffic(recording, scenario.sentences === undefined ? [] : context.clients)) {
-    const usual = needed[0]?.recording;
-    const steps = trafficSteps({ recording, habits, evidence, end, suspects, usual });
-    const advice = recording.reports.length === 0 ? [ADVICE_FOR_GUESTS] : [];
-    return [...ofFaults, ...steps, ...sentences("note", [...effortNotes(explanation), ...advice])];
+  const ofLostUpdate = isOfService ? lostUpdateSteps(trace, evidence) : null;
+  if (ofLostUpdate !== null) return [...ofFaults, ...ofLostUpdate];
+  const { clients: ownClients } = context;
+  const findings =
+    isOfService && serviceFindings({ trace, evidence, end, clients: ownClients, strikes: strikesBefore });
+  if (findings || isOfTraffic(recording, scenario.sentences === undefined ? [] : ownClients)) {
+    const steps = trafficSteps({ recording, habits, evidence, end, suspects, ...(findings && { findings }) });
+    const isGo = Object.keys(result.programs ?? {}).some((name) => name.startsWith(GO_PROGRAM));
+    const advice = recording.reports.length === 0 && !isGo ? [ADVICE_FOR_GUESTS] : [];
+    return [...ofFaults, ...steps, ...sentences("note", findings ? [] : [...effortNotes(explanation), ...advice])];
   }
   const { steps, reader } = stepsOf(recording, habits, end ?? undefined);
   const causal = causalTrace(trace);

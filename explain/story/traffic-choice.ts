@@ -14,8 +14,6 @@ type Choice = {
   readonly started: number;
   /** In a run that waits in vain, the messages that are repeated until its end. */
   readonly endless: readonly Series[];
-  /** The shapes in the same run without its fault. */
-  readonly usualShapes: ReadonlySet<string> | undefined;
 };
 
 /** A line's worth is the sum of its points, times its factors. The lines of most worth are chosen one by one. */
@@ -27,14 +25,8 @@ const WEIGHTS = {
     carries: 1.2,
     /** What a client of the proof sent and got during its operation decided the result. */
     inCall: 1,
-    /** The first message on a replaced connection shows what is sent again, and what is not. */
-    resumed: 0.8,
-    /** The system may know such a value under an id of its own, such as that of a job. */
-    sharesId: 0.6,
     /** A message makes sense only with what it caused, and what caused it. */
     linked: 0.5,
-    /** The run without the fault has no such line, so the fault led to it. */
-    unusual: 0.4,
     /** Errors and lost messages are where programs leave their tested paths. */
     trouble: 0.4,
     /** A host's first line of a shape shows how its protocol works, and a later one adds less. */
@@ -42,16 +34,14 @@ const WEIGHTS = {
     later: 0.25,
   },
   factors: {
-    /** A crash explains much in one line. Logs and sentences repeat the messages, and operations only frame them. */
-    sort: { message: 1, connection: 1, machine: 1.3, log: 0.7, sentence: 0.7, record: 1, operation: 0.35 },
+    /** Logs and sentences repeat the messages, and operations only frame them. */
+    sort: { message: 1, connection: 1, machine: 1, log: 0.7, sentence: 0.7, record: 1, operation: 0.35 },
     /** The violation names hosts, and none of them takes part. */
     bystander: 0.6,
     /** A connection that opens or ends without an error says less than the messages on it. */
     orderly: 0.6,
     /** Every run starts in the same way, so the start gives way if not all lines fit. */
     startUp: 0.7,
-    /** Before the operations of the proof, a line with their key is usually about an operation that is over. */
-    old: 0.5,
     /** Far from the failure, most news is that of other operations and faults. This share of its points is left. */
     far: 0.4,
     /** What is left of the points for nearness and news in a shape that is very frequent, such as a heartbeat. */
@@ -68,14 +58,12 @@ const WEIGHTS = {
   worthMin: 0.15,
 } as const;
 
-/** An id that more series have leads nowhere. */
-const ID_SERIES_MAX = 12;
 /** A value that more series carry, such as a busy key, counts for less. */
 const CARRIERS_MAX = 12;
 const START_UP_MAX = 4;
 
 export function chosenOf(series: readonly Series[], choice: Choice, count: number): Series[] {
-  const { focus, places, started, usualShapes, endless } = choice;
+  const { focus, places, started, endless } = choice;
   const { points, factors } = WEIGHTS;
   const kept = series.filter(({ isPinned }) => isPinned);
   const shapes = groupedBy(
@@ -95,17 +83,12 @@ export function chosenOf(series: readonly Series[], choice: Choice, count: numbe
     ...places.map((at) => instantOf(at) - 0.5),
     ...[...kept, ...onsets, ...carriers.slice(0, 2), ...carriers.slice(-1)].map(({ at }) => instantOf(at)),
   ];
-  const relevanceOf = relevanceIn(series, carriers, focus);
+  const relevanceOf = relevanceIn(carriers, focus);
   let left = series.flatMap((each) => {
     if (each.isPinned) return [];
     const i = instantOf(each.at);
     const nearness = 1 / (1 + Math.min(...anchors.map((anchor) => Math.abs(anchor - i))) / WEIGHTS.nearInstants);
-    // The decoders give undecoded bytes in angle brackets, and their shape is chance.
-    const isUnusual = usualShapes?.has(each.shape) === false && !each.data.startsWith("<");
-    const news =
-      (firsts.has(each) ? points.first : points.later) +
-      (isUnusual ? points.unusual : 0) +
-      (each.isTrouble ? points.trouble : 0);
+    const news = (firsts.has(each) ? points.first : points.later) + (each.isTrouble ? points.trouble : 0);
     const rarity = 1 / (1 + WEIGHTS.routineSlope * Math.log(shapes.get(each.shape)!.length));
     const general = points.near * nearness + news * (factors.far + (1 - factors.far) * nearness);
     const weight =
@@ -137,8 +120,8 @@ export function chosenOf(series: readonly Series[], choice: Choice, count: numbe
 }
 
 /** Returns the points that a line has for belonging to the violation, however routine it is. */
-function relevanceIn(series: readonly Series[], carriers: readonly Series[], focus: Focus): (each: Series) => number {
-  const { points, factors } = WEIGHTS;
+function relevanceIn(carriers: readonly Series[], focus: Focus): (each: Series) => number {
+  const { points } = WEIGHTS;
   const counts = groupedBy(
     carriers.flatMap(({ carries }) => carries),
     (value) => value,
@@ -152,30 +135,11 @@ function relevanceIn(series: readonly Series[], carriers: readonly Series[], foc
         each.at <= to &&
         (each.hosts.includes(host) || each.carries.length > 0 || each.sort === "log"),
     );
-  const spread = groupedBy(series.flatMap(idsOf), (id) => id);
-  const ids = new Set(
-    [...carriers.slice(0, 3), ...series.filter(isInCall)]
-      .flatMap(idsOf)
-      .filter((id) => spread.get(id)!.length <= ID_SERIES_MAX),
-  );
-  const resumed = series.flatMap(({ isPinned, opens, at, hosts: [host, peer] }) =>
-    isPinned && opens === "again"
-      ? (series.find((each) => each.at > at && each.request && each.hosts[0] === host && each.hosts[1] === peer) ?? [])
-      : [],
-  );
   return (each) => {
     const carried = each.carries.map((value) =>
       Math.min(1, Math.sqrt(CARRIERS_MAX / (counts.get(value)?.length ?? 1))),
     );
-    const isOld = focus.calls.length > 0 && focus.calls.every(({ from }) => each.at < from);
-    return (
-      Math.max(
-        points.carries * Math.max(0, ...carried) * (isOld ? factors.old : 1),
-        idsOf(each).some((id) => ids.has(id)) ? points.sharesId : 0,
-      ) +
-      (isInCall(each) ? points.inCall : 0) +
-      (resumed.includes(each) ? points.resumed : 0)
-    );
+    return points.carries * Math.max(0, ...carried) + (isInCall(each) ? points.inCall : 0);
   };
 }
 

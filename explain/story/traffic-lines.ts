@@ -6,12 +6,12 @@ import type { TraceRecord } from "../../sim/trace.ts";
 import { lossReasons, reconnectionsIn } from "../trace/breaks.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { type Message, messagesOf } from "../trace/messages.ts";
-import { cutAround } from "./exchanges.ts";
+import { brief } from "./brief.ts";
 import type { Fact } from "./facts.ts";
 import { groupedBy, type Habit } from "./habits.ts";
 import type { Origin } from "./sources.ts";
 import { stepsOf } from "./steps.ts";
-import { listed, ms, stepText, unquoted } from "./words.ts";
+import { listed, ms, stepText } from "./words.ts";
 
 export type Line = {
   /** Its place in the trace. A report comes before the record at its `at`. */
@@ -38,12 +38,13 @@ export type Line = {
   readonly isTrouble: boolean;
   /** For a message: its shape with its reply, but without its fate. */
   readonly exchange?: string;
+  /** For a request: the text of its reply. */
+  readonly reply?: string | undefined;
   readonly fates?: readonly ("lost" | "late")[];
 };
 
 const REQUEST_MAX = 200;
 const HEAD_MAX = 60;
-const QUOTED_MAX = 64;
 const REPLY_MAX = 110;
 const RECORD_MAX = 200;
 /** A message is late if it took this much longer than is usual between its hosts. */
@@ -150,26 +151,33 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
   const fateText = (message: Message, subject = ""): string => {
     if (fateOf(message) === null) return "";
     const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
-    return ` (${subject}${times === "" ? `never arrives: ${whyLost(message)}` : `arrives at ${times}`})`;
+    return ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
   };
   const shown = all.filter((message) => !message.isReply && !isCeremony(trace, message, fateOf(message) === null));
   let requests = 0;
   const copies = groupedBy(withTransactions(trace, shown), ({ at, from, text, isRequest }) =>
     isRequest ? `${requests++}` : `${trace[at]!.timeUs} ${from} ${text}`,
   );
+  const latest = new Map<string, string>();
+  const briefly = (text: string, length: number, kind: string): string => {
+    const short = brief(text, length, values, latest.get(kind));
+    latest.set(kind, text);
+    return short;
+  };
   return [...copies.values()].map((group): Line => {
     const { at, from, text, isRequest, reply } = group[0]!;
     const { event, timeUs, data } = trace[at]!;
     const sender = data!["code"] === undefined ? from : `${from} (${data!["code"]})`;
     const fates = [...group, ...(reply === null ? [] : [reply])].flatMap((each) => fateOf(each) ?? []);
     const receivers = listed(group.map((each) => `${each.to}${group.length > 1 ? fateText(each) : ""}`));
-    const said = brief(text!, REQUEST_MAX, values);
+    const kind = shapeOf(text!.slice(0, HEAD_MAX / 2));
+    const said = briefly(text!, REQUEST_MAX, kind);
     const answer = reply?.text?.replace(/^\S+ reply /, "");
     const waitedUs = reply === null ? 0 : trace[reply.at]!.timeUs - trace[group[0]!.arrivals[0] ?? at]!.timeUs;
     const replied =
       reply === null
         ? `${fates.length === 0 ? " -> no reply" : ""}`
-        : ` -> ${brief(answer!, REPLY_MAX, values)}${waitedUs > LATE_US ? ` (the reply is sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateText(reply, "the reply ")}`;
+        : ` -> ${briefly(answer!, REPLY_MAX, `${kind} ->`)}${waitedUs > LATE_US ? ` (the reply is sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateText(reply, "the reply ")}`;
     const words = isRequest
       ? `${sender} to ${receivers}: ${said}${fateText(group[0]!)}${replied}`
       : `${sender} sends ${said} to ${receivers}${group.length > 1 ? "" : fateText(group[0]!)}`;
@@ -192,6 +200,7 @@ function messageLines(trace: readonly TraceRecord[], values: readonly string[]):
       ...(!isRequest && sender === from && { origin: {} }),
       shape: `${exchange} ${[...new Set(fates)]}`,
       exchange,
+      reply: answer,
       request: {
         head: brief(text!, HEAD_MAX, []),
         shape: shapeOf(text!),
@@ -237,15 +246,6 @@ function isCeremony(
   if (!isRequest || typeof protocol !== "string" || !isOnTime) return false;
   if (reply?.text === "101") return true;
   return shownOf(protocol).statement(text!).role === "housekeeping" && reply !== null;
-}
-
-/** Long ids are cut. Long JSON loses its quotes, and gets spaces at which its line can break. */
-function brief(text: string, length: number, values: readonly string[]): string {
-  const isLongId = (word: string): boolean => /[a-z].*\d.*[a-z].*\d|^\d+$/i.test(word) && !values.includes(word);
-  const short = text.replace(/[\w-]{16,}/g, (word) => (isLongId(word) ? `${word.slice(0, 8)}…` : word));
-  const isJson = /[[{]\\?"|\{\w+:/.test(short) && short.length > QUOTED_MAX;
-  const plain = unquoted(short.replaceAll('\\"', '"')).replace(/,(?=\S+:|[[{])/g, ", ");
-  return cutAround(isJson ? plain : short, length, values);
 }
 
 function shapeOf(text: string): string {

@@ -1,6 +1,6 @@
 /**
- * The steps of a failure of guests, whose state is unknown but whose traffic is readable. The needed faults and the
- * sentences about the violation's objects are always shown. Other lines count for more if they carry those objects, are
+ * The steps of a failure of guests, whose state is unknown but whose traffic is readable. The needed faults, the
+ * sentences about the violation's objects and the findings of a service are always shown. Other lines count for more if they carry those objects, are
  * rare, show trouble, or are near such a line. What a host repeats is one line.
  */
 import type { StoryLine } from "../reruns/explain.ts";
@@ -13,6 +13,9 @@ import { describeRecord } from "../trace/describe.ts";
 import { wordsIn } from "./carriers.ts";
 import { groupedBy, type Habit } from "./habits.ts";
 import type { Origin, TracedLine } from "./sources.ts";
+import type { Findings } from "./service.ts";
+import { stuckLines } from "./stuck.ts";
+import { endLines } from "./traffic-end.ts";
 import { chosenOf, type Series } from "./traffic-choice.ts";
 import { focusOf, type Focus, faultLinesOf, receiptsOf } from "./traffic-focus.ts";
 import { type Line, medianOf, trafficLines } from "./traffic-lines.ts";
@@ -26,17 +29,19 @@ export type TrafficFailure = {
   readonly end: number | null;
   /** The faults that the failure needs. */
   readonly suspects: readonly Suspect[];
-  /** The same run without the first of them. */
-  readonly usual: Recording | undefined;
+  /** For a service. */
+  readonly findings?: Findings;
 };
+
+type Place = Pick<Line, "event" | "timeUs">;
 
 /** A system with more kinds of records is better explained by those. */
 const KINDS_MAX = 3;
 const STEPS_MAX = 26;
+/** Besides the findings of a service, which are most of its story. */
+const CONTEXT_MAX = 3;
 const SENTENCES_MAX = 8;
 const RESETS_MAX = 3;
-const END_LINES_MAX = 6;
-const HEADS_MAX = 3;
 const SCRIPTS_MAX = 3;
 
 /** `participants`: hosts whose observations may be only what they achieved, as in a workload. Messages show how. */
@@ -48,66 +53,75 @@ export function isOfTraffic({ outcome, reports }: Recording, participants: reado
 }
 
 export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
-  const { recording, habits, evidence, end, suspects, usual } = failure;
-  const { trace } = recording.outcome;
-  const focus = focusOf(evidence, trace, end);
-  const all = trafficLines(recording, habits, focus.values).filter(({ at }) => at < focus.until);
-  const faults = faultLinesOf(recording.outcome, suspects, focus.until);
+  const { recording, habits, evidence, end, suspects, findings } = failure;
+  const { outcome } = recording;
+  const { trace } = outcome;
+  const focus = { ...focusOf(evidence, trace, end), ...(findings && { values: findings.values }) };
+  const found = findings?.steps ?? [];
+  const needed = faultLinesOf(outcome, suspects, focus.until);
+  const others = (findings?.faults ?? []).filter((index) => !suspects.flat().includes(index)).map((index) => [index]);
+  const faults = [...faultLinesOf(outcome, others, focus.until), ...needed];
   const last = end === null ? undefined : trace[end]!;
   // The lines of the faults and of the violation already have these.
   const told = new Set([last?.event, ...faults.map(({ places }) => trace[places[0]!]!.event)]);
-  const lines = all.filter(({ sort, event }) => sort !== "machine" || !told.has(event));
-  const places = [...faults.flatMap(({ places }) => places), ...(end === null ? [] : [end])];
+  const taken = new Set([...found.map(({ at }) => at), ...(findings?.bystanders ?? [])]);
+  // The requests of a service stand for its operations and its connections.
+  const isImplied = ({ sort, isTrouble }: Line): boolean =>
+    sort === "operation" || (sort === "connection" && !isTrouble);
+  const lines = trafficLines(recording, habits, focus.values)
+    .filter(({ at, sort, event }) => at < focus.until && !(sort === "machine" && told.has(event)))
+    .filter((line) => findings === undefined || !(taken.has(line.at) || isImplied(line)));
+  const places = [
+    ...faults.flatMap(({ places }) => places),
+    ...found.map(({ at }) => at),
+    ...(end === null ? [] : [end]),
+  ];
   // Start-up ends with the first operation, fault or sentence. If the violation came first, it is the whole story.
   const begun = trace.findIndex(({ action }) => action === "client.invoke" || action === "nemesis.strike");
   const first = Math.min(begun < 0 ? Infinity : begun, lines.find(({ sort }) => sort === "sentence")?.at ?? Infinity);
   const started = first < focus.until ? first : 0;
-  const pinned = new Set(pinnedIn(lines, focus, places, faults.length === 0 ? started : Math.min(...places)));
-  const series = seriesOf(lines, focus, pinned, faults);
-  const usualShapes = usual && new Set(trafficLines(usual, habits, []).map(({ shape }) => shape));
+  const pinned = new Set(
+    findings ? [] : pinnedIn(lines, focus, places, faults.length === 0 ? started : Math.min(...places)),
+  );
+  const breaks = faults.flatMap(({ places }) => places);
+  const series = seriesOf(lines, focus, pinned, breaks, (x, y) => x.reply === y.reply);
+  const isWaiting = focus.until === trace.length;
+  // What a host keeps sending is a routine whatever the replies are.
+  const routines = isWaiting ? seriesOf(lines, focus, pinned, breaks, () => true) : [];
   const endUs = trace.at(-1)!.timeUs;
-  const endless = series.filter(({ sort, timeUs, repeats }) => {
+  const endless = routines.filter(({ sort, timeUs, repeats }) => {
     const lastUs = repeats.at(-1)?.timeUs ?? 0;
-    return (
-      focus.until === trace.length && sort === "message" && repeats.length > 1 && endUs - lastUs < (lastUs - timeUs) / 2
-    );
+    return sort === "message" && repeats.length > 1 && endUs - lastUs < (lastUs - timeUs) / 2;
   });
   const kept = series.filter(({ isPinned }) => isPinned);
-  const chosen = chosenOf(
-    series,
-    { focus, places, started, usualShapes, endless },
-    STEPS_MAX - kept.length - faults.length,
-  );
-  const step = (
-    at: number,
-    { event, timeUs }: Pick<Line, "event" | "timeUs">,
-    text: string,
-    mark = "",
-    origin?: Origin,
-  ) => ({
-    at,
-    line: { part: "step", text, step: { event, timeUs, mark }, origin } satisfies TracedLine,
-  });
+  const count = findings ? CONTEXT_MAX : STEPS_MAX - kept.length - faults.length;
+  const chosen = chosenOf(series, { focus, places, started, endless }, count);
+  const step = (at: number, text: string, mark = "", origin?: Origin, place: Place = trace[at]!): TracedLine => {
+    const { event, timeUs } = place;
+    return { part: "step", text, step: { event, timeUs, mark }, origin, at };
+  };
   const shown = series.filter((each) => each.isPinned || chosen.includes(each));
   const single = shown.filter(({ repeats }) => repeats.length === 0);
   const steps = [
-    ...shown.map((each) => step(each.at, each, textOf(each), "", each.origin)),
-    ...(focus.isOfOrder ? receiptsOf(single, trace, focus) : []).map(({ at, text }) => step(at, trace[at]!, text)),
-    ...faults.map(({ places: [at], text }) => step(at!, trace[at!]!, text, "fault")),
-  ].sort((x, y) => x.at - y.at);
+    ...shown.map((each) => step(each.at, textOf(each), "", each.origin, each)),
+    ...found.map(({ at, text, mark, origin }) => step(at, text, mark, origin)),
+    ...(focus.isOfOrder ? receiptsOf(single, trace, focus) : []).map(({ at, text }) => step(at, text)),
+    ...faults.map((each) => step(each.places[0]!, each.text, needed.includes(each) ? "fault" : "")),
+  ].sort((x, y) => x.at! - y.at!);
   if (last !== undefined)
-    steps.push(step(end!, last, cut(`${last.host} ${describeRecord(last)}`, 200), "violation", { isLast: true }));
+    steps.push(step(end!, cut(`${last.host} ${describeRecord(last)}`, 200), "violation", { isLast: true }));
   const left = lines.length - shown.reduce((sum, { repeats }) => sum + 1 + repeats.length, 0);
   // If no single fault is needed, the first loss of state stands for one.
   const reset = kept.find(({ loses, opens }) => loses !== undefined || opens === "again");
   const turn =
-    faults.length > 0 || reset === undefined
-      ? { at: faults.at(-1)?.places[0] ?? 0, name: "the fault" }
+    needed.length > 0 || reset === undefined
+      ? { at: needed.at(-1)?.places[0] ?? 0, name: "the fault" }
       : { at: reset.at, name: `#${reset.event}` };
   const note = `Left out: ${counted(left, "other step")}. \`explain --all\` lists them.`;
   return [
-    ...steps.map(({ line }) => line),
-    ...(focus.until < trace.length ? [] : endLines(series, { shown, endless }, focus, endUs, turn)),
+    ...steps,
+    ...(isWaiting ? stuckLines(recording, focus.hosts) : []),
+    ...endLines(routines, { shown, endless }, focus, endUs, turn),
     ...scriptNotes(trace, shown),
     ...(left === 0 ? [] : [{ part: "note", text: note, step: null } as const]),
   ];
@@ -168,16 +182,19 @@ function carries({ data }: Line, values: readonly string[]): boolean {
   return values.some((value) => data.includes(value) && wordsIn(data).has(value));
 }
 
-/** A series ends at a pause in it, and at anything that matters to its hosts: a fault, a sentence, a new connection. */
+/**
+ * A series ends at a pause in it, at a line that is not alike, and at anything that matters to its hosts: a sentence, a
+ * new connection, or the `places` of faults.
+ */
 function seriesOf(
   lines: readonly Line[],
   { values }: Focus,
   pinned: ReadonlySet<Line>,
-  faults: ReturnType<typeof faultLinesOf>,
+  places: readonly number[],
+  isAlike: (earlier: Line, later: Line) => boolean,
 ): Series[] {
   const isBreak = (line: Line): boolean => pinned.has(line) || line.sort === "machine" || line.opens !== undefined;
   const breaks = lines.filter(isBreak);
-  const places = faults.flatMap(({ places }) => places);
   const keyOf = (line: Line): string =>
     `${line.hosts} ${line.shape} ${values.filter((value) => carries(line, [value]))}`;
   const series = new Map<Line, Series>();
@@ -195,6 +212,7 @@ function seriesOf(
       const before = own[i - 1];
       const isNext =
         before !== undefined &&
+        isAlike(before, line) &&
         line.timeUs - before.timeUs <= 5 * gapUs &&
         !ends.some((at) => at > before.at && at < line.at);
       if (isNext && !pinned.has(line) && !pinned.has(before) && line.sort !== "sentence") parts.at(-1)!.push(line);
@@ -214,56 +232,4 @@ function seriesOf(
         });
   }
   return lines.flatMap((line) => series.get(line) ?? []);
-}
-
-/** In a run that waits in vain: what each host goes on sending, and what it has not sent since the fault. */
-function endLines(
-  series: readonly Series[],
-  { shown, endless }: { readonly shown: readonly Series[]; readonly endless: readonly Series[] },
-  { hosts }: Focus,
-  endUs: number,
-  fault: { readonly at: number; readonly name: string },
-): StoryLine[] {
-  const lastOf = (each: Series): Line => each.repeats.at(-1) ?? each;
-  const byHost = groupedBy(
-    series.filter(({ sort }) => sort === "message"),
-    (each) => each.hosts[0]!,
-  );
-  const resets = series.filter(({ at, opens, loses }) => at >= fault.at && (opens === "again" || loses !== undefined));
-  // Only a message that was lost, or whose receiver may have forgotten it, needs repeating. Bytes cannot be compared.
-  const isDue = ({ hosts: [from, ...to], fates, data }: Line): boolean =>
-    !data.startsWith("<") &&
-    (fates?.includes("lost") === true ||
-      resets.some(({ hosts: [host, peer], opens }) =>
-        opens ? host === from && to.includes(peer!) : to.includes(host!),
-      ));
-  const heads = (some: readonly Line[]): string =>
-    [...new Map(some.map(({ request }) => [request!.shape, request!.head])).values()].slice(-HEADS_MAX).join("; ");
-  const texts = [...byHost]
-    .sort(([x], [y]) => Number(hosts.has(y)) - Number(hosts.has(x)))
-    .flatMap(([host, own]) => {
-      const isGoing = (each: Series): boolean => endless.includes(each);
-      const going = own
-        .filter((each) => isGoing(each) && !(shown.includes(each) && lastOf(each).data === each.data))
-        .slice(-2)
-        .map((each) => `${lastOf(each).text} (${each.repeats.length + 1} like it since ${ms(each.timeUs)})`);
-      const later = [...new Set(own.flatMap((each) => (lastOf(each).at > fault.at ? each.request!.shape : [])))];
-      const ceased = own
-        .filter((each) => isDue(each) && !later.some((shape) => isLike(shape, each.request!.shape)))
-        .sort((x, y) => lastOf(x).at - lastOf(y).at);
-      const silentUs = Math.max(...own.map((each) => lastOf(each).timeUs));
-      return [
-        ...going,
-        ...(!own.some(isGoing) && silentUs < endUs / 2 ? [`${host} sends no new message after ${ms(silentUs)}`] : []),
-        ...(ceased.length === 0 ? [] : [`${host} sent these before ${fault.name}, and never after: ${heads(ceased)}`]),
-      ];
-    });
-  return texts.slice(0, END_LINES_MAX).map((text) => ({ part: "end", text, step: null }));
-}
-
-/** One shape has all the words of the other, as when a message is sent again with a further field. */
-function isLike(later: string, earlier: string): boolean {
-  const [now, before] = [later.split(" "), earlier.split(" ")];
-  const shared = before.filter((word) => now.includes(word)).length;
-  return shared === before.length || (shared === now.length && 2 * shared > before.length);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { serviceSteps } from "./service.ts";
+import { serviceFindings } from "./service.ts";
 
 /** Each line is [request, response, source line] of the API, [request, response] of a client, or a fault's kind. */
 function told(lines, violation = 'the query returned {"stock":985}', proof = []) {
@@ -17,8 +17,11 @@ function told(lines, violation = 'the query returned {"stock":985}', proof = [])
     })
     .map((record, event) => ({ ...record, event, timeUs: event * 1000 }));
   const evidence = { lines: [violation].flat(), proof };
-  const steps = serviceSteps({ trace, evidence, end: null, clients: ["c1"], strikes: [] });
-  return steps.map(({ text, step }) => `${text}${step.mark && ` <- ${step.mark}`}`);
+  const { steps, faults } = serviceFindings({ trace, evidence, end: null, clients: ["c1"], strikes: [] });
+  return [
+    ...steps.map(({ text, mark }) => `${text}${mark && ` <- ${mark}`}`),
+    ...faults.map((each) => `fault ${each}`),
+  ];
 }
 
 const RESERVE = ["update products set stock = stock - '1'", "UPDATE 1", "a.js:1"];
@@ -29,7 +32,7 @@ test("a wrong sum is told by the write that a fault parted from its usual second
   expect(told([...ORDER, ...ORDER, LOST, RESERVE, "kill"])).toEqual([
     "c1 to api: POST /orders -> no response",
     `api (a.js:1) to db: ${RESERVE[0]} -> UPDATE 1 <- not followed by the usual INSERT (a.js:2)`,
-    "kill of api <- fault",
+    "fault 0",
   ]);
 });
 

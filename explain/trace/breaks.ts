@@ -23,21 +23,29 @@ const PER_REQUEST = { endsMin: 3, writesMax: 3 } as const;
 /** Returns the function that words the reason. A connection resends what is dropped, so there it also names its end. */
 export function lossReasons(trace: readonly TraceRecord[]): (message: Message) => string {
   const breaks = trace.flatMap((record, at) =>
-    /^net\.(drop|close|blackhole)$/.test(record.action) || CRASH.test(record.action) ? { ...record, at } : [],
+    /^net\.(drop|close|blackhole|segment)$/.test(record.action) || CRASH.test(record.action) ? { ...record, at } : [],
   );
   return ({ at, from, to }) => {
     const { action, data: sent } = trace[at]!;
     const isStream = action === "net.write";
     const causes = new Set<string>();
+    let isReceived = false;
     for (const { at: place, action, host, data = {} } of breaks) {
       if (host !== from && host !== to) continue;
       const [own, other] = host === from ? ["port", "peerPort"] : ["peerPort", "port"];
       const isOfConnection = isStream && data[own] === sent!["port"] && data[other] === sent!["peerPort"];
       if (action === "net.blackhole" && isOfConnection) causes.add("blackhole");
       if (place < at) continue;
-      if (action === "net.drop") {
+      if (action === "net.segment") {
+        // The first sequence number is that of the SYN.
+        const isOwn = host === from && data["port"] === sent!["port"] && data["fromPort"] === sent!["peerPort"];
+        if (isStream && isOwn && !isReceived && Number(data["ack"]) > Number(sent!["position"])) {
+          isReceived = true;
+          causes.clear();
+        }
+      } else if (action === "net.drop") {
         const isOwn = isStream ? data["fromPort"] === sent!["port"] : data["ordinal"] === sent!["ordinal"];
-        if (host !== from || data["to"] !== to || "segment" in data !== isStream || !isOwn) continue;
+        if (host !== from || data["to"] !== to || "segment" in data !== isStream || !isOwn || isReceived) continue;
         if (data["reason"] !== "broken") causes.add(DROPS[data["reason"] as DropReason]);
         if (!isStream) break;
       } else if (isStream && (CRASH.test(action) || (action === "net.close" && isOfConnection))) {
@@ -46,7 +54,9 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
         break;
       }
     }
-    return [...causes].slice(-2).join(", then ") || `${to} does not read it`;
+    const why = [...causes].slice(-2).join(", then ");
+    if (why === "") return `is never read by ${to}`;
+    return isReceived ? `arrives, but is never read by ${to}: ${why}` : `never arrives: ${why}`;
   };
 }
 

@@ -1,6 +1,6 @@
 /** Records of a trace in words: who did what, to whom. */
 import { show } from "../../checkers/history.ts";
-import { SQLITE } from "../../runtime/undecided.ts";
+import { STALL, SQLITE } from "../../runtime/undecided.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { counted } from "../../runtime/numbers.ts";
 
@@ -66,6 +66,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "host.wipe": () => "has its disk wiped",
   "host.log": ({ message, ...details }) => {
     const { protocol, to, requests, responses, code } = details;
+    if (String(message).startsWith(STALL)) return `is delayed by the simulator: ${message}`;
     if (protocol !== SQLITE) return `logs: ${message}${rest(details)}`;
     return requests === undefined
       ? `gets from ${to}: ${responses}`

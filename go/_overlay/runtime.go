@@ -17,6 +17,7 @@ const (
 	simTick      = 1012
 	simPause     = 1013
 	simCPUs      = 1014
+	simStack     = 1015
 )
 
 const (
@@ -32,6 +33,11 @@ const (
 	// How many steps a goroutine may go on to release its locks before it pauses.
 	simUnlockSteps = 200
 	simStackBytes  = 16384
+	simDumpBytes   = 4 << 20
+	// The host asks for the stacks of all goroutines, and then discards the program.
+	simDump = -2
+	// The calls that send.
+	simWrite, simWritev, simSendto, simSendmsg = 64, 66, 206, 211
 )
 
 // The host stores the result at the waiter's address.
@@ -66,9 +72,15 @@ var (
 	simStepsLeft int64
 	// Locks minus unlocks of all goroutines, and its least value since the last tick.
 	simLocks, simLocksMin int64
+
+	// Whether the host wants the stack of each send (runtime/guests/go/stacks.ts), and the memory for that.
+	simIsFollowed bool
+	simText       [simStackBytes]byte
+	simThread     [unsafe.Sizeof(m{})]byte
 )
 
 func init() {
+	simIsFollowed = simKernel(simStack, 0, 0, 0, 0, 0, 0) != 0
 	simYieldOneIn = uint32(simKernel(simRate, 0, 0, 0, 0, 0, 0))
 	simPreemptOneIn = uint32(simKernel(simRate, 2, 0, 0, 0, 0, 0))
 	simProcessors = int(simKernel(simCPUs, 0, 0, 0, 0, 0, 0))
@@ -95,6 +107,9 @@ func SimCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int64 {
 	// The goroutine may hold the lock of a descriptor, so it rather pauses at its next other step.
 	if simStepsLeft -= simCallSteps; simStepsLeft < -2*simUnlockSteps {
 		simStep(0)
+	}
+	if simIsFollowed && (trap == simWrite || trap == simWritev || trap == simSendto || trap == simSendmsg) {
+		simTellStack()
 	}
 	return simCall(trap, a1, a2, a3, a4, a5, a6)
 }
@@ -155,6 +170,11 @@ func simReport() {
 func simEvent() bool {
 	simEvents, simYields, simRandom = simEvents+1, 0, 0
 	address := simKernel(simCompleted, 0, 0, 0, 0, 0, 0)
+	if address == simDump {
+		stacks := make([]byte, simDumpBytes)
+		length := Stack(stacks, true)
+		simKernel(simStack, int64(uintptr(unsafe.Pointer(&stacks[0]))), int64(length), 0, 0, 0, 0)
+	}
 	if address < 0 {
 		// Nothing can wake the program. With this goroutine blocked too, the runtime reports the deadlock.
 		block()
@@ -244,4 +264,25 @@ func simPreempt() {
 		simYields++
 		gp.stackguard0 = stackPreempt
 	}
+}
+
+// simTellStack gives the host the stack of this goroutine, and leaves no trace in the program: it allocates nothing, and
+// cannot grow the stack. A traceback changes the caches and the random state of the thread, so those are restored.
+//
+//go:nosplit
+func simTellStack() {
+	systemstack(simPrintStack)
+}
+
+func simPrintStack() {
+	g0 := getg()
+	memmove(unsafe.Pointer(&simThread), unsafe.Pointer(g0.m), unsafe.Sizeof(m{}))
+	g0.m.traceback = 1
+	g0.writebuf = simText[:0]
+	// The switch to the system stack has saved the goroutine's registers.
+	traceback(^uintptr(0), ^uintptr(0), 0, g0.m.curg)
+	length := len(g0.writebuf)
+	g0.writebuf = nil
+	memmove(unsafe.Pointer(g0.m), unsafe.Pointer(&simThread), unsafe.Sizeof(m{}))
+	simKernel(simStack, int64(uintptr(unsafe.Pointer(&simText))), int64(length), 0, 0, 0, 0)
 }

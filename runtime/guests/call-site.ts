@@ -7,6 +7,7 @@ import { promiseHooks } from "node:v8";
 import { eventHooks, ORIGINS } from "../event-hooks.ts";
 import { type AnyFunction, current as currentHost, runAs } from "../guards/kit.ts";
 import type { Internal } from "./internals.ts";
+import { packageCallsIn } from "./package-calls.ts";
 import { GUEST_ROOT } from "./project/project.ts";
 
 /** V8 formats `stack` when it is first read, so keeping one is cheap. */
@@ -27,6 +28,19 @@ const ENHANCE_STACK = "kEnhanceStackBeforeInspector";
 const EMITTED = /\nEmitted 'error' event(?: on (\S*) instance)? at:(.*)/s;
 /** Packages, and Seedbed's own guests in a clone. */
 const FOREIGN = /(?:^|\/)(?:node_modules\/|servers\/\w+\/emulator\/|services\/default-client\/)/;
+
+/** For a run that is too long for `followCallSites`: only the present stack. */
+export function presentPackageCalls(): ReturnType<typeof packageCallsIn> {
+  return packageCallsIn([presentStack()]);
+}
+
+function presentStack(): string {
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  Object.assign(Error, { stackTraceLimit: FRAMES_MAX, prepareStackTrace: undefined });
+  const { stack = "" } = new Error("where");
+  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  return stack;
+}
 
 /** Call it in the first event of the boot, before the program's code runs. */
 export function followCallSites(process: Internal, globals: Internal, isFollowing: () => boolean): void {
@@ -80,6 +94,12 @@ export function followCallSites(process: Internal, globals: Internal, isFollowin
   };
   eventHooks().afterBoot.push(runAs(null, () => promiseHooks.createHook(hooks)) as () => void);
   eventHooks().stackOf = (promise) => origins.get(promise)?.stack;
+  eventHooks().libraryCalls = () => {
+    const origin = here();
+    const chain: Origin[] = [];
+    for (let each: Origin | null = origin; each !== null; each = each.earlier) chain.push(each);
+    return packageCallsIn([...chain, origin.promised].map((each) => each?.stack ?? ""));
+  };
   eventHooks().callSite = () => {
     const places = new Set<string>();
     const follow = (from: Origin | null): void => {
@@ -113,10 +133,7 @@ export function originOf(error: unknown, rejected?: Promise<unknown>): readonly 
 
 /** Where the guest is now: the calls to show, and the outermost function of the program, or else of a package. */
 export function guestCalls(): { readonly frames: readonly string[]; readonly outermost: string | undefined } {
-  const { stackTraceLimit, prepareStackTrace } = Error;
-  Object.assign(Error, { stackTraceLimit: FRAMES_MAX, prepareStackTrace: undefined });
-  const { stack = "" } = new Error("where");
-  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  const stack = presentStack();
   const all = [...stack.matchAll(FRAME)];
   const [text = "", , file] = all.findLast(([, , each]) => !FOREIGN.test(each!)) ?? all.at(-1) ?? [];
   const name = /^at (?:async )?(\S+).* \(/.exec(text)?.[1];

@@ -16,7 +16,7 @@ import { makeUdp } from "./bindings/udp.ts";
 import { makeZlib } from "./bindings/zlib.ts";
 import { addBrowserGlobals } from "./browser/browser.ts";
 import { makeChannels } from "./browser/channels.ts";
-import { followCallSites } from "./call-site.ts";
+import { followCallSites, presentPackageCalls } from "./call-site.ts";
 import { Assets } from "./files/assets.ts";
 import { foldersOf, makeFiles } from "./files/binding.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
@@ -117,6 +117,7 @@ export function bootGuest(
   completeGlobals(globals, library, channels);
   if (options.isBrowser === true) addBrowserGlobals(boot, globals, (id) => library.load(id));
   const isFollowing = scrutiny().isTracingContents ? () => true : eventHooks().followsCallSites;
+  eventHooks().libraryCalls = presentPackageCalls;
   if (isFollowing !== undefined) followCallSites(process, globals, isFollowing);
   for (const name of options.channels ?? [])
     library.load("diagnostics_channel")["subscribe"](name, (message: unknown) => host.observe(name, () => message));

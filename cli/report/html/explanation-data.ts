@@ -9,7 +9,8 @@ import { HEADINGS } from "../explanation.ts";
 import { hasEffect } from "../../../explain/story/faults.ts";
 import { wrongRecord } from "../../../explain/story/leads.ts";
 import { lostUpdateSteps } from "../../../explain/story/lost-update.ts";
-import { serviceSteps } from "../../../explain/story/service.ts";
+import { serviceFindings } from "../../../explain/story/service.ts";
+import { trafficSteps } from "../../../explain/story/traffic.ts";
 import { failedIn } from "../../../explain/story/story.ts";
 import { DECISIVE } from "../../../explain/story/words.ts";
 import type { PageExplanation } from "./page-data.ts";
@@ -26,17 +27,16 @@ export function stepsPart(outcome: RunOutcome, scenario: Scenario): PageExplanat
   const ofLostUpdate = lostUpdateSteps(trace, evidence);
   if (ofLostUpdate !== null)
     return { lines: ofLostUpdate.map(({ text, step }) => ({ text, step })), curve: [], decisiveEvent: null };
-  const steps = serviceSteps({
-    trace,
-    evidence,
-    end,
-    clients: contextOf(result.input.settings as Settings, scenario).clients,
-    strikes: trace
-      .slice(0, end ?? trace.length)
-      .filter(({ action, data }) => action === "nemesis.strike" && hasEffect(Number(data!["fault"]), trace))
-      .slice(-FAULTS_MAX),
-  });
-  if (steps === null) return null;
+  const strikes = trace
+    .slice(0, end ?? trace.length)
+    .filter(({ action, data }) => action === "nemesis.strike" && hasEffect(Number(data!["fault"]), trace))
+    .slice(-FAULTS_MAX);
+  const { clients } = contextOf(result.input.settings as Settings, scenario);
+  const findings = serviceFindings({ trace, evidence, end, clients, strikes });
+  if (findings === null) return null;
+  const suspects = strikes.map(({ data }) => [Number(data!["fault"])]);
+  const recording = { outcome, reports: [] };
+  const steps = trafficSteps({ recording, habits: new Map(), evidence, end, suspects, findings });
   const text = "Reruns took too long, so the last faults are shown, whether or not the failure needs them.";
   return {
     lines: [{ text, step: null }, ...steps.map(({ text, step }) => ({ text, step }))],

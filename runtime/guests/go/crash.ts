@@ -3,7 +3,7 @@
 /** The runtime writes these words by themselves, before the message. */
 export const CRASH_START: RegExp = /^(?:panic|fatal error): /;
 
-const GOROUTINE = /^goroutine \d+ .*:$/m;
+export const GOROUTINE: RegExp = /^goroutine \d+ .*:$/m;
 const FRAME = /^(?:created by )?(.+?)(?:\([^()]*\)| in goroutine \d+)?\n\t(.+?:\d+)/gm;
 /** Where a crash passes through, and is not caused. */
 const PLUMBING = /^(?:panic$|runtime[./]|internal\/|sync\.|syscall\/js\.)/;
@@ -23,6 +23,13 @@ export function goroutineCalls(stack: string): { readonly frames: readonly strin
     frames: [...shown].map(([, name, place]) => `${name} (${place})`),
     place: (own.at(-1) ?? added.at(-1) ?? all.at(-1))?.[1] ?? "a goroutine",
   };
+}
+
+/** From the stack of one goroutine: the calls of the program and its modules, the innermost first. */
+export function userFrames(stack: string): { readonly name: string; readonly place: string }[] {
+  return [...stack.split("\ncreated by ")[0]!.matchAll(FRAME)].flatMap(([, name = "", place = ""]) =>
+    PLUMBING.test(name) || STANDARD.test(name) || /^(?:seedbed|golang\.org\/x)\//.test(name) ? [] : { name, place },
+  );
 }
 
 /** Its stack has Go's message, and the frames of the first goroutine that runs the program's own code. */

@@ -6,6 +6,7 @@
  * before the next one arrives. Only a stall, in which time passes, makes them overlap.
  */
 import type { Host } from "../../../sim/host.ts";
+import { STALL } from "../../undecided.ts";
 
 /** One in how many locks and unlocks yields. Zero is never. */
 const YIELD_ONE_IN = [0, 0, 2, 4, 16, 64];
@@ -61,7 +62,7 @@ export class Interleaving {
     if (STANDARD.test(caller)) return 0;
     const delayUs = Math.min(this.#host.random.pick(STALL_US), this.#stallUsMax);
     this.#creditUs -= delayUs;
-    this.#host.log(`a goroutine stalls for ${delayUs / 1000} ms at a lock in ${caller}`);
+    this.#host.log(`${STALL} ${delayUs / 1000} ms at a lock in ${caller}`);
     return delayUs;
   }
 

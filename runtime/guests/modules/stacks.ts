@@ -5,6 +5,7 @@
 import { SourceMap } from "node:module";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
+import type { SourceMapText } from "../../guest-scripts.ts";
 import { current, runAs } from "../../guards/kit.ts";
 import type { Internals } from "../internals.ts";
 import type { Project } from "../project/project.ts";
@@ -13,6 +14,7 @@ import type { Source } from "./source.ts";
 /** The modules of one boot, by their paths in the guest. */
 export type Frames = { readonly project: Project; readonly sources: Map<string, Source> };
 
+type Parsed = { readonly map: SourceMap; readonly folder: string } | null;
 type Format = (global: object, error: object, sites: NodeJS.CallSite[]) => unknown;
 
 /**
@@ -25,7 +27,8 @@ const INFERRED = /(?<=at Immediate\.)_onImmediate(?= )| \[as _onImmediate\]/g;
 const ofBoots = new WeakMap<object, Frames>();
 /** For a stack that is first read outside of its boot's events. */
 const latest = new Map<string, readonly [Project, Source]>();
-const maps = new WeakMap<Source, { readonly map: SourceMap; readonly folder: string } | null>();
+const maps = new WeakMap<Source, Parsed>();
+const packageMaps = new WeakMap<Source, Parsed>();
 let isInstalled = false;
 
 /** Returns the function that announces each module. Called in the boot's first event. */
@@ -37,6 +40,19 @@ export function followStacks(internals: Internals, project: Project): (name: str
     sources.set(name, source);
     if (latest.get(name)?.[1] !== source) latest.set(name, [project, source]);
   };
+}
+
+/** "file:line" for a frame of a package, in its sources if it has a map. */
+export function placeInPackage(name: string, line: number, column: number): string {
+  const source = latest.get(name)?.[1];
+  if (source !== undefined && !packageMaps.has(source)) packageMaps.set(source, parsed(source.packageMap()));
+  const found = source && packageMaps.get(source);
+  const entry = found?.map.findEntry(line - 1, column - 1);
+  if (entry === undefined || !("originalSource" in entry) || entry.originalSource === undefined)
+    return `${name}:${line}`;
+  // A bundler may name its sources by URLs, as in webpack://name/./src/a.ts.
+  const file = path.resolve(found!.folder, entry.originalSource.replace(/^\w+:\/\/[^/]*\//, ""));
+  return `${path.posix.join(name, path.relative(source!.file, file).replaceAll(path.sep, "/"))}:${entry.originalLine + 1}`;
 }
 
 /** People need no columns. */
@@ -83,14 +99,13 @@ function withSourcePlace(stack: string, site: NodeJS.CallSite, boot: Frames | un
   return stack.replace(`${name}:${line}:${column}`, () => `${shown}:\0${originalLine + 1}:${originalColumn + 1}`);
 }
 
-function mapOf(source: Source): { readonly map: SourceMap; readonly folder: string } | null {
-  if (!maps.has(source)) {
-    const { map } = source;
-    const payload = map === null ? null : JSON.parse(map.text);
-    maps.set(
-      source,
-      map && { map: new SourceMap(payload), folder: path.resolve(map.file, "..", payload.sourceRoot ?? "") },
-    );
-  }
+function mapOf(source: Source): Parsed {
+  if (!maps.has(source)) maps.set(source, parsed(source.map));
   return maps.get(source)!;
+}
+
+function parsed(map: SourceMapText | null): Parsed {
+  if (map === null) return null;
+  const payload = JSON.parse(map.text);
+  return { map: new SourceMap(payload), folder: path.resolve(map.file, "..", payload.sourceRoot ?? "") };
 }

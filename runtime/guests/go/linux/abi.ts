@@ -57,7 +57,7 @@ const NAMES: { readonly [first: number]: string } = {
   434: "pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2",
   452: "fchmodat2",
   1000: `await pollOpen pollWait pollReset pollSetDeadline pollUnblock completed interleavingRate stall mappingBytes
-    signalAction signalReceive tick pause processors`,
+    signalAction signalReceive tick pause processors stack`,
 };
 
 export const CALL_NAMES: ReadonlyMap<number, string> = new Map(

@@ -6,6 +6,7 @@ import { DiskError, type Host } from "../../../../sim/host.ts";
 import { Interleaving } from "../interleaving.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Spinning } from "../spinning.ts";
+import { Stacks } from "../stacks.ts";
 import { CALL_NAMES, ERRNO } from "./abi.ts";
 import { descriptorCalls } from "./descriptor-calls.ts";
 import { errnoOfDisk, Volume } from "./volume.ts";
@@ -54,7 +55,7 @@ export type Kernel = {
 /** Go's library tries these first, and uses other calls if the kernel lacks them. */
 const OPTIONAL = "sendfile copy_file_range statx faccessat2 fchmodat2 openat2 pidfd_open riscv_hwprobe".split(" ");
 const CHILDREN = ["clone", "clone3", "execve", "execveat"];
-const DEADLOCK = -1;
+const [DEADLOCK, DUMP] = [-1, -2];
 const NO_MORE_TICKS = Number.MAX_SAFE_INTEGER;
 
 export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
@@ -64,6 +65,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
   const device = hooks.writeDevice && makeDevice(task, hooks.writeDevice);
   const volume = new Volume(task, hooks.onMissing);
   const interleaving = new Interleaving(host, hooks.stallUsMax);
+  const stacks = new Stacks(host.name, () => task.wake(DUMP));
   const calls: Calls = {
     ...Object.fromEntries(OPTIONAL.map((name) => [name, () => ERRNO.ENOSYS])),
     // Go copies by itself only after this error.
@@ -88,6 +90,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
       const text = Buffer.from(memory.bytes(stack, length)).toString();
       return task.block((finish) => hooks.spinning?.pause(entry, text, () => finish(0)));
     },
+    stack: (text, length) => stacks.hear(Buffer.from(memory.bytes(text, length)).toString()),
     await: (_ticket, waiter) => {
       task.setWaiter(waiter);
       return 0;
@@ -112,6 +115,8 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
     } catch (error) {
       if (error instanceof DiskError) return errnoOfDisk(error);
       throw error;
+    } finally {
+      if (handler !== calls["stack"]) stacks.forget();
     }
   };
   return {

@@ -1,0 +1,60 @@
+/** Gives the steps of guests the few calls of their libraries that tell one step from another. */
+import { type LibraryCall, OWN } from "../../runtime/library-calls.ts";
+import type { Recording } from "../reruns/recording.ts";
+import { groupedBy } from "./habits.ts";
+import type { TracedLine } from "./sources.ts";
+
+type Stack = readonly LibraryCall[];
+
+const CALLS_MAX = 4;
+
+export function withLibraryCalls(story: readonly TracedLine[], { libraryCalls, outcome }: Recording): TracedLine[] {
+  const choose = chooserFor([...(libraryCalls?.values() ?? [])]);
+  return story.map(({ at = -1, ...line }) => {
+    const all = libraryCalls?.get(at);
+    if (line.step === null || all === undefined) return line;
+    const { action = "", data = {} } = outcome.trace[at] ?? {};
+    const added = all.filter(({ library }) => library !== OWN);
+    // A command that the user's code has given to a driver speaks for itself.
+    const isDirect = "requests" in data && data["code"] !== undefined && new Set(added.map(libraryOf)).size === 1;
+    // A step of a Node program names the user's line anyway.
+    const own = all.filter(({ library, key }) => library === OWN && key.includes(".go:"));
+    const chosen = isDirect ? added.slice(0, 1) : added.length > 0 ? choose(added) : own.slice(0, CALLS_MAX);
+    const calls = [...new Set(chosen.map((call) => call.text()))];
+    return calls.length === 0 ? line : { ...line, step: { ...line.step, calls, isSent: action.startsWith("net.") } };
+  });
+}
+
+/**
+ * Of a stack, the chooser keeps a few calls of the library under test, and one of the driver below it. That library is
+ * the outermost that the user's code ever calls, or else the largest.
+ */
+function chooserFor(stacks: readonly Stack[]): (stack: Stack) => Stack {
+  const distinct = [...new Map(stacks.map((stack) => [stack.map(({ key }) => key).join(), stack])).values()];
+  const called = new Set(
+    distinct.flatMap((stack) => stack.filter((_, i) => stack[i + 1]?.library === OWN).map(libraryOf)),
+  );
+  const counts = groupedBy(
+    distinct.flatMap((stack) => [...new Set(stack.flatMap(({ library, key }) => [library, key]))]),
+    (name) => name,
+  );
+  const countOf = (name: string): number => counts.get(name)!.length;
+  // A call that most of a library's stacks have, such as the one that writes to its socket.
+  const isPlumbing = ({ library, key }: LibraryCall): boolean =>
+    countOf(key) > 2 && 2 * countOf(key) > countOf(library);
+  return (stack) => {
+    const names = stack.map(libraryOf);
+    const tested =
+      names.findLast((name) => called.has(name)) ?? names.reduce((x, y) => (countOf(y) > countOf(x) ? y : x));
+    const tellingOf = (name: string): Stack => {
+      const own = [...new Map(stack.flatMap((call) => (call.library === name ? [[call.key, call]] : []))).values()];
+      const first = own.findIndex((call) => !isPlumbing(call));
+      return own.slice(Math.max(0, first));
+    };
+    return [...(names[0] === tested ? [] : tellingOf(names[0]!).slice(0, 1)), ...tellingOf(tested)].slice(0, CALLS_MAX);
+  };
+}
+
+function libraryOf({ library }: LibraryCall): string {
+  return library;
+}

@@ -1,0 +1,74 @@
+/** What the hosts of a failure wait for at the end of the run, and what they have not tried again. */
+import type { Waiting } from "../../runtime/library-calls.ts";
+import { counted } from "../../runtime/numbers.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import type { StoryLine } from "../reruns/explain.ts";
+import type { Recording } from "../reruns/recording.ts";
+import { type Message, messagesOf } from "../trace/messages.ts";
+import { groupedBy } from "./habits.ts";
+import { cut, ms } from "./words.ts";
+
+const HOSTS_MAX = 2;
+const STACKS_MAX = 5;
+const REQUEST_MAX = 60;
+/** What began this shortly before the end may still be under way, or be waiting for its back-off. */
+const RECENT_SHARE = 1 / 3;
+/** The states in which a goroutine usually waits for work. The others come first. */
+const IDLE = /^(?:select|IO wait|sleep|chan receive)$/;
+
+export function stuckLines(
+  { outcome: { trace }, waiting = new Map() }: Recording,
+  named: ReadonlySet<string>,
+): StoryLine[] {
+  const messages = messagesOf(trace);
+  const ofGo = [...waiting.keys()].sort((x, y) => Number(named.has(y)) - Number(named.has(x)));
+  const texts = [
+    ...[...named].slice(0, HOSTS_MAX).flatMap((host) => connectionTexts(host, trace, messages)),
+    ...ofGo
+      .slice(0, named.has(ofGo[0] ?? "") ? 1 : HOSTS_MAX)
+      .flatMap((host) => goroutineTexts(host, waiting.get(host)!)),
+  ];
+  return texts.map((text) => ({ part: "end", text, step: null }));
+}
+
+function connectionTexts(host: string, trace: readonly TraceRecord[], messages: readonly Message[]): string[] {
+  const booted = trace.findLastIndex((record) => record.host === host && record.action === "host.boot");
+  const oldUs = trace.at(-1)!.timeUs * (1 - RECENT_SHARE);
+  const own = trace.slice(Math.max(0, booted)).filter((record) => record.host === host);
+  const dialed = own.filter(
+    ({ action, data }) => action === "net.refused" || (action === "net.open" && !data!["isAccepted"]),
+  );
+  const endOf = (port: unknown, sinceUs: number): TraceRecord | undefined =>
+    own.find(
+      ({ action, data, timeUs }) => /^net\.(end|close)$/.test(action) && data!["port"] === port && timeUs >= sinceUs,
+    );
+  const lost = [...groupedBy(dialed, ({ data }) => `${data!["peer"]}`)].flatMap(([peer, all]) => {
+    const ends = all.map((each) => (each.action === "net.refused" ? each : endOf(each.data!["port"], each.timeUs)));
+    const ended = ends.filter((each) => each !== undefined).sort((x, y) => x.timeUs - y.timeUs);
+    const last = ended.at(-1);
+    if (last === undefined || last.timeUs > oldUs || last.timeUs < all.at(-1)!.timeUs) return [];
+    const what =
+      last.action === "net.refused" ? `failed to connect to ${peer}` : `lost or closed a connection to ${peer}`;
+    const open = ends.length === ended.length ? "" : ` (${counted(ends.length - ended.length, "other")} still open)`;
+    return `${host} ${what} at ${ms(last.timeUs)} (#${last.event}), and has not tried to connect again${open}`;
+  });
+  const unanswered = messages.findLast(({ at, from, isRequest, reply }) => {
+    if (from !== host || at < booted || !isRequest || (reply?.arrivals.length ?? 0) > 0) return false;
+    return trace[at]!.timeUs <= oldUs && endOf(trace[at]!.data!["port"], trace[at]!.timeUs) === undefined;
+  });
+  if (unanswered === undefined) return lost;
+  const { at, to, text } = unanswered;
+  const since = `${ms(trace[at]!.timeUs)} (#${trace[at]!.event})`;
+  return [...lost, `${host} has waited since ${since} for the reply of ${to} to ${cut(text!, REQUEST_MAX)}`];
+}
+
+function goroutineTexts(host: string, all: readonly Waiting[]): string[] {
+  const rest = all.length - STACKS_MAX;
+  return [
+    ...all
+      .toSorted((x, y) => Number(IDLE.test(x.state)) - Number(IDLE.test(y.state)))
+      .slice(0, STACKS_MAX)
+      .map(({ count, state, calls }) => `${host} has ${counted(count, "goroutine")} in ${state}: ${calls.join(" < ")}`),
+    ...(rest > 0 ? [`${host} has goroutines at ${counted(rest, "more place")}`] : []),
+  ];
+}

@@ -1,0 +1,24 @@
+/** The calls in the stacks of a guest, at the lines of their sources. */
+import { type LibraryCall, OWN } from "../library-calls.ts";
+import { placeInPackage } from "./modules/stacks.ts";
+import { GUEST_ROOT } from "./project/project.ts";
+
+const FRAME = new RegExp(`at (?:async )?(?:(.*) \\()?(${GUEST_ROOT}/[^():\\n]+):(\\d+):(\\d+)\\)?$`, "gm");
+const IN_PACKAGE = /^.*\/node_modules\/(?=((?:@[^/]+\/)?[^/]+))/;
+/** What V8 adds to the name of a function, and what compilers call the parts of an async one. */
+const NOISE = / \[as [^\]]*\]|^Object\.(?=\w)|^(?:\w+\.)?<anonymous>$/g;
+const HELPER = /^(?:step|fulfilled|rejected|__awaiter|__generator|asyncGeneratorStep|_next|next)$/;
+
+export function packageCallsIn(stacks: readonly string[]): LibraryCall[] {
+  return stacks.flatMap((stack) =>
+    [...stack.matchAll(FRAME)].flatMap(([, given = "", file = "", line, column]) => {
+      const [library, name] = [IN_PACKAGE.exec(file)?.[1] ?? OWN, given.replace(NOISE, "")];
+      if (library === "seedbed" || HELPER.test(name)) return [];
+      const text = (): string => {
+        const place = placeInPackage(file, Number(line), Number(column)).replace(IN_PACKAGE, "");
+        return name === "" ? place : `${name} (${place})`;
+      };
+      return { library, key: `${file}:${line}:${column}`, text };
+    }),
+  );
+}
