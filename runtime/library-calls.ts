@@ -6,6 +6,8 @@ export const OWN = "main";
 export type LibraryCall = {
   /** The package or Go module. */
   readonly library: string;
+  /** Empty for an anonymous function. */
+  readonly name: string;
   /** Equal for two calls from one place. */
   readonly key: string;
   /** "name (file:line)". It may read a source map. */

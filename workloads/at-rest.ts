@@ -2,6 +2,7 @@
 import type { PlainJson } from "../checkers/history.ts";
 import type { Eventually } from "../run/scenario.ts";
 import type { Startable } from "./definition.ts";
+import { describe } from "./participant.ts";
 import { type Problem, participantsOf, polled, type Stage } from "./polling.ts";
 
 const TEXT_MAX = 200;
@@ -11,7 +12,7 @@ export function atRest(stage: Stage, others: readonly Eventually[]): Eventually 
   const isHeldDown = (name: string): boolean => stage.control.host(name).isHeldDown;
   const condition = polled<Startable>(stage, {
     name: "at-rest",
-    ask: (participant) => participant.read((functions) => functions.atRest?.()),
+    ask: (participant) => participant.read(ask),
     problemWith,
     // A workload may have stopped a participant for good.
     begin: () => stage.context.clients.filter((name) => !isHeldDown(name)),
@@ -25,6 +26,14 @@ export function atRest(stage: Stage, others: readonly Eventually[]): Eventually 
       return isQuiet ? condition.pending() : null;
     },
   };
+}
+
+async function ask(functions: Startable): Promise<unknown> {
+  try {
+    return await functions.atRest?.();
+  } catch (error) {
+    return `it threw ${describe(error)}`;
+  }
 }
 
 function problemWith(answers: ReadonlyMap<string, PlainJson>): Problem | null {

@@ -57,8 +57,10 @@ export function eventualKeys(
       title: `all participants ${readsOwn ? "read their own writes, and " : ""}eventually read the latest value of each key`,
       operations: readsOwn ? withLaterReads : operations,
       // Every participant has read these keys by then, so a cache that gets no invalidations any more shows.
-      livenessOperations: (process) =>
-        stepsOf(process, { f: "write", key: `k${process}`, value: `last${process + 1}` }),
+      livenessOperations: (process) => {
+        const write = { f: "write", key: `k${process}`, value: `last${process + 1}` };
+        return stepsOf(process, write, ...(readsOwn ? [{ ...write, f: "read", value: null }] : []));
+      },
       watch,
       floors,
       sentences: () => ({

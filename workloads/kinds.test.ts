@@ -128,7 +128,9 @@ test("what is wrong at rest fails a run, and is checked only if a participant ca
     membership({ participant: () => ({ view, atRest }), withinUs, faults: { participants: ["pause"] } });
   const namesOf = async (scenario) => (await run(scenario, { seed: "1" })).properties.map(({ name }) => name);
   expect(await kindsOf(withRest(() => "a connection is open"))).toEqual(["something is wrong at rest"]);
+  expect(await kindsOf(withRest(() => Promise.reject(new Error("no"))))).toEqual(["something is wrong at rest"]);
   expect(await kindsOf(withRest(() => []))).toEqual([]);
+  await expect(kindsOf(membership({ participant: () => ({ view, atrest: () => {} }) }))).rejects.toThrow('"atRest"?');
   expect(await namesOf(withRest(() => {}))).toContain("at-rest");
   expect(await namesOf(withRest(undefined))).not.toContain("at-rest");
 });

@@ -142,9 +142,12 @@ export class Participant<Functions> {
       (key) => typeof functions[key] === "function" && !all.some(({ name }) => name === key),
     );
     for (const { name, isOptional, isLater, signature } of all) {
-      if (typeof functions[name] === "function" || isLater) continue;
+      if (typeof functions[name] === "function") continue;
+      const isRespelt = (key: string): boolean =>
+        /^[a-z]/.test(key) && key.replace("_", "").toLowerCase() === name.toLowerCase();
+      if (isLater && !others.some(isRespelt)) continue;
       if (functions[name] !== undefined) throw this.mistake(`${name} must be a function: ${signature}.`);
-      const misnamed = others.find((key) => nearest(key, [name]) !== null);
+      const misnamed = others.find((key) => isRespelt(key) || nearest(key, [name]) !== null);
       if (misnamed !== undefined) throw this.mistake(`"${misnamed}" is not a known function. Did you mean "${name}"?`);
       const has = others.length === 0 ? "" : ` It has ${others.slice(0, 8).join(", ")}.`;
       if (!isOptional) throw this.mistake(`the function ${signature} is missing.${has}`);

@@ -103,7 +103,9 @@ function invoker(participant: Participant<PubSubFunctions>, isQueuing: boolean):
   };
   void participant.ready.then((functions) => participant.orRestart("subscribe", () => functions.subscribe(hear)));
   const goOn = (): Promise<Outcome> =>
-    participant.host.timers.sleep(QUEUED_US).then(() => ({ type: "info", error: "it is still queued" }));
+    participant.host.timers
+      .sleep(QUEUED_US)
+      .then(() => ({ type: "info", error: `no result within ${QUEUED_US / 1000} ms` }));
   return ({ value }) =>
     isQueuing && value !== PROBE
       ? Promise.race([publish(participant, `${value}`), goOn()])

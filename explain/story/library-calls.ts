@@ -18,7 +18,7 @@ export function withLibraryCalls(story: readonly TracedLine[], { libraryCalls, o
     // A command that the user's code has given to a driver speaks for itself.
     const isDirect = "requests" in data && data["code"] !== undefined && new Set(added.map(libraryOf)).size === 1;
     // A step of a Node program names the user's line anyway.
-    const own = all.filter(({ library, key }) => library === OWN && key.includes(".go:"));
+    const own = all.filter((call) => call.library === OWN && isGo(call));
     const chosen = isDirect ? added.slice(0, 1) : added.length > 0 ? choose(added) : own.slice(0, CALLS_MAX);
     const calls = [...new Set(chosen.map((call) => call.text()))];
     return calls.length === 0 ? line : { ...line, step: { ...line.step, calls, isSent: action.startsWith("net.") } };
@@ -27,7 +27,8 @@ export function withLibraryCalls(story: readonly TracedLine[], { libraryCalls, o
 
 /**
  * Of a stack, the chooser keeps a few calls of the library under test, and one of the driver below it. That library is
- * the outermost that the user's code ever calls, or else the largest.
+ * the outermost that the user's code ever calls. Without one it is the outermost in Go, and the largest in Node,
+ * where callbacks pass through small helpers.
  */
 function chooserFor(stacks: readonly Stack[]): (stack: Stack) => Stack {
   const distinct = [...new Map(stacks.map((stack) => [stack.map(({ key }) => key).join(), stack])).values()];
@@ -44,15 +45,21 @@ function chooserFor(stacks: readonly Stack[]): (stack: Stack) => Stack {
     countOf(key) > 2 && 2 * countOf(key) > countOf(library);
   return (stack) => {
     const names = stack.map(libraryOf);
-    const tested =
-      names.findLast((name) => called.has(name)) ?? names.reduce((x, y) => (countOf(y) > countOf(x) ? y : x));
+    const other = isGo(stack[0]!) ? names.at(-1)! : names.reduce((x, y) => (countOf(y) > countOf(x) ? y : x));
+    const tested = names.findLast((name) => called.has(name)) ?? other;
     const tellingOf = (name: string): Stack => {
-      const own = [...new Map(stack.flatMap((call) => (call.library === name ? [[call.key, call]] : []))).values()];
+      // A stack goes on with the one that scheduled it, which often has the same functions again.
+      const ofLibrary = stack.filter(({ library }) => library === name);
+      const own = [...groupedBy(ofLibrary, (call) => call.name || call.key).values()].map(([call]) => call!);
       const first = own.findIndex((call) => !isPlumbing(call));
       return own.slice(Math.max(0, first));
     };
     return [...(names[0] === tested ? [] : tellingOf(names[0]!).slice(0, 1)), ...tellingOf(tested)].slice(0, CALLS_MAX);
   };
+}
+
+function isGo({ key }: LibraryCall): boolean {
+  return key.includes(".go:");
 }
 
 function libraryOf({ library }: LibraryCall): string {

@@ -38,10 +38,15 @@ function connectionTexts(host: string, trace: readonly TraceRecord[], messages: 
   const dialed = own.filter(
     ({ action, data }) => action === "net.refused" || (action === "net.open" && !data!["isAccepted"]),
   );
+  // The trace has a host's own close only as the segment that it sends.
+  const closings = trace.slice(Math.max(0, booted)).flatMap((record) => {
+    const { action, data = {} } = record;
+    if (/^net\.(end|close)$/.test(action)) return record.host === host ? { record, port: data["port"] } : [];
+    const isOwn = (action === "net.segment" ? data["from"] : record.host) === host;
+    return isOwn && /^(fin|rst)$/.test(String(data["segment"])) ? { record, port: data["fromPort"] } : [];
+  });
   const endOf = (port: unknown, sinceUs: number): TraceRecord | undefined =>
-    own.find(
-      ({ action, data, timeUs }) => /^net\.(end|close)$/.test(action) && data!["port"] === port && timeUs >= sinceUs,
-    );
+    closings.find((each) => each.port === port && each.record.timeUs >= sinceUs)?.record;
   const lost = [...groupedBy(dialed, ({ data }) => `${data!["peer"]}`)].flatMap(([peer, all]) => {
     const ends = all.map((each) => (each.action === "net.refused" ? each : endOf(each.data!["port"], each.timeUs)));
     const ended = ends.filter((each) => each !== undefined).sort((x, y) => x.timeUs - y.timeUs);

@@ -1,6 +1,6 @@
 /** Everything that guests did, as lines: messages with their fates, connections, records and operations. */
 import type { Recording, Report } from "../reruns/recording.ts";
-import { REPLY_OF } from "../../runtime/undecided.ts";
+import { REPLY_OF, WITHOUT_DISK } from "../../runtime/undecided.ts";
 import { shownOf } from "../../servers/decoders.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { lossReasons, reconnectionsIn } from "../trace/breaks.ts";
@@ -80,7 +80,10 @@ export function trafficLines(
       return line({ ...report, at: report.at - 0.5 }, facts, ` ${text}`, [...partsOf(report), ...about]);
     }),
   );
-  const steps = stepsOf({ outcome, reports: reports.filter(({ kind }) => !worded.has(kind)) }, habits).steps;
+  const steps = stepsOf(
+    { outcome, reports: reports.filter(({ kind }) => !worded.has(kind) && kind !== WITHOUT_DISK) },
+    habits,
+  ).steps;
   const records = steps.flatMap((step) => {
     // Connections have lines of their own, and the checksum of a reply is there only to compare runs.
     const facts = step.facts.filter(

@@ -18,7 +18,7 @@ export function packageCallsIn(stacks: readonly string[]): LibraryCall[] {
         const place = placeInPackage(file, Number(line), Number(column)).replace(IN_PACKAGE, "");
         return name === "" ? place : `${name} (${place})`;
       };
-      return { library, key: `${file}:${line}:${column}`, text };
+      return { library, name, key: `${file}:${line}:${column}`, text };
     }),
   );
 }

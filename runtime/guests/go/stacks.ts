@@ -47,7 +47,7 @@ function callsIn(stack: string): LibraryCall[] {
     // The path of a dependency has its version.
     const [, library = OWN, file = place] = /^(.*)@v[^/]*(\/.*)$/.exec(place) ?? [];
     const short = library === OWN ? place : `${/[^/]+(?=(?:\/v\d+)?$)/.exec(library)![0]}${file}`;
-    return { library, key: place, text: () => `${name.replace(/^[^(]*\/(?:v\d+\.)?/, "")} (${short})` };
+    return { library, name, key: place, text: () => `${name.replace(/^[^(]*\/(?:v\d+\.)?/, "")} (${short})` };
   });
 }
 

@@ -1,0 +1,21 @@
+import { expect, test } from "vitest";
+import { stuckLines } from "./stuck.ts";
+
+const ends = { port: 5, peerPort: 80 };
+const OPEN = ["c1", "net.open", { ...ends, peer: "db" }];
+const ASK = ["c1", "net.write", { ...ends, to: "db", requests: ["GET k"], position: 5 }];
+const OWN_CLOSE = ["db", "net.segment", { from: "c1", segment: "fin", fromPort: 5, port: 80 }];
+
+function told(...records) {
+  const trace = records.map(([host, action, data], event) => ({ host, action, data, event, timeUs: 1000 * event }));
+  const outcome = { trace: [...trace, { host: null, action: "end", timeUs: 1e6 }] };
+  return stuckLines({ outcome }, new Set(["c1"])).map(({ text }) => text);
+}
+
+test("a host waits for a reply only while its connection is open, and has given up only if it does not connect again", () => {
+  expect(told(OPEN, ASK)).toEqual(["c1 has waited since 1.000 ms (#1) for the reply of db to GET k"]);
+  expect(told(OPEN, ASK, OWN_CLOSE)).toEqual([
+    "c1 lost or closed a connection to db at 2.000 ms (#2), and has not tried to connect again",
+  ]);
+  expect(told(OPEN, ASK, OWN_CLOSE, ["c1", "net.open", { port: 6, peerPort: 80, peer: "db" }])).toEqual([]);
+});
