@@ -106,7 +106,7 @@ export async function explainIn(
   return {
     ...explanation,
     ...(needsNoFault && { needsNoFault }),
-    story: [...origin, ...withSources(withLibraryCalls(story, recording), recording)],
+    story: [...origin, ...withSources(withLibraryCalls(story, recording, scenario.service !== undefined), recording)],
   };
 }
 

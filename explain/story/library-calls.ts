@@ -8,7 +8,12 @@ type Stack = readonly LibraryCall[];
 
 const CALLS_MAX = 4;
 
-export function withLibraryCalls(story: readonly TracedLine[], { libraryCalls, outcome }: Recording): TracedLine[] {
+/** `isService`: the code under test is the user's own, and not the driver that it calls. */
+export function withLibraryCalls(
+  story: readonly TracedLine[],
+  { libraryCalls, outcome }: Recording,
+  isService: boolean,
+): TracedLine[] {
   const choose = chooserFor([...(libraryCalls?.values() ?? [])]);
   return story.map(({ at = -1, ...line }) => {
     const all = libraryCalls?.get(at);
@@ -19,7 +24,11 @@ export function withLibraryCalls(story: readonly TracedLine[], { libraryCalls, o
     const isDirect = "requests" in data && data["code"] !== undefined && new Set(added.map(libraryOf)).size === 1;
     // A step of a Node program names the user's line anyway.
     const own = all.filter((call) => call.library === OWN && isGo(call));
-    const chosen = isDirect ? added.slice(0, 1) : added.length > 0 ? choose(added) : own.slice(0, CALLS_MAX);
+    const chosen = isDirect
+      ? added.slice(0, isService ? 0 : 1)
+      : added.length > 0
+        ? choose(added)
+        : own.slice(0, CALLS_MAX);
     const calls = [...new Set(chosen.map((call) => call.text()))];
     return calls.length === 0 ? line : { ...line, step: { ...line.step, calls, isSent: action.startsWith("net.") } };
   });

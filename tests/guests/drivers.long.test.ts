@@ -152,7 +152,7 @@ test("a reply that differs between executions is reported with its statement", a
   });
   const { code, output } = await seedbed(
     cwd,
-    "campaign bank.scenario.mjs --seeds 1 --base a -j 1 --episodes skip --verify-determinism",
+    "campaign bank.scenario.mjs --seeds 1..1 -j 1 --episodes skip --verify-determinism",
   );
   expect([code, output]).toEqual([EXIT.nondeterminism, expect.stringContaining("FROM pg_stat_activity")]);
 });

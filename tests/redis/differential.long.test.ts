@@ -89,13 +89,15 @@ test.each(Object.entries(DIALOGUES))("%s", (_, dialogue) =>
   }),
 );
 
-test("every command is compared, but those that describe the process or the time", () => {
+test("every command is compared, but those that describe the process, its clients or the time", () => {
   const steps = Object.values(DIALOGUES).flatMap((dialogue) => dialogue.split(/; |\n */).map((step) => step.slice(2)));
   const forms = [...FORMS, ...steps, "quit"].map((form) => form.split(" ").map((word) => word.split("|")));
   const isUsed = (name: string): boolean =>
     forms.some((form) => name.split("|").every((word, i) => form[i]?.includes(word)));
   const others = [...COMMANDS.keys()].filter((name) => !isUsed(name));
-  expect(others).toEqual(["client|id", "client|info", "client|list", "time"]);
+  // Clients send these when they connect, and Redis 7.0 lacks two of them.
+  const accepted = ["client|no-evict", "client|no-touch", "client|setinfo"];
+  expect(others.sort()).toEqual(["client|id", "client|info", "client|list", ...accepted, "time"]);
 });
 
 test.each([
