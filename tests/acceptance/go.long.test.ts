@@ -36,7 +36,7 @@ describe.runIf(has("go"))("the installed package", () => {
     await folder.expect(`seedbed init --workload ${name} --go`);
     const output = await folder.expect(`seedbed campaign ${name}.scenario.mjs --seeds 2 --base toy --workers 1`);
     expect(output).toMatch(/^held: /m);
-    await folder.expect(`cd ${name} && ${installedGo()!.command} vet . seedbed/workload`);
+    await folder.expect(`cd ${name} && ${installedGo()!.folder}/go vet . seedbed/workload`);
   });
 
   test.each([
