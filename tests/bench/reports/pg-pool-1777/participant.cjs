@@ -17,5 +17,6 @@ async function query(text, values) {
 }
 
 exports.read = async (key) => (await query("SELECT v FROM kv WHERE k = $1", [key])).rows[0]?.v;
-exports.write = (key, value) => query("INSERT INTO kv VALUES ($1, $2) ON CONFLICT (k) DO UPDATE SET v = $2", [key, value]);
+exports.write = (key, value) =>
+  query("INSERT INTO kv VALUES ($1, $2) ON CONFLICT (k) DO UPDATE SET v = $2", [key, value]);
 exports.atRest = () => pool.totalCount > pool.idleCount && "a connection is still checked out";
