@@ -112,7 +112,7 @@ export async function explainIn(
 
 /**
  * The control run of a campaign. A fault also shifts the schedule, so a failure that needs none can vanish with any single
- * one. Reruns under other schedules tell that apart, and where they have shown a fault to be needed, they decide.
+ * one. It is skipped if reruns under other schedules have shown that a fault is needed.
  */
 async function failsWithoutFaults(
   laboratory: Laboratory,

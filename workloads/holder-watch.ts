@@ -68,7 +68,7 @@ export function watchHolders(
   rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
 ): Watch {
   const tenures: Tenure[] = [];
-  /** Also the grants that nobody has held. */
+  /** The tenures, and the grants that were lost before `acquire` returned. */
   const grants: Tenure[] = [];
   const open = new Map<string, { endUs: number }>();
   const askedUs = new Map<string, number>();

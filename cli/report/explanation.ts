@@ -36,7 +36,7 @@ export function explanationLines({ story = [] }: Explanation, outcome: RunOutcom
     ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
-      return [...(heading === undefined ? [] : [heading]), ...printed(line, story.slice(0, i), eventWidth)];
+      return [...(heading === undefined ? [] : [heading]), ...printed(line, story, eventWidth)];
     }),
   ];
 }
@@ -55,13 +55,14 @@ export function debugLine({ story = [] }: Explanation, replay: string, evidence?
   return `Debug: ${replay} ${event === undefined ? "--inspect" : `--break-at ${event}`}`;
 }
 
-function printed({ part, text, step }: StoryLine, earlier: readonly StoryLine[], eventWidth: number): string[] {
+function printed({ part, text, step }: StoryLine, story: readonly StoryLine[], eventWidth: number): string[] {
   if (step === null) return [...paragraph(part === "end" ? "  " : "", text)];
   const lead = `${ms(step.timeUs).padStart(TIME_WIDTH)}  ${`#${step.event}`.padEnd(eventWidth)}  `;
   const indent = " ".repeat(lead.length + 2);
   const lines = paragraph(lead, text);
   // A stack that an earlier step has too is not repeated.
-  const same = step.calls && earlier.find((line) => `${line.step?.calls}` === `${step.calls}`)?.step;
+  const first = step.calls && story.find((line) => `${line.step?.calls}` === `${step.calls}`)?.step;
+  const same = first === step ? undefined : first;
   const verb = step.isSent === true ? "sent" : "called";
   const calls = step.calls === undefined || same ? [] : paragraph(indent, `${verb} from ${step.calls.join(" < ")}`);
   const tail = [

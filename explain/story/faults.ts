@@ -61,7 +61,7 @@ export function neededSentence(suspect: Suspect, explanation: Explanation, outco
   return `Needs ${isEnough ? "any one" : "more than one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
 }
 
-/** A run that passes without any one of many faults, and has no reruns to tell more, shows only that it is fragile. */
+/** A run that passes without any one of many faults, and has too few reruns for a comparison, shows only that it is fragile. */
 export function neededSentences(suspects: readonly Suspect[], explanation: Explanation, outcome: RunOutcome): string[] {
   const isOfOneRun = (suspect: Suspect): boolean =>
     suspect !== "messages" &&

@@ -1,4 +1,4 @@
-/** Gives the steps of guests the few calls of their libraries that tell one step from another. */
+/** Gives the steps of guests the few calls of their libraries that distinguish one step from another. */
 import { type LibraryCall, OWN } from "../../runtime/library-calls.ts";
 import type { Recording } from "../reruns/recording.ts";
 import { groupedBy } from "./habits.ts";

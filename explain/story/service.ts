@@ -117,6 +117,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
     text: exchangeText(withCode(each, all), values),
     mark: [marks.get(each), waits.get(each.at)].filter(Boolean).join("; "),
   }));
+  const eligible = new Set(exchanges);
   const losses = lastLossIn(trace.slice(0, end ?? trace.length));
   return {
     steps: [...requests, ...lossLines(failure, losses), ...logLines(failure, weights, chosen)].sort(
@@ -124,7 +125,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
     ),
     faults: [...new Set([...losses, ...near].map(({ data }) => Number(data!["fault"])))],
     values,
-    bystanders: new Set(all.flatMap((each) => (exchanges.includes(each) ? [] : each.at))),
+    bystanders: new Set(all.flatMap((each) => (eligible.has(each) ? [] : each.at))),
   };
 }
 

@@ -1,7 +1,7 @@
 /**
  * The steps of a failure of guests, whose state is unknown but whose traffic is readable. The needed faults, the
- * sentences about the violation's objects and the findings of a service are always shown. Other lines count for more if they carry those objects, are
- * rare, show trouble, or are near such a line. What a host repeats is one line.
+ * sentences about the violation's objects and the findings of a service are always shown. Other lines count for more if
+ * they carry those objects, are rare, show trouble, or are near such a line. What a host repeats is one line.
  */
 import type { StoryLine } from "../reruns/explain.ts";
 import type { Recording } from "../reruns/recording.ts";

@@ -45,7 +45,7 @@ export type HostDiskOptions = Partial<DiskOptions>;
 /** The odds that the operation in service at the end of an incarnation has happened. */
 const IN_SERVICE_PER_MILLION = 500_000;
 const NAME_MOODS = [0, 300_000, 500_000, 700_000, 1_000_000] as const;
-/** Servers refuse to start on a disk with little room. Only what is written takes memory. */
+/** Servers refuse to start on a disk with little free space. Only what is written takes memory. */
 const GUEST_CAPACITY_BYTES = 64 * 1024 * 1024 * 1024;
 
 export class HostDisk {
