@@ -68,7 +68,7 @@ export type Headline = readonly [name: string, value: string, note: string];
 /** Since `main.ts` last took them. */
 export const headlines: Headline[] = [];
 
-/** A row that `--write` also puts into docs/reference/benchmarks.md. */
+/** A row that `--write` also puts into the table of its part. */
 export function headline(name: string, value: string, note = ""): void {
   row(name, value, note);
   headlines.push([name, value, note]);

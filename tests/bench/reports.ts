@@ -1,7 +1,7 @@
 /**
  * Whether the ready workloads show publicly reported bugs, from the installed package. reports/ has a folder for each.
  * The cache keeps the installations and the latest result of each version, so several commands can fill one table.
- * docs/reference/benchmarks.md lists the flags.
+ * reports/README.md lists the flags.
  */
 import * as fs from "node:fs";
 import * as os from "node:os";
