@@ -35,9 +35,7 @@ export function scenarioLines(scenario: ScenarioDescription, terminal: Terminal)
       ["on clients", scenario.clientFaults?.join(", ") ?? ""],
       ["spared", sparedText(scenario.spared ?? [])],
       ["injected until", `${chaosEndsUs.map((us) => us / 1e6).join(" to ")} s (setting chaosUs)`],
-      ...Object.entries(scenario.triggers).map(
-        ([on, names = []]): Row => [`${on} triggers`, [...new Set(names)].join(", ")],
-      ),
+      ...Object.entries(scenario.triggers).map(([on, names = []]) => triggerRow(on, names)),
     ]),
     ...(scenario.profile === undefined
       ? []
@@ -57,6 +55,13 @@ export function scenarioLines(scenario: ScenarioDescription, terminal: Terminal)
 export function faultKindLines({ style }: Terminal, kinds: readonly FaultKind[] = KNOWN_KINDS): string[] {
   const rows = kinds.map((kind): Row => [kind, `${KINDS[kind].does} Fields: ${ownFieldsOf(kind).join(", ")}.`]);
   return section(style.bold("Fault kinds (each also takes atUs or when; ? marks an optional field)"), rows);
+}
+
+/** A scenario may draw its transport, and then declares message types that only its runs with datagrams reach. */
+function triggerRow(on: string, names: readonly string[]): Row {
+  const hasTypes = on === "message" && names.some((name) => name !== "stream");
+  const note = hasTypes ? ' (types of datagrams; all data on a connection has the type "stream")' : "";
+  return [`${on} triggers`, [...new Set(names)].join(", ") + note];
 }
 
 function sparedText(spared: Spared): string {
