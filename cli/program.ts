@@ -3,7 +3,7 @@ import * as path from "node:path";
 import yargs, { type Argv } from "yargs";
 import { UsageError } from "../runtime/errors.ts";
 import { packageRoot, toolVersion } from "../runtime/version.ts";
-import type { Command } from "../runtime/command/definition.ts";
+import { type Command, usageOf } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";
 import { HELP, type Help } from "./definitions/help.ts";
 import { DEFINITIONS } from "./definitions/index.ts";
@@ -114,13 +114,4 @@ function manualLine(page: string): string {
   const file = path.join(packageRoot(), "docs", page);
   const relative = path.relative(process.cwd(), file);
   return `Manual: ${relative.startsWith("..") ? file : relative}`;
-}
-
-/** For example "check <files..>". */
-function usageOf({ name, positionals = {} }: Command): string {
-  const words = Object.entries(positionals).map(([key, { options }]) => {
-    const word = options.array === true ? `${key}..` : key;
-    return options.demandOption === true ? `<${word}>` : `[${word}]`;
-  });
-  return [name, ...words].join(" ");
 }

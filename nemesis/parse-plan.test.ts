@@ -67,7 +67,7 @@ test("an unknown kind is named, with the nearest one", () => {
   `);
   expect(complaint([{ atUs: 1, forUs: 1 }])).toMatchInlineSnapshot(`
     "plan.json: faults[0].kind: the kind of the fault is missing.
-    docs/simulation/plan.md lists the kinds and their fields."
+    docs/simulation/faults.md lists the kinds and their fields."
   `);
 });
 
@@ -129,15 +129,15 @@ test("every other mistake has a message that says where, what and what next", ()
   expect(broken.map(([what, json]) => `${what}:\n${complaint(json)}`).join("\n\n")).toMatchInlineSnapshot(`
     "no plan:
     plan.json: expected an object, found 7.
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     another format:
     plan.json: format: expected 1, found 2.
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     no faults:
     plan.json: faults: is missing; expected a list.
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     a string for a number:
     plan.json: faults[0].atUs: expected an integer, found "soon".
@@ -149,7 +149,7 @@ test("every other mistake has a message that says where, what and what next", ()
 
     a negative time:
     plan.json: faults[0].atUs: -1 is below 0.
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     no time:
     plan.json: faults[0]: has neither "atUs" nor "when".
@@ -161,11 +161,11 @@ test("every other mistake has a message that says where, what and what next", ()
 
     an unknown point:
     plan.json: faults[0].when.on: expected one of "disk", "message", "mark", "state", "observation", "command", found "dsk".
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     a rate above one:
     plan.json: faults[0].perMillion: 2000000 is above 1000000.
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     empty hosts:
     plan.json: faults[0].hosts: is empty.
@@ -173,11 +173,11 @@ test("every other mistake has a message that says where, what and what next", ()
 
     no hosts:
     plan.json: faults[0]: needs "hosts" or "groups".
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     a link that is none:
     plan.json: faults[0].links[0]: "n1-n2" is not a link: write it as "n1>n2".
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     links and hosts:
     plan.json: faults[0]: has both "links" and hosts or groups.
@@ -185,11 +185,11 @@ test("every other mistake has a message that says where, what and what next", ()
 
     a direction of nobody:
     plan.json: faults[0].direction: a direction needs hosts or groups.
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     a trigger target without a trigger:
     plan.json: faults[0].hosts[0]: "trigger" means the host of a "when", and this fault has "atUs".
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     an unknown group:
     plan.json: faults[0].groups[0]: no group "rack9" (groups are rack1) in scenario "kv".
@@ -197,11 +197,11 @@ test("every other mistake has a message that says where, what and what next", ()
 
     one way without a direction:
     plan.json: faults[0]: a partition of shape "one-way" needs "direction".
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     a ring with links:
     plan.json: faults[0]: a partition of shape "ring" has no "links".
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     a drift beyond the bound:
     plan.json: faults[0].driftPpm: 500 is beyond the declared bound of 200 ppm.
@@ -209,7 +209,7 @@ test("every other mistake has a message that says where, what and what next", ()
 
     a slow link that is not slow:
     plan.json: faults[0]: needs one of "bytesPerSecond", "latencyTimes" and "capacityPackets".
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     a correlation of nothing:
     plan.json: faults[0].correlationPerMillion: needs "perMillion".
@@ -217,7 +217,7 @@ test("every other mistake has a message that says where, what and what next", ()
 
     a step of nothing:
     plan.json: faults[0].byUs: 0 moves no clock.
-    docs/simulation/plan.md lists the kinds and their fields.
+    docs/simulation/faults.md lists the kinds and their fields.
 
     a point of a fault without a trigger:
     plan.json: faults[0].struck: "at" belongs to a fault with "when", and only to one.

@@ -85,7 +85,7 @@ export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[]
 const DRIFT_PPM_MAX = 200;
 
 const UNIT = "Times are in microseconds: a second is 1000000.";
-const SEE = "docs/simulation/plan.md lists the kinds and their fields.";
+const SEE = "docs/simulation/faults.md lists the kinds and their fields.";
 const SEE_UPGRADES = "docs/services/upgrades.md shows how to add an old version.";
 const FILL = "Add a value, or omit the field.";
 

@@ -1,6 +1,4 @@
-/**
- * Every command, in the order of `--help`. To add one, define it in its group and document it in docs/reference/cli.md.
- */
+/** Every command, in the order of `--help`. To add one, define it in its group and run `npm run layers`. */
 import { MORE_CAMPAIGNS, RUNNING } from "./campaigns.ts";
 import { CHECKING } from "./checks.ts";
 import type { Command, CommandGroup } from "../../runtime/command/definition.ts";

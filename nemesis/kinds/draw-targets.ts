@@ -15,7 +15,10 @@ export function sideOfLeader(context: DrawContext): readonly string[] {
   return side;
 }
 
-/** For what strikes one or a few hosts; `all` is how many in a hundred strike every node. */
+/**
+ * For what strikes one or a few hosts, as in Jepsen's analysis of NATS 2.12.1. `all` is how many in a hundred strike
+ * every node.
+ */
 export function drawHosts(random: Random, context: DrawContext, { all }: { readonly all: number }): readonly string[] {
   const roll = random.below(100);
   if (roll < 75 || context.nodes.length === 1) return drawHost(random, context);

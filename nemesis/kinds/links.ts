@@ -38,6 +38,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     effective: "a deliverable message was lost",
     fields: () => ({ ...onLinks, ...rates }),
     frequency: usual(700),
+    // TigerBeetle loses up to 30%, and Jepsen 20%.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 10_000, 400_000) }),
     directed: () => ({ perMillion: 200_000, forUs: 1_000_000 }),
     strike: byRule((fault) => ({ loss: oddsOf(fault) })),
@@ -61,6 +62,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
       if ((minUs ?? 0) > meanUs) complain("minUs", `${minUs} is above meanUs, which is ${meanUs}.`);
     },
     frequency: usual(700),
+    // TigerBeetle delays by 30 to 100 ms, and Jepsen by 50 ms.
     draw: (random, context) => {
       const meanUs = random.logarithmic(2_000, 300_000);
       const shape = random.pick(["uniform", "exponential", "constant"] as const);
@@ -83,6 +85,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     effective: "a second copy arrived",
     fields: () => ({ ...onLinks, ...rates }),
     frequency: usual(500),
+    // TigerBeetle duplicates up to 50%.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 20_000, 500_000) }),
     pairs: [["kill", 300]],
     directed: () => ({ perMillion: 200_000, forUs: 1_000_000 }),
@@ -95,6 +98,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     effective: "a message was overtaken",
     fields: () => ({ ...onLinks, ...rates, delayUsMax: z.int().min(1).max(60_000_000) }),
     frequency: usual(500),
+    // The ranges are based on Jepsen's.
     draw: (random, context) => ({
       ...drawLinks(random, context),
       ...drawRate(random, 50_000, 500_000),
@@ -110,6 +114,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     effective: "a damaged message arrived",
     fields: () => ({ ...onLinks, ...rates, bitsMax: z.int().min(1).max(32).exactOptional() }),
     frequency: usual(400),
+    // Jepsen corrupts 20%, and FoundationDB usually flips few bits.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 2_000, 200_000) }),
     directed: () => ({ perMillion: 100_000, forUs: 1_000_000 }),
     strike: byRule((fault) => {
@@ -123,6 +128,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     does: "Queues all messages until the fault ends, then delivers them (FoundationDB's clogging).",
     effective: "a message was queued",
     fields: () => onLinks,
+    // The durations are based on FoundationDB's RandomClogging.
     frequency: { perMille: 700, minUs: 20_000, maxUs: 800_000, atPointsPerMillion: 250_000 },
     draw: (random, context) => drawLinks(random, context),
     pairs: [["kill", 300]],
@@ -145,6 +151,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
         complain("", 'needs one of "bytesPerSecond", "latencyTimes" and "capacityPackets".');
     },
     frequency: usual(500),
+    // Jepsen limits a link to 1 Mbit/s, and TigerBeetle to 2 to 20 packets.
     draw: (random, context) => {
       const roll = random.below(3);
       const links = drawLinks(random, context);

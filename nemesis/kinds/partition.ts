@@ -35,6 +35,7 @@ export const partitionKind: RecordsOf<PartitionFaults> = {
     }),
     check: checkShape,
     frequency: { perMille: 2_400, minUs: 50_000, maxUs: 1_600_000, atPointsPerMillion: 250_000 },
+    // The shapes are Jepsen's. `isolate` is the most frequent, since it triggered most failures in NEAT (OSDI 2018).
     draw: drawPartition,
     pairs: [
       ["kill", 300],

@@ -24,10 +24,7 @@ export type RecordsOf<Fields> = { readonly [Kind in keyof Fields]: FaultRecord<K
 
 export type FaultRecord<Kind, Fields> = {
   readonly family: FaultFamily;
-  /**
-   * What it does, and the observed difference that makes it effective. docs/simulation/faults.md says both in the same
-   * words.
-   */
+  /** What it does, and the observed difference that makes it effective. Both go into docs/simulation/faults.md. */
   readonly does: string;
   readonly effective: string;
   /** What it leaves behind; a function where that depends on the fields. */
@@ -49,7 +46,7 @@ export type FaultRecord<Kind, Fields> = {
   readonly frequency: Frequency;
   /** Whether the swarm can draw it here; absent: always. */
   readonly isPossible?: (context: DrawContext) => boolean;
-  /** Draws its fields. docs/simulation/faults.md has the sources of the numbers. */
+  /** Draws its fields. Most magnitudes are log-uniform, and a comment names the source of their range. */
   readonly draw: (random: Random, context: DrawContext, time: CommonFields) => Fields;
   /**
    * Faults that hurt most together with it: each strikes the same host while this one is active, or right at its heal.

@@ -1,4 +1,4 @@
-/** The registry of fault kinds. docs/simulation/faults.md describes each one. */
+/** The registry of fault kinds. `npm run layers` writes their table in docs/simulation/faults.md. */
 import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
 import { type ClockFaults, clockKinds } from "./clock.ts";

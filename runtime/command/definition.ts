@@ -42,3 +42,12 @@ export function command<P extends Positionals = Record<never, never>, F extends 
 export function withSubcommands(definition: Command): Command[] {
   return [definition, ...(definition.subcommands ?? []).flatMap(withSubcommands)];
 }
+
+/** For example "check <files..>". */
+export function usageOf({ name, positionals = {} }: Command): string {
+  const words = Object.entries(positionals).map(([key, { options }]) => {
+    const word = options.array === true ? `${key}..` : key;
+    return options.demandOption === true ? `<${word}>` : `[${word}]`;
+  });
+  return [name, ...words].join(" ");
+}

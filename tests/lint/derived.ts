@@ -1,9 +1,10 @@
-/** What follows from the layers and the declarations of the systems. Run as a program, it updates these files. */
+/** What follows from the layers, the systems, the commands and the faults. Run as a program, it updates these files. */
 import * as path from "node:path";
 import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
 import { type Updates, updateIfMain } from "./lists.ts";
 import { rulesText } from "./rules.ts";
+import { TABLES } from "./tables.ts";
 
 const entries = Object.entries(ENTRY_POINTS).map(([specifier, folder]) => ({
   key: specifier.replace("seedbed", "."),
@@ -22,6 +23,7 @@ export const DERIVED: Updates = {
   "tests/lint/layers.json": rulesText,
   "package.json": (text) => withField(text, "exports", exported),
   "tsconfig.build.json": (text) => withField(text, "files", built),
+  ...TABLES,
 };
 
 /** Replaces the lines inside a top-level object or list of a JSON text. */
