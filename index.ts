@@ -5,18 +5,23 @@ import type { Notice, ReproOptions } from "./cli/library/options.ts";
 import type { ReportOptions, ReportResult } from "./cli/library/report.ts";
 import type { ShrinkOptions, ShrinkResult } from "./cli/library/shrink.ts";
 
-export type { CampaignTotals, FailureReport, ScenarioReport, SpecificationReport } from "./campaign/aggregate.ts";
+export type {
+  CampaignTotals,
+  FailureReport,
+  ScenarioReport,
+  SpecificationReport,
+} from "./campaign/summary/aggregate.ts";
 export { runCampaign } from "./campaign/run-campaign.ts";
 export type { CampaignEvent, CampaignOptions } from "./campaign/campaign-options.ts";
-export type { CampaignReport } from "./campaign/campaign-report.ts";
-export type { PlannedRun } from "./campaign/run-plan.ts";
+export type { CampaignReport } from "./campaign/summary/campaign-report.ts";
+export type { PlannedRun } from "./campaign/runs/run-plan.ts";
 export { type Cataloged, type ScenarioRef, type Selection, selectScenarios } from "./campaign/catalog.ts";
 export { EXIT, UsageError } from "./runtime/errors.ts";
 export { execute, learnTiming, run } from "./run/execute.ts";
-export { LATENCIES, type LatencyPreset } from "./run/latencies.ts";
+export { LATENCIES, type LatencyPreset } from "./run/definition/latencies.ts";
 export type { RunOptions } from "./run/phases.ts";
 export { resolveInput } from "./run/resolve.ts";
-export { makeRepro, readRepro, type Repro } from "./campaign/repro.ts";
+export { makeRepro, readRepro, type Repro } from "./campaign/failures/repro.ts";
 export type {
   FaultCounts,
   FaultWindow,
@@ -30,13 +35,13 @@ export type {
   Thrown,
 } from "./run/result.ts";
 export type { Explanation } from "./explain/reruns/explain.ts";
-export { type RunLine, Store } from "./campaign/store.ts";
+export { type RunLine, Store } from "./campaign/store/store.ts";
 export {
   VALIDATED_ONE_IN,
   type ValidationMismatch,
   type ValidationMode,
   type ValidationResult,
-} from "./run/validation.ts";
+} from "./run/specification/validation.ts";
 export type { Difference, FieldDifference, Mismatch } from "./checkers/differences.ts";
 export { type HistoryEvent, type Operation, type PlainJson, pairOperations } from "./checkers/history.ts";
 export type { HostRecords, Listeners, Moment, Monitor, Violation } from "./checkers/monitor.ts";
@@ -53,7 +58,7 @@ export {
 export { type Composition, compose } from "./run/compose/compose.ts";
 export { type CrashCheck, type CrashCheckOptions, checkEveryCrash } from "./run/crash/check-every-crash.ts";
 export type { Crash, CrashCoverage, CrashFailure, CrashOperation, CrashReport } from "./run/crash/report.ts";
-export { remembers, type RemembersOptions } from "./run/remembers.ts";
+export { remembers, type RemembersOptions } from "./run/acknowledged-writes.ts";
 export { listenTo, type MonitorWatch, watchMonitors } from "./run/monitors.ts";
 export {
   type Check,
@@ -75,7 +80,7 @@ export {
   type WatchOptions,
 } from "./run/scenario.ts";
 export type { EventMapping, Observation, ObservedChange, PlainValue, TraceMapping } from "./tla/index.ts";
-export type { Sentence, Sentences, Wording } from "./run/sentences.ts";
+export type { Sentence, Sentences, Wording } from "./run/definition/sentences.ts";
 export { type Setting, SettingError, type Settings, type SettingsSpec, type SettingValue } from "./run/settings.ts";
 export type { Control } from "./sim/control.ts";
 export * from "./sim/host.ts";

@@ -1,15 +1,15 @@
 /** What a campaign is given, and what it tells while it runs. */
-import type { ValidationMode } from "../run/validation.ts";
-import type { LeftOut } from "./campaign-report.ts";
+import type { ValidationMode } from "../run/specification/validation.ts";
+import type { LeftOut } from "./summary/campaign-report.ts";
 import type { Cataloged } from "./catalog.ts";
 import type { Measurement } from "./coverage/measurement.ts";
-import type { Elsewhere } from "./crew.ts";
-import type { EpisodesReport } from "./episodes.ts";
-import type { FailureDetails } from "./protocol.ts";
-import type { RunLine } from "./run-line.ts";
-import type { PlannedRun, RunPlan } from "./run-plan.ts";
+import type { Elsewhere } from "./workers/crew.ts";
+import type { EpisodesReport } from "./summary/episodes.ts";
+import type { FailureDetails } from "./workers/protocol.ts";
+import type { RunLine } from "./store/run-line.ts";
+import type { PlannedRun, RunPlan } from "./runs/run-plan.ts";
 import type { ScenarioPlace } from "./scenario-place.ts";
-import type { Store } from "./store.ts";
+import type { Store } from "./store/store.ts";
 
 export type CampaignOptions = {
   /** The scenarios that the runs belong to, from `selectScenarios`. */

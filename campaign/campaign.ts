@@ -6,27 +6,27 @@
  */
 import { isSampled } from "../run/execute.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { Aggregate } from "./aggregate.ts";
-import { type CampaignReport, conclude, type StopReason } from "./campaign-report.ts";
+import { Aggregate } from "./summary/aggregate.ts";
+import { type CampaignReport, conclude, type StopReason } from "./summary/campaign-report.ts";
 import type { ConductedOptions } from "./campaign-options.ts";
 import { isLongLived } from "../runtime/spawn.ts";
-import { ENTRY_PROPERTY } from "./corpus-report.ts";
-import { CorpusSearch, isSearchable } from "./corpus-search.ts";
-import { Crew, type Task } from "./crew.ts";
-import { ExcusedRuns } from "./excused-runs.ts";
-import { IndexSet } from "./index-set.ts";
-import { campaignJobOf } from "./job.ts";
-import { isKnown } from "./kinds.ts";
-import { ESTIMATE_RUNS_MIN } from "./novelty.ts";
-import type { Killed, PoolResult } from "./pool.ts";
-import type { FailureDetails } from "./protocol.ts";
+import { ENTRY_PROPERTY } from "./corpus/report.ts";
+import { CorpusSearch, isSearchable } from "./corpus/search.ts";
+import { Crew, type Task } from "./workers/crew.ts";
+import { ExcusedRuns } from "./corpus/excused-runs.ts";
+import { IndexSet } from "./store/index-set.ts";
+import { campaignJobOf } from "./workers/job.ts";
+import { isKnown } from "./failures/kinds.ts";
+import { ESTIMATE_RUNS_MIN } from "./summary/novelty.ts";
+import type { Killed, PoolResult } from "./workers/pool.ts";
+import type { FailureDetails } from "./workers/protocol.ts";
 import { Repeats } from "./repeats.ts";
-import { Records } from "./records.ts";
-import { type RunLine, shownRun } from "./run-line.ts";
-import { RunOrder } from "./run-order.ts";
-import { listedRuns, nameOf, type PlannedRun, type RunPlan } from "./run-plan.ts";
+import { Records } from "./store/records.ts";
+import { type RunLine, shownRun } from "./store/run-line.ts";
+import { RunOrder } from "./runs/run-order.ts";
+import { listedRuns, nameOf, type PlannedRun, type RunPlan } from "./runs/run-plan.ts";
 import { scenarioPlace } from "./scenario-place.ts";
-import { TimeLimit } from "./time-limit.ts";
+import { TimeLimit } from "./runs/time-limit.ts";
 import { sharedStateOf } from "./verify.ts";
 
 /** So many runs wait for a second chance before that is done in the midst of a campaign. */

@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 import { EXIT, UsageError } from "../runtime/errors.ts";
 import { type CampaignRequest, conductCampaign } from "./conduct.ts";
 import { inPairProject, PAIR_FILE } from "./pair-scenario.fixture.ts";
-import { formatLine } from "./run-line.ts";
-import { listedSeeds } from "./run-plan.ts";
-import { StoredCampaign } from "./stored-campaign.ts";
+import { formatLine } from "./store/run-line.ts";
+import { listedSeeds } from "./runs/run-plan.ts";
+import { StoredCampaign } from "./store/stored-campaign.ts";
 
 inPairProject();
 

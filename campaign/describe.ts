@@ -1,17 +1,17 @@
 /** Describes a scenario without executing any of its events. */
 import type { FaultKind } from "../nemesis/index.ts";
 import type { DeclaredPoints } from "../nemesis/parse-plan.ts";
-import type { Profile } from "../nemesis/profile.ts";
+import type { Profile } from "../nemesis/fitted/profile.ts";
 import type { Spared } from "../nemesis/reach.ts";
 import { BUILT_IN_TARGETS } from "../nemesis/targets.ts";
 import { learnTiming, run } from "../run/execute.ts";
 import { boundsOf, contextOf, groupsOf } from "../run/resolve.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { resolveSettings, type SettingsSpec, settingsSpec } from "../run/settings.ts";
-import { partsOf, specificationFolder } from "../run/specification-files.ts";
+import { partsOf, specificationFolder } from "../run/specification/specification-files.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { chaosEndsUs } from "./given-plan.ts";
-import { demandSimulated } from "../run/real-time.ts";
+import { chaosEndsUs } from "./runs/given-plan.ts";
+import { demandSimulated } from "../run/real-time/real-time.ts";
 
 /** The hosts of the largest run. Every run has the first `countMin` of them. */
 export type Hosts = { readonly names: readonly string[]; readonly countMin: number };

@@ -6,7 +6,7 @@ import { scenario } from "../run/scenario.ts";
 import { guest } from "../runtime/guests/guest.ts";
 import { projects } from "../runtime/guests/project.fixture.ts";
 import { Repeats } from "./repeats.ts";
-import { describeKinds } from "./signature.ts";
+import { describeKinds } from "./failures/signature.ts";
 
 const project = projects();
 const LIBRARY = `const send = (reason) => new Promise((_, reject) => setTimeout(() => reject(reason()), 10));

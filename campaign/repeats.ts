@@ -1,11 +1,11 @@
 /** The runs that a campaign executes again: failures for their traces, and a sample to check determinism. */
 import { originIn, ORIGINS } from "../runtime/event-hooks.ts";
 import type { CampaignOptions } from "./campaign-options.ts";
-import type { Crew, Task } from "./crew.ts";
-import type { Records } from "./records.ts";
-import { shownRun } from "./run-line.ts";
-import { nameOf } from "./run-plan.ts";
-import { Traces } from "./traces.ts";
+import type { Crew, Task } from "./workers/crew.ts";
+import type { Records } from "./store/records.ts";
+import { shownRun } from "./store/run-line.ts";
+import { nameOf } from "./runs/run-plan.ts";
+import { Traces } from "./failures/traces.ts";
 import { inOrderOfVerification, type Repeated, TRACES_AGREE, verify } from "./verify.ts";
 
 /** So many runs wait to be executed again before that is done in the midst of a campaign. */

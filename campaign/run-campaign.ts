@@ -1,8 +1,8 @@
 /** A campaign of the library. */
 import { Campaign } from "./campaign.ts";
 import type { CampaignOptions } from "./campaign-options.ts";
-import type { CampaignReport } from "./campaign-report.ts";
-import { knownRuns } from "./corpus.ts";
+import type { CampaignReport } from "./summary/campaign-report.ts";
+import { knownRuns } from "./corpus/corpus.ts";
 
 /**
  * Executes the runs in worker processes. Resolves to the report and to the exit code that the command would have. The

@@ -7,11 +7,11 @@ import { onSettings, onSign, type Sign } from "../runtime/progress.ts";
 import { startWatchdog } from "../runtime/watchdog.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
-import { failedOperations } from "./corpus-operations.ts";
+import { failedOperations } from "./corpus/operations.ts";
 import type { Collector } from "./coverage/collector.ts";
 import type { Selection } from "./coverage/selection.ts";
 import { execute } from "../run/execute.ts";
-import type { FailureDetails, FromRunner, Job, ToRunner } from "./protocol.ts";
+import type { FailureDetails, FromRunner, Job, ToRunner } from "./workers/protocol.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 

@@ -1,12 +1,12 @@
 /** Second executions: a run that is done again in another process must come to the same digest. */
 import { isSampled } from "../run/execute.ts";
-import { nameOf } from "./run-plan.ts";
-import { SYSTEM_PROPERTY } from "../run/trouble.ts";
+import { nameOf } from "./runs/run-plan.ts";
+import { SYSTEM_PROPERTY } from "../run/verdict/run-error.ts";
 import { SHARED_STATE_MARK } from "../runtime/event-hooks.ts";
-import type { Crew, Task } from "./crew.ts";
+import type { Crew, Task } from "./workers/crew.ts";
 import { firstDifference } from "./divergence.ts";
-import { familyOf, type PoolResult } from "./pool.ts";
-import type { RunSummary } from "./protocol.ts";
+import { familyOf, type PoolResult } from "./workers/pool.ts";
+import type { RunSummary } from "./workers/protocol.ts";
 
 /** A run that was done, to be done again. */
 export type Repeated = Task & { readonly digest: string | null };

@@ -4,10 +4,10 @@ import { GUIDED_STRATEGIES, isAimedRun, isGuided, type SearchStrategy } from "..
 import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
 import { integerOf } from "../runtime/command/values.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
-import type { ValidationMode } from "../run/validation.ts";
-import type { Seeds } from "../campaign/choose.ts";
-import { listedSeeds, numberedSeeds } from "../campaign/run-plan.ts";
-import { parseShard, type Shard } from "../campaign/shard.ts";
+import type { ValidationMode } from "../run/specification/validation.ts";
+import type { Seeds } from "../campaign/runs/choose.ts";
+import { listedSeeds, numberedSeeds } from "../campaign/runs/run-plan.ts";
+import { parseShard, type Shard } from "../campaign/runs/shard.ts";
 
 /** "4" or "50%" of the cores. */
 export function workerCount(text: string | undefined): number {

@@ -1,12 +1,12 @@
 /** The flags of `seedbed campaign`: which runs they ask for, how these are done, and what contradicts itself. */
 import * as path from "node:path";
 import type { RunningOptions } from "../campaign/campaign-options.ts";
-import type { RunChoice } from "../campaign/choose.ts";
-import { EPISODE_CHOICES } from "../campaign/episodes.ts";
+import type { RunChoice } from "../campaign/runs/choose.ts";
+import { EPISODE_CHOICES } from "../campaign/summary/episodes.ts";
 import { isGuided } from "../campaign/search/strategy.ts";
-import { formatShard } from "../campaign/shard.ts";
-import { CAMPAIGN_FILES } from "../campaign/store-files.ts";
-import type { CampaignConfig, StoredFlags } from "../campaign/stored-campaign.ts";
+import { formatShard } from "../campaign/runs/shard.ts";
+import { CAMPAIGN_FILES } from "../campaign/store/store-files.ts";
+import type { CampaignConfig, StoredFlags } from "../campaign/store/stored-campaign.ts";
 import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";

@@ -1,13 +1,13 @@
 /** What `campaign` and `merge` print once the failures are shrunk. The summary, and so the verdict, comes last. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { CampaignReport } from "../campaign/campaign-report.ts";
+import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
 import { loadScenario, type ScenarioRef } from "../campaign/catalog.ts";
-import type { FailureKindReport } from "../campaign/kinds.ts";
-import { numberedRepros } from "../campaign/numbered-failures.ts";
+import type { FailureKindReport } from "../campaign/failures/kinds.ts";
+import { numberedRepros } from "../campaign/failures/numbered-failures.ts";
 import type { ShrunkFailure } from "../campaign/shrink/failures.ts";
-import { latestFolder } from "../campaign/store.ts";
-import { COVERAGE_FOLDER } from "../campaign/store-files.ts";
+import { latestFolder } from "../campaign/store/store.ts";
+import { COVERAGE_FOLDER } from "../campaign/store/store-files.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { smallestFile } from "./complete-report.ts";
 import { writeGithub } from "./github-report.ts";

@@ -1,9 +1,9 @@
 /** What the command line adds to the report of a campaign: replay commands, and the comparison with a baseline. */
 import * as path from "node:path";
-import { readBaseline, withBaseline } from "../campaign/baseline.ts";
-import type { CampaignReport } from "../campaign/campaign-report.ts";
-import type { StoredFlags } from "../campaign/stored-campaign.ts";
-import { StoredFailure } from "../campaign/stored-failure.ts";
+import { readBaseline, withBaseline } from "../campaign/summary/baseline.ts";
+import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
+import type { StoredFlags } from "../campaign/store/stored-campaign.ts";
+import { StoredFailure } from "../campaign/store/stored-failure.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { makeTerminal } from "./terminal.ts";
 

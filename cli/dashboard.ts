@@ -1,7 +1,7 @@
 /** The dashboard, for the command of that name and for `campaign --dashboard`. */
 import * as path from "node:path";
 import type { CampaignEvent } from "../campaign/campaign-options.ts";
-import { addToCorpus, entryOf } from "../campaign/corpus-edit.ts";
+import { addToCorpus, entryOf } from "../campaign/corpus/edit.ts";
 import { keptLines } from "./report/corpus.ts";
 import { Board, type Task } from "./report/dashboard/board.ts";
 import type { Terminal } from "./report/reporters.ts";

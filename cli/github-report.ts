@@ -1,9 +1,9 @@
 /** Hands a campaign to GitHub: annotations as lines of the log, the summary in the file that the runner names. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { CampaignReport } from "../campaign/campaign-report.ts";
+import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
 import type { ScenarioRef } from "../campaign/catalog.ts";
-import type { FailureKindReport } from "../campaign/kinds.ts";
+import type { FailureKindReport } from "../campaign/failures/kinds.ts";
 import { type ScenarioPlace, scenarioPlace } from "../campaign/scenario-place.ts";
 import { smallestFile } from "./complete-report.ts";
 import { block, type Example } from "./report/failure-blocks.ts";

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import { type Cataloged, selectScenarios } from "../campaign/catalog.ts";
-import { readTextFile } from "../campaign/document.ts";
+import { readTextFile } from "../campaign/store/document.ts";
 import { demandUniqueKeys, parseJson } from "../runtime/json-document.ts";
 import { isGuidedRun } from "../campaign/search/strategy.ts";
 import { PlanError } from "../nemesis/index.ts";

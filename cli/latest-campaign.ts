@@ -1,9 +1,9 @@
 /** The last campaign as the default target of commands, and the numbers of its failures. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { numberedRepros, reportSoFar } from "../campaign/numbered-failures.ts";
-import { latestFolder } from "../campaign/store.ts";
-import { StoredCampaign } from "../campaign/stored-campaign.ts";
+import { numberedRepros, reportSoFar } from "../campaign/failures/numbered-failures.ts";
+import { latestFolder } from "../campaign/store/store.ts";
+import { StoredCampaign } from "../campaign/store/stored-campaign.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { counted } from "../runtime/numbers.ts";
 import { shellPath } from "../runtime/shell.ts";

@@ -1,11 +1,11 @@
 /** Replays a run against real processes several times, and counts how often its failure recurs. */
-import { CHECKS, gapRecordsOf } from "../run/episodes.ts";
-import { demandSimulated, withSession } from "../run/real-time.ts";
+import { CHECKS, gapRecordsOf } from "../run/episodes/episodes.ts";
+import { demandSimulated, withSession } from "../run/real-time/real-time.ts";
 import type { RunInput, RunResult } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { integerOf } from "../runtime/command/values.ts";
 import { exitOfVerdict } from "../runtime/errors.ts";
-import { changedPrograms, type Repro } from "../campaign/repro.ts";
+import { changedPrograms, type Repro } from "../campaign/failures/repro.ts";
 import type { ReplayArguments } from "./commands/replay.ts";
 import { episodeLines, episodeRemarks } from "./report/episodes.ts";
 import { withProgress } from "./report/progress.ts";

@@ -1,5 +1,5 @@
-import { CAMPAIGN_FILES } from "../campaign/store-files.ts";
-import type { ReportFiles } from "../campaign/store-report.ts";
+import { CAMPAIGN_FILES } from "../campaign/store/store-files.ts";
+import type { ReportFiles } from "../campaign/store/store-report.ts";
 import { formatJunit } from "./report/junit.ts";
 
 /** The files that every campaign and merge writes next to report.json. */

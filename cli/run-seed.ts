@@ -1,14 +1,14 @@
 /** One seed of a scenario, run and told: what `run` does, and `replay` where it is given no repro. */
-import { planWarnings } from "../campaign/given-plan.ts";
+import { planWarnings } from "../campaign/runs/given-plan.ts";
 import { printRun, shownWarnings, warningsOf } from "./report/run.ts";
 import { leadingWith } from "./report/leading-kind.ts";
-import { isValidated } from "../run/validation.ts";
+import { isValidated } from "../run/specification/validation.ts";
 import { exitOfVerdict } from "../runtime/errors.ts";
 import { validationMode } from "./arguments.ts";
 import type { Inspect } from "./debug/inspect.ts";
 import { commandFor, type InputArguments, inputOf, oneScenario, timed } from "./input.ts";
 import { makeTerminal } from "./terminal.ts";
-import { demandSimulated } from "../run/real-time.ts";
+import { demandSimulated } from "../run/real-time/real-time.ts";
 
 export type SeedArguments = InputArguments & {
   readonly scenario: string;

@@ -3,7 +3,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { CAMPAIGN_FILES, FAILURE_FILES } from "../campaign/store-files.ts";
+import { CAMPAIGN_FILES, FAILURE_FILES } from "../campaign/store/store-files.ts";
 import { UsageError } from "../runtime/errors.ts";
 
 /** What a campaign keeps and cannot make again (docs/reference/store.md). */

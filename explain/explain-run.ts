@@ -3,7 +3,7 @@ import { explain, type Explanation } from "./reruns/explain.ts";
 import { kindsIn, type Recording, record } from "./reruns/recording.ts";
 import { inputWithout, type Suspect, suspectsOf } from "./reruns/without.ts";
 import { failingIn as failingLike } from "../campaign/shrink/candidates.ts";
-import { kindsOf } from "../campaign/signature.ts";
+import { kindsOf } from "../campaign/failures/signature.ts";
 import { type Failing, failingOf } from "../campaign/shrink/failing.ts";
 import { type Laboratory, RunnerLaboratory, type RunsAs } from "../campaign/shrink/laboratory.ts";
 import type { execute } from "../run/execute.ts";

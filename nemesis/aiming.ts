@@ -9,7 +9,7 @@ import { z } from "zod";
 import type { Control } from "../sim/control.ts";
 import type { Incarnation } from "../sim/kernel.ts";
 import type { Random } from "../sim/random.ts";
-import { INTERRUPTION_US, type Interruption, interrupt, interruptionsOf } from "./episodes.ts";
+import { INTERRUPTION_US, type Interruption, interrupt, interruptionsOf } from "./chains.ts";
 import type { GenerateOptions } from "./generate.ts";
 import type { Nemesis } from "./nemesis.ts";
 import type { When } from "./plan.ts";

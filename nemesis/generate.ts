@@ -8,9 +8,9 @@
 import type { Random } from "../sim/random.ts";
 import { withReach } from "./client-faults.ts";
 import { drawLongCut, drawRotation } from "./cut-patterns.ts";
-import { type Episodes, withEpisode } from "./episodes.ts";
-import type { Fitting } from "./fitted.ts";
-import { drawFittedPlan } from "./fitted-plan.ts";
+import { type Episodes, withEpisode } from "./chains.ts";
+import type { Fitting } from "./fitted/fitted.ts";
+import { drawFittedPlan } from "./fitted/plan.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
 import { drawFault, KNOWN_KINDS, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan, CommonFields, When } from "./plan.ts";

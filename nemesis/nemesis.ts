@@ -6,7 +6,7 @@
  * budget is skipped. Conflicting faults never overlap: a host that is down cannot be killed, and a clock has one drift.
  */
 import type { Control } from "../sim/control.ts";
-import { Aim } from "./aim.ts";
+import { Aim } from "./target-selector.ts";
 import type { HarmOptions } from "./budget.ts";
 import { BUSIEST, namesBusiest } from "./busiest.ts";
 import type { Hosts, Where } from "./kinds/record.ts";

@@ -3,10 +3,10 @@
  * they came from.
  */
 import { PlanError } from "../nemesis/index.ts";
-import { ScenarioError } from "./scenario-error.ts";
+import { ScenarioError } from "./definition/scenario-error.ts";
 import type { Scenario } from "./scenario.ts";
 import { SettingError } from "./settings.ts";
-import { demandSpecification } from "./specification-files.ts";
+import { demandSpecification } from "./specification/specification-files.ts";
 import { UsageError, WorkloadError } from "../runtime/errors.ts";
 import { resolveInput } from "./resolve.ts";
 import type { RunInput } from "./result.ts";

@@ -6,21 +6,21 @@ import { withNodeEngine } from "../runtime/engine.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { noteSettings } from "../runtime/progress.ts";
 import type { Loop } from "../sim/loops.ts";
-import { guarded } from "./asked.ts";
+import { guarded } from "./definition/checked-scenario.ts";
 import { invalidVerdict } from "./checks.ts";
-import { ENDLESS_LOOP_PROPERTY } from "./endless-loops.ts";
-import { malformedOperations } from "./malformed-operations.ts";
-import { withProfile } from "./learn.ts";
+import { ENDLESS_LOOP_PROPERTY } from "./stuck/endless-loops.ts";
+import { malformedOperations } from "./definition/malformed-operations.ts";
+import { withProfile } from "./fitted/learn.ts";
 import { Run, type RunOptions } from "./phases.ts";
-import { demandSimulated, isRealTime, withSession } from "./real-time.ts";
+import { demandSimulated, isRealTime, withSession } from "./real-time/real-time.ts";
 import { drawsFromProfile, needsProfile, resolveParts, type WholeInput } from "./resolve.ts";
 import type { ResolvedInput, RunInput, RunOutcome, RunResult } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
 import { resolveSettings } from "./settings.ts";
-import { demandSpecification, hasOwnSpecification } from "./specification-files.ts";
+import { demandSpecification, hasOwnSpecification } from "./specification/specification-files.ts";
 import { hashText } from "../sim/hash.ts";
-import { type Trouble, troubleOf } from "./trouble.ts";
-import { underGuards } from "./under-guards.ts";
+import { type Trouble, troubleOf } from "./verdict/run-error.ts";
+import { underGuards } from "./definition/under-guards.ts";
 
 /**
  * Runs a scenario once. Throws SettingError, PlanError or UsageError for invalid input. An error in the scenario's own
@@ -121,7 +121,7 @@ async function executeGuarded(
     isCheckingClaims: options.isDeepChecking ?? false,
   };
   const isValidating = (options.isValidating ?? hasOwnSpecification(sound)) && sound.specification !== undefined;
-  const validate = isValidating ? (await import("./validate.ts")).validateRun.bind(null, mayBatch) : null;
+  const validate = isValidating ? (await import("./specification/validate.ts")).validateRun.bind(null, mayBatch) : null;
   // Only a trace shows decoded traffic, so no other run loads the protocols of servers.
   const describeWrite = options.isTracing ? (await import("../servers/traffic.ts")).trafficDecoder() : undefined;
   return withNodeEngine(engineOptions, async (engine) => {

@@ -1,6 +1,6 @@
 /** What the seed leaves to be drawn, before a run: settings, plan and workload, each from random streams of its own. */
 import { pairHitsSchema } from "../nemesis/aiming.ts";
-import { drawExtension } from "../nemesis/conditions.ts";
+import { drawExtension } from "../nemesis/fitted/conditions.ts";
 import {
   drawPlan as drawFaults,
   type GenerateOptions,
@@ -12,19 +12,19 @@ import {
 import { allKindsOf } from "../nemesis/reach.ts";
 import { installGuards } from "../runtime/guards.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
-import { requireOperations } from "./answers.ts";
-import { guarded } from "./asked.ts";
-import { policyOf } from "./fault-policy.ts";
-import { ScenarioError } from "./scenario-error.ts";
-import { HOSTS_MAX } from "./setting-rules.ts";
+import { requireOperations } from "./definition/return-checks.ts";
+import { guarded } from "./definition/checked-scenario.ts";
+import { policyOf } from "./definition/fault-policy.ts";
+import { ScenarioError } from "./definition/scenario-error.ts";
+import { HOSTS_MAX } from "./definition/setting-rules.ts";
 import { olderSettings, resolveSettings, SettingError, type Settings, settingsSpec } from "./settings.ts";
-import { bulksUs, quietPeriodOf } from "./workload-shape.ts";
+import { bulksUs, quietPeriodOf } from "./fitted/workload-shape.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
-import { underGuards } from "./under-guards.ts";
+import { underGuards } from "./definition/under-guards.ts";
 import type { ResolvedInput, RunInput } from "./result.ts";
-import { type Trouble, troubleOf } from "./trouble.ts";
-import { versionsOf } from "./upgrade.ts";
+import { type Trouble, troubleOf } from "./verdict/run-error.ts";
+import { versionsOf } from "./upgrade/upgrade.ts";
 
 /** Time before the first fault: the cluster forms, sessions open. */
 export const SETUP_US = 600_000;

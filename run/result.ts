@@ -2,7 +2,7 @@
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { AimedCoverage, PairHits, Plan, Strategy, Unstruck } from "../nemesis/index.ts";
-import type { EpisodeReport } from "./episodes.ts";
+import type { EpisodeReport } from "./episodes/episodes.ts";
 import type { PlannedOperation } from "./scenario.ts";
 import type { SettingValue } from "./settings.ts";
 import type { FileSize } from "../sim/disk/file-sizes.ts";
@@ -12,7 +12,7 @@ import type { PublicTraceRecord, TraceRecord } from "../sim/trace.ts";
 import type { FaultFates } from "../sim/fates.ts";
 import type { Choice, Print, Reseed } from "../sim/world.ts";
 import type { StateVisit } from "./states.ts";
-import type { ValidationResult } from "./validation.ts";
+import type { ValidationResult } from "./specification/validation.ts";
 
 /** The input of a run. Only the seed is required; it generates whatever is omitted. */
 export type RunInput = {

@@ -1,7 +1,7 @@
 /** How a run is executed and judged, besides its scenario and input. */
 import type { YieldPolicy } from "../runtime/barrier.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
-import type { RealTimeOptions } from "./real-time.ts";
+import type { RealTimeOptions } from "./real-time/real-time.ts";
 
 export type RunOptions = {
   readonly realTime?: RealTimeOptions;

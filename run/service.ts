@@ -1,6 +1,6 @@
 /** All that runs and campaigns know of an application under test. `services/` implements it. */
-import type { EpisodeReport, EpisodeRuns, Gap } from "./episodes.ts";
-import type { RealTime } from "./real-time.ts";
+import type { EpisodeReport, EpisodeRuns, Gap } from "./episodes/episodes.ts";
+import type { RealTime } from "./real-time/real-time.ts";
 import type { Scenario } from "./scenario.ts";
 
 export type Service = {

@@ -1,10 +1,10 @@
 /** Settings: the parameters of a scenario, chosen by the seed or fixed by `--set`. */
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { Random } from "../sim/random.ts";
-import { fitFeatures, type Given } from "./features.ts";
-import { isGiven } from "./optional-parts.ts";
-import { LATENCIES, type LatencyPreset } from "./latencies.ts";
-import { COMMON_RULES } from "./setting-rules.ts";
+import { fitFeatures, type Given } from "./definition/features.ts";
+import { isGiven } from "./definition/optional-parts.ts";
+import { LATENCIES, type LatencyPreset } from "./definition/latencies.ts";
+import { COMMON_RULES } from "./definition/setting-rules.ts";
 
 export type SettingValue = number | boolean | string;
 

@@ -153,9 +153,9 @@ export const LAYERS: readonly Layer[] = [
     path: "cli/vitest",
     imports: [
       ...TESTING_IMPORTS,
-      "campaign/stored-*.ts",
-      "campaign/run-line.ts",
-      "campaign/control-findings.ts",
+      "campaign/store/stored-*.ts",
+      "campaign/store/run-line.ts",
+      "campaign/failures/control-findings.ts",
       "cli/report/corpus.ts",
       "cli/report/kinds.ts",
     ],

@@ -6,7 +6,7 @@ import { COMMON_SETTINGS, type Setting, type Settings } from "../run/settings.ts
 
 export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
 
-/** A setting that is on in this share of the runs that allow it (run/features.ts). */
+/** A setting that is on in this share of the runs that allow it (run/definition/features.ts). */
 export function feature(truePerMillion: number, about: string, requires: Feature["requires"] = {}): Feature {
   return { kind: "boolean", truePerMillion, inOlderRepros: false, requires, about };
 }

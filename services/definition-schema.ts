@@ -5,9 +5,9 @@ import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import { bsonOf } from "../servers/mongodb/json.ts";
-import { CHECKS } from "../run/episodes.ts";
-import { isNodeName, NODE_NAMES } from "../run/node-names.ts";
-import { needsDisk } from "../run/undecided.ts";
+import { CHECKS } from "../run/episodes/episodes.ts";
+import { isNodeName, NODE_NAMES } from "../run/definition/node-names.ts";
+import { needsDisk } from "../run/verdict/undecided.ts";
 import { SERVERS } from "../servers/kinds.ts";
 import {
   type Application,

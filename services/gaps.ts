@@ -1,6 +1,6 @@
 /** What a test of an application has left out (docs/services/account.md). */
 import { z } from "zod";
-import type { Gap as AnyGap } from "../run/episodes.ts";
+import type { Gap as AnyGap } from "../run/episodes/episodes.ts";
 
 /** Begins the entry of `accept` that accepts the gaps of one subject. */
 export const UNTESTED = "untested: ";

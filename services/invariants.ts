@@ -5,7 +5,7 @@ import { showValue } from "../nemesis/issue.ts";
 import type { Host } from "../sim/host.ts";
 import { validVerdict } from "../run/checks.ts";
 import type { Check } from "../run/scenario.ts";
-import { ScenarioError } from "../run/scenario-error.ts";
+import { ScenarioError } from "../run/definition/scenario-error.ts";
 import { SERVERS } from "../servers/kinds.ts";
 import { type FinalState, type Invariant, sqliteHostOf, serverFor } from "./definition.ts";
 import type { Layout } from "./layout.ts";

@@ -1,5 +1,5 @@
 /** Decides from evidence whether the test of an application may pass (docs/services/account.md). */
-import { type Gap, gapRecordsOf, gapText } from "../run/episodes.ts";
+import { type Gap, gapRecordsOf, gapText } from "../run/episodes/episodes.ts";
 import type { Account, Evidence, KnownRoute, RouteCoverage } from "../run/service.ts";
 import { type AcceptableKind, NEXT_STEPS, PORT, UNTESTED } from "./gaps.ts";
 import { isJob } from "./jobs/job-steps.ts";

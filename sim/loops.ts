@@ -1,4 +1,4 @@
-/** Loops that never wait. The runtime of a guest counts its steps and reports here; run/endless-loops.ts decides. */
+/** Loops that never wait. The runtime of a guest counts its steps and reports here; run/stuck/endless-loops.ts decides. */
 
 export type LoopSighting = {
   /** The innermost calls of the program, such as "main.follow (example/main.go:20)". */

@@ -1,12 +1,12 @@
 /** Makes a scenario from a user's definition and the parts of one workload. */
 import type { z } from "zod";
-import { HALF_OPEN } from "../run/connections.ts";
-import { LATENCIES } from "../run/latencies.ts";
+import { HALF_OPEN } from "../run/verdict/connections.ts";
+import { LATENCIES } from "../run/definition/latencies.ts";
 import { linkOf } from "../run/phases.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
-import { US_MAX } from "../run/setting-rules.ts";
+import { US_MAX } from "../run/definition/setting-rules.ts";
 import type { Setting } from "../run/settings.ts";
-import { QUIET_SHARE } from "../run/workload-shape.ts";
+import { QUIET_SHARE } from "../run/fitted/workload-shape.ts";
 import { redisServer } from "../runtime/guests/emulators.ts";
 import type { Random } from "../sim/random.ts";
 import { atRest } from "./at-rest.ts";

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { describeIssue, formatPath, suggestion, valueAt } from "../nemesis/issue.ts";
 import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import type { Spared } from "../nemesis/reach.ts";
-import { LATENCIES, type LatencyPreset } from "../run/latencies.ts";
+import { LATENCIES, type LatencyPreset } from "../run/definition/latencies.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";

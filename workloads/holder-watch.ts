@@ -8,7 +8,7 @@ import { familyOf } from "../nemesis/kinds/registry.ts";
 import { unknownVerdict, validVerdict } from "../run/checks.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch, WatchOptions } from "../run/scenario.ts";
-import type { Sentences } from "../run/sentences.ts";
+import type { Sentences } from "../run/definition/sentences.ts";
 import type { Control } from "../sim/control.ts";
 import { onLateToken } from "./lost-grants.ts";
 import type { Participant } from "./participant.ts";

@@ -1,6 +1,6 @@
 /** A system that recovers after the deadline is told from one that does not. */
 import { expect, test } from "vitest";
-import { signaturesOf } from "../campaign/signature.ts";
+import { signaturesOf } from "../campaign/failures/signature.ts";
 import { execute } from "../run/execute.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";

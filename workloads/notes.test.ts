@@ -1,7 +1,7 @@
 /** What a run says besides its verdict: broken set-ups, half-open connections, lost grants, and what is untested. */
 import { expect, test } from "vitest";
-import { Never } from "../campaign/never.ts";
-import { RepeatedError } from "../campaign/repeated-error.ts";
+import { Never } from "../campaign/summary/unexercised.ts";
+import { RepeatedError } from "../campaign/failures/repeated-error.ts";
 import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import type { Host } from "../sim/host.ts";

@@ -1,9 +1,9 @@
 /** One boot of a participant: it loads the user's functions, and calls them with a timeout. */
 import type { PlainJson } from "../checkers/history.ts";
 import { nearest } from "../nemesis/suggest.ts";
-import { ScenarioError } from "../run/scenario-error.ts";
+import { ScenarioError } from "../run/definition/scenario-error.ts";
 import type { Outcome } from "../run/scenario.ts";
-import { REFUSED } from "../run/workload.ts";
+import { REFUSED } from "../run/clients/workload.ts";
 import { DefinitionError } from "../runtime/errors.ts";
 import type { Host } from "../sim/host.ts";
 import type { Neighbors, Startable } from "./definition.ts";

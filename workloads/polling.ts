@@ -1,7 +1,7 @@
 /** Conditions on what the participants report after healing. They are asked again and again, up to a deadline. */
 import type { Mismatch } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
-import { simulatedClients } from "../run/client-stage.ts";
+import { simulatedClients } from "../run/clients/client-stage.ts";
 import type { Eventually, ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 import { type Definition, TIMEOUT_US, WITHIN_US } from "./definition.ts";

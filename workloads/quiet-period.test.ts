@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { learnTiming } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
-import { quietPeriodOf } from "../run/workload-shape.ts";
+import { quietPeriodOf } from "../run/fitted/workload-shape.ts";
 import { toy } from "./toys.fixture.ts";
 
 test("some seeds have a period without operations, and all their faults are in it", async () => {

@@ -5,7 +5,7 @@ import type { HostRecords, Listeners, Monitor, Violation } from "../checkers/mon
 import { ALGORITHMS, firstExcess, QUIET_WINDOWS, type RateRules } from "../checkers/rates.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Eventually, PlannedOperation, Scenario } from "../run/scenario.ts";
-import { REFUSED } from "../run/workload.ts";
+import { REFUSED } from "../run/clients/workload.ts";
 import type { Control } from "../sim/control.ts";
 import { assemble, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, hasServers, TIMEOUT_US, WITHIN_US } from "./definition.ts";

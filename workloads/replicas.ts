@@ -1,7 +1,7 @@
 /** `replicas`: copies that accept edits while offline, and must agree later. */
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
-import { LATENCIES } from "../run/latencies.ts";
+import { LATENCIES } from "../run/definition/latencies.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { Client, Scenario } from "../run/scenario.ts";
 import { assemble, spread, stepsOf } from "./assemble.ts";

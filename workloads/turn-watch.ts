@@ -4,7 +4,7 @@ import { earlyLoss, type Finding, lateGrant, type Turn } from "../checkers/turns
 import { validVerdict } from "../run/checks.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch } from "../run/scenario.ts";
-import type { Sentences } from "../run/sentences.ts";
+import type { Sentences } from "../run/definition/sentences.ts";
 import type { Control } from "../sim/control.ts";
 import { type Change, faultTimes, violated } from "./holder-watch.ts";
 

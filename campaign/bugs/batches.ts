@@ -1,5 +1,5 @@
 /** The inputs of one start of a hunt, some at a time. */
-import type { RunSummary } from "../protocol.ts";
+import type { RunSummary } from "../workers/protocol.ts";
 import { aimedSeeds, isAimable, PairCoverage } from "../search/aimed.ts";
 import { type Candidate, GuidedSearch } from "../search/search.ts";
 import { isAimedRun, isGuided, type SearchStrategy } from "../search/strategy.ts";

@@ -8,14 +8,14 @@
  */
 import { loadScenario } from "../catalog.ts";
 import { UsageError } from "../../runtime/errors.ts";
-import { Pool, type PoolResult } from "../pool.ts";
-import type { Job, RunSummary } from "../protocol.ts";
+import { Pool, type PoolResult } from "../workers/pool.ts";
+import type { Job, RunSummary } from "../workers/protocol.ts";
 import { isGuided, type SearchStrategy } from "../search/strategy.ts";
 import { installGuards } from "../../runtime/guards.ts";
 import type { PropertyResult, RunInput, RunResult } from "../../run/result.ts";
 import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import type { ValidationMismatch } from "../../run/validation.ts";
+import type { ValidationMismatch } from "../../run/specification/validation.ts";
 import { resolveSettings } from "../../run/settings.ts";
 import { batchesOf, type NextBatch } from "./batches.ts";
 import type { Bug } from "../../scenarios/bug.ts";

@@ -1,8 +1,8 @@
 /** Keeps what a hunt found: the first failure of each start as a repro that `replay` builds the bug for again. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { makeRepro, Provenance } from "../repro.ts";
-import { writeWhole } from "../store.ts";
+import { makeRepro, Provenance } from "../failures/repro.ts";
+import { writeWhole } from "../store/store.ts";
 import type { HuntResult } from "./hunt.ts";
 import type { Mutant } from "./mutant.ts";
 

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { ScenarioRef } from "../catalog.ts";
-import { StoreError } from "../store.ts";
+import { StoreError } from "../store/store.ts";
 import { addCounts, coverageOf, emptyCoverage } from "./convert.ts";
 import { Counts } from "./counts.ts";
 import { type FileCoverage, type Libraries, loadLibraries } from "./libraries.ts";

@@ -1,6 +1,6 @@
 /** What the baseline and the trials of mutants share. */
-import type { Job } from "../protocol.ts";
-import type { RunPlan } from "../run-plan.ts";
+import type { Job } from "../workers/protocol.ts";
+import type { RunPlan } from "../runs/run-plan.ts";
 import type { Subject } from "./subject.ts";
 
 export type Bench = {

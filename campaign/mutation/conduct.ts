@@ -3,7 +3,7 @@ import { setMaxListeners } from "node:events";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
 import { writeOverlay } from "../../runtime/loader/overlay.mjs";
-import { jobOf } from "../job.ts";
+import { jobOf } from "../workers/job.ts";
 import { Baseline, type BaselineEntry, demandSameRuns, extendBaseline, runsBeyond, runUnmutated } from "./baseline.ts";
 import { type Bench, inParallel } from "./bench.ts";
 import type { Mutant } from "./mutant.ts";

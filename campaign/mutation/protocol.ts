@@ -1,7 +1,7 @@
 /** What a mutation test and its runner processes say to each other; all of it JSON. */
 import type { RunResult, RunVerdict } from "../../run/result.ts";
 import type { ScenarioRef } from "../catalog.ts";
-import type { Job } from "../protocol.ts";
+import type { Job } from "../workers/protocol.ts";
 
 export type Request =
   | { readonly type: "load"; readonly scenario: ScenarioRef }

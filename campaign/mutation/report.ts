@@ -1,5 +1,5 @@
 /** The result of a mutation test, as `--json` prints it (docs/campaigns/mutation.md). */
-import { FORMAT_VERSIONS } from "../formats.ts";
+import { FORMAT_VERSIONS } from "../store/formats.ts";
 import type { Baseline } from "./baseline.ts";
 import { diffOf, type Mutant } from "./mutant.ts";
 import type { Prepared } from "./prepare.ts";

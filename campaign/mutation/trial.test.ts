@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { numberedSeeds, planRuns } from "../run-plan.ts";
+import { numberedSeeds, planRuns } from "../runs/run-plan.ts";
 import { Baseline } from "./baseline.ts";
 import type { Outcome } from "./protocol.ts";
 import { scheduleOf } from "./schedule.ts";

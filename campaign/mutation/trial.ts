@@ -1,5 +1,5 @@
 /** Runs the campaign on one mutant until a run fails that passes without it, or the budget is spent. */
-import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/trouble.ts";
+import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/verdict/run-error.ts";
 import { type Baseline, reasonOf } from "./baseline.ts";
 import type { Bench } from "./bench.ts";
 import type { Outcome } from "./protocol.ts";

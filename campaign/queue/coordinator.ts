@@ -10,9 +10,9 @@ import * as path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { UsageError } from "../../runtime/errors.ts";
 import { portable } from "../../runtime/sources.ts";
-import type { StopReason } from "../campaign-report.ts";
-import { Crew, type Elsewhere, type RemoteListener, type Task } from "../crew.ts";
-import type { Job, RunSummary } from "../protocol.ts";
+import type { StopReason } from "../summary/campaign-report.ts";
+import { Crew, type Elsewhere, type RemoteListener, type Task } from "../workers/crew.ts";
+import type { Job, RunSummary } from "../workers/protocol.ts";
 import {
   ALIVE_SECONDS,
   announce,

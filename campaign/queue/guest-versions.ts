@@ -3,7 +3,7 @@
  * it, so the announced hashes do not cover it: a worker could report "held" for another version of the program.
  */
 import { quoted, UsageError } from "../../runtime/errors.ts";
-import type { RunSummary } from "../protocol.ts";
+import type { RunSummary } from "../workers/protocol.ts";
 
 export class GuestVersions {
   readonly #confirmed: Set<string> = new Set();

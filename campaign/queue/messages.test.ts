@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { run } from "../../run/execute.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { loadScenario } from "../catalog.ts";
-import type { Job } from "../protocol.ts";
+import type { Job } from "../workers/protocol.ts";
 import { isSendable, readAnnouncement, readChunk, readChunkResult, readDigests } from "./messages.ts";
 
 const scenario = { name: "lesson-stale-read", file: null };

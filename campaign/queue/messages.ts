@@ -4,7 +4,7 @@ import { aimedCoverageSchema, pairHitsSchema } from "../../nemesis/aiming.ts";
 import { formatPath } from "../../nemesis/issue.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Sources } from "../../runtime/sources.ts";
-import type { FromRunner, Job } from "../protocol.ts";
+import type { FromRunner, Job } from "../workers/protocol.ts";
 
 /** What workers know of the campaign before they take anything. */
 export type Announcement = {

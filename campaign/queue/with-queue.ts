@@ -1,7 +1,7 @@
 /** `campaign --queue`: a coordinator for runs that other machines execute. What it needs is loaded only then. */
-import { filesOf, sourcesOf } from "../resume.ts";
+import { filesOf, sourcesOf } from "../store/resume.ts";
 import type { Coordinator, CoordinatorOptions } from "./coordinator.ts";
-import type { ChosenRuns } from "../choose.ts";
+import type { ChosenRuns } from "../runs/choose.ts";
 import { portable } from "../../runtime/sources.ts";
 import { toolVersion } from "../../runtime/version.ts";
 import * as path from "node:path";

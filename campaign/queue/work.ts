@@ -5,10 +5,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { changedSources, type Sources } from "../../runtime/sources.ts";
 import { toolVersion } from "../../runtime/version.ts";
-import { Pool, type PoolOptions, type PoolResult } from "../pool.ts";
-import type { Job } from "../protocol.ts";
-import { sourcesOf } from "../resume.ts";
-import { RESIDENT_MB_MAX } from "../crew.ts";
+import { Pool, type PoolOptions, type PoolResult } from "../workers/pool.ts";
+import type { Job } from "../workers/protocol.ts";
+import { sourcesOf } from "../store/resume.ts";
+import { RESIDENT_MB_MAX } from "../workers/crew.ts";
 import { errorText } from "./address.ts";
 import {
   announced,

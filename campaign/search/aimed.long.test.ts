@@ -6,8 +6,8 @@ import type { Scenario } from "../../run/scenario.ts";
 import { loadScenario } from "../catalog.ts";
 import { type CampaignRequest, conductCampaign } from "../conduct.ts";
 import { inPairProject } from "../pair-scenario.fixture.ts";
-import { readRepro } from "../repro.ts";
-import { readLines } from "../run-line.ts";
+import { readRepro } from "../failures/repro.ts";
+import { readLines } from "../store/run-line.ts";
 
 /** A node that crashes between the creation and the removal of /dirty fails at its next boot. */
 const SOURCE = `export const narrow = {

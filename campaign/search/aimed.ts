@@ -1,8 +1,8 @@
 /** The aimed runs of a campaign: which runs they are, and which pairs of point and fault kind they have hit. */
-import { interruptionsOf } from "../../nemesis/episodes.ts";
+import { interruptionsOf } from "../../nemesis/chains.ts";
 import type { AimedCoverage, PairHits } from "../../nemesis/index.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { numberedSeeds, type SeedList } from "../run-plan.ts";
+import { numberedSeeds, type SeedList } from "../runs/run-plan.ts";
 
 /** `pairs` counts each point that an aimed run reached with each kind, and `pairsHit` those with at least one fault. */
 export type AimedReport = AimedCoverage & { readonly runs: number; readonly pairs: number; readonly pairsHit: number };

@@ -1,8 +1,8 @@
 /** The runs of a guided campaign: a plan that knows its next round only when the present one has all its results. */
 import type { Cataloged } from "../catalog.ts";
-import type { RunLine } from "../run-line.ts";
-import type { RunName } from "../run-name.ts";
-import { listedRuns, type PlannedRun, type RunPlan, type Rounds } from "../run-plan.ts";
+import type { RunLine } from "../store/run-line.ts";
+import type { RunName } from "../runs/run-name.ts";
+import { listedRuns, type PlannedRun, type RunPlan, type Rounds } from "../runs/run-plan.ts";
 import type { Candidate, GuidedSearch } from "./search.ts";
 
 export type GuidedSelection = {

@@ -7,8 +7,8 @@ import { chaosEndUs, resolveInput } from "../../run/resolve.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
-import { Novelty, type Showing, stateThing } from "../novelty.ts";
-import type { RunLine } from "../run-line.ts";
+import { Novelty, type Showing, stateThing } from "../summary/novelty.ts";
+import type { RunLine } from "../store/run-line.ts";
 import { mutate } from "./mutate.ts";
 import { pickWeighted } from "./weighted.ts";
 

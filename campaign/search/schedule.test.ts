@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { Cataloged } from "../catalog.ts";
-import type { RunLine } from "../run-line.ts";
-import { nameOf, numberedSeeds, type PlannedRun, type RunPlan } from "../run-plan.ts";
-import type { Shard } from "../shard.ts";
+import type { RunLine } from "../store/run-line.ts";
+import { nameOf, numberedSeeds, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
+import type { Shard } from "../runs/shard.ts";
 import { scheduleRuns } from "./schedule.ts";
 
 const entry = (name: string, aimsFaults: boolean): Cataloged =>

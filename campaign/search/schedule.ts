@@ -7,9 +7,9 @@
  */
 import type { PairHits } from "../../nemesis/index.ts";
 import type { Cataloged } from "../catalog.ts";
-import { Novelty } from "../novelty.ts";
-import type { RunLine } from "../run-line.ts";
-import { planRuns, type RunPlan, type RunSelection, type Schedule } from "../run-plan.ts";
+import { Novelty } from "../summary/novelty.ts";
+import type { RunLine } from "../store/run-line.ts";
+import { planRuns, type RunPlan, type RunSelection, type Schedule } from "../runs/run-plan.ts";
 import { aimedSeeds, isAimable, PairCoverage } from "./aimed.ts";
 import { isAimedRun } from "./strategy.ts";
 

@@ -2,9 +2,9 @@
  * Runs candidates for as little as the answer needs. Most do not fail, so each is first asked for the one failure alone,
  * and only until it should have come; a candidate that fails is then run whole, since it may fail in another way, too.
  */
-import { SPECIFICATION_PROPERTY } from "../../run/validation.ts";
-import type { PoolResult } from "../pool.ts";
-import { isSameSignature, kindsOf, type Signature, signaturesOf } from "../signature.ts";
+import { SPECIFICATION_PROPERTY } from "../../run/specification/validation.ts";
+import type { PoolResult } from "../workers/pool.ts";
+import { isSameSignature, kindsOf, type Signature, signaturesOf } from "../failures/signature.ts";
 import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 import type { WholeInput } from "../../run/resolve.ts";

@@ -2,10 +2,10 @@
 import { chaosEndUs, type WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import type { SettingValue } from "../../run/settings.ts";
-import { violationUs } from "../../run/violation-time.ts";
+import { violationUs } from "../../run/verdict/violation-time.ts";
 import { isFate } from "../../sim/fates.ts";
-import type { FailureDetails } from "../protocol.ts";
-import type { InputSize } from "../repro.ts";
+import type { FailureDetails } from "../workers/protocol.ts";
+import type { InputSize } from "../failures/repro.ts";
 import { keepingAnchors } from "./plans.ts";
 
 export type Failing = { readonly input: WholeInput; readonly details: FailureDetails };

@@ -3,13 +3,13 @@
  * time.
  */
 import * as path from "node:path";
-import { hasSpecification } from "../../run/validation.ts";
+import { hasSpecification } from "../../run/specification/validation.ts";
 import type { Cataloged } from "../catalog.ts";
-import type { FailureKind } from "../kinds.ts";
-import type { FailureDetails } from "../protocol.ts";
-import { failureRepro, Provenance, readRepro, type ShrinkRecord } from "../repro.ts";
-import { writeWhole } from "../store.ts";
-import { StoredFailure } from "../stored-failure.ts";
+import type { FailureKind } from "../failures/kinds.ts";
+import type { FailureDetails } from "../workers/protocol.ts";
+import { failureRepro, Provenance, readRepro, type ShrinkRecord } from "../failures/repro.ts";
+import { writeWhole } from "../store/store.ts";
+import { StoredFailure } from "../store/stored-failure.ts";
 import { type LaboratoryOptions, RunnerLaboratory } from "./laboratory.ts";
 import { keptFirst, reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";

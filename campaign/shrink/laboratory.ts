@@ -1,7 +1,7 @@
 /** Where the candidates of a shrinker are run. */
-import { Pool, type PoolResult } from "../pool.ts";
-import type { Job, RunSummary } from "../protocol.ts";
-import type { Use } from "../runner-process.ts";
+import { Pool, type PoolResult } from "../workers/pool.ts";
+import type { Job, RunSummary } from "../workers/protocol.ts";
+import type { Use } from "../workers/runner-process.ts";
 import type { RunInput } from "../../run/result.ts";
 
 /** How the failure was recorded, and so how it is run again. */

@@ -3,8 +3,8 @@ import type { execute } from "../../run/execute.ts";
 import type { RunOptions } from "../../run/phases.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import type { PoolResult } from "../pool.ts";
-import type { FailureDetails } from "../protocol.ts";
+import type { PoolResult } from "../workers/pool.ts";
+import type { FailureDetails } from "../workers/protocol.ts";
 import type { Laboratory } from "./laboratory.ts";
 
 type Execute = typeof execute;

@@ -4,7 +4,7 @@ import { type Scenario, scenario } from "../../run/scenario.ts";
 import { validVerdict } from "../../run/checks.ts";
 import { FATE_LOST } from "../../sim/fates.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
-import { kindsOf } from "../signature.ts";
+import { kindsOf } from "../failures/signature.ts";
 import { failingOf } from "./failing.ts";
 import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
 import { singleMessages } from "./messages.ts";

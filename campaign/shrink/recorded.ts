@@ -1,7 +1,7 @@
 /** A recorded failure before it is shrunk: run again as it was recorded, to see whether it is still the same. */
-import type { Repro } from "../repro.ts";
-import { firstInvalid } from "../repro.ts";
-import { describeSignature, kindsOf, type Signature } from "../signature.ts";
+import type { Repro } from "../failures/repro.ts";
+import { firstInvalid } from "../failures/repro.ts";
+import { describeSignature, kindsOf, type Signature } from "../failures/signature.ts";
 import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 

@@ -4,8 +4,8 @@
  * Attempts are a sequence (attempts.ts); runners look ahead in it, and what they find is taken in its order. So any
  * number of workers comes to the same result, and a budget only cuts the sequence short.
  */
-import { hashJson, type InputSize, type ShrinkRecord } from "../repro.ts";
-import type { Signature } from "../signature.ts";
+import { hashJson, type InputSize, type ShrinkRecord } from "../failures/repro.ts";
+import type { Signature } from "../failures/signature.ts";
 import type { Attempt, Pass } from "./attempts.ts";
 import { Candidates } from "./candidates.ts";
 import { type Failing, sizeOf } from "./failing.ts";

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { readRepro, type Repro } from "../../campaign/repro.ts";
+import { readRepro, type Repro } from "../../campaign/failures/repro.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { bugsRunCommand } from "./bugs-run.ts";
 import { corpusAddCommand } from "./corpus.ts";

@@ -1,8 +1,8 @@
 /** `seedbed campaign`: maps flags and signals to `conductCampaign`, and prints its events. */
 import type { CampaignEvent, RunningOptions } from "../../campaign/campaign-options.ts";
 import { type CampaignResult, type CampaignStep, conductCampaign } from "../../campaign/conduct.ts";
-import { campaignIn } from "../../campaign/store.ts";
-import type { RealTimeOptions } from "../../run/real-time.ts";
+import { campaignIn } from "../../campaign/store/store.ts";
+import type { RealTimeOptions } from "../../run/real-time/real-time.ts";
 import type { PropertyResult } from "../../run/result.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import {

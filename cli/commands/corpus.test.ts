@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { listCorpus } from "../../campaign/corpus-edit.ts";
+import { listCorpus } from "../../campaign/corpus/edit.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { corpusAddCommand, corpusFixedCommand, corpusRemoveCommand } from "./corpus.ts";
 

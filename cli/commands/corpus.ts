@@ -1,13 +1,13 @@
 /** `seedbed keep` and `seedbed corpus`: change and list the corpus. */
 import * as path from "node:path";
-import { addToCorpus, changeEntries, entryOf, listCorpus, withKept } from "../../campaign/corpus-edit.ts";
-import { shortId } from "../../campaign/corpus-file.ts";
-import { needsFaults, withoutFaults } from "../../campaign/known-failures.ts";
-import { inputsOf, type Repro } from "../../campaign/repro.ts";
-import { shareIn } from "../../campaign/shares.ts";
-import { describeKinds } from "../../campaign/signature.ts";
-import { StoredCampaign } from "../../campaign/stored-campaign.ts";
-import { episodeNumber } from "../../run/episodes.ts";
+import { addToCorpus, changeEntries, entryOf, listCorpus, withKept } from "../../campaign/corpus/edit.ts";
+import { shortId } from "../../campaign/corpus/file.ts";
+import { needsFaults, withoutFaults } from "../../campaign/corpus/known-failures.ts";
+import { inputsOf, type Repro } from "../../campaign/failures/repro.ts";
+import { shareIn } from "../../campaign/corpus/known-shares.ts";
+import { describeKinds } from "../../campaign/failures/signature.ts";
+import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
+import { episodeNumber } from "../../run/episodes/episodes.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { entryDocument, entryLines, keptLines } from "../report/corpus.ts";
 import { makeTerminal } from "../terminal.ts";

@@ -2,7 +2,7 @@
 import { suggestion } from "../../nemesis/issue.ts";
 import { EXPORTS } from "../report/exports/formats.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { hasSpecification } from "../../run/validation.ts";
+import { hasSpecification } from "../../run/specification/validation.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { printData } from "../terminal.ts";
 import { type TracedArguments, tracedRun } from "../traced-run.ts";
@@ -30,7 +30,7 @@ export async function exportCommand(args: ExportArguments): Promise<number> {
 }
 
 async function itfOf(args: ExportArguments): Promise<string> {
-  const { listened, toItf } = await import("../../run/behaviour.ts");
+  const { listened, toItf } = await import("../../run/specification/behaviour.ts");
   let heard: ReturnType<typeof listened> | undefined;
   const through = (scenario: Scenario): Scenario => {
     if (!hasSpecification(scenario))

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
-import { makeFolder, writeWhole } from "../../campaign/store.ts";
+import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
 import { COMPILER_SETTINGS, goStarterOf, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";

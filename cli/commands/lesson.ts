@@ -3,9 +3,9 @@
  * and writes its report, and shows the command for each step.
  */
 import * as path from "node:path";
-import { makeRepro, Provenance } from "../../campaign/repro.ts";
-import { makeFolder, writeWhole } from "../../campaign/store.ts";
-import { StoredFailure } from "../../campaign/stored-failure.ts";
+import { makeRepro, Provenance } from "../../campaign/failures/repro.ts";
+import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
+import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";

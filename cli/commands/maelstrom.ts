@@ -1,12 +1,12 @@
 /** `seedbed maelstrom test`: writes the scenario that Maelstrom's flags describe, and runs a campaign of it. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import type { CampaignResult } from "../../campaign/conduct.ts";
-import { hashJson } from "../../campaign/repro.ts";
-import { type RunLine, readLines } from "../../campaign/run-line.ts";
-import { StoredCampaign } from "../../campaign/stored-campaign.ts";
-import { StoredFailure } from "../../campaign/stored-failure.ts";
+import { hashJson } from "../../campaign/failures/repro.ts";
+import { type RunLine, readLines } from "../../campaign/store/run-line.ts";
+import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
+import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { integerOf } from "../../runtime/command/values.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";

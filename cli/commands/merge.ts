@@ -1,6 +1,6 @@
 /** `seedbed merge`: the shards of a campaign as one store, one report and one exit code. */
 import * as path from "node:path";
-import { campaignIn, writeWhole, written } from "../../campaign/store.ts";
+import { campaignIn, writeWhole, written } from "../../campaign/store/store.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { reporterNames } from "../campaign-arguments.ts";
 import { printEnd } from "../campaign-end.ts";

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import type { Socket } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-import { writeWhole, written } from "../../campaign/store.ts";
+import { writeWhole, written } from "../../campaign/store/store.ts";
 import { FLOWS_MAX, flowsText, readFlows } from "../../services/flows/file.ts";
 import { type Flow, routeOfStep } from "../../services/flows/flow.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";

@@ -5,7 +5,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { execute } from "../../run/execute.ts";
-import { hashJson, makeRepro, Provenance, type Repro } from "../../campaign/repro.ts";
+import { hashJson, makeRepro, Provenance, type Repro } from "../../campaign/failures/repro.ts";
 import { type ReplayArguments, replayCommand } from "./replay.ts";
 
 /** A system that answers; what it answers, and so the digest, comes from a second file. */

@@ -1,14 +1,14 @@
 /** `seedbed replay`: run a recorded failure, or one seed, again, and say first what is not as it was. */
 import { interruptible } from "../interruptible.ts";
-import { changedPrograms, firstInvalid } from "../../campaign/repro.ts";
+import { changedPrograms, firstInvalid } from "../../campaign/failures/repro.ts";
 import { divergenceText, printReplay } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
-import { demandRealTime, demandSimulated, isRealTime } from "../../run/real-time.ts";
+import { demandRealTime, demandSimulated, isRealTime } from "../../run/real-time/real-time.ts";
 import type { RunOptions } from "../../run/phases.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { RunOutcome } from "../../run/result.ts";
-import { isValidated } from "../../run/validation.ts";
+import { isValidated } from "../../run/specification/validation.ts";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
 import { unhashed } from "../../runtime/sources.ts";
 import { validationMode } from "../arguments.ts";

@@ -3,7 +3,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { selectScenarios } from "../../campaign/catalog.ts";
-import { makeRepro, Provenance } from "../../campaign/repro.ts";
+import { makeRepro, Provenance } from "../../campaign/failures/repro.ts";
 import { execute } from "../../run/execute.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { type ReportArguments, reportCommand } from "./report.ts";

@@ -1,5 +1,5 @@
 /** `seedbed report`: the HTML report of a repro, a seed or a stored campaign. */
-import { StoredCampaign } from "../../campaign/stored-campaign.ts";
+import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { optimizeLate } from "../../runtime/spawn.ts";
 import { isReproFile } from "../input.ts";

@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { STALE_READ } from "../../explain/reruns/stale-read.fixture.ts";
-import { makeRepro, Provenance } from "../../campaign/repro.ts";
+import { makeRepro, Provenance } from "../../campaign/failures/repro.ts";
 import { execute } from "../../run/execute.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";

@@ -3,7 +3,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { selectScenarios } from "../../campaign/catalog.ts";
-import { makeRepro, Provenance, type Repro, readRepro } from "../../campaign/repro.ts";
+import { makeRepro, Provenance, type Repro, readRepro } from "../../campaign/failures/repro.ts";
 import { execute } from "../../run/execute.ts";
 import { main } from "../program.ts";
 import { replayCommand } from "./replay.ts";
@@ -128,7 +128,7 @@ test("a repro that holds now is said to hold, and nothing is written", async () 
 });
 
 test("another digest though nothing differs is nondeterminism", async () => {
-  const { hashJson } = await import("../../campaign/repro.ts");
+  const { hashJson } = await import("../../campaign/failures/repro.ts");
   const target = edited("random.json", (repro) => {
     repro.digest = "0000000000000000";
     repro.recorded = { ...repro.recorded, digest: hashJson(repro.digest) };

@@ -7,7 +7,7 @@ import { counted } from "../report/style.ts";
 import { validationLines } from "../report/tla/validate.ts";
 import { demandInput, reproPlaces } from "../../run/demand-input.ts";
 import type { RunInput } from "../../run/result.ts";
-import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/trouble.ts";
+import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/verdict/run-error.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { commandFor, type InputArguments, inputOf, isReproFile, oneScenario, timed } from "../input.ts";
 import { openRepro } from "../open-repro.ts";

@@ -4,9 +4,9 @@
  */
 import * as path from "node:path";
 import type { CampaignResult } from "../../campaign/conduct.ts";
-import { controlText } from "../../campaign/control-findings.ts";
+import { controlText } from "../../campaign/failures/control-findings.ts";
 import { forgetUserFile } from "../../campaign/load-file.ts";
-import { type FailureKind, FailureKinds } from "../../campaign/kinds.ts";
+import { type FailureKind, FailureKinds } from "../../campaign/failures/kinds.ts";
 import { isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { PropertyResult } from "../../run/result.ts";
 import { EXIT, worstExit } from "../../runtime/errors.ts";

@@ -1,7 +1,7 @@
 /** Chooses the event in which a replay stops for the debugger. */
 import type { Debugger } from "node:inspector";
 import * as path from "node:path";
-import { firstWrong } from "../../run/first-wrong.ts";
+import { firstWrong } from "../../run/verdict/first-wrong.ts";
 import type { RunOptions } from "../../run/phases.ts";
 import { WORKLOAD_START_US } from "../../run/resolve.ts";
 import type { RunOutcome } from "../../run/result.ts";

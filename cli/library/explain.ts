@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { Explanation } from "../../explain/reruns/explain.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
-import { episodeNumber, type Finding, findingLines } from "../../run/episodes.ts";
+import { episodeNumber, type Finding, findingLines } from "../../run/episodes/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { explainRun, failingIn } from "../../explain/explain-run.ts";

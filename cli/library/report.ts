@@ -1,10 +1,10 @@
 /** Writes the HTML report of a run or a campaign: `writeReport` of the package, and the work of `seedbed report`. */
 import * as path from "node:path";
 import { z } from "zod";
-import { StoredCampaign } from "../../campaign/stored-campaign.ts";
-import { StoredFailure } from "../../campaign/stored-failure.ts";
+import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
+import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
-import { episodeNumber } from "../../run/episodes.ts";
+import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";

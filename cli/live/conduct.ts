@@ -2,8 +2,8 @@
 import { requireIsolation, startedMs } from "../../run/live/isolation.ts";
 import { findProgram } from "../../run/live/programs.ts";
 import { LiveRun, strayError } from "../../run/live/run.ts";
-import { ScenarioError } from "../../run/scenario-error.ts";
-import { troubleOf } from "../../run/trouble.ts";
+import { ScenarioError } from "../../run/definition/scenario-error.ts";
+import { troubleOf } from "../../run/verdict/run-error.ts";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { runPage } from "../report/html/run-data.ts";

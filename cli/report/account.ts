@@ -1,6 +1,6 @@
 /** The account of routes as text. */
 import type { Account, RouteCoverage } from "../../run/service.ts";
-import { gapRecordsOf, gapText } from "../../run/episodes.ts";
+import { gapRecordsOf, gapText } from "../../run/episodes/episodes.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 
 /** Of more routes, those with the same reason share a line. The other reports list them all. */

@@ -1,6 +1,6 @@
 /** How far a campaign is, and how long it will still take. */
 import type { CampaignEvent } from "../../campaign/campaign-options.ts";
-import { isKnown } from "../../campaign/kinds.ts";
+import { isKnown } from "../../campaign/failures/kinds.ts";
 import { counted, grouped } from "./style.ts";
 
 /** Fewer runs say little, and the first are several times slower than the rest. */

@@ -16,7 +16,7 @@ export function clientsOf(trace: readonly TraceRecord[]): ReadonlyMap<number, st
   return found;
 }
 
-/** The same without a trace: the numbers of a client's processes differ by the number of clients (run/workload.ts). */
+/** The same without a trace: the numbers of a client's processes differ by the number of clients (run/clients/workload.ts). */
 export function clientsIn(
   { nodeNames, nodesAreClients }: Pick<Scenario, "nodeNames" | "nodesAreClients">,
   { input }: { readonly input?: Pick<RunResult["input"], "settings"> },

@@ -1,9 +1,9 @@
 /** The output of `seedbed start`: a row for each core system, the verdict and what to try next, on one screen. */
-import type { ScenarioReport } from "../../campaign/aggregate.ts";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import type { RunLine } from "../../campaign/run-line.ts";
+import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import type { RunLine } from "../../campaign/store/run-line.ts";
 import { isAimedRun } from "../../campaign/search/strategy.ts";
-import { compareSeeds } from "../../campaign/seed-order.ts";
+import { compareSeeds } from "../../campaign/runs/seed-order.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { corpusLine } from "./corpus.ts";
 import { progressReporter, type Reporter, type Terminal } from "./reporters.ts";

@@ -1,10 +1,10 @@
 /** The corpus as text: what `keep` did, the list of entries, and what they did in a campaign. */
 import * as path from "node:path";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import type { KeptFailure, ListedEntry } from "../../campaign/corpus-edit.ts";
-import { shortId } from "../../campaign/corpus-file.ts";
-import type { Repair } from "../../campaign/corpus-report.ts";
-import { needsFaults } from "../../campaign/known-failures.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import type { KeptFailure, ListedEntry } from "../../campaign/corpus/edit.ts";
+import { shortId } from "../../campaign/corpus/file.ts";
+import type { Repair } from "../../campaign/corpus/report.ts";
+import { needsFaults } from "../../campaign/corpus/known-failures.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { counted, grouped } from "./style.ts";
 

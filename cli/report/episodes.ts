@@ -1,10 +1,10 @@
 /** The episodes of a campaign or a run: their findings, and what they covered. */
 import type { ChalkInstance } from "chalk";
-import type { CampaignFinding } from "../../campaign/episodes.ts";
-import { type EpisodeReport, type Finding, findingLines, type Gap, gapRecordsOf } from "../../run/episodes.ts";
+import type { CampaignFinding } from "../../campaign/summary/episodes.ts";
+import { type EpisodeReport, type Finding, findingLines, type Gap, gapRecordsOf } from "../../run/episodes/episodes.ts";
 import { remarkLines } from "./account.ts";
 import { counted } from "./style.ts";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 
 export type EpisodeWish = {
   readonly style: ChalkInstance;

@@ -1,16 +1,16 @@
 /** One block for each kind of failure: its smallest run, how often the kind occurred, and the command that explains it. */
 import * as path from "node:path";
 import type { ChalkInstance } from "chalk";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { loadScenario, type ScenarioRef } from "../../campaign/catalog.ts";
-import type { FailureKindReport } from "../../campaign/kinds.ts";
-import { type KindGroup, kindGroups, numberedRepros } from "../../campaign/numbered-failures.ts";
-import type { ShrinkRecord } from "../../campaign/repro.ts";
+import type { FailureKindReport } from "../../campaign/failures/kinds.ts";
+import { type KindGroup, kindGroups, numberedRepros } from "../../campaign/failures/numbered-failures.ts";
+import type { ShrinkRecord } from "../../campaign/failures/repro.ts";
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
 import { reproduce } from "../../campaign/shrink/recorded.ts";
-import { StoredFailure } from "../../campaign/stored-failure.ts";
-import { hasSpecification } from "../../run/validation.ts";
+import { StoredFailure } from "../../campaign/store/stored-failure.ts";
+import { hasSpecification } from "../../run/specification/validation.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { clientsIn } from "./client-names.ts";

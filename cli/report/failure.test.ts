@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Operation } from "../../checkers/history.ts";
 import type { PropertyResult, RunResult } from "../../run/result.ts";
 import { invalidVerdict } from "../../run/checks.ts";
-import { signaturesOf } from "../../campaign/signature.ts";
+import { signaturesOf } from "../../campaign/failures/signature.ts";
 import { type FailureText, formatFailure } from "./failure.ts";
 import { makeStyle } from "./style.ts";
 

@@ -3,7 +3,7 @@ import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { familyOf, isFaultKind } from "../../nemesis/index.ts";
-import { NOTE } from "../../run/denials.ts";
+import { NOTE } from "../../run/verdict/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { type ClientNames, withClientNames } from "./client-names.ts";
 import { describeFates, linksOfFates } from "../../explain/trace/fates.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import {
   ANNOTATIONS_MAX,
   githubAnnotations,

@@ -5,9 +5,9 @@
  * what is beyond that is lost without a word, or with the whole summary. So an annotation stands for a kind of failure,
  * not for a run, and the last one says how many more there are.
  */
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
-import { controlText } from "../../campaign/control-findings.ts";
+import { controlText } from "../../campaign/failures/control-findings.ts";
 import { printable } from "../../runtime/printable.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "./kinds.ts";

@@ -1,6 +1,6 @@
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { formatJunit } from "./junit.ts";
 import { line, reportOf } from "./report.fixture.ts";
 import { makeStyle } from "./style.ts";

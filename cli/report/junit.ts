@@ -6,8 +6,8 @@
  * property. junit.xsd says what may be in it.
  */
 import * as path from "node:path";
-import type { FailureReport, ScenarioReport } from "../../campaign/aggregate.ts";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { FailureReport, ScenarioReport } from "../../campaign/summary/aggregate.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { printable } from "../../runtime/printable.ts";
 import { remarkLines } from "./account.ts";
 import { failureKinds, kindTable } from "./kinds.ts";

@@ -1,10 +1,10 @@
 /** A run may violate several properties. Its stored kind decides which of them every command describes. */
-import { isKindOf } from "../../campaign/kinds.ts";
+import { isKindOf } from "../../campaign/failures/kinds.ts";
 import type { PropertyResult, RunOutcome } from "../../run/result.ts";
 
 type Judged = Pick<RunOutcome, "verdicts"> & { readonly result: { readonly properties: readonly PropertyResult[] } };
 
-/** Puts the property of `kind` first. If that holds now, or without a kind, a monitor leads, as in campaign/signature.ts. */
+/** Puts the property of `kind` first. If that holds now, or without a kind, a monitor leads, as in campaign/failures/signature.ts. */
 export function leadingWith<Run extends Judged>(run: Run, kind?: string): Run {
   const { properties } = run.result;
   const broken = properties.filter(({ verdict }) => verdict === "invalid");

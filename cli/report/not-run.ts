@@ -1,6 +1,6 @@
 /** The lines of a campaign's summary about the runs that it left out. */
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { REPEATED_ERRORS_MIN } from "../../campaign/repeated-error.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import { REPEATED_ERRORS_MIN } from "../../campaign/failures/repeated-error.ts";
 import { counted, grouped } from "./style.ts";
 
 const SHARDS_SHOWN_MAX = 10;

@@ -1,6 +1,6 @@
 /** How much is left to see, in a line: whether more runs are worth their time. */
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { ESTIMATE_RUNS_MIN } from "../../campaign/novelty.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import { ESTIMATE_RUNS_MIN } from "../../campaign/summary/novelty.ts";
 import { counted, grouped } from "./style.ts";
 
 export function noveltyLines({ newPerRun, scenarios }: CampaignReport): string[] {

@@ -1,7 +1,7 @@
 /** Reports of campaigns that never were, for tests of what is made of them. */
-import { Aggregate } from "../../campaign/aggregate.ts";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import type { RunLine } from "../../campaign/run-line.ts";
+import { Aggregate } from "../../campaign/summary/aggregate.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import type { RunLine } from "../../campaign/store/run-line.ts";
 
 export const line = (
   scenario: string,

@@ -1,8 +1,8 @@
 /** Reporters: what a campaign tells while it runs and when it is over. Progress goes to stderr, results to stdout. */
 import type { ChalkInstance } from "chalk";
 import type { CampaignEvent } from "../../campaign/campaign-options.ts";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { isKnown, kindsOfLine, knownReason } from "../../campaign/kinds.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import { isKnown, kindsOfLine, knownReason } from "../../campaign/failures/kinds.ts";
 import { CampaignProgress } from "./campaign-progress.ts";
 import { progressPrinter } from "./progress.ts";
 import { formatSummary, type SummaryWish } from "./summary.ts";

@@ -1,6 +1,6 @@
 /** What a shrinker left, and why it left nothing. */
-import type { InputSize, ShrinkRecord } from "../../campaign/repro.ts";
-import type { FailureKind } from "../../campaign/kinds.ts";
+import type { InputSize, ShrinkRecord } from "../../campaign/failures/repro.ts";
+import type { FailureKind } from "../../campaign/failures/kinds.ts";
 import type { Reproduced } from "../../campaign/shrink/recorded.ts";
 import type { ShrinkProgress } from "../../campaign/shrink/shrink.ts";
 import { counted } from "./style.ts";

@@ -1,7 +1,7 @@
 /** The statistics of a campaign, which --verbose prints before its summary. */
 import type { ChalkInstance } from "chalk";
-import type { ScenarioReport } from "../../campaign/aggregate.ts";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { isRealTime } from "./episodes.ts";
 import { aimedLines, noveltyLines } from "./novelty.ts";

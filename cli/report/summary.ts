@@ -3,10 +3,10 @@
  * the verdict. A pass has at most eight lines, and one more for each further scenario (tests/output).
  */
 import type { ChalkInstance } from "chalk";
-import type { ScenarioReport } from "../../campaign/aggregate.ts";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { controlText } from "../../campaign/control-findings.ts";
-import type { CampaignFinding } from "../../campaign/episodes.ts";
+import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import { controlText } from "../../campaign/failures/control-findings.ts";
+import type { CampaignFinding } from "../../campaign/summary/episodes.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
 import { accountLines } from "./account.ts";

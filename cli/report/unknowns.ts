@@ -1,8 +1,8 @@
 /** The lines of a campaign's summary about runs without a verdict. */
 import type { ChalkInstance } from "chalk";
-import type { ScenarioReport } from "../../campaign/aggregate.ts";
-import { ENTRY_PROPERTY } from "../../campaign/corpus-report.ts";
-import { NOTE, UNSUPPORTED_PROPERTY } from "../../run/denials.ts";
+import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
+import { ENTRY_PROPERTY } from "../../campaign/corpus/report.ts";
+import { NOTE, UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
 import { counted } from "./style.ts";
 
 const UNKNOWNS_SHOWN_MAX = 5;

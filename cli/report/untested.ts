@@ -1,7 +1,7 @@
 /** The lines of a campaign's summary about restarts, and about runs that passed although they tested little. */
-import type { ScenarioReport } from "../../campaign/aggregate.ts";
-import { neverSentences } from "../../campaign/never.ts";
-import { NO_EFFECT } from "../../run/untested.ts";
+import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
+import { neverSentences } from "../../campaign/summary/unexercised.ts";
+import { NO_EFFECT } from "../../run/verdict/untested.ts";
 import { counted, grouped } from "./style.ts";
 
 const REASONS_MAX = 4;

@@ -1,9 +1,9 @@
 /** The last line of a campaign: its verdict, for an unknown one the reason, and its counts. */
 import type { ChalkInstance } from "chalk";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { ENTRY_PROPERTY } from "../../campaign/corpus-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import { ENTRY_PROPERTY } from "../../campaign/corpus/report.ts";
 import type { MissCode } from "../../nemesis/index.ts";
-import { UNSUPPORTED_PROPERTY } from "../../run/denials.ts";
+import { UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
 import { shellFlag } from "../../runtime/shell.ts";
 import { isRealTime } from "./episodes.ts";
 import { MISS_REASONS } from "./statistics.ts";

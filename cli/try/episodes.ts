@@ -1,10 +1,10 @@
 /** The episodes of `try`: runs all of them, and prints one finding for each cause. */
-import { type Finding, isSameBug } from "../../run/episodes.ts";
+import { type Finding, isSameBug } from "../../run/episodes/episodes.ts";
 import * as path from "node:path";
-import type { ScenarioReport } from "../../campaign/aggregate.ts";
+import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import type { CampaignFinding } from "../../campaign/episodes.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import type { CampaignFinding } from "../../campaign/summary/episodes.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import type { CampaignArguments } from "../campaign-arguments.ts";
 import { type CampaignExtras, campaignWithShrinking } from "../commands/campaign.ts";

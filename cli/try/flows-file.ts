@@ -5,7 +5,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { crc32 } from "node:zlib";
-import { writeWhole } from "../../campaign/store.ts";
+import { writeWhole } from "../../campaign/store/store.ts";
 import { unmatched } from "../../checkers/states/change.ts";
 import { FLOWS_MAX, flowsText, readFlows } from "../../services/flows/file.ts";
 import { type Flow, methodOf } from "../../services/flows/flow.ts";

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { crc32 } from "node:zlib";
-import { writeWhole } from "../../campaign/store.ts";
+import { writeWhole } from "../../campaign/store/store.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";

@@ -1,9 +1,9 @@
 /** What a person reads when a simulation fails in a test: one screen. */
 import * as path from "node:path";
-import type { StoredReport } from "../../campaign/stored-campaign.ts";
-import { StoredFailure } from "../../campaign/stored-failure.ts";
-import { episodeNumber } from "../../run/episodes.ts";
-import { controlText } from "../../campaign/control-findings.ts";
+import type { StoredReport } from "../../campaign/store/stored-campaign.ts";
+import { StoredFailure } from "../../campaign/store/stored-failure.ts";
+import { episodeNumber } from "../../run/episodes/episodes.ts";
+import { controlText } from "../../campaign/failures/control-findings.ts";
 import { corpusConcerns, corpusLine } from "../report/corpus.ts";
 import { kindTable } from "../report/kinds.ts";
 import { runTool, type ToolContext } from "./tool.ts";

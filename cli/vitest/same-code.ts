@@ -4,8 +4,8 @@
  */
 import { isBuiltin } from "node:module";
 import * as path from "node:path";
-import type { RunLine } from "../../campaign/run-line.ts";
-import { StoredCampaign } from "../../campaign/stored-campaign.ts";
+import type { RunLine } from "../../campaign/store/run-line.ts";
+import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { quoted } from "../../runtime/errors.ts";

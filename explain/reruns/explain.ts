@@ -5,7 +5,7 @@
  * several futures (futures.ts).
  */
 import type { Plan } from "../../nemesis/index.ts";
-import { type FirstWrong, firstWrong } from "../../run/first-wrong.ts";
+import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { TraceRecord } from "../../sim/trace.ts";

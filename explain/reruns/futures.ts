@@ -6,7 +6,7 @@ import type { RunInput } from "../../run/result.ts";
 import { seeking } from "../../campaign/shrink/candidates.ts";
 import type { Failing } from "../../campaign/shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
-import type { PoolResult } from "../../campaign/pool.ts";
+import type { PoolResult } from "../../campaign/workers/pool.ts";
 
 /** How many schedules failed, out of how many. */
 export type Share = { readonly failed: number; readonly of: number };

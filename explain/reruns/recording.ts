@@ -4,7 +4,7 @@
  */
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import type { Sentence } from "../../run/sentences.ts";
+import type { Sentence } from "../../run/definition/sentences.ts";
 import { libraryCalls } from "../../runtime/event-hooks.ts";
 import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/library-calls.ts";
 import type { Control } from "../../sim/control.ts";

@@ -1,6 +1,6 @@
 /** The same run without one fault: same seed and same schedule, up to the first effect of that fault. */
 import type { RunInput, RunOutcome } from "../../run/result.ts";
-import { violationUs } from "../../run/violation-time.ts";
+import { violationUs } from "../../run/verdict/violation-time.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { Failing } from "../../campaign/shrink/failing.ts";
 import type { Explanation } from "./explain.ts";

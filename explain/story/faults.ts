@@ -5,7 +5,7 @@ import { isTelling, type Suspect, struckBeforeFailure } from "../reruns/without.
 import type { Fault } from "../../nemesis/index.ts";
 import { KEPT_DOWN } from "../../nemesis/stage.ts";
 import type { RunOutcome } from "../../run/result.ts";
-import { violationUs } from "../../run/violation-time.ts";
+import { violationUs } from "../../run/verdict/violation-time.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { describeFates } from "../trace/fates.ts";
 import { counted } from "../../runtime/numbers.ts";

@@ -2,7 +2,7 @@
 import type { Report } from "../reruns/recording.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
-import type { Sentence } from "../../run/sentences.ts";
+import type { Sentence } from "../../run/definition/sentences.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { notice } from "./facts.ts";
 import { type Candidate, isNamedIn } from "./objects.ts";

@@ -2,7 +2,7 @@
  * Chooses the sentences that explain a failure: those about the objects that the violation names, and of each kind the
  * latest. Objects that these sentences mention count for less, most of all where they are routine.
  */
-import type { Sentence } from "../../run/sentences.ts";
+import type { Sentence } from "../../run/definition/sentences.ts";
 import { groupedBy } from "./habits.ts";
 
 export type Candidate = Sentence & {

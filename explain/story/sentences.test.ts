@@ -4,7 +4,7 @@ import { validVerdict } from "../../run/checks.ts";
 import { execute } from "../../run/execute.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { explainIn } from "../explain-run.ts";
 import { explanationLines } from "../../cli/report/explanation.ts";

@@ -1,5 +1,5 @@
 /** The values that sentences give to objects: when each last changed, and what it is at the end. */
-import type { Sentence } from "../../run/sentences.ts";
+import type { Sentence } from "../../run/definition/sentences.ts";
 import { groupedBy } from "./habits.ts";
 import { cut, listed, ms } from "./words.ts";
 

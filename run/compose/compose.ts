@@ -1,8 +1,8 @@
 /** Runs several scenarios on the same nodes, under one fault plan. See docs/simulation/composing.md. */
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
-import type { FaultPolicy, FaultsDefinition, FaultVariant } from "../fault-policy.ts";
-import { isGiven } from "../optional-parts.ts";
+import type { FaultPolicy, FaultsDefinition, FaultVariant } from "../definition/fault-policy.ts";
+import { isGiven } from "../definition/optional-parts.ts";
 import { LIMITS } from "../phases.ts";
 import {
   type Check,
@@ -12,7 +12,7 @@ import {
   type Specification,
   scenario,
 } from "../scenario.ts";
-import { requireScenario } from "../scenario-schema.ts";
+import { requireScenario } from "../definition/scenario-schema.ts";
 import type { Settings } from "../settings.ts";
 import { composeFaults, unite } from "./faults.ts";
 import { createNamer, Part } from "./part.ts";

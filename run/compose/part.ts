@@ -1,6 +1,6 @@
 /** One scenario within a composition: its share of the settings, the clients and the history. */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import { guarded } from "../asked.ts";
+import { guarded } from "../definition/checked-scenario.ts";
 import type { Client, PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
 import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../settings.ts";
 

@@ -1,6 +1,6 @@
 /** The settings of a composition: those of each part, and for each common one the values that all parts allow. */
 import { showValue, suggestion } from "../../nemesis/issue.ts";
-import { isGiven } from "../optional-parts.ts";
+import { isGiven } from "../definition/optional-parts.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../settings.ts";
 import type { Part } from "./part.ts";
 

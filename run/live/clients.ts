@@ -1,10 +1,10 @@
 /** The clients of a live run. They run in this process, each on a production host, and share one address. */
 import * as path from "node:path";
 import { openHost } from "../../runtime/real/index.ts";
-import type { ClientStage } from "../client-stage.ts";
+import type { ClientStage } from "../clients/client-stage.ts";
 import type { Client } from "../scenario.ts";
-import { ScenarioError } from "../scenario-error.ts";
-import { Workload } from "../workload.ts";
+import { ScenarioError } from "../definition/scenario-error.ts";
+import { Workload } from "../clients/workload.ts";
 import { type LiveClock, TIMED_OUT, within } from "./clock.ts";
 import type { LiveInput } from "./input.ts";
 import { CLIENT_ADDRESS } from "./network.ts";

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { z } from "zod";
 import { showValue } from "../../nemesis/issue.ts";
 import type { MachineState } from "../../sim/machine.ts";
-import { ScenarioError } from "../scenario-error.ts";
+import { ScenarioError } from "../definition/scenario-error.ts";
 import { type LiveClock, until } from "./clock.ts";
 import { networkOf } from "./isolation.ts";
 import { enter } from "./network.ts";

@@ -1,9 +1,9 @@
 /** Validates a target. Objects are strict, because in plain JavaScript nothing else finds a misspelt field. */
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
-import { isNodeName, NODE_NAMES } from "../node-names.ts";
-import { requireScenario } from "../scenario-schema.ts";
-import { US_MAX } from "../setting-rules.ts";
+import { isNodeName, NODE_NAMES } from "../definition/node-names.ts";
+import { requireScenario } from "../definition/scenario-schema.ts";
+import { US_MAX } from "../definition/setting-rules.ts";
 import { LIVE_FAULT_KINDS, type LiveTarget } from "./target.ts";
 
 export const NODES_MAX = 32;

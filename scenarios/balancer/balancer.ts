@@ -1,5 +1,5 @@
 /** The load balancer on membership: under every kind of fault, and with backends that are slow but alive. */
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import { countMax } from "../../checkers/balancer/load.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";

@@ -10,7 +10,7 @@ import type {
   StepRecord,
 } from "../../checkers/balancer/record.ts";
 import { entriesOf } from "../../checkers/balancer/texts.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import { reachSentence } from "../membership/sentences.ts";
 
 export function balancerSentences(): Sentences<BalancerRecords & ProxyRecords> & Sentences {

@@ -1,5 +1,5 @@
 /** The TCP proxy. Every node runs a proxy and a backend, and an operator who changes the proxy's list of backends. */
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";

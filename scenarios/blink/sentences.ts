@@ -2,7 +2,7 @@
 import { childOf, Mirror } from "../../checkers/blink/mirror.ts";
 import type { BlinkRecords, ExtraRecords, PageChange, Step } from "../../checkers/blink/record.ts";
 import { showBytes } from "../../checkers/storage/describe.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import { keyText, storageSentences } from "../storage/sentences.ts";
 
 const VERBS: { readonly [step in Step]: string } = {

@@ -16,7 +16,7 @@ import {
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { PlainJson } from "../../checkers/history.ts";
-import type { Sentence } from "../../run/sentences.ts";
+import type { Sentence } from "../../run/definition/sentences.ts";
 import { decodeState } from "../../systems/crdt/crdt.ts";
 import { DISKS } from "./disk-watch.ts";
 import { contentsOf } from "./history.ts";

@@ -2,12 +2,12 @@
  * Groups of CRDT stores as a scenario: what crdt-counters, crdt-sets, … share. docs/systems/crdt.md says what they
  * demand.
  */
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import { HistoryError, type PlainJson } from "../../checkers/history.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
-import type { Episodes } from "../../nemesis/episodes.ts";
+import type { Episodes } from "../../nemesis/chains.ts";
 import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS, WALL_CLOCK_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
 import { KEYED_ROUND_BYTES_MIN } from "../../systems/crdt-store/backend.ts";

@@ -1,7 +1,7 @@
 /** The sentences about what replicas send, receive and refuse. */
 import { type Contents, covers, describeContents, namesOf } from "../../checkers/crdt/contents.ts";
 import type { Input, Status, Step } from "../../checkers/crdt/protocol/step.ts";
-import type { Sentence } from "../../run/sentences.ts";
+import type { Sentence } from "../../run/definition/sentences.ts";
 import { decodeOp, decodeState } from "../../systems/crdt/crdt.ts";
 import { decodeRecord, type StoreRecord } from "../../systems/crdt/replication/record.ts";
 import type { Backend } from "../../systems/crdt-store/backend.ts";

@@ -4,7 +4,7 @@ import { judgeDeclined } from "../../checkers/crdt/declined.ts";
 import type { Step } from "../../checkers/crdt/protocol/step.ts";
 import { UpdateIndex } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
-import type { Sentence, Sentences, Wording } from "../../run/sentences.ts";
+import type { Sentence, Sentences, Wording } from "../../run/definition/sentences.ts";
 import type { ReplicaRecord } from "../../systems/crdt/index.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { Audit } from "./audit.ts";

@@ -1,7 +1,7 @@
 /** The updates of a run so far, and sentences about them. */
 import { type Contents, describeContents, nameOf, namesOf } from "../../checkers/crdt/contents.ts";
 import type { UpdateRecord } from "../../checkers/crdt/record.ts";
-import type { Sentence } from "../../run/sentences.ts";
+import type { Sentence } from "../../run/definition/sentences.ts";
 import { abridged } from "./states.ts";
 import { callText, seenText } from "./words.ts";
 

@@ -2,7 +2,7 @@
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { linkOf } from "../../run/phases.ts";
-import type { Episodes } from "../../nemesis/episodes.ts";
+import type { Episodes } from "../../nemesis/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts";
 import type { KvOperation } from "../../systems/kv/operation.ts";

@@ -2,7 +2,7 @@
 import { compare } from "../../checkers/differences.ts";
 import type { KvCommandRecord, KvRecords, KvResultRecord } from "../../checkers/kv/record.ts";
 import type { RaftRecords } from "../../checkers/raft/record.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import { raftSentences } from "../raft/sentences.ts";
 
 export function kvSentences(): Sentences {

@@ -1,6 +1,6 @@
 /** The LSM tree's observations in explanations. */
 import type { Step, StepRecord } from "../../checkers/lsm/record.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import { storageSentences } from "../storage/sentences.ts";
 
 export function lsmSentences(): Sentences {

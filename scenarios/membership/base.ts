@@ -5,7 +5,7 @@
  * probes) are divided by the setting `pace`, so that minutes of its life fit into seconds; pings keep times of their
  * own, because the bound of detection is made of them.
  */
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import {
   PING_DEFAULTS,

@@ -5,7 +5,7 @@ import type { BoundaryRecord, Datagram, Layer, News, Wires } from "../../checker
 import type { ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
 import { idOf, without } from "../../checkers/membership/protocol/values.ts";
 import type { DetectorRecord, KvClock, ViewRecord } from "../../checkers/membership/record.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 
 const FIELD_MAX = 90;
 

@@ -2,7 +2,7 @@
  * The replicated map and the document store as `seedbed serve` runs them: on a single port, with production timers, and
  * with values around and above the size of a datagram.
  */
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import { listenTo } from "../../run/monitors.ts";
 import { type Client, type Scenario, type ScenarioContext, scenario, type Watch } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";

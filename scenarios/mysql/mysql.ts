@@ -3,7 +3,7 @@ import { linearizable } from "../../run/checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Program } from "../../sim/host.ts";
 import { mysqlServer, storeServer } from "../../systems/mysql/index.ts";
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import { floorsOf } from "../floors.ts";
 import { calmConsole } from "./calm.ts";
 import { listed } from "./index.ts";

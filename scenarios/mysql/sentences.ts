@@ -1,6 +1,6 @@
 /** The observations of the MySQL manager and its servers in explanations. */
 import type { MysqlRecords, PoolRecord, RangeRecord, RequestRecord, Transaction } from "../../checkers/mysql/record.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 
 type Marks = { readonly [mark in `mysql.${"fenced" | "superseded" | "diverged" | "cannot-follow"}`]: null };
 

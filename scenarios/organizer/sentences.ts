@@ -1,6 +1,6 @@
 /** The organizer's observations in explanations. */
 import type { Intent, OrganizerRecords } from "../../checkers/organizer/record.ts";
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import type { DeviceRecords } from "./device.ts";
 
 export const SENTENCES: Sentences<OrganizerRecords & DeviceRecords> = {

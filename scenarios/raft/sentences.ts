@@ -1,7 +1,7 @@
 /** The observations of Raft in explanations: one sentence for each input of a node, with all that it led to. */
 import { entries, objectsOf } from "../../checkers/raft/objects.ts";
 import type { RaftConfigurationRecord, RaftInput, RaftRecords, RaftView } from "../../checkers/raft/record.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import type { RaftStep } from "../../systems/raft/step.ts";
 
 type Records = Omit<RaftRecords, "raft.step"> & { readonly "raft.step": RaftStep };

@@ -2,7 +2,7 @@
 import type { RaftRecords } from "../../checkers/raft/record.ts";
 import type { DescriptorRecord, RangeStepRecord, SpanRecord } from "../../checkers/ranges/record.ts";
 import { type RangeRecords, showSpan } from "../../checkers/ranges/records.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import { EPOCH_US } from "../../sim/control.ts";
 import type { Nested } from "../../systems/kit/nested-host.ts";
 import { PREFIXES } from "../../systems/ranges/keys.ts";

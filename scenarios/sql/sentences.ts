@@ -1,6 +1,6 @@
 /** The observations of SQL front ends in explanations. */
 import type { Access } from "../../checkers/lost-updates/record.ts";
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import type { InternalRecord, RefusedRecord, StatementRecord } from "../../systems/sql/records.ts";
 import { txnSentences } from "../txn/sentences.ts";
 

@@ -2,7 +2,7 @@
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { compose } from "../../run/compose/compose.ts";
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";

@@ -2,7 +2,7 @@
 import { CommitLog } from "../../checkers/storage/commit-log.ts";
 import { showBytes } from "../../checkers/storage/describe.ts";
 import type { Change, StorageRecords } from "../../checkers/storage/record.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 
 const KEY_MAX = 32;
 const VALUE_MAX = 8;

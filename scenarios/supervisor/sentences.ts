@@ -1,6 +1,6 @@
 /** The supervisor's observations in explanations. */
 import type { SupervisorRecords, TaskRecord } from "../../checkers/supervisor/record.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 
 export function supervisorSentences(): Sentences<SupervisorRecords> {
   const last = new Map<string, string>();

@@ -2,7 +2,7 @@
 import { splitByCluster } from "../../checkers/supervisor/clusters.ts";
 import { linearizable } from "../../run/checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
-import type { Sentences } from "../../run/sentences.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
 import { floorsOf } from "../floors.ts";
 import { listed } from "./index.ts";
 import { programOf } from "./nodes.ts";

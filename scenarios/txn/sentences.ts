@@ -1,7 +1,7 @@
 /** The observations of transactions and their locks in explanations. */
 import type { CoordinatorRecord, LockRecords, ServedRecord, TxnRecords } from "../../checkers/transactions/record.ts";
 import type { TxnStep, WriteRecord } from "../../checkers/transactions/record.ts";
-import type { Sentence, Sentences } from "../../run/sentences.ts";
+import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import { at, firstApplications, rangeSentences, spanText } from "../ranges/sentences.ts";
 
 const VALUE_MAX = 24;

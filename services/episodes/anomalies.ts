@@ -1,7 +1,7 @@
 /** Names the anomaly of a race that leaves the data of no serial order, and its remedy. */
 import { updatesOf } from "../../checkers/states/change.ts";
 import type { Entry } from "../../checkers/states/effect.ts";
-import type { Finding } from "../../run/episodes.ts";
+import type { Finding } from "../../run/episodes/episodes.ts";
 import type { Anomaly } from "../../servers/kit/advice.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
 import { type Compared, type Execution, hasSucceeded, type Mismatch, messagesOf, statusesOf } from "./execution.ts";

@@ -1,5 +1,5 @@
 /** Names the cause of an error in a race, and picks remedies in the terms of the store. */
-import type { Finding } from "../../run/episodes.ts";
+import type { Finding } from "../../run/episodes/episodes.ts";
 import { type Advice, type Anomaly, SQL_ADVICE } from "../../servers/kit/advice.ts";
 import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Execution, messagesOf } from "./execution.ts";

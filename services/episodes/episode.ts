@@ -1,5 +1,5 @@
 /** What all kinds of episodes share. */
-import type { CHECKS, Finding } from "../../run/episodes.ts";
+import type { CHECKS, Finding } from "../../run/episodes/episodes.ts";
 import type { Gap, GapKind } from "../gaps.ts";
 import type { Bench } from "./bench.ts";
 import { type Execution, messagesOf } from "./execution.ts";

@@ -4,7 +4,7 @@ import { unmatched } from "../../checkers/states/change.ts";
 import { type Effect, type Entry, keyOf } from "../../checkers/states/effect.ts";
 import { isObject } from "../../checkers/states/noise.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
-import type { Finding, FindingStep } from "../../run/episodes.ts";
+import type { Finding, FindingStep } from "../../run/episodes/episodes.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
 import { isSetup } from "../flows/flow.ts";
 import type { Bench } from "./bench.ts";

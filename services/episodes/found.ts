@@ -1,5 +1,5 @@
 /** The findings of one pass over an episode, and how those of its confirmation match them. */
-import { type Finding, merged } from "../../run/episodes.ts";
+import { type Finding, merged } from "../../run/episodes/episodes.ts";
 import type { Context } from "./episode.ts";
 
 /** By the entry that accepts each: its check, a colon, and its name. */

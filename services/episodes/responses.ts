@@ -1,5 +1,5 @@
 /** Races that leave the data of a serial order, and show only in what the two clients are told. */
-import type { Finding } from "../../run/episodes.ts";
+import type { Finding } from "../../run/episodes/episodes.ts";
 import { type Execution, hasSucceeded, messagesOf, type Reference } from "./execution.ts";
 import { remedyOf } from "./causes.ts";
 import { comparisonAfter } from "./comparison.ts";

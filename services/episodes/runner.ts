@@ -1,5 +1,5 @@
 /** The client of a run of episodes. It carries out each operation, and repeats it in a fresh boot if it finds something. */
-import type { EpisodeReport, Finding } from "../../run/episodes.ts";
+import type { EpisodeReport, Finding } from "../../run/episodes/episodes.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { type Flow, isExpected, namesOf } from "../flows/flow.ts";
 import type { GapKind } from "../gaps.ts";

@@ -1,5 +1,5 @@
 /** What a run of episodes has covered. */
-import { type EpisodeReport, type Finding, gapText } from "../../run/episodes.ts";
+import { type EpisodeReport, type Finding, gapText } from "../../run/episodes/episodes.ts";
 import { isWriteStep, namesOf, type Step } from "../flows/flow.ts";
 import type { Gap, GapKind } from "../gaps.ts";
 import type { Context } from "./episode.ts";

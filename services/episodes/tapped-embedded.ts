@@ -14,7 +14,7 @@ import {
 } from "../../servers/embedded.ts";
 import { oneLine } from "../../servers/kit/reader.ts";
 import type { Host } from "../../sim/host.ts";
-import { EPISODE_KILL } from "../../run/untested.ts";
+import { EPISODE_KILL } from "../../run/verdict/untested.ts";
 import type { Draft, Message, Tap, Who } from "./tap.ts";
 
 export class TappedEmbedded implements Watcher<Message, Who | undefined> {

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
-import { isNodeName } from "../../run/node-names.ts";
+import { isNodeName } from "../../run/definition/node-names.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { type Application, fileOf, type ProgramHost, type ServerHost } from "../definition.ts";
 import { WEB_PORTS } from "../layout.ts";

@@ -1,6 +1,6 @@
 /** The result of a run against real processes, in the form of a simulated one. It has no digest and no trace. */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import { CHECKS } from "../../run/episodes.ts";
+import { CHECKS } from "../../run/episodes/episodes.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { SERVERS } from "../../servers/kinds.ts";

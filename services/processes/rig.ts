@@ -1,5 +1,5 @@
 /** One running copy of an application with its servers, which executes runs of episodes one after the other. */
-import { EPISODES_TIME_FACTOR, episodeNumber, episodeSeed } from "../../run/episodes.ts";
+import { EPISODES_TIME_FACTOR, episodeNumber, episodeSeed } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/errors.ts";

@@ -1,9 +1,9 @@
 /** Makes the definition of real processes into a scenario that campaigns can run. */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
-import type { EpisodeRuns } from "../../run/episodes.ts";
-import { NO_SIMULATION } from "../../run/optional-parts.ts";
-import type { RealTimeOptions, RealTimeSession } from "../../run/real-time.ts";
+import type { EpisodeRuns } from "../../run/episodes/episodes.ts";
+import { NO_SIMULATION } from "../../run/definition/optional-parts.ts";
+import type { RealTimeOptions, RealTimeSession } from "../../run/real-time/real-time.ts";
 import type { RunInput } from "../../run/result.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Service } from "../../run/service.ts";

@@ -1,7 +1,7 @@
 /** The programs that `try` starts, from the project and the flags. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { isNodeName } from "../../run/node-names.ts";
+import { isNodeName } from "../../run/definition/node-names.ts";
 import { type Application, type ProgramHost, REPLICAS_MAX } from "../probe/looked.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { integerOf } from "../../runtime/command/values.ts";

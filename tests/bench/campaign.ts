@@ -10,7 +10,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { StoredCampaign } from "../../campaign/stored-campaign.ts";
+import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { builtPackage } from "./built.ts";
 import { headline, row } from "./measure.ts";

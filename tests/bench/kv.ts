@@ -6,7 +6,7 @@
  */
 import * as path from "node:path";
 import { loadScenario } from "../../campaign/catalog.ts";
-import { type RunLine, readLines } from "../../campaign/store.ts";
+import { type RunLine, readLines } from "../../campaign/store/store.ts";
 import { execute } from "../../run/execute.ts";
 import { OWN_CHECKOUT, withCampaign } from "./campaign.ts";
 import { median, row, secondsOf, short } from "./measure.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { RunLine } from "../../campaign/run-line.ts";
+import type { RunLine } from "../../campaign/store/run-line.ts";
 import { dependenciesOf, readReport, reportNames, SCENARIO } from "./reports/manifest.ts";
 import { summarize } from "./reports/search.ts";
 

@@ -13,7 +13,7 @@ import type { Bug } from "../../scenarios/bug.ts";
 import { bugById } from "../../scenarios/bugs.ts";
 import { REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
 import { buildMutant, loadMutant } from "../../campaign/bugs/mutant.ts";
-import { readRepro } from "../../campaign/repro.ts";
+import { readRepro } from "../../campaign/failures/repro.ts";
 import { inTurn, type Pass, removing } from "../../campaign/shrink/attempts.ts";
 import { Candidates } from "../../campaign/shrink/candidates.ts";
 import { type Failing, failingOf, sizeOf } from "../../campaign/shrink/failing.ts";
@@ -23,7 +23,7 @@ import { detailsOf, localLaboratory } from "../../campaign/shrink/local-laborato
 import { clients, fewerNodes } from "../../campaign/shrink/hosts.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
-import { type Signature, kindsOf } from "../../campaign/signature.ts";
+import { type Signature, kindsOf } from "../../campaign/failures/signature.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 
 const BUGS_DEFAULT = [

@@ -7,7 +7,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import type { InputSize } from "../../campaign/repro.ts";
+import type { InputSize } from "../../campaign/failures/repro.ts";
 import { OWN_CHECKOUT } from "./campaign.ts";
 import { PLANTED, type Planted } from "./planted.ts";
 

@@ -11,13 +11,13 @@ import { BUGS } from "../../scenarios/bugs.ts";
 import { REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
 import { buildMutant } from "../../campaign/bugs/mutant.ts";
 import { loadScenario } from "../../campaign/catalog.ts";
-import { type InputSize, makeRepro, Provenance, readRepro } from "../../campaign/repro.ts";
+import { type InputSize, makeRepro, Provenance, readRepro } from "../../campaign/failures/repro.ts";
 import { type Laboratory, RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { reproduce } from "../../campaign/shrink/recorded.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
-import { describeSignature } from "../../campaign/signature.ts";
-import { writeWhole } from "../../campaign/store.ts";
+import { describeSignature } from "../../campaign/failures/signature.ts";
+import { writeWhole } from "../../campaign/store/store.ts";
 import { execute } from "../../run/execute.ts";
 import { compareShrinking } from "./shrinking-against.ts";
 

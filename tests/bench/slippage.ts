@@ -14,13 +14,13 @@ import { REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
 import { buildMutant, buildPatched, patchText } from "../../campaign/bugs/mutant.ts";
 import { PatchError } from "../../campaign/bugs/patch.ts";
 import { loadScenario } from "../../campaign/catalog.ts";
-import { readRepro } from "../../campaign/repro.ts";
-import type { FailureDetails } from "../../campaign/protocol.ts";
+import { readRepro } from "../../campaign/failures/repro.ts";
+import type { FailureDetails } from "../../campaign/workers/protocol.ts";
 import { failingOf } from "../../campaign/shrink/failing.ts";
 import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
-import { describeSignature, isSameSignature, type Signature, kindsOf } from "../../campaign/signature.ts";
+import { describeSignature, isSameSignature, type Signature, kindsOf } from "../../campaign/failures/signature.ts";
 import type { RunInput } from "../../run/result.ts";
 
 const BUILDS = 20;

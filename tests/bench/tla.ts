@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { loadScenario } from "../../campaign/catalog.ts";
 import { execute } from "../../run/execute.ts";
-import { specificationModel } from "../../run/validate.ts";
+import { specificationModel } from "../../run/specification/validate.ts";
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { hasPublicData, publicData, SKIP_NOTICE } from "../public-data.ts";
 import { checkSpecification, type Observation, validateTrace } from "../../tla/index.ts";

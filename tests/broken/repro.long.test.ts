@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import { execute } from "../../run/execute.ts";
-import { editedParts, makeRepro, Provenance, type Repro } from "../../campaign/repro.ts";
+import { editedParts, makeRepro, Provenance, type Repro } from "../../campaign/failures/repro.ts";
 import type { RunResult } from "../../run/result.ts";
 import { replayCommand } from "../../cli/commands/replay.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";

@@ -7,7 +7,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { formatLine, readLines } from "../../campaign/store.ts";
+import { formatLine, readLines } from "../../campaign/store/store.ts";
 import type { CampaignArguments } from "../../cli/campaign-arguments.ts";
 import { campaignCommand } from "../../cli/commands/campaign.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";

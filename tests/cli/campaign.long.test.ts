@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { readLines } from "../../campaign/store.ts";
+import { readLines } from "../../campaign/store/store.ts";
 import { tierFlags } from "../../runtime/spawn.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 

@@ -1,11 +1,11 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { FileCoverage } from "../../campaign/coverage/libraries.ts";
 import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/project.fixture.ts";
 import { PAIR_FILE, PAIR_SOURCE } from "../../campaign/pair-scenario.fixture.ts";
-import { readLines } from "../../campaign/store.ts";
+import { readLines } from "../../campaign/store/store.ts";
 import { type Options, seedbed, temporaryFolder } from "./seedbed.ts";
 
 function project(files: { readonly [name: string]: string }) {

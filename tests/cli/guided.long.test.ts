@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
-import { readRepro } from "../../campaign/repro.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import { readRepro } from "../../campaign/failures/repro.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 import { linesIn } from "./stored.ts";
 

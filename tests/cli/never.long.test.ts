@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { LISTED } from "../../scenarios/index.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 

@@ -3,7 +3,7 @@ import { execSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { lockFolder } from "../../campaign/lock.ts";
+import { lockFolder } from "../../campaign/store/lock.ts";
 import { runCampaign, selectScenarios } from "../../index.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 

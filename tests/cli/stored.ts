@@ -1,7 +1,7 @@
 /** What is in the store of a campaign, without what differs from one execution to the next. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { readLines } from "../../campaign/store.ts";
+import { readLines } from "../../campaign/store/store.ts";
 
 /** Every file below a folder of failures. */
 export function failuresIn(folder: string): { readonly [file: string]: string } {

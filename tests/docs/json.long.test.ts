@@ -1,6 +1,6 @@
 /** The JSON that docs/reference/cli.md shows has the fields of the real documents. */
 import { beforeAll, expect, test } from "vitest";
-import type { CampaignReport } from "../../campaign/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage } from "./pages.ts";
 

@@ -1,7 +1,7 @@
 /** The list of scenarios/etcd/coverage.ts, counted as a campaign counts it. */
 import { expect, test } from "vitest";
 import { loadScenario } from "../../campaign/catalog.ts";
-import { Reachability } from "../../campaign/reachability.ts";
+import { Reachability } from "../../campaign/summary/reachability.ts";
 import { run } from "../../run/execute.ts";
 import { sweep } from "../sweep.ts";
 

@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { episodeSeed, findingLines, scenarioFor } from "../../run/episodes.ts";
+import { episodeSeed, findingLines, scenarioFor } from "../../run/episodes/episodes.ts";
 import { run } from "../../run/execute.ts";
 import { application } from "../../services/application.ts";
 import { planEpisodes } from "../../services/episodes/plan.ts";

@@ -39,7 +39,7 @@ const LONG_FILES = [
   "checkers/raft/monitor.ts",
   "checkers/balancer/traffic-monitor.ts",
   "checkers/isolation/records-builder.ts",
-  "campaign/aggregate.ts",
+  "campaign/summary/aggregate.ts",
   // One search with its bookkeeping.
   "tla/checker/explore.ts",
   "tla/checker/liveness.ts",

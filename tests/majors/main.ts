@@ -8,7 +8,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { LISTED } from "../../scenarios/index.ts";
-import { readLines } from "../../campaign/store.ts";
+import { readLines } from "../../campaign/store/store.ts";
 import { table } from "../../cli/report/style.ts";
 import { type Column, differences } from "./compare.ts";
 import { MAJORS, type NodeBinary, nodeOf, repository } from "./nodes.ts";

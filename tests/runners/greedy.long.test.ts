@@ -1,13 +1,13 @@
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, test, vi } from "vitest";
-import { Pool, type PoolResult } from "../../campaign/pool.ts";
-import { RunClock } from "../../campaign/run-clock.ts";
+import { Pool, type PoolResult } from "../../campaign/workers/pool.ts";
+import { RunClock } from "../../campaign/workers/run-clock.ts";
 import { runCampaign } from "../../campaign/run-campaign.ts";
-import { startRunner } from "../../campaign/runner-process.ts";
+import { startRunner } from "../../campaign/workers/runner-process.ts";
 import { WATCHDOG_DESCRIPTOR } from "../../runtime/watchdog.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
-import type { RunLine } from "../../campaign/store.ts";
+import type { RunLine } from "../../campaign/store/store.ts";
 
 const FILE = fileURLToPath(new URL("./greedy.scenarios.ts", import.meta.url));
 

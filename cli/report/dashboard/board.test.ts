@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { formatLine, type RunLine } from "../../../campaign/run-line.ts";
+import { formatLine, type RunLine } from "../../../campaign/store/run-line.ts";
 import { line } from "../report.fixture.ts";
 import { Board } from "./board.ts";
 import { headLines, itemsOf, taskLines, tasksOf, treeLines, windowed } from "./layout.ts";

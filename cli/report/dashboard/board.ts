@@ -4,14 +4,14 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { CORPUS_FOLDER, corpusFilesOf, entriesIn } from "../../../campaign/corpus-file.ts";
-import { isLocked } from "../../../campaign/lock.ts";
-import { thingsOf } from "../../../campaign/novelty.ts";
-import { hashJson, readRepro } from "../../../campaign/repro.ts";
-import type { RunLine } from "../../../campaign/run-line.ts";
-import { type FailureKind, FailureKinds, isKnown } from "../../../campaign/kinds.ts";
-import { StoredCampaign } from "../../../campaign/stored-campaign.ts";
-import { StoredFailure } from "../../../campaign/stored-failure.ts";
+import { CORPUS_FOLDER, corpusFilesOf, entriesIn } from "../../../campaign/corpus/file.ts";
+import { isLocked } from "../../../campaign/store/lock.ts";
+import { thingsOf } from "../../../campaign/summary/novelty.ts";
+import { hashJson, readRepro } from "../../../campaign/failures/repro.ts";
+import type { RunLine } from "../../../campaign/store/run-line.ts";
+import { type FailureKind, FailureKinds, isKnown } from "../../../campaign/failures/kinds.ts";
+import { StoredCampaign } from "../../../campaign/store/stored-campaign.ts";
+import { StoredFailure } from "../../../campaign/store/stored-failure.ts";
 import { UsageError } from "../../../runtime/errors.ts";
 import { Series } from "./series.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { listened, toItf } from "../../../run/behaviour.ts";
+import { listened, toItf } from "../../../run/specification/behaviour.ts";
 import { execute } from "../../../run/execute.ts";
 import { kv } from "../../../scenarios/kv/kv.ts";
 

@@ -1,9 +1,9 @@
 /** The data of a campaign's page, from its report. */
 import { neverLines } from "../untested.ts";
-import type { EpisodesReport } from "../../../campaign/episodes.ts";
-import type { StoredReport, StoredScenario } from "../../../campaign/stored-campaign.ts";
-import { controlText } from "../../../campaign/control-findings.ts";
-import type { EpisodeReport } from "../../../run/episodes.ts";
+import type { EpisodesReport } from "../../../campaign/summary/episodes.ts";
+import type { StoredReport, StoredScenario } from "../../../campaign/store/stored-campaign.ts";
+import { controlText } from "../../../campaign/failures/control-findings.ts";
+import type { EpisodeReport } from "../../../run/episodes/episodes.ts";
 import type { RunResult } from "../../../run/result.ts";
 import { remarkLines, sectionsOf } from "../account.ts";
 import { type ClientNames, withClientNames } from "../client-names.ts";

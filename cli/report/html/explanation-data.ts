@@ -1,6 +1,6 @@
 /** Why a run failed, as its page shows it. */
 import type { Explanation } from "../../../explain/reruns/explain.ts";
-import { firstWrong } from "../../../run/first-wrong.ts";
+import { firstWrong } from "../../../run/verdict/first-wrong.ts";
 import { contextOf } from "../../../run/resolve.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import type { Scenario } from "../../../run/scenario.ts";

@@ -223,7 +223,7 @@ export type CampaignPageFinding = {
   readonly smallest: { readonly faults: number; readonly operations: number; readonly replay: string } | null;
 };
 
-/** The episodes of one scenario. `Finding` of run/episodes.ts describes the fields of a finding. */
+/** The episodes of one scenario. `Finding` of run/episodes/episodes.ts describes the fields of a finding. */
 export type PageEpisodes = {
   readonly scenario: string;
   readonly coverage: string;

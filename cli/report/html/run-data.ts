@@ -1,7 +1,7 @@
 /** The data of a run's page, from what the run left behind. */
 import type { Fault } from "../../../nemesis/index.ts";
 import type { RunOutcome, RunResult } from "../../../run/result.ts";
-import { violationUs } from "../../../run/violation-time.ts";
+import { violationUs } from "../../../run/verdict/violation-time.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { clientsOf, withClientNames } from "../client-names.ts";
 import type { Comparison } from "../comparison.ts";

@@ -5,11 +5,11 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { writeWhole } from "../../../campaign/store.ts";
-import { StoredCampaign, type StoredReport } from "../../../campaign/stored-campaign.ts";
-import { StoredFailure } from "../../../campaign/stored-failure.ts";
+import { writeWhole } from "../../../campaign/store/store.ts";
+import { StoredCampaign, type StoredReport } from "../../../campaign/store/stored-campaign.ts";
+import { StoredFailure } from "../../../campaign/store/stored-failure.ts";
 import { UsageError } from "../../../runtime/errors.ts";
-import { kindGroups } from "../../../campaign/numbered-failures.ts";
+import { kindGroups } from "../../../campaign/failures/numbered-failures.ts";
 import { type ClientNames, clientsOf } from "../client-names.ts";
 import { leadingWith } from "../leading-kind.ts";
 import { campaignPage } from "./campaign-data.ts";

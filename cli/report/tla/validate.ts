@@ -1,7 +1,7 @@
 /** What the specification of a scenario says of one run of it. */
 import type { ChalkInstance } from "chalk";
 import type { RunResult } from "../../../run/result.ts";
-import type { ValidationResult } from "../../../run/validation.ts";
+import type { ValidationResult } from "../../../run/specification/validation.ts";
 import { counted, grouped, table } from "../style.ts";
 
 /** `replay` is the command that does it again. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { denialNotes } from "../../../run/denials.ts";
+import { denialNotes } from "../../../run/verdict/denials.ts";
 import type { Control } from "../../../sim/control.ts";
 import { guest } from "../guest.ts";
 import { projects, runScript } from "../project.fixture.ts";

@@ -2,8 +2,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { z } from "zod";
-import { isKindOf, kindsOfLine } from "../../../campaign/kinds.ts";
-import type { RunLine } from "../../../campaign/run-line.ts";
+import { isKindOf, kindsOfLine } from "../../../campaign/failures/kinds.ts";
+import type { RunLine } from "../../../campaign/store/run-line.ts";
 import { UsageError } from "../../../runtime/errors.ts";
 
 export const SCENARIO = "report.scenario.mjs";

@@ -1,0 +1,57 @@
+/** The numbered runs of one entry of the corpus, and what they have shown. */
+import type { RunInput } from "../../run/result.ts";
+import { neighbourOf, type Origin } from "./neighbours.ts";
+import { brokenOperation } from "./operations.ts";
+import type { Task } from "../workers/crew.ts";
+import type { PoolResult } from "../workers/pool.ts";
+import type { Repro } from "../failures/repro.ts";
+import type { PlannedRun } from "../runs/run-plan.ts";
+
+/** `index` is -1 for a known entry whose result this campaign does not record, such as one of another shard. */
+export type PlacedEntry = { readonly index: number; readonly run: PlannedRun & { readonly kept: Repro } };
+
+export type Attempt = { readonly task: Task; readonly result: PoolResult; readonly kinds: readonly string[] };
+
+export type Search = Pick<PlacedEntry, "run"> & {
+  index: number;
+  /** The recorded runs: the repro's own, and the other one if it has two. They have the first numbers. */
+  readonly recorded: readonly { readonly input: RunInput; readonly isShrunk: boolean }[];
+  /** By number: the recorded runs, and the neighbours that did not hold. */
+  readonly attempts: Map<number, Attempt>;
+  handedOut: number;
+  results: number;
+};
+
+export function brokenIn({ run, recorded, attempts }: Search): string | undefined {
+  const runs = recorded.flatMap((each, i) => {
+    const { result } = attempts.get(i) ?? {};
+    return result?.type === "done" ? { ...each, summary: result.summary } : [];
+  });
+  return brokenOperation(run.entry.scenario, runs);
+}
+
+export function runOf({ run, recorded, attempts }: Search, number: number): PlannedRun {
+  if (number === 0) return run;
+  const { kept, entry } = run;
+  // Only the recorded property has to be checked to the end: a shrunk run is too small for the others.
+  const named = { ...run, name: kept.input.seed, ...(kept.property === null ? {} : { soleProperty: kept.property }) };
+  if (number < recorded.length) return { ...named, input: recorded[number]!.input };
+  const origins = recorded.map((each, i): Origin => {
+    const { result } = attempts.get(i)!; // the search goes on only after all recorded runs
+    return { ...each, events: result.type === "done" ? result.summary.events : 0 };
+  });
+  return { ...named, isNeighbour: true, input: neighbourOf(origins, number - recorded.length, entry.scenario) };
+}
+
+export function firstOf({ attempts }: Search, matches: (attempt: Attempt) => boolean): number | undefined {
+  const numbers = [...attempts].flatMap(([number, attempt]) => (matches(attempt) ? [number] : []));
+  return numbers.length === 0 ? undefined : Math.min(...numbers);
+}
+
+export function isKnownEntry({ run }: PlacedEntry): boolean {
+  return run.kept.kept?.known !== undefined;
+}
+
+export function firstWith(search: Search, kind: string): number | undefined {
+  return firstOf(search, ({ kinds }) => kinds.includes(kind));
+}

@@ -1,0 +1,140 @@
+/** The runs that corpus/ adds to a campaign: failures that were fixed, and known ones (docs/campaigns/ci.md). */
+import * as path from "node:path";
+import { nearest } from "../../nemesis/suggest.ts";
+import { demandInput, reproPlaces } from "../../run/demand-input.ts";
+import { demandSpecification } from "../../run/specification/specification-files.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { LISTED } from "../../scenarios/index.ts";
+import type { Cataloged } from "../catalog.ts";
+import { CORPUS_FOLDER, type CorpusEntry, corpusFileAmong, corpusFolder, entriesIn, isBlank, linesIn } from "./file.ts";
+import { corpusFilesFor, isSeedbed } from "./folders.ts";
+import { type Repro, soleOf } from "../failures/repro.ts";
+import type { PlannedRun } from "../runs/run-plan.ts";
+
+type Notice = (message: string) => void;
+
+/** Every clone has Seedbed's own entries, and the usual search near them takes several times as long as the seeds. */
+const NEIGHBOURS_OF_OWN = 3;
+
+/**
+ * One run for each entry. `notice` hears of what is left out. Throws UsageError for a line that is not a repro, or is
+ * one of another scenario.
+ */
+export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () => {}): PlannedRun[] {
+  noticeStrangers(corpusFolder(), selected, notice);
+  return selected.flatMap((entry) => {
+    const entries = filesOf(entry).flatMap((file) => {
+      const found = entriesIn(file);
+      if (found.length === 0) notice(`${file} contains no repro.`);
+      return found;
+    });
+    return runsOf(entry, entries, selected, notice);
+  });
+}
+
+/**
+ * For a campaign that skips the corpus: the known entries, which run all the same because they excuse failures only
+ * while they reproduce, and the number of the others. A corpus without known ones is not parsed, which would slow every
+ * start.
+ */
+export function knownRuns(selected: readonly Cataloged[]): { readonly runs: PlannedRun[]; readonly skipped: number } {
+  let count = 0;
+  const runs = selected.flatMap((entry) => {
+    const files = filesOf(entry);
+    const lines = files.flatMap(linesIn).filter((line) => !isBlank(line));
+    count += lines.length;
+    const entries = lines.some((line) => line.includes('"known"')) ? files.flatMap((file) => entriesIn(file)) : [];
+    return runsOf(entry, entries, selected, () => {}).filter(({ kept }) => kept?.kept?.known !== undefined);
+  });
+  return { runs, skipped: count - runs.length };
+}
+
+function filesOf({ ref, scenario }: Cataloged): string[] {
+  return corpusFilesFor(scenario.name, ref.file);
+}
+
+function runsOf(
+  entry: Cataloged,
+  entries: readonly CorpusEntry[],
+  all: readonly Cataloged[],
+  notice: Notice,
+): PlannedRun[] {
+  const lines = new Map<string, number>();
+  const budget = isOwn(entry) ? { neighboursDefault: NEIGHBOURS_OF_OWN } : {};
+  // A merge of two branches can leave a repro both known and ordinary. The stricter line counts.
+  const isKnown = ({ repro }: CorpusEntry): number => Number(repro.kept?.known !== undefined);
+  return entries
+    .toSorted((x, y) => isKnown(x) - isKnown(y))
+    .flatMap(({ repro, corpusId, line, where }) => {
+      demandNoBug(repro, where);
+      // Any other name is an earlier one of this scenario.
+      const isTaken = repro.file === null || all.some(({ ref }) => ref.name === repro.scenario);
+      if (repro.scenario !== entry.scenario.name && isTaken) {
+        throw new UsageError(
+          `${where}: this is a repro of ${quoted(repro.scenario)}, and the file belongs to ${quoted(entry.scenario.name)}. Move it to ${repro.scenario}.jsonl.`,
+        );
+      }
+      const before = lines.get(corpusId);
+      if (before !== undefined) {
+        notice(`${where} is the same repro as line ${before}; it runs once.`);
+        return [];
+      }
+      lines.set(corpusId, line);
+      const kept = { ...repro, scenario: entry.scenario.name };
+      const run = { entry, input: repro.input, isCorpus: true, corpusId, kept, ...soleOf(repro) };
+      return { ...run, ...budget, ...refusalOf(entry, repro, where) };
+    });
+}
+
+/** Whether the corpus of this scenario is one that comes with Seedbed's sources. */
+function isOwn({ ref }: Cataloged): boolean {
+  return ref.file === null && isSeedbed(".");
+}
+
+function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<PlannedRun, "refusal"> {
+  // A broken specification is not the entry's fault.
+  demandSpecification(scenario);
+  try {
+    demandInput(scenario, input, reproPlaces(where));
+    if (kept?.other !== undefined) demandInput(scenario, kept.other, reproPlaces(`${where}: kept.other`));
+    return {};
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return { refusal: error.message };
+  }
+}
+
+/** A line of a corpus must hold on the present sources: one that needs a bug built in would hold and show nothing. */
+export function demandNoBug({ bug }: Pick<Repro, "bug">, where: string): void {
+  if (bug !== undefined)
+    throw new UsageError(
+      `${where}: bug: it failed with the bug ${quoted(bug.id)} of the bug catalogue applied, and a corpus runs without patches.`,
+    );
+}
+
+/** A file that is meant for a scenario of this campaign and never read is a regression test that tests nothing. */
+function noticeStrangers(files: readonly string[], selected: readonly Cataloged[], notice: Notice): void {
+  const names = selected.map(({ scenario }) => scenario.name);
+  const known = new Set<string>([...names, ...LISTED.map(({ name }) => name)]);
+  for (const file of files) {
+    const match = /^(.*)\.(jsonl?|ndjson)$/i.exec(file);
+    if (match === null) continue;
+    const name = known.has(match[1]!) ? match[1]! : match[1]!.toLowerCase();
+    if (known.has(match[1]!) && file === corpusFileAmong(files, match[1]!)) continue;
+    const meant = known.has(name) ? name : meantBy(name, selected);
+    if (meant === null) continue;
+    notice(
+      `${path.join(CORPUS_FOLDER, file)} is not read: the corpus of ${meant} is ${meant}.jsonl, one repro a line.`,
+    );
+  }
+}
+
+/** The scenario whose file has this name, or whose own name is nearly this one. */
+function meantBy(name: string, selected: readonly Cataloged[]): string | null {
+  const byFile = selected.find(({ ref }) => ref.file !== null && path.basename(ref.file).split(".")[0] === name);
+  if (byFile !== undefined) return byFile.scenario.name;
+  return nearest(
+    name,
+    selected.filter(({ ref }) => ref.file !== null).map(({ scenario }) => scenario.name),
+  );
+}

@@ -1,0 +1,159 @@
+/** Adds, lists, changes and removes the entries of a project's corpus. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { demandNoBug } from "./corpus.ts";
+import {
+  CORPUS_FOLDER,
+  type CorpusEntry,
+  corpusFiles,
+  editing,
+  entriesIn,
+  hasRepros,
+  linesIn,
+  scenarioOf,
+  shortId,
+  writeLines,
+} from "./file.ts";
+import { allCorpusFolders, corpusFilesFor } from "./folders.ts";
+import { FORMAT_VERSIONS } from "../store/formats.ts";
+import { hashJson, inputsOf, type Kept, type Repro, readRepro } from "../failures/repro.ts";
+import { FAILURE_FILES, FAILURES_FOLDER } from "../store/store-files.ts";
+import { StoredCampaign } from "../store/stored-campaign.ts";
+import { StoredFailure } from "../store/stored-failure.ts";
+
+/** What `keep` did with one failure. */
+export type KeptFailure = {
+  readonly target: string;
+  readonly outcome: "added" | "updated" | "unchanged";
+  readonly corpusId: string;
+  readonly repro: Repro;
+};
+
+/**
+ * The entry for a failure, from its folder or any of its files: the repro, and the other run of the two if the failure
+ * was shrunk. Throws UsageError.
+ */
+export function entryOf(given: string): { readonly file: string; readonly repro: Repro } {
+  const isFolder = fs.statSync(given, { throwIfNoEntry: false })?.isDirectory() === true;
+  if (isFolder && StoredCampaign.isIn(given))
+    throw new UsageError(
+      `${given} is a whole campaign. Name one of the folders in ${path.join(given, FAILURES_FOLDER)}.`,
+    );
+  const failure = new StoredFailure(isFolder ? given : path.dirname(given));
+  const { repro: _repro, shrunk: _shrunk, ...evidence } = FAILURE_FILES;
+  const isEvidence = Object.values<string>(evidence).includes(path.basename(given)) && fs.existsSync(given);
+  const file = (isFolder || isEvidence) && failure.has("repro") ? failure.path("repro") : given;
+  const repro = readRepro(file);
+  demandNoBug(repro, file);
+  if (!/^[a-z0-9][a-z0-9-]*$/.test(repro.scenario))
+    throw new UsageError(`${file}: scenario: ${JSON.stringify(repro.scenario)} is not a name of a scenario.`);
+  const name = repro.shrunk === undefined ? "shrunk" : "repro";
+  const other = failure.has(name) ? readRepro(failure.path(name)) : null;
+  const isPair =
+    other?.scenario === repro.scenario &&
+    other.input.seed === repro.input.seed &&
+    hashJson(other.input) !== hashJson(repro.input);
+  return { file, repro: isPair ? withKept(repro, { other: other.input }) : repro };
+}
+
+/** Sets or, with undefined, removes the fields that only an entry has. */
+export function withKept({ kept, ...repro }: Repro, change: { [name in keyof Kept]?: Kept[name] | undefined }): Repro {
+  const { other, known, kindsWithoutFaults, shares } = { ...kept, ...change };
+  if (other === undefined && known === undefined) return repro;
+  const evidence = { ...(kindsWithoutFaults && { kindsWithoutFaults }), ...(shares && { shares }) };
+  const fields = { ...(known === undefined ? {} : { known, ...evidence }), ...(other === undefined ? {} : { other }) };
+  return { ...repro, kept: { format: FORMAT_VERSIONS.kept, ...fields } };
+}
+
+/**
+ * A failure that is there already keeps its line, and becomes known or ordinary as the new repro is. Throws UsageError,
+ * and then nothing is written.
+ */
+export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
+  const targets = repros.map(targetOf);
+  return editing(targets, () => addTo(targets, repros));
+}
+
+/** The file that has the failure already, or else any of its scenario, or else a new one in the working folder. */
+function targetOf(repro: Repro): string {
+  const file = repro.file !== null && fs.existsSync(repro.file) ? repro.file : null;
+  const files = corpusFilesFor(repro.scenario, file);
+  const having = files.find((each) => entriesIn(each).some((entry) => isSame(entry.repro, repro)));
+  return having ?? files[0] ?? path.join(CORPUS_FOLDER, `${repro.scenario}.jsonl`);
+}
+
+function addTo(targets: readonly string[], repros: readonly Repro[]): KeptFailure[] {
+  const changed = new Map<string, string[]>();
+  const results = repros.map((given, i): KeptFailure => {
+    const target = targets[i]!;
+    const lines = changed.get(target) ?? linesIn(target);
+    const before = entriesIn(target, lines).find(({ repro }) => isSame(repro, given));
+    const repro = before === undefined ? given : updated(before, given);
+    const corpusId = hashJson(repro.input);
+    if (before !== undefined && hashJson(before.repro) === hashJson(repro))
+      return { target, outcome: "unchanged", corpusId, repro };
+    lines[before === undefined ? lines.length : before.line - 1] = JSON.stringify(repro);
+    changed.set(target, lines);
+    return { target, outcome: before === undefined ? "added" : "updated", corpusId, repro };
+  });
+  for (const [target, lines] of changed) writeLines(target, lines);
+  return results;
+}
+
+function isSame(one: Repro, other: Repro): boolean {
+  return inputsOf(one).some((input) => inputsOf(other).some((each) => isSameRun(input, each)));
+}
+
+/** A replay adds the settings that did not exist when its run was recorded. */
+function isSameRun(one: Repro["input"], other: Repro["input"]): boolean {
+  const hash = (input: typeof one, { settings }: typeof one): string =>
+    hashJson({ ...input, settings: { ...settings, ...input.settings } });
+  return one.seed === other.seed && hash(one, other) === hash(other, one);
+}
+
+function updated({ repro }: CorpusEntry, given: Repro): Repro {
+  const other = inputsOf(given).find((input) => !isSameRun(input, repro.input));
+  const known = given.kept?.known;
+  const kinds = known === undefined || given.kinds === undefined ? {} : { kinds: given.kinds };
+  return withKept({ ...repro, ...kinds }, { ...given.kept, other: other ?? repro.kept?.other, known });
+}
+
+export type ListedEntry = CorpusEntry & { readonly file: string };
+
+/** Every entry of every scenario. Throws UsageError for a line that is not a repro. */
+export function listCorpus(): ListedEntry[] {
+  const isListed = (file: string): boolean => path.dirname(file) === CORPUS_FOLDER || hasRepros(file);
+  return corpusFiles(allCorpusFolders()).filter(isListed).flatMap(listFile);
+}
+
+function listFile(file: string): ListedEntry[] {
+  return entriesIn(file).map((entry) => ({ ...entry, repro: { ...entry.repro, scenario: scenarioOf(file) }, file }));
+}
+
+/**
+ * Replaces the entries with these ids by what `change` returns, and removes them for null. Returns them as they were.
+ * Throws UsageError, and then nothing is written.
+ */
+export function changeEntries(ids: readonly string[], change: (entry: ListedEntry) => Repro | null): ListedEntry[] {
+  const all = listCorpus();
+  const isNamed = ({ corpusId }: CorpusEntry, id: string): boolean => [corpusId, shortId(corpusId)].includes(id);
+  const missing = ids.find((id) => !all.some((entry) => isNamed(entry, id)));
+  if (missing !== undefined)
+    throw new UsageError(`${CORPUS_FOLDER} has no entry with the id ${quoted(missing)}. "corpus list" prints the ids.`);
+  const namedOf = (entries: readonly ListedEntry[]): ListedEntry[] =>
+    entries.filter((entry) => ids.some((id) => isNamed(entry, id)));
+  const files = [...new Set(namedOf(all).map(({ file }) => file))];
+  const changeFile = (file: string): ListedEntry[] => {
+    // Read again: the lines may have moved before the lock was taken.
+    const named = namedOf(listFile(file));
+    const lines = linesIn(file).flatMap((text, i) => {
+      const entry = named.find(({ line }) => line === i + 1);
+      const repro = entry && change(entry);
+      return repro === undefined ? text : repro === null ? [] : JSON.stringify(repro);
+    });
+    writeLines(file, lines);
+    return named;
+  };
+  return editing(files, () => files.flatMap(changeFile));
+}

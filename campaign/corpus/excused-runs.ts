@@ -1,0 +1,101 @@
+/**
+ * Repeats excused seeds without their faults, if their known entry needs faults. A repetition that fails has another
+ * cause, and takes the place of its seed. So a seed still has one result, and `--resume` and `merge` need not know of
+ * this. The seeds wait until all runs that were handed out have ended, so the choice does not depend on the workers.
+ */
+import type { CampaignOptions } from "../campaign-options.ts";
+import type { StopReason } from "../summary/campaign-report.ts";
+import type { Crew, Task } from "../workers/crew.ts";
+import { isKnown } from "../failures/kinds.ts";
+import { type KnownFailures, withoutFaults } from "./known-failures.ts";
+import type { PoolResult } from "../workers/pool.ts";
+import type { FailureDetails } from "../workers/protocol.ts";
+import type { Records } from "../store/records.ts";
+import type { RunLine } from "../store/run-line.ts";
+
+/** For each scenario. */
+const REPEATED_MAX = 20;
+/** How long they may take after the time limit. */
+const LATE_SHARE = 0.05;
+const LATE_MS_MIN = 5_000;
+
+type EndedRun = {
+  readonly task: Task;
+  readonly line: RunLine;
+  readonly details: FailureDetails | null;
+  readonly properties: RunLine["properties"];
+};
+
+export class ExcusedRuns {
+  readonly #options: Pick<CampaignOptions, "workers" | "timeLimitMs">;
+  readonly #crew: Crew;
+  readonly #records: Records;
+  readonly #known: () => KnownFailures;
+  readonly #repeated: Map<string, number> = new Map();
+  readonly #waiting: EndedRun[] = [];
+
+  constructor(options: CampaignOptions, crew: Crew, records: Records, known: () => KnownFailures) {
+    this.#options = options;
+    this.#crew = crew;
+    this.#records = records;
+    this.#known = known;
+  }
+
+  /** Takes every recorded line, also those from before an interruption. */
+  count({ scenario, withoutFaults }: RunLine): void {
+    if (withoutFaults !== undefined) this.#repeated.set(scenario, (this.#repeated.get(scenario) ?? 0) + 1);
+  }
+
+  /** Returns whether the run now waits. */
+  holds(task: Task, result: Extract<PoolResult, { type: "done" }>): boolean {
+    const { run } = task;
+    if (run.isCorpus || result.summary.verdict !== "failed" || result.summary.digest === null) return false;
+    // A scenario with a plan of its own may depend on it, and so does an upgrade test.
+    if (run.entry.scenario.plan !== undefined || run.entry.scenario.faults.kinds.includes("upgrade")) return false;
+    const line = this.#records.lineOf(task, result);
+    const ended = { task, line, details: result.details, properties: result.summary.properties };
+    if (!isKnown(this.#known().mark(run, line)) || !this.#hasRoom(ended, [])) return false;
+    if (isKnown(this.#known().mark({ ...run, input: { seed: line.seed } }, { ...line, faults: {} }))) return false;
+    this.#waiting.push(ended);
+    return true;
+  }
+
+  get length(): number {
+    return this.#waiting.length;
+  }
+
+  get isFull(): boolean {
+    return this.#waiting.some((each) => !this.#hasRoom(each, this.#waiting));
+  }
+
+  /** Returns the runs to record. After an interruption there are none, so that `--resume` repeats them. */
+  async release(stopReason: () => StopReason | null): Promise<EndedRun[]> {
+    const { workers, timeLimitMs = 0 } = this.#options;
+    const lateMs = Math.max(LATE_MS_MIN, timeLimitMs * LATE_SHARE);
+    const budgetMs = stopReason() === "time" ? lateMs : stopReason() === "failures" ? 0 : Number.POSITIVE_INFINITY;
+    const runs = this.#waiting.splice(0).sort((x, y) => x.task.job.id - y.task.job.id);
+    const chosen: EndedRun[] = [];
+    const usedMs = (): number => chosen.reduce((sum, { line }) => sum + line.wallMs, 0) / workers;
+    for (const each of runs) if (this.#hasRoom(each, chosen) && usedMs() < budgetMs) chosen.push(each);
+    const tasks = chosen.map((ended) => {
+      const { run, job, index } = ended.task;
+      const input = withoutFaults(ended.details!.result.input); // a failure has details
+      return { index, run: { ...run, name: ended.line.seed, input }, job: { ...job, input }, at: runs.indexOf(ended) };
+    });
+    if (tasks.length > 0)
+      await this.#crew.run(workers, tasks, (task, result) => {
+        const first = runs[task.at]!;
+        runs[task.at] = { ...first, line: { ...first.line, withoutFaults: "excused" } };
+        if (result.type !== "done" || result.summary.verdict !== "failed") return;
+        const line: RunLine = { ...this.#records.lineOf(task, result), withoutFaults: "failed" };
+        if (!isKnown(this.#known().mark(task.run, line)))
+          runs[task.at] = { task, line, details: result.details, properties: result.summary.properties };
+      });
+    return stopReason() === "interrupted" ? [] : runs;
+  }
+
+  #hasRoom({ line: { scenario } }: EndedRun, others: readonly EndedRun[]): boolean {
+    const count = others.filter(({ line }) => line.scenario === scenario).length;
+    return (this.#repeated.get(scenario) ?? 0) + count < REPEATED_MAX;
+  }
+}

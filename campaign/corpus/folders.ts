@@ -1,0 +1,94 @@
+/** Where a project has its corpus. A project is the nearest folder with a package.json or a .git. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { packageRoot } from "../../runtime/version.ts";
+import { CORPUS_FOLDER, corpusFilesOf, entriesIn, hasRepros } from "./file.ts";
+
+/** Without a project, the working folder may be a whole disk. */
+const FOLDERS_MAX = 20_000;
+/** These hold packages, or stale copies of the sources. */
+const SKIPPED = /^(\..*|node_modules|dist|build)$/;
+
+/** The working folder's corpus, and those next to and above the file of a scenario. Relative to the working folder. */
+export function corpusFoldersOf(file: string | null): string[] {
+  return withOthers(file === null ? [] : upToProject(path.dirname(path.resolve(file))));
+}
+
+/** The files with the entries of a scenario: those near it, and any that it left behind when it moved. */
+export function corpusFilesFor(name: string, file: string | null): string[] {
+  const near = corpusFoldersOf(file);
+  // It may have moved into a package of a larger repository.
+  const around = file === null ? [] : [...allCorpusFolders(), ...withOthers(upTo([".git"], path.resolve(file, "..")))];
+  const far = [...new Set(around)].filter((folder) => !near.includes(folder));
+  const isLeftBehind = (corpus: string): boolean =>
+    hasRepros(corpus) && recordedFilesOf(corpus).every((each) => fs.realpathSync(each) === fs.realpathSync(file!));
+  return [...corpusFilesOf(name, near), ...corpusFilesOf(name, far).filter(isLeftBehind)];
+}
+
+/** The files of scenarios that the entries record and that exist: at their paths, or moved along with the corpus. */
+export function recordedFilesOf(corpus: string): string[] {
+  const parent = path.dirname(path.dirname(corpus));
+  const places = entriesIn(corpus).flatMap(({ repro }) => repro.file ?? []);
+  const ends = (place: string): string[] => place.split("/").map((_, i, parts) => parts.slice(i).join("/"));
+  const files = places.flatMap((place) => [
+    path.resolve(place),
+    ...ends(place).map((end) => path.resolve(parent, end)),
+  ]);
+  return [...new Set(files)].filter((each) => fs.existsSync(each));
+}
+
+/** The top folder of the project around `start`. */
+export function projectOf(start: string): string {
+  return upToProject(path.resolve(start)).at(-1)!;
+}
+
+/** The working folder's corpus, and all others of its project. */
+export function allCorpusFolders(): string[] {
+  return withOthers(isSeedbed(".") ? [] : projectFolders(".").map(({ folder }) => folder));
+}
+
+/** The folders of the project around `start`, breadth first, with the names of their files. */
+export function projectFolders(start: string): { readonly folder: string; readonly files: readonly string[] }[] {
+  const folders = [projectOf(start)];
+  const found = [];
+  for (const folder of folders) {
+    const entries = entriesOf(folder);
+    const inner = entries.filter((each) => each.isDirectory() && !SKIPPED.test(each.name));
+    if (folders.length < FOLDERS_MAX) for (const { name } of inner) folders.push(path.join(folder, name));
+    found.push({ folder, files: entries.flatMap((each) => (each.isFile() ? each.name : [])) });
+  }
+  return found;
+}
+
+export function isSeedbed(folder: string): boolean {
+  return fs.realpathSync(folder) === fs.realpathSync(packageRoot());
+}
+
+function withOthers(parents: readonly string[]): string[] {
+  const others = parents
+    .filter((parent) => entriesOf(path.join(parent, CORPUS_FOLDER)).length > 0 && !isSeedbed(parent))
+    .map((parent) => path.relative(".", path.join(fs.realpathSync(parent), CORPUS_FOLDER)));
+  return [...new Set([CORPUS_FOLDER, ...others])];
+}
+
+function upToProject(start: string): string[] {
+  return upTo(["package.json", ".git"], start);
+}
+
+/** The folders from `start` up to the first that has one of these names. Only `start` if none has. */
+function upTo(names: readonly string[], start: string): string[] {
+  const folders = [start];
+  for (let at = start; !names.some((name) => fs.existsSync(path.join(at, name))); folders.push(at)) {
+    if (at === path.dirname(at)) return [start];
+    at = path.dirname(at);
+  }
+  return folders;
+}
+
+function entriesOf(folder: string): fs.Dirent[] {
+  try {
+    return fs.readdirSync(folder, { withFileTypes: true });
+  } catch {
+    return [];
+  }
+}

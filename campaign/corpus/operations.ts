@@ -1,0 +1,84 @@
+/** Finds the operations of an entry that no longer work. Such an entry holds, and tests nothing. */
+import { resolveParts } from "../../run/resolve.ts";
+import type { RunInput, RunOutcome } from "../../run/result.ts";
+import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
+import { quoted } from "../../runtime/errors.ts";
+import type { RunSummary } from "../workers/protocol.ts";
+
+/** `error`: what the client threw, if all of many calls were lost, and no fault explains that. */
+export type FailedOperation = { readonly f: string; readonly error?: string };
+
+/** Fewer calls can all be lost by chance. */
+const CALLS_MIN = 5;
+/** How many new workloads must lack an operation. */
+const WORKLOADS = 50;
+
+/** The operations of the workload that were called, and never succeeded. */
+export function failedOperations({ result, history, faultWindows }: RunOutcome): FailedOperation[] {
+  const planned = (result.input.workload ?? []).map(({ f }) => f);
+  const isCalm = (us: number): boolean => !faultWindows.some(({ startUs, endUs }) => startUs <= us && us <= endUs);
+  return [...new Set(planned)].flatMap((f) => {
+    // Later calls are the scenario's own, such as those that check liveness.
+    const count = planned.filter((each) => each === f).length;
+    const ends = history.filter((event) => event.f === f && event.type !== "invoke").slice(0, count);
+    if (ends.length === 0 || ends.some(({ type }) => type === "ok")) return [];
+    const [thrown] = result.thrown;
+    const isLost =
+      ends.every(({ type }) => type === "info") && ends.filter((end) => isCalm(end.timeUs)).length >= CALLS_MIN;
+    return { f, ...(isLost && thrown !== undefined && { error: thrown.error.split("\n")[0]! }) };
+  });
+}
+
+/** Why the recorded runs of an entry test too little; undefined if their operations work. */
+export function brokenOperation(
+  scenario: Scenario,
+  runs: readonly { readonly input: RunInput; readonly isShrunk: boolean; readonly summary: RunSummary }[],
+): string | undefined {
+  for (const { input, isShrunk, summary } of runs)
+    for (const { f, error } of summary.failedOperations ?? []) {
+      if (!isGenerated(scenario, input, (each) => each.f === f))
+        return `no ${quoted(f)} succeeds, and the scenario no longer has that operation.`;
+      const shapes = new Set(input.workload?.flatMap((each) => (each.f === f ? shapeOf(each.value) : [])));
+      // Shrinking simplifies values.
+      if (!isShrunk && !isGenerated(scenario, input, (each) => each.f === f && shapes.has(shapeOf(each.value))))
+        return `no ${quoted(f)} succeeds, and the scenario now gives it another type of value.`;
+      if (error !== undefined) return `every ${quoted(f)} throws (${error}).`;
+    }
+  return runs.flatMap(({ input, isShrunk }) => (isShrunk ? [] : (replacedIn(scenario, input) ?? [])))[0];
+}
+
+/** A system or a check may ignore an operation that it does not know, so success is no evidence that it works. */
+function replacedIn(scenario: Scenario, input: RunInput): string | undefined {
+  const recorded = new Set(input.workload?.map(formOf));
+  const today = recorded.size === 0 ? [] : generated(scenario, { seed: input.seed, settings: input.settings ?? {} });
+  const added = today?.map(formOf).find((form) => !recorded.has(form));
+  const gone = added && [...recorded].find((form) => !isGenerated(scenario, input, (each) => formOf(each) === form));
+  if (!gone) return undefined;
+  return `the scenario no longer has the operation ${gone}, and now has ${added}.`;
+}
+
+function formOf({ f, key }: PlannedOperation): string {
+  return key === undefined ? quoted(f) : `${quoted(f)} with a key`;
+}
+
+function shapeOf(value: unknown = null): string {
+  if (value === null || typeof value !== "object") return value === null ? "null" : typeof value;
+  return Array.isArray(value) ? "array" : `{${Object.keys(value).sort()}}`;
+}
+
+function generated(scenario: Scenario, input: RunInput): readonly PlannedOperation[] | undefined {
+  const unlearned = { ...scenario, faults: { ...scenario.faults, learnsTiming: false } };
+  return resolveParts(unlearned, input).parts.workload;
+}
+
+function isGenerated(
+  scenario: Scenario,
+  { seed, settings = {} }: RunInput,
+  matches: (operation: PlannedOperation) => boolean,
+): boolean {
+  const has = (input: RunInput): boolean => generated(scenario, input)?.some(matches) ?? true;
+  return (
+    has({ seed, settings }) ||
+    Array.from({ length: WORKLOADS }, (_, i) => `${seed}/${i}`).some((each) => has({ seed: each }))
+  );
+}

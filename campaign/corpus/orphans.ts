@@ -1,0 +1,62 @@
+/**
+ * Finds the files of a corpus whose name no scenario has any more. An entry records the file of its scenario. If that no
+ * longer exports the name, the scenario may have moved, so the project's other files of scenarios are loaded too.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { shellPath } from "../../runtime/shell.ts";
+import { LISTED } from "../../scenarios/index.ts";
+import { type Cataloged, SCENARIO_FILE, scenariosIn } from "../catalog.ts";
+import { corpusFiles, corpusFilesOf, entriesIn, hasRepros, scenarioOf } from "./file.ts";
+import { allCorpusFolders, corpusFoldersOf, projectFolders, projectOf, recordedFilesOf } from "./folders.ts";
+
+/** One sentence for each such file, with the command that repairs it. Throws UsageError for a damaged corpus. */
+export async function orphansOf(selected: readonly Cataloged[]): Promise<string[]> {
+  const near = selected.flatMap(({ ref }) => corpusFoldersOf(ref.file));
+  const others = selected.some(({ ref }) => ref.file !== null) ? allCorpusFolders() : [];
+  const folders = [...new Set([...near, ...others.filter((folder) => projectOf(folder) === projectOf("."))])];
+  const taken = new Set([...selected.map(({ ref }) => ref), ...LISTED].map(({ name }) => name));
+  const sentences: string[] = [];
+  for (const file of corpusFiles(folders).filter((each) => !taken.has(scenarioOf(each)) && hasRepros(each))) {
+    const [name, parent] = [scenarioOf(file), path.dirname(path.dirname(file))];
+    const recorded = recordedFilesOf(file);
+    // The campaigns of that file read this corpus, and will report it.
+    if (recorded.length > 0 && !near.includes(path.dirname(file))) continue;
+    const there = await namesIn(recorded);
+    // A file that cannot be loaded fails its own campaign.
+    if (there.includes(name) || there.includes(null)) continue;
+    const places = entriesIn(file).flatMap(({ repro }) => repro.file ?? []);
+    const elsewhere = await namesIn(candidatesFor(name, parent, places));
+    if (elsewhere.includes(name)) continue;
+    const own = selected.flatMap(({ ref }) => (ref.file === null ? [] : ref.name));
+    const heirs = [there, [...own, ...elsewhere]]
+      .map((names) => [...new Set(names)].filter((each) => each !== null && corpusFilesOf(each, folders).length === 0))
+      .find((names) => names.length === 1);
+    const [from, to] = [file, path.join(path.dirname(file), `${heirs?.[0] ?? "NEW-NAME"}.jsonl`)].map(shellPath);
+    const command = heirs === undefined ? `cat ${from} >> ${to} && rm ${from}` : `mv ${from} ${to}`;
+    sentences.push(`no scenario is called ${name}, so ${file} never runs. Delete it, or after a rename: ${command}`);
+  }
+  return sentences;
+}
+
+/** Null stands for a file that cannot be loaded. */
+async function namesIn(files: readonly string[]): Promise<(string | null)[]> {
+  const names: (string | null)[] = [];
+  for (const file of files)
+    names.push(...((await scenariosIn(file).catch(() => null))?.map(({ name }) => name) ?? [null]));
+  return names;
+}
+
+/** Loading a file executes it, so only those that look like files of scenarios are candidates. */
+function candidatesFor(name: string, start: string, recorded: readonly string[]): string[] {
+  const isCandidate = (file: string): boolean => {
+    if (/\.scenarios?\.\w+$/.test(file)) return true;
+    const text = fs.readFileSync(file, "utf8");
+    const isNamed = [...text.matchAll(/\bname: *["'`]([\w-]+)/g)].some(([, found]) => found === name);
+    const isMoved = recorded.some((each) => path.basename(each) === path.basename(file));
+    return (isNamed || isMoved) && /\bexports?\b/.test(text) && /["']seedbed["'/]|\bchecks:/.test(text);
+  };
+  return projectFolders(start).flatMap(({ folder, files }) =>
+    files.flatMap((each) => (SCENARIO_FILE.test(each) ? path.join(folder, each) : [])).filter(isCandidate),
+  );
+}

@@ -1,0 +1,95 @@
+/** Adds up what the entries of the corpus did in a campaign. */
+import { compareText } from "../../checkers/values.ts";
+import { shortId } from "./file.ts";
+import { isKnown } from "../failures/kinds.ts";
+import type { RunLine } from "../store/run-line.ts";
+
+/** The property of an entry that its scenario cannot run. Such an entry gives exit code 64. */
+export const ENTRY_PROPERTY = "corpus-entry";
+
+/** An entry, as `corpus list` names it. */
+export type EntryName = { readonly scenario: string; readonly id: string };
+
+/** The arguments of a `keep --known` that would record what the entry shows now. */
+export type Repair = { readonly repro?: string; readonly known?: string };
+
+export type CorpusReport = {
+  /** How many entries ran, and how many of those are known failures. */
+  readonly entries: number;
+  readonly known: number;
+  /** The runs near entries, and how many of them had no verdict. */
+  readonly nearRuns: number;
+  readonly unknownRuns: number;
+  /** For how many entries the time limit ended the search. */
+  readonly cut: number;
+  /** The entries that fail the campaign. `isNear`: a neighbour failed, and the recorded runs did not. */
+  readonly failed: readonly (EntryName & Repair & { readonly isNear: boolean; readonly isOtherKind?: true })[];
+  /** The known entries that no longer reproduce, and so excuse nothing. With `kinds`, that is true only of those. */
+  readonly gone: readonly (EntryName & Repair & { readonly kinds?: readonly string[] })[];
+  /** The known entries whose search was cut before it reproduced them; absent if none. */
+  readonly unconfirmed?: readonly EntryName[];
+  /** The ordinary entries whose bug a known failure may hide; absent if none. */
+  readonly suspended?: readonly EntryName[];
+  /** The entries that their scenario cannot run. */
+  readonly refused: readonly (EntryName & { readonly reason: string })[];
+  /** The entries that were left out, and the flag that left them out. */
+  readonly skipped?: { readonly entries: number; readonly by: string };
+  /** How many entries other shards report; absent if none. */
+  readonly inOtherShards?: number;
+};
+
+export function refusalOf({ properties }: RunLine): string | undefined {
+  return properties.find(({ name }) => name === ENTRY_PROPERTY)?.reason;
+}
+
+/** `all`: the lines of the entries, in any order. */
+export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["skipped"]): CorpusReport {
+  const nameOf = ({ scenario, corpusId = "" }: RunLine): EntryName => ({ scenario, id: shortId(corpusId) });
+  const lines = all.toSorted(
+    (x, y) => compareText(x.scenario, y.scenario) || compareText(x.corpusId ?? "", y.corpusId ?? ""),
+  );
+  const sum = (count: (line: RunLine) => number | boolean | undefined): number =>
+    lines.reduce((total, line) => total + Number(count(line) ?? 0), 0);
+  const unconfirmed = lines.filter(({ entry }) => entry?.known !== undefined && entry.isCut).map(nameOf);
+  const suspended = lines.filter(({ entry }) => entry?.isSuspended).map(nameOf);
+  const repairOf = ({ repro, entry }: RunLine): Repair =>
+    repro === null || entry?.reason === undefined ? {} : { repro, known: entry.reason };
+  return {
+    entries: sum((line) => refusalOf(line) === undefined),
+    known: sum(({ entry }) => entry?.known !== undefined),
+    nearRuns: sum(({ entry }) => entry?.nearRuns),
+    unknownRuns: sum(({ entry }) => entry?.unknownRuns),
+    cut: sum(({ entry }) => entry?.isCut),
+    failed: lines
+      .filter((line) => line.verdict === "failed" && !isKnown(line))
+      .map((line) => ({
+        ...nameOf(line),
+        ...repairOf(line),
+        isNear: line.entry?.shows === "neighbour",
+        ...(line.entry?.isOtherKind && { isOtherKind: true as const }),
+      })),
+    gone: lines.flatMap((line) => {
+      const { known, goneKinds: kinds } = line.entry ?? {};
+      return known === "gone" || kinds !== undefined
+        ? { ...nameOf(line), ...(kinds && { kinds, ...repairOf(line) }) }
+        : [];
+    }),
+    ...(unconfirmed.length > 0 && { unconfirmed }),
+    ...(suspended.length > 0 && { suspended }),
+    refused: lines.flatMap((line) => {
+      const reason = refusalOf(line);
+      return reason === undefined ? [] : { ...nameOf(line), reason };
+    }),
+    ...(skipped === undefined ? {} : { skipped }),
+  };
+}
+
+/** A known entry must change with the fix: it would excuse the bug again if that came back. */
+export function outdatedKnown({ gone, failed }: CorpusReport): string[] {
+  const open = gone.filter(({ id }) => !failed.some((each) => each.id === id));
+  return open.map(({ id, scenario, kinds }) =>
+    kinds === undefined
+      ? `known entry ${id} of ${scenario} no longer reproduces. If its bug is fixed: npx seedbed corpus fixed ${id}`
+      : `known entry ${id} of ${scenario} has lost a kind, and must be kept again`,
+  );
+}

@@ -1,0 +1,261 @@
+/**
+ * Runs the entries of the corpus: each exactly, and then its neighbours in a fixed order until one fails
+ * (docs/campaigns/ci.md). An entry has one result however many runs it took, so shards, `--resume` and `merge` need
+ * not know of the search. The runs of an entry are numbered, and the lowest number that ends the search counts, so the
+ * result does not depend on the number of workers.
+ *
+ * Known entries come first: until they are done, it is not known which failures they excuse.
+ */
+import { episodeNumber } from "../../run/episodes/episodes.ts";
+import type { StopReason } from "../summary/campaign-report.ts";
+import {
+  type Attempt,
+  brokenIn,
+  firstOf,
+  firstWith,
+  isKnownEntry,
+  type PlacedEntry,
+  runOf,
+  type Search,
+} from "./attempts.ts";
+import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
+import type { Task } from "../workers/crew.ts";
+import { isOwnKind, KnownFailures } from "./known-failures.ts";
+import type { PoolResult } from "../workers/pool.ts";
+import type { EntryResult } from "../store/run-line.ts";
+import type { PlannedRun } from "../runs/run-plan.ts";
+import { describeKinds } from "../failures/signature.ts";
+
+export type SearchOptions = {
+  /** The budget of neighbours for each entry. Default: what the entry says, or else NEIGHBOURS_DEFAULT. */
+  readonly neighboursMax: number | undefined;
+  readonly workers: number;
+  readonly taskOf: (index: number, run: PlannedRun) => Task;
+  /** Gets the run that stands for an entry. */
+  readonly onEntry: (task: Task, result: PoolResult) => void;
+  readonly stopReason: () => StopReason | null;
+};
+
+/** Each round ends with idle workers, and runs that follow a failure in its round are wasted. */
+const ROUND_RUNS_PER_WORKER = 4;
+
+/** An entry of episodes has no schedule to vary, and runs like any other run of the plan. */
+export function isSearchable(run: PlannedRun): run is PlacedEntry["run"] {
+  return run.kept !== undefined && (run.refusal !== undefined || episodeNumber(run.input.seed) === null);
+}
+
+export class CorpusSearch {
+  readonly #options: SearchOptions;
+  readonly #searches: readonly Search[];
+  readonly #inHand: Map<number, { readonly search: Search; readonly number: number }> = new Map();
+  /** Complete once the known entries are done. */
+  readonly known: KnownFailures = new KnownFailures();
+  #isCut = false;
+  #wallMs = 0;
+  /** All entries are replayed, and only the search near ordinary ones is left. Other runs may come between its rounds. */
+  mayWait = false;
+
+  constructor(entries: readonly PlacedEntry[], options: SearchOptions) {
+    this.#options = options;
+    this.#searches = entries
+      .filter((entry) => entry.index >= 0 || isKnownEntry(entry))
+      .map((entry) => {
+        const { input, kept, shrunk } = entry.run.kept;
+        const other = kept?.other === undefined ? [] : [{ input: kept.other, isShrunk: shrunk === undefined }];
+        const recorded = [{ input, isShrunk: shrunk !== undefined }, ...other];
+        return { ...entry, recorded, attempts: new Map(), handedOut: 0, results: 0 };
+      });
+  }
+
+  /** Each round is asked for when the one before has its results. */
+  *rounds(): Generator<Iterable<Task>> {
+    const known = this.#searches.filter(isKnownEntry);
+    yield* this.#roundsOf(known, () => {});
+    for (const search of known) this.#learnKnown(search);
+    for (const search of known) this.#finish(search);
+    const ordinary = this.#searches.filter((search) => !isKnownEntry(search));
+    for (const round of this.#roundsOf(ordinary, (search) => this.#finish(search))) {
+      yield round;
+      this.mayWait = true;
+    }
+    this.mayWait = false;
+  }
+
+  /** The length of a round, unless more entries are open. */
+  get roundRuns(): number {
+    return ROUND_RUNS_PER_WORKER * this.#options.workers;
+  }
+
+  /** Takes the result if the task is one of its own. */
+  take(task: Task, result: PoolResult): boolean {
+    const { search, number } = this.#inHand.get(task.job.id) ?? {};
+    if (search === undefined || number === undefined) return false;
+    this.#inHand.delete(task.job.id);
+    search.results++;
+    if (result.type === "done") this.#wallMs += result.wallMs;
+    const kinds = result.type === "done" && result.details !== null ? describeKinds(result.details) : [];
+    const hasHeld = result.type === "done" && result.summary.verdict === "held";
+    if (!hasHeld || number < search.recorded.length) search.attempts.set(number, { task, result, kinds });
+    return true;
+  }
+
+  progress(): { readonly nearRuns: number; readonly nearRunsMax: number; readonly wallMs: number } {
+    const near = (runs: (search: Search) => number): number =>
+      this.#searches.reduce((sum, search) => sum + Math.max(0, runs(search) - search.recorded.length), 0);
+    const hasEnded = (search: Search): boolean => this.#isCut || this.#endOf(search) !== undefined;
+    return {
+      nearRuns: near(({ results }) => results),
+      nearRunsMax: near((search) => (hasEnded(search) ? search.handedOut : this.#runsMax(search))),
+      wallMs: this.#wallMs,
+    };
+  }
+
+  /** For a task that will get no result. Returns whether the caller is to record it, in place of its entry. */
+  release({ job }: Task): boolean {
+    const { search } = this.#inHand.get(job.id) ?? {};
+    if (search === undefined) return true;
+    const isRecorded = search.index >= 0;
+    search.index = -1;
+    return isRecorded;
+  }
+
+  /** Hands out no more neighbours. Returns a test for those that may still be waiting. */
+  cut(): (task: Task) => boolean {
+    this.#isCut = true;
+    return ({ job }) => {
+      const { search, number = 0 } = this.#inHand.get(job.id) ?? {};
+      return search !== undefined && number >= search.recorded.length;
+    };
+  }
+
+  *#roundsOf(searches: readonly Search[], onEnded: (search: Search) => void): Generator<Iterable<Task>> {
+    let open = searches;
+    if (open.length > 0 && this.#options.stopReason() === null)
+      yield this.#tasks(open, ({ recorded }) => recorded.length);
+    while (open.length > 0) {
+      const going = open.filter((search) => this.#goesOn(search));
+      for (const search of open) if (!going.includes(search)) onEnded(search);
+      open = going;
+      const count = Math.ceil(this.roundRuns / open.length);
+      const upTo = (search: Search): number => Math.min(search.handedOut + count, this.#runsMax(search));
+      if (open.length > 0 && this.#options.stopReason() === null) yield this.#tasks(open, upTo);
+    }
+  }
+
+  *#tasks(searches: readonly Search[], upTo: (search: Search) => number): Generator<Task> {
+    for (const search of searches)
+      for (const end = upTo(search); search.handedOut < end; ) {
+        const number = search.handedOut;
+        if (this.#isCut && number >= search.recorded.length) break;
+        search.handedOut++;
+        const task = this.#options.taskOf(search.index, runOf(search, number));
+        this.#inHand.set(task.job.id, { search, number });
+        yield task;
+      }
+  }
+
+  #goesOn(search: Search): boolean {
+    if (this.#options.stopReason() !== null) return false;
+    const isWhole = search.results === search.handedOut && search.results >= search.recorded.length;
+    return isWhole && !this.#isCut && this.#endOf(search) === undefined && search.handedOut < this.#runsMax(search);
+  }
+
+  #runsMax(search: Search): number {
+    const { kept } = search.run;
+    const { result } = search.attempts.get(0) ?? {};
+    // A repro that was kept although it did not fail has no neighbours until its run changes.
+    const isSame = kept.verdict !== "failed" && result?.type === "done" && result.summary.digest === kept.digest;
+    const budget = this.#options.neighboursMax ?? search.run.neighboursDefault ?? NEIGHBOURS_DEFAULT;
+    // A small budget must not make a known failure look fixed.
+    const neighbours = Math.max(budget, isKnownEntry(search) ? NEIGHBOURS_DEFAULT : 0);
+    return search.recorded.length + (isSame ? 0 : neighbours);
+  }
+
+  /** The number of the run that ends the search. A run that was killed ends it, since the next may take as long. */
+  #endOf(search: Search): number | undefined {
+    const isBroken = ({ result }: Attempt): boolean => result.type !== "done";
+    if (!isKnownEntry(search)) return firstOf(search, (attempt) => isBroken(attempt) || this.#isNew(attempt));
+    // A known entry must show each of its kinds.
+    const shown = (search.run.kept.kinds ?? []).map((kind) => firstWith(search, kind) ?? Infinity);
+    const end = Math.min(firstOf(search, isBroken) ?? Infinity, Math.max(0, ...shown));
+    return end === Infinity ? undefined : end;
+  }
+
+  #isNew({ task, kinds }: Attempt): boolean {
+    return Object.keys(this.known.reasons(task.run, kinds)).length < kinds.length;
+  }
+
+  #isExhausted(search: Search): boolean {
+    return this.#endOf(search) === undefined && search.results >= this.#runsMax(search);
+  }
+
+  /** Only a search that has used its whole budget shows that a kind is gone. */
+  #goneKinds(search: Search): string[] {
+    const { kinds = [] } = search.run.kept;
+    return this.#isExhausted(search) ? kinds.filter((kind) => firstWith(search, kind) === undefined) : [];
+  }
+
+  #learnKnown(search: Search): void {
+    const repro = search.run.kept;
+    const gone = this.#goneKinds(search);
+    for (const kind of repro.kinds ?? [])
+      if (!gone.includes(kind)) this.known.add({ repro, kind, isConfirmed: firstWith(search, kind) !== undefined });
+  }
+
+  #knownResult(search: Search): Pick<EntryResult, "known" | "goneKinds"> {
+    const goneKinds = this.#goneKinds(search);
+    if (goneKinds.length === search.run.kept.kinds?.length) return { known: "gone" };
+    return { known: "open", ...(goneKinds.length > 0 && { goneKinds }) };
+  }
+
+  /** How the run that stands for an entry relates to the entry's own kinds, and to the known ones. */
+  #relation(search: Search, number: number, runs: number): Pick<EntryResult, "isOtherKind" | "isSuspended" | "reason"> {
+    const { entry, kept } = search.run;
+    const attempt = search.attempts.get(number)!;
+    const hasOwn = ({ kinds }: Attempt): boolean => kinds.some((kind) => isOwnKind(kept, kind));
+    const hasSame =
+      kept.kinds === undefined ? hasOwn(attempt) : attempt.kinds.some((kind) => kept.kinds!.includes(kind));
+    const isOtherKind = this.#isNew(attempt) && kept.verdict === "failed" && !hasSame;
+    // If a recorded run has a known kind, that may be its own under a new description.
+    const isExcused = [...search.attempts].some(
+      ([at, each]) =>
+        at < runs && each.kinds.length > 0 && !this.#isNew(each) && (at < search.recorded.length || hasOwn(each)),
+    );
+    const reasons = Object.values(this.known.reasons({ entry, isCorpus: false }, attempt.kinds));
+    const isKnownNear = number >= search.recorded.length && reasons.length === attempt.kinds.length;
+    const reason = kept.kept?.known ?? (isKnownNear ? reasons[0] : undefined);
+    return {
+      ...(isOtherKind && { isOtherKind }),
+      ...(isExcused && !isKnownEntry(search) && { isSuspended: true }),
+      ...(reason !== undefined && { reason }),
+    };
+  }
+
+  #finish(search: Search): void {
+    const end = this.#endOf(search);
+    // Only the time limit may cut a search. After any other stop the entry counts as not run, and `--resume` runs it.
+    const mayBeCut = [null, "time"].includes(this.#options.stopReason());
+    if (search.index < 0 || !search.attempts.has(0) || !(mayBeCut || this.#isExhausted(search) || end !== undefined))
+      return;
+    const failure = firstOf(search, (attempt) => this.#isNew(attempt));
+    // A known entry that has lost a kind is updated from a run that has the others.
+    const shown = this.#goneKinds(search).length > 0 ? firstOf(search, ({ kinds }) => kinds.length > 0) : undefined;
+    const number = failure !== undefined && failure <= (end ?? failure) ? failure : (end ?? shown ?? 0);
+    const runs = end === undefined ? search.results : end + 1;
+    const isUnknown = ({ result }: Attempt): boolean => result.type === "done" && result.summary.verdict === "unknown";
+    const unknown = [...search.attempts].filter(([at, attempt]) => at > 0 && at < runs && isUnknown(attempt)).length;
+    const entry: EntryResult = {
+      nearRuns: Math.max(0, runs - search.recorded.length),
+      ...(unknown > 0 && { unknownRuns: unknown }),
+      ...(number > 0 && { shows: number < search.recorded.length ? "other" : "neighbour" }),
+      ...(end === undefined && !this.#isExhausted(search) && { isCut: true }),
+      ...(isKnownEntry(search) && this.#knownResult(search)),
+      ...this.#relation(search, number, runs),
+    };
+    const { task, result } = search.attempts.get(number)!;
+    // A failure is news, whatever else is wrong with the entry.
+    const refusal = failure === undefined && entry.known !== "open" ? brokenIn(search) : undefined;
+    const outcome = refusal === undefined ? { entryResult: entry } : { refusal };
+    this.#options.onEntry({ ...task, run: { ...task.run, ...outcome } }, result);
+  }
+}

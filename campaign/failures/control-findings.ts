@@ -1,0 +1,31 @@
+/** What a control run has shown about a failure (controls.ts), as data and as text. */
+import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
+
+/** The run violates `properties` without any fault too; or, if it has `disk`, it holds on a disk with these options. */
+export type ControlFinding = {
+  readonly scenario: string;
+  readonly seed: string;
+  readonly properties: readonly string[];
+  readonly disk?: Pick<HostDiskOptions, "tearPerMillion" | "syncCommitsNames">;
+};
+
+export function controlText({ scenario, seed, properties, disk }: ControlFinding): string {
+  const what = `(seed ${JSON.stringify(seed)}): ${properties.join(", ")}.`;
+  if (disk === undefined)
+    return [
+      `${scenario} fails without any fault ${what}`,
+      "  Check the set-up and the stated guarantee first. Otherwise this is a bug that needs no fault.",
+      "  Latency, clock offsets and the workload's own steps, such as a final kill, are not faults.",
+      "  --set hasFaults=false runs the campaign without faults.",
+    ].join("\n");
+  const assumptions = [
+    ...(disk.tearPerMillion === undefined ? [] : ["sectors are written whole"]),
+    ...(disk.syncCommitsNames === undefined ? [] : ["a sync also commits earlier changes of names, as on ext4"]),
+  ];
+  const options = Object.entries(disk).map(([name, value]) => `${name}: ${value}`);
+  return [
+    `a failure of ${scenario} needs the strict disk model ${what}`,
+    `  The same run holds if ${assumptions.join(", and if ")}.`,
+    `  Other failures may not. Only if your disks guarantee that, give the scenario disk: () => ({ ${options.join(", ")} }).`,
+  ].join("\n");
+}

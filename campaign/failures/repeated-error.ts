@@ -1,0 +1,41 @@
+/**
+ * Recognizes a scenario that is broken for most seeds in the same way, or in which no operation ever succeeds. More of its
+ * runs would show nothing new.
+ */
+import { UNANSWERED } from "../../run/verdict/connections.ts";
+import { SCENARIO_PROPERTY } from "../../run/verdict/run-error.ts";
+import { isKnown } from "./kinds.ts";
+import type { RunLine } from "../store/run-line.ts";
+
+export const REPEATED_ERRORS_MIN = 5;
+
+export class RepeatedError {
+  /** By the first line of the error, without its numbers and the value that was found. */
+  readonly #counts: Map<string, number> = new Map();
+  #runs = 0;
+  #fruitlessRuns = 0;
+  /** A run with the error, once it has occurred often enough. */
+  example: RunLine | null = null;
+
+  add(line: RunLine): void {
+    if (line.isCorpus || this.example !== null) return;
+    this.#runs++;
+    if (isFruitless(line) && ++this.#fruitlessRuns === this.#runs && this.#runs >= REPEATED_ERRORS_MIN)
+      this.example = line;
+    const error = line.properties.find(({ name }) => name === SCENARIO_PROPERTY);
+    if (error === undefined) return;
+    const key = error.reason.replace(/(, found |\n).*/s, "").replace(/\d+/g, "#");
+    const count = (this.#counts.get(key) ?? 0) + 1;
+    this.#counts.set(key, count);
+    if (count >= REPEATED_ERRORS_MIN && count * 2 > this.#runs) this.example = line;
+  }
+}
+
+/** Faults alone can leave a run unknown, and then other seeds may still find a failure. */
+function isFruitless(line: RunLine): boolean {
+  const { operations, verdict, faults, properties, episodes } = line;
+  if (operations.ok > 0 || operations.fail + operations.info === 0 || episodes !== undefined) return false;
+  if (verdict !== "unknown") return verdict === "failed" && !isKnown(line);
+  const isCalm = Object.values(faults).every(({ effective }) => effective === 0);
+  return isCalm || properties.some(({ reason }) => reason.includes(UNANSWERED));
+}

@@ -1,0 +1,234 @@
+/** A repro: everything that is needed to run a failure again, and to say what differs when it does not come back. */
+import { createHash } from "node:crypto";
+import * as path from "node:path";
+import type { ScenarioRef } from "../catalog.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { REVISION } from "../../runtime/undecided.ts";
+import { readTextFile } from "../store/document.ts";
+import { demandDocument, parseJson } from "../../runtime/json-document.ts";
+import { demandVersion, FORMAT_VERSIONS } from "../store/formats.ts";
+import type { PublicRunResult, RunResult, RunVerdict } from "../../run/result.ts";
+import { reproSchema } from "./repro-schema.ts";
+import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
+import { type Commit, gitCommit, hashSources, hashUserFile, portable, type Sources } from "../../runtime/sources.ts";
+import { toolVersion } from "../../runtime/version.ts";
+
+/**
+ * The complete input of a recorded run, with its result and the hashes of the code that ran (docs/reference/store.md).
+ */
+export type Repro = {
+  readonly format: 1;
+  readonly tool: string;
+  readonly commit: Commit | null;
+  readonly sources: Sources;
+  readonly node: string;
+  readonly scenario: string;
+  readonly file: string | null;
+  readonly input: RunResult["input"];
+  readonly digest: string | null;
+  readonly verdict: RunVerdict;
+  readonly property: string | null;
+  /** The kinds of its failure; absent in repros of earlier releases, and in those of `makeRepro`. */
+  readonly kinds?: readonly string[];
+  readonly isValidated?: boolean;
+  readonly specificationHash?: string;
+  readonly recorded?: { readonly [part: string]: string };
+  readonly programs?: { readonly [name: string]: string };
+  readonly shrunk?: ShrinkRecord;
+  readonly bug?: { readonly id: string; readonly patch: string };
+  readonly kept?: Kept;
+};
+
+/** What only an entry of the corpus has. */
+export type Kept = {
+  readonly format: 1;
+  /** The reason given to `keep --known`. */
+  readonly known?: string;
+  /** The input of the shrunk run of this failure, or of the full one if the repro is the shrunk one. */
+  readonly other?: RunResult["input"];
+  /** For a known failure: the kinds that it also showed without its faults, when it was kept. */
+  readonly kindsWithoutFaults?: readonly string[];
+  /** For a known failure: how often each kind occurred in the campaign that found it. */
+  readonly shares?: { readonly [kind: string]: { readonly count: number; readonly runs: number } };
+};
+
+/** The recorded runs of an entry. */
+export function inputsOf({ input, kept }: Repro): RunResult["input"][] {
+  return kept?.other === undefined ? [input] : [input, kept.other];
+}
+
+/** The size of a run's input. */
+export type InputSize = {
+  readonly faults: number;
+  /** How many individual messages are lost or delayed by choices; absent if none. */
+  readonly messages?: number;
+  readonly operations: number;
+  readonly clients: number;
+  readonly nodes: number;
+  readonly chaosUs: number;
+};
+
+export type ShrinkRecord = {
+  /** How the run fails, both before and after shrinking. The first is the primary one. */
+  readonly signatures: readonly Signature[];
+  readonly attempts: number;
+  /** False if a limit ended the search, so that a smaller run may exist. */
+  readonly isComplete: boolean;
+  readonly before: InputSize;
+  readonly after: InputSize;
+  /** For each part of the input: how many attempts were made, and how many succeeded. */
+  readonly tried: { readonly [part: string]: { readonly attempts: number; readonly smaller: number } };
+};
+
+/** The hashes and commit of the running code, computed once for many repros. */
+export class Provenance {
+  readonly #tool: Sources = hashSources();
+  readonly #commit: Commit | null = gitCommit();
+  readonly #files: Map<string, Sources> = new Map();
+
+  commit(): Commit | null {
+    return this.#commit;
+  }
+
+  /** The hashes of Seedbed's layers, and of a scenario file with its imports. */
+  sources(file: string | null): Sources {
+    if (file === null) return this.#tool;
+    const known = this.#files.get(file) ?? hashUserFile(file);
+    this.#files.set(file, known);
+    return { ...this.#tool, ...known };
+  }
+}
+
+/** The hashes of the code that ran, by file or layer, and the commit that it belongs to. */
+export type CodeVersion = { readonly sources: Sources; readonly commit: Commit | null };
+
+/** The repro of a run. `from` describes the code that ran. */
+export function makeRepro(
+  ref: ScenarioRef,
+  result: PublicRunResult,
+  from: Provenance | CodeVersion,
+  bug?: Repro["bug"],
+): Repro {
+  const { commit, sources } =
+    from instanceof Provenance ? { commit: from.commit(), sources: from.sources(ref.file) } : from;
+  const repro: Repro = {
+    format: FORMAT_VERSIONS.repro,
+    tool: toolVersion(),
+    commit,
+    sources,
+    node: process.versions.node,
+    scenario: ref.name,
+    file: ref.file === null ? null : portable(path.relative(process.cwd(), ref.file)),
+    input: result.input,
+    digest: result.digest,
+    verdict: result.verdict,
+    property: firstInvalid(result),
+    ...(result.specification === undefined ? {} : { isValidated: true }),
+    ...(result.specification?.hash === undefined ? {} : { specificationHash: result.specification.hash }),
+    ...(result.programs === undefined ? {} : { programs: result.programs }),
+    ...(bug === undefined ? {} : { bug }),
+  };
+  return { ...repro, recorded: hashParts(repro) };
+}
+
+/** The repro of a run with its evidence, which also has the kinds of its failure. */
+export function failureRepro(
+  ref: ScenarioRef,
+  run: JudgedRun & { readonly result: RunResult },
+  from: Provenance,
+  bug?: Repro["bug"],
+): Repro {
+  const kinds = describeKinds(run);
+  return { ...makeRepro(ref, run.result, from, bug), ...(kinds.length === 0 ? {} : { kinds }) };
+}
+
+/** The parts that decide what a replay must come to, each by its own hash. */
+function hashParts({ scenario, input, digest }: Repro): { readonly [part: string]: string } {
+  const parts = Object.entries({ scenario, digest, ...input });
+  return Object.fromEntries(parts.map(([name, value]) => [name, hashJson(value)]));
+}
+
+/** The same for two values that are equal as JSON, whatever the order of their keys. */
+export function hashJson(value: unknown): string {
+  const plain: unknown = JSON.parse(JSON.stringify(value ?? null));
+  const text = JSON.stringify(plain, (_key, inner: unknown) => (isRecord(inner) ? sortedKeys(inner) : inner));
+  return createHash("sha256").update(text).digest("hex");
+}
+
+function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function sortedKeys(value: Record<string, unknown>): [string, unknown][] {
+  return Object.keys(value)
+    .sort()
+    .map((key) => [key, value[key]]);
+}
+
+/**
+ * Names the parts of a repro that are not as they were written: "input.plan". Empty too where an old repro does not
+ * say.
+ */
+export function editedParts(repro: Repro): string[] {
+  if (repro.recorded === undefined) return [];
+  const now = hashParts(repro);
+  return Object.keys(now)
+    .filter((part) => now[part] !== repro.recorded![part])
+    .map((part) => (part === "scenario" || part === "digest" ? part : `input.${part}`));
+}
+
+/** Guests and servers that are not as they were, as sentences. They are known when the run has booted them. */
+export function changedPrograms({ programs = {} }: Repro, now: RunResult["programs"] = {}): string[] {
+  const all = Object.keys(now).filter((name) => programs[name] !== undefined && programs[name] !== now[name]);
+  // A real server records its version in place of a hash.
+  const hasVersion = (name: string): boolean => /\d\.\d/.test(now[name]!) || name.startsWith(REVISION);
+  const changed = all.filter((name) => !hasVersion(name));
+  const lines = all
+    .filter(hasVersion)
+    .map((name) => `the failure was recorded with ${name} ${programs[name]}, and this is ${now[name]}`);
+  if (changed.length === 0) return lines;
+  const have = changed.length === 1 ? "the program has" : "programs have";
+  return [
+    ...lines,
+    `${have} changed since the failure was recorded (imported packages count too): ${changed.sort().join(", ")}`,
+  ];
+}
+
+/**
+ * A shrunk repro asks whether one property still fails: it is too small for the others to say anything when it holds.
+ */
+export function soleOf({ shrunk }: Pick<Repro, "shrunk">): { readonly soleProperty?: string } {
+  return shrunk === undefined ? {} : { soleProperty: shrunk.signatures[0]!.property }; // by the schema there is one
+}
+
+export function firstInvalid(result: Pick<RunResult, "properties">): string | null {
+  return result.properties.find((property) => property.verdict === "invalid")?.name ?? null;
+}
+
+/** Reads a repro file. Throws UsageError with the place and cause if it is invalid. */
+export function readRepro(file: string): Repro {
+  return parseRepro(readTextFile(file), file);
+}
+
+/** `where` stands before every message: the file, or the file and line. */
+export function parseRepro(text: string, where: string): Repro {
+  const value = parseJson(text, where);
+  demandVersion("repro", value, where);
+  demandVersion("kept", (value as Partial<Repro> | null)?.kept, `${where}: kept`);
+  demandDocument(reproSchema, value, where, "Expected a repro of format 1 (docs/reference/store.md).");
+  demandOnce((value as Repro).input.choices, where);
+  return value as Repro;
+}
+
+/** Of two choices at one address one would be ignored. */
+function demandOnce(choices: Repro["input"]["choices"], where: string): void {
+  const seen = new Map<string, number>();
+  choices.forEach(({ at }, i) => {
+    const before = seen.get(at);
+    if (before !== undefined)
+      throw new UsageError(
+        `${where}: input.choices[${i}].at: ${quoted(at)} is already set by choices[${before}]. Remove one of them.`,
+      );
+    seen.set(at, i);
+  });
+}

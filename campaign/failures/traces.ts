@@ -1,0 +1,27 @@
+/** The failures of a campaign that are executed again for their traces: the first of the plan, in whatever order they end. */
+import type { RunInput } from "../../run/result.ts";
+import type { Task } from "../workers/crew.ts";
+import type { RunLine } from "../store/run-line.ts";
+import type { Repeated } from "../verify.ts";
+
+/** Each trace costs a second execution and some megabytes. */
+export const TRACES_MAX = 20;
+
+export class Traces {
+  readonly tasks: Repeated[] = [];
+
+  wants(index: number, { episodes }: RunLine): boolean {
+    // Findings say more than the trace of hundreds of episodes.
+    if (episodes !== undefined && episodes.findings.length > 0) return false;
+    return this.tasks.length < TRACES_MAX || index < this.tasks.at(-1)!.index;
+  }
+
+  add(task: Task, input: RunInput, { digest, properties }: RunLine): void {
+    // Only a run that traces contents knows where a rejected promise was created.
+    const isTracingContents = properties.some(({ name }) => name === "no-uncaught-error");
+    // The trace and the digest end at a missed deadline, and a run that may be stopped has no overtime after it.
+    const how = isTracingContents ? { isTracingContents } : { untilUs: Number.MAX_SAFE_INTEGER };
+    this.tasks.push({ ...task, job: { ...task.job, input, isTracing: true, ...how }, digest });
+    this.tasks.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
+  }
+}

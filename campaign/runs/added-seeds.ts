@@ -1,0 +1,98 @@
+/**
+ * A scenario with generated faults does not pass unless one had an effect. If none had in its counted seeds, the campaign
+ * adds `<base>/added/0`, `<base>/added/1` and so on. It runs them one at a time, after all others, so their number does
+ * not depend on the workers. A shard adds seeds of its own, because it cannot know what the others saw.
+ */
+import { allKindsOf } from "../../nemesis/reach.ts";
+import { resolvePlan } from "../../run/resolve.ts";
+import type { RunInput } from "../../run/result.ts";
+import { ScenarioError } from "../../run/definition/scenario-error.ts";
+import { resolveSettings, settingsSpec } from "../../run/settings.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import type { Cataloged } from "../catalog.ts";
+import type { RunLine } from "../store/run-line.ts";
+import { numberedSeeds, type RunPlan, type RunSelection } from "./run-plan.ts";
+import { isInShard, shardNumber } from "./shard.ts";
+
+/** For each scenario. If half of its runs have no fault, chance makes one campaign in two million unknown. */
+export const ADDED_SEEDS_MAX: number = 20;
+/** More than the shards of any campaign can add together. */
+const NUMBERS_MAX = 100_000_000;
+
+/** What the runs of one scenario say about its faults. */
+export class FaultEvidence {
+  #hasSeeds = false;
+  #isSettled = false;
+  addedRuns = 0;
+
+  add({ isCorpus, isAdded, episodes, faults, verdict }: RunLine, isKnown: boolean): void {
+    if (isAdded === true) this.addedRuns++;
+    // The scenario cannot pass any more.
+    this.#isSettled ||= verdict !== "held" && !isKnown;
+    // The corpus repeats old faults, and episodes have no plan.
+    if (isCorpus || episodes !== undefined) return;
+    this.#hasSeeds = true;
+    this.#isSettled ||= Object.values(faults).some(({ effective }) => effective > 0);
+  }
+
+  /** The scenario would pass, although no fault had an effect in its seeds. */
+  get isMissing(): boolean {
+    return this.#hasSeeds && !this.#isSettled;
+  }
+}
+
+type Selection = Pick<RunSelection, "scenarios" | "inputOf" | "shard">;
+
+/** The added runs have the numbers from `plan.length` on. They are in none of its counts, nor in its iterator. */
+export function withAddedSeeds(plan: RunPlan, base: string, selection: Selection): RunPlan {
+  const { scenarios, inputOf, shard = { index: 0, count: 1 } } = selection;
+  const { length, size, corpusLength, counts, rounds, schedule } = plan;
+  const seeds = numberedSeeds(`${base}/added/`, 0, NUMBERS_MAX);
+  const columnOf = (name: string): number => scenarios.findIndex(({ scenario }) => scenario.name === name);
+  const indexOf = (name: string, row: number): number => length + row * scenarios.length + columnOf(name);
+  return {
+    ...{ length, size, corpusLength, counts, entries: plan.entries ?? scenarios },
+    ...(rounds && { rounds }),
+    ...(schedule && { schedule }),
+    [Symbol.iterator]: () => plan[Symbol.iterator](),
+    has: (index) => plan.has(index),
+    at: (index) => {
+      if (index < length) return plan.at(index);
+      const entry = scenarios[(index - length) % scenarios.length]!;
+      const seed = seeds.at(Math.floor((index - length) / scenarios.length));
+      return { entry, input: inputOf(entry, seed), isCorpus: false, isAdded: true };
+    },
+    indexOf: (run) => {
+      const row = run.corpusId === undefined && columnOf(run.scenario) >= 0 ? seeds.indexOf(run.seed) : -1;
+      if (row < 0) return plan.indexOf(run);
+      return isInShard(run, shard) ? indexOf(run.scenario, row) : -1;
+    },
+    addable: (name) => {
+      const entry = scenarios[columnOf(name)]!;
+      const offset = shard.index + shard.count - shardNumber({ scenario: name, seed: seeds.at(0) }, shard.count);
+      const rows = Array.from({ length: ADDED_SEEDS_MAX }, (_, i) => (offset % shard.count) + i * shard.count);
+      const wantsFaults = rows.some((row) => mayHaveFaults(entry, inputOf(entry, seeds.at(row))));
+      return wantsFaults ? rows.map((row) => indexOf(name, row)) : [];
+    },
+  };
+}
+
+function mayHaveFaults({ scenario }: Cataloged, input: RunInput): boolean {
+  if (allKindsOf(scenario.faults).length === 0) return false;
+  const setting = settingsSpec(scenario)["hasFaults"]!;
+  const isAllowed =
+    input.settings?.["hasFaults"] !== undefined
+      ? resolveSettings(scenario, input.seed, input.settings).hasFaults
+      : setting.kind === "choice"
+        ? setting.of.includes(true)
+        : setting.kind === "boolean" && setting.truePerMillion !== 0;
+  if (!isAllowed || scenario.plan === undefined) return isAllowed && scenario.faults.intensityPerMille !== 0;
+  // A scenario's own plan may be empty on purpose.
+  try {
+    return resolvePlan(scenario, { ...input, settings: { ...input.settings, hasFaults: true } }).faults.length > 0;
+  } catch (error) {
+    // Only a run can tell, or report the error.
+    if (error instanceof ScenarioError || error instanceof UsageError) return true;
+    throw error;
+  }
+}

@@ -1,0 +1,83 @@
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { expect, test } from "vitest";
+import { LISTED } from "../../scenarios/index.ts";
+import type { Plan } from "../../nemesis/index.ts";
+import { resolveInput } from "../../run/resolve.ts";
+import { chooseRuns } from "./choose.ts";
+import { numberedSeeds } from "./run-plan.ts";
+
+/** The drawn runs of each scenario when a campaign is called with these words and no flag about seeds. */
+async function drawnRuns(names: readonly string[], seeds?: number): Promise<Map<string, number>> {
+  const { runs } = await chooseRuns(
+    {
+      scenarios: names,
+      isAll: false,
+      base: "b",
+      seeds: seeds === undefined ? null : { kind: "counted", count: seeds },
+      settings: {},
+      kinds: null,
+    },
+    null,
+    () => {},
+  );
+  const counts = new Map<string, number>();
+  for (const { entry, input, isCorpus } of runs) {
+    const { name } = entry.scenario;
+    if (!isCorpus && /^b\/(aimed\/)?\d+$/.test(input.seed)) counts.set(name, (counts.get(name) ?? 0) + 1);
+  }
+  return counts;
+}
+
+test("without a scenario the default ones share a fixed number of runs; one that is named has sixty; a count is kept", async () => {
+  const defaults = LISTED.filter((each) => each.default);
+  const shared = await drawnRuns([]);
+  expect([...shared.keys()].sort()).toEqual(defaults.map(({ name }) => name).sort());
+  const total = [...shared.values()].reduce((sum, count) => sum + count, 0);
+  expect(total).toBeGreaterThanOrEqual(320);
+  expect(total).toBeLessThan(320 + defaults.length);
+  expect(await drawnRuns(["kv"])).toEqual(new Map([["kv", 60]]));
+  expect(new Set((await drawnRuns([], 7)).values())).toEqual(new Set([7]));
+});
+
+test("with --nemesis a run has the plan that its seed gives with those kinds alone, and no workload", async () => {
+  const { runs, selected } = await chooseRuns(
+    {
+      scenarios: ["kv-calm", "kv"],
+      isAll: false,
+      seeds: { kind: "exact", seeds: numberedSeeds("", 1, 1e9), text: "1..1000000000" },
+      settings: { hasFaults: "true" },
+      kinds: ["kill", "pause"],
+    },
+    null,
+    () => {},
+  );
+  expect(selected.map(({ scenario }) => scenario.name)).toEqual(["kv"]);
+  const planned = [0, 1, 2, 999_999_999].map((index) => runs.at(index));
+  const kinds = planned.flatMap(({ input }) => (input.plan as Plan).faults.map(({ kind }) => kind));
+  expect(kinds.length).toBeGreaterThan(0);
+  expect(kinds.filter((kind) => kind !== "kill" && kind !== "pause")).toEqual([]);
+  for (const { entry, input } of planned) {
+    expect(input.workload).toBeUndefined();
+    expect(resolveInput(entry.scenario, { seed: input.seed, settings: input.settings! }).plan).toEqual(input.plan);
+  }
+});
+
+test("only Seedbed's own entries have a small search, not those that a user keeps of a built-in scenario", async () => {
+  const budgets = async () => {
+    const choice = { scenarios: ["kv"], isAll: false, seeds: null, settings: {}, kinds: null };
+    const { corpus } = await chooseRuns(choice, null, () => {});
+    return [...new Set(corpus.map(({ neighboursDefault }) => neighboursDefault))];
+  };
+  expect(await budgets()).toEqual([3]);
+  const [clone, project] = [process.cwd(), fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-choose-"))];
+  fs.cpSync("corpus/kv.jsonl", path.join(project, "corpus/kv.jsonl"));
+  process.chdir(project);
+  try {
+    expect(await budgets()).toEqual([undefined]);
+  } finally {
+    process.chdir(clone);
+    fs.rmSync(project, { recursive: true });
+  }
+});

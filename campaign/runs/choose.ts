@@ -1,0 +1,249 @@
+/** Which runs a campaign has: of the scenarios, seeds, settings, plans and kinds of faults that were asked for. */
+import { randomBytes } from "node:crypto";
+import type { FaultKind, Strategy } from "../../nemesis/index.ts";
+import { demandInput } from "../../run/demand-input.ts";
+import { learnTiming } from "../../run/execute.ts";
+import { resolvePlan } from "../../run/resolve.ts";
+import type { RunInput } from "../../run/result.ts";
+import { ScenarioError } from "../../run/definition/scenario-error.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { installGuards } from "../../runtime/guards.ts";
+import { withAddedSeeds } from "./added-seeds.ts";
+import { type Cataloged, requirePackagesOf, selectScenarios } from "../catalog.ts";
+import type { LeftOut } from "../summary/campaign-report.ts";
+import { corpusRuns, knownRuns } from "../corpus/corpus.ts";
+import { orphansOf } from "../corpus/orphans.ts";
+import { type EpisodeChoice, episodeRuns } from "../summary/episodes.ts";
+import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
+import { directedRuns, narrowToKinds } from "./directed-runs.ts";
+import { realTimeChoice } from "../workers/real-time.ts";
+import { listedSeeds, numberedSeeds, type PlannedRun, planRuns, type RunPlan, type SeedList } from "./run-plan.ts";
+import type { GuidedSelection } from "../search/guided-plan.ts";
+import { isAimable } from "../search/aimed.ts";
+import { scheduleRuns } from "../search/schedule.ts";
+import { type GuidedStrategy, isGuided, type SearchStrategy } from "../search/strategy.ts";
+import type { Shard } from "./shard.ts";
+import type { StoredFlags } from "../store/stored-campaign.ts";
+
+/** For each scenario that is named. */
+const SEEDS_DEFAULT = 60;
+/**
+ * Where none is named the scenarios share about this many runs, so that a new one makes the default campaign no longer:
+ * half a minute on two cores.
+ */
+const RUNS_DEFAULT = 320;
+/** For the same reason, such a campaign hardly searches near the entries of the corpus. */
+const CORPUS_RUNS_SHARED = 1;
+
+export type Seeds =
+  /** Exactly these. */
+  | { readonly kind: "exact"; readonly seeds: SeedList; readonly text: string }
+  /** `<base>/0` to `<base>/count-1`. */
+  | { readonly kind: "counted"; readonly count: number; readonly text?: string; readonly isEndless?: boolean };
+
+export type RunChoice = {
+  /** Names, globs and files; empty for the default scenarios. */
+  readonly scenarios: readonly string[];
+  /** Without names, those that are not run by default too. */
+  readonly isAll: boolean;
+  /** A regular expression that names have to match. */
+  readonly grep?: string;
+  /** Null: as many as a campaign has by default. */
+  readonly seeds: Seeds | null;
+  /** What counted seeds begin with; default: random. */
+  readonly base?: string;
+  readonly settings: { readonly [name: string]: string };
+  /** One plan for every run, instead of drawn ones. */
+  readonly plan?: { readonly file: string; readonly value: unknown };
+  /** How plans are drawn; default: swarm. */
+  readonly strategy?: SearchStrategy;
+  /** Only these kinds of faults are drawn; null for all that a scenario has. */
+  readonly kinds: readonly FaultKind[] | null;
+  readonly episodes?: EpisodeChoice;
+  readonly isExhaustive?: boolean;
+  /** Leaves out the corpus and the episodes. */
+  readonly isSeedsOnly?: boolean;
+  /** Only the runs of this shard. */
+  readonly shard?: Shard;
+};
+
+export type ChosenRuns = {
+  /** Flags that --last-failed took from the last campaign. They are stored, so that the next one finds them, too. */
+  readonly inherited?: StoredFlags;
+  readonly selected: readonly Cataloged[];
+  readonly runs: RunPlan;
+  readonly base: string | null;
+  /** The seeds as the summary names them. */
+  readonly text: string;
+  readonly isExact: boolean;
+  /** There are as many seeds as --until or the time limit needs. */
+  readonly isEndless?: boolean;
+  /** The entries of the corpus among the runs, also those of other shards. */
+  readonly corpus: readonly PlannedRun[];
+  /** The default budget of the search near each of them, if it is not the usual one. */
+  readonly corpusRunsMax?: number;
+  readonly leftOut?: LeftOut;
+};
+
+type Notice = (message: string) => void;
+
+/** `base` is that of a campaign to go on with. Throws UsageError for what no run can be made of. */
+export async function chooseRuns(given: RunChoice, base: string | null, notice: Notice): Promise<ChosenRuns> {
+  const { plan, kinds, strategy } = given;
+  const all = await select(given);
+  const choice = realTimeChoice(given, all);
+  // Otherwise the workers draw the plans, and this process need not run the programs.
+  const isPlanning = kinds !== null || plan !== undefined || isGuided(strategy);
+  const selected = narrowed(isPlanning ? await withTiming(all) : all, kinds, notice);
+  const isDefault = choice.seeds === null && choice.scenarios.length === 0;
+  const count = isDefault ? sharedCount(selected.length) : SEEDS_DEFAULT;
+  const seeds: Seeds = choice.seeds ?? { kind: "counted", count };
+  const usedBase = seeds.kind === "counted" ? (base ?? choice.base ?? randomBytes(4).toString("hex")) : null;
+  const input = inputOf(choice);
+  const seedList = seeds.kind === "exact" ? seeds.seeds : numberedSeeds(`${usedBase}/`, 0, seeds.count);
+  for (const entry of selected) demand(entry, input(entry, seedList.at(0)), plan?.file);
+  if (plan !== undefined)
+    for (const entry of selected) {
+      for (const seed of seedsOfEachSize(entry.scenario, seedList, choice.settings))
+        demand(entry, input(entry, seed), plan.file);
+      for (const warning of planWarnings(entry.scenario, plan, choice.settings)) notice(warning);
+    }
+  const { corpus, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
+  const orphans = isWhole ? await orphansOf(selected) : [];
+  const first = [...corpus];
+  if (isWhole) {
+    first.push(...episodeRuns(selected, choice.episodes, choice.isExhaustive));
+    // What a newcomer sees first: each kind of fault at work, one by one.
+    if (isDefault) first.push(...directedRuns(selected, usedBase ?? ""));
+  }
+  if (choice.isExhaustive && first.every(({ isCorpus }) => isCorpus))
+    throw new UsageError(
+      "--exhaustive applies to episodes, and this campaign has none. Remove --episodes skip, --set, --nemesis, --plan and exact seeds.",
+    );
+  const shard = choice.shard === undefined ? {} : { shard: choice.shard };
+  const rows = choice.episodes === "only" ? listedSeeds([]) : seedList;
+  const selection = { first, seeds: rows, scenarios: selected, inputOf: input, ...shard };
+  const mayAim = plan === undefined && kinds === null && strategy === undefined;
+  const planned = isGuided(strategy)
+    ? await guidedRuns({ ...choice, strategy }, usedBase, { first, scenarios: selected, runCount: seedList.length })
+    : usedBase === null
+      ? planRuns(selection)
+      : scheduleRuns(selection, usedBase, mayAim);
+  const mayAdd = usedBase !== null && plan === undefined && rows.length > 0;
+  const runs = mayAdd ? withAddedSeeds(planned, usedBase, selection) : planned;
+  const text =
+    choice.episodes === "only" ? "of episodes" : (seeds.text ?? String((seeds as { readonly count: number }).count));
+  const isEndless = seeds.kind === "counted" && seeds.isEndless === true;
+  const isRange = seeds.kind === "exact" && seeds.seeds.isConsecutive;
+  const aimed = selected.filter(({ scenario }) => isRange && mayAim && isAimable(scenario));
+  const defaultSeeds = choice.seeds === null && choice.episodes !== "only" ? count : undefined;
+  return {
+    ...{ selected, runs, base: usedBase, text, isEndless, isExact: seeds.kind === "exact", corpus },
+    ...(isDefault ? { corpusRunsMax: CORPUS_RUNS_SHARED } : {}),
+    leftOut: { ...leftOut, orphans, aimed: aimed.map(({ ref }) => ref.name), defaultSeeds },
+  };
+}
+
+/** Flags that fix the seeds or the input of the runs leave out the corpus, except for its known failures. */
+function corpusOf(
+  { seeds, plan, settings, kinds, isSeedsOnly }: RunChoice & { readonly seeds: Seeds },
+  selected: readonly Cataloged[],
+  notice: Notice,
+): { readonly corpus: readonly PlannedRun[]; readonly leftOut: LeftOut; readonly isWhole: boolean } {
+  if (isSeedsOnly === true) return { corpus: [], leftOut: {}, isWhole: false };
+  const by = [
+    seeds.kind === "exact" && (seeds.seeds.isConsecutive ? `--seeds ${seeds.text}` : "--seed"),
+    plan !== undefined && "--plan",
+    Object.keys(settings).length > 0 && "--set",
+    kinds !== null && "--nemesis",
+  ].find((flag) => flag !== false);
+  if (by === undefined) return { corpus: corpusRuns(selected, notice), leftOut: {}, isWhole: true };
+  const { runs, skipped } = knownRuns(selected);
+  return { corpus: runs, leftOut: skipped === 0 ? {} : { corpus: { entries: skipped, by } }, isWhole: false };
+}
+
+async function guidedRuns(
+  choice: RunChoice & { readonly strategy: GuidedStrategy },
+  base: string | null,
+  selection: Omit<GuidedSelection, "searchOf">,
+): Promise<RunPlan> {
+  const { strategy } = choice;
+  if (base === null)
+    throw new UsageError(
+      `--strategy ${strategy} chooses its own seeds. Give a count, --seeds N, and --base to repeat it.`,
+    );
+  const { GuidedPlan } = await import("../search/guided-plan.ts");
+  const { GuidedSearch } = await import("../search/search.ts");
+  // For good, as in inputOf: mutations draw plans while runs go on.
+  installGuards();
+  const input = inputOf(choice);
+  return new GuidedPlan({
+    ...selection,
+    searchOf: (entry) =>
+      new GuidedSearch({ scenario: entry.scenario, strategy, base, fresh: (seed, drawn) => input(entry, seed, drawn) }),
+  });
+}
+
+function sharedCount(scenarioCount: number): number {
+  return Math.min(SEEDS_DEFAULT, Math.ceil(RUNS_DEFAULT / scenarioCount));
+}
+
+export async function select({
+  scenarios,
+  isAll,
+  grep,
+}: Pick<RunChoice, "scenarios" | "isAll" | "grep">): Promise<Cataloged[]> {
+  const selected = await selectScenarios({ arguments: scenarios, isAll, ...(grep === undefined ? {} : { grep }) });
+  requirePackagesOf(selected.map(({ ref }) => ref));
+  return selected;
+}
+
+export async function withTiming(entries: readonly Cataloged[]): Promise<Cataloged[]> {
+  const learned: Cataloged[] = [];
+  for (const { ref, scenario } of entries) learned.push({ ref, scenario: await learnTiming(scenario) });
+  return learned;
+}
+
+/** The input of a run, by scenario and seed, as this choice wants it. */
+export function inputOf({
+  settings,
+  plan,
+  kinds,
+  strategy,
+}: RunChoice): (entry: Cataloged, seed: string, by?: Strategy) => RunInput {
+  // For good: plans are drawn one by one while runs go on, and to install the guards for each costs five times as much
+  // as to draw it.
+  if (kinds !== null && plan === undefined) installGuards();
+  return (entry, seed, by = isGuided(strategy) ? undefined : strategy) => {
+    const drawn = by === undefined ? {} : { strategy: by };
+    const open = { seed, settings, ...drawn, ...(plan === undefined ? {} : { plan: plan.value }) };
+    // A runner knows the scenario with all its kinds: of some of them the plan is drawn here.
+    return kinds === null || plan !== undefined ? open : { ...open, ...drawnPlan(entry, open) };
+  };
+}
+
+/** Errors of plan and settings come to light before any process is started. */
+export function demand(entry: Cataloged, input: RunInput, planFile: string | undefined): void {
+  demandInput(entry.scenario, input, { settings: "--set", plan: planFile ?? "plan.json" });
+}
+
+/** A plan of the kinds that are left. Where the scenario cannot give one, the run is left to fail of that. */
+function drawnPlan(entry: Cataloged, open: RunInput): { readonly plan?: unknown } {
+  try {
+    return { plan: resolvePlan(entry.scenario, open) };
+  } catch (error) {
+    if (error instanceof ScenarioError) return {};
+    throw error;
+  }
+}
+
+export function narrowed(
+  entries: readonly Cataloged[],
+  kinds: readonly string[] | null,
+  notice: Notice,
+): readonly Cataloged[] {
+  if (kinds === null) return entries;
+  const found = narrowToKinds(entries, kinds);
+  for (const message of found.notices) notice(message);
+  return found.entries;
+}

@@ -1,0 +1,87 @@
+/**
+ * Runs that are planned rather than drawn: one directed plan for each kind of fault, and scenarios cut down to some
+ * kinds.
+ */
+import { directedPlan, type FaultKind } from "../../nemesis/index.ts";
+import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
+import { allKindsOf } from "../../nemesis/reach.ts";
+import { Random } from "../../sim/random.ts";
+import type { PlannedRun } from "./run-plan.ts";
+import type { Cataloged } from "../catalog.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { contextOf, planContext } from "../../run/resolve.ts";
+import { type FaultVariant, policyOf } from "../../run/definition/fault-policy.ts";
+import { resolveSettings, type Settings, type SettingValue } from "../../run/settings.ts";
+
+const STRIKE_US = 1_200_000;
+
+/** For each kind a run whose plan surely shows its effect, in the first scenario that survives it. */
+export function directedRuns(selected: readonly Cataloged[], base: string): PlannedRun[] {
+  const runs: PlannedRun[] = [];
+  for (const kind of KNOWN_KINDS) {
+    const entry = selected.find(({ scenario }) => scenario.plan === undefined && scenario.faults.kinds.includes(kind));
+    if (entry === undefined) continue;
+    const seed = `${base}/directed-${kind}`;
+    const settings = settingsFor(entry, seed);
+    const context = contextOf(resolveSettings(entry.scenario, seed, settings, "plan"), entry.scenario);
+    const { groups, targets } = planContext(entry.scenario, context);
+    const options = {
+      nodes: context.nodes,
+      clients: context.clients,
+      groups: groups ?? [],
+      targets: targets ?? [],
+      atUs: Math.max(STRIKE_US, entry.scenario.faults.timing?.(context.settings).startUs ?? 0),
+    };
+    const plan = directedPlan(kind, { random: new Random(seed, "directed"), ...options });
+    runs.push({ entry, input: { seed, settings, plan }, isCorpus: false });
+  }
+  return runs;
+}
+
+/** A group of one survives no lasting harm and says little on the network: there a kind might have nothing to show. */
+function settingsFor(entry: Cataloged, seed: string): { readonly [name: string]: SettingValue } {
+  const drawn = resolveSettings(entry.scenario, seed, {}, "plan");
+  return drawn.nodes < 3 && entry.scenario.faults.lastingHarmMax !== undefined ? { nodes: 3 } : {};
+}
+
+/**
+ * The scenarios with these kinds of faults only. A scenario that can execute none of them is left out with a notice,
+ * and so is a directed one whose plan needs others: its runs would hold without any fault. Throws UsageError when none
+ * is left.
+ */
+export function narrowToKinds(
+  entries: readonly Cataloged[],
+  kinds: readonly string[],
+): { readonly entries: readonly Cataloged[]; readonly notices: readonly string[] } {
+  const kept: Cataloged[] = [];
+  const notices: string[] = [];
+  for (const entry of entries) {
+    const { name, faults, plan } = entry.scenario;
+    const supported = allKindsOf(faults);
+    const missing = supported.filter((kind) => !kinds.includes(kind));
+    if (missing.length === supported.length) {
+      const has = supported.length === 0 ? "it has no faults" : `it supports ${supported.join(", ")}`;
+      notices.push(`scenario ${name} supports none of ${kinds.join(", ")}: ${has}. It is skipped.`);
+    } else if (plan !== undefined && missing.length > 0) {
+      notices.push(`scenario ${name} has a plan of its own that also needs ${missing.join(", ")}. It is skipped.`);
+    } else kept.push(restrictKinds(entry, kinds));
+  }
+  if (kept.length === 0 && entries.length > 0) throw new UsageError(`--nemesis: ${notices.join("\n")}`);
+  return { entries: kept, notices };
+}
+
+/** The same scenario with fewer kinds of faults. */
+export function restrictKinds(entry: Cataloged, kinds: readonly string[]): Cataloged {
+  const { scenario } = entry;
+  const { faults } = scenario;
+  const isKept = (kind: FaultKind): boolean => kinds.includes(kind);
+  const ofClients = faults.clientKinds === undefined ? {} : { clientKinds: faults.clientKinds.filter(isKept) };
+  const variant = (settings: Settings): FaultVariant => ({
+    ...faults.variant?.(settings),
+    kinds: policyOf(faults, settings).kinds.filter(isKept),
+  });
+  return {
+    ref: entry.ref,
+    scenario: { ...scenario, faults: { ...faults, kinds: faults.kinds.filter(isKept), variant, ...ofClients } },
+  };
+}

@@ -1,0 +1,62 @@
+/** Reads the failures of the latest campaign, for --last-failed. */
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { isKnown } from "../failures/kinds.ts";
+import { type RunLine, readLines } from "../store/run-line.ts";
+import { isAimedRun, isGuidedRun } from "../search/strategy.ts";
+import { latestFolder } from "../store/store.ts";
+import { type CampaignConfig, StoredCampaign } from "../store/stored-campaign.ts";
+
+/** Also works for an interrupted campaign, because each result is stored at once. */
+export function lastFailed(notice: (message: string) => void): {
+  readonly folder: string;
+  readonly campaign: CampaignConfig;
+  readonly failed: readonly RunLine[];
+} {
+  const folder = latestFolder(process.cwd());
+  if (folder === null) throw new UsageError("--last-failed: there is no campaign in .seedbed/runs/latest.");
+  const stored = new StoredCampaign(folder);
+  const campaign = stored.config();
+  const results = stored.path("results");
+  const { lines } = readLines(
+    results,
+    () => notice(`${results}: the last line is torn: whether its run failed is not known.`),
+    (line) => line.verdict === "failed" && !isKnown(line),
+  );
+  return { folder, campaign, failed: lines };
+}
+
+type InputFlags = {
+  readonly settings: object;
+  readonly plan?: unknown;
+  readonly kinds: unknown;
+  readonly strategy?: string;
+};
+
+/** Reports flags that the failures may need, or cannot follow. Throws UsageError for the latter in a guided search. */
+export function compareFlags(
+  { settings, plan, kinds, strategy }: InputFlags,
+  campaign: CampaignConfig,
+  failed: readonly RunLine[],
+  notice: (message: string) => void,
+): void {
+  const given = {
+    set: Object.keys(settings).length > 0,
+    plan: plan !== undefined,
+    nemesis: kinds !== null,
+    strategy: strategy !== undefined,
+  };
+  const hasFlags = Object.values(given).includes(true);
+  if (failed.some(({ seed }) => isGuidedRun(seed))) {
+    if (!hasFlags) return;
+    throw new UsageError(
+      "--last-failed: failures of a guided search run with the input of their repros. Remove --set, --plan, --nemesis and --strategy.",
+    );
+  }
+  if (hasFlags && failed.some(({ seed, isCorpus }) => !isCorpus && isAimedRun(seed)))
+    notice("--last-failed: aimed runs use the input of their repros, without --set, --plan, --nemesis or --strategy.");
+  for (const flag of ["set", "plan", "nemesis", "strategy"] as const) {
+    const then = quoted(campaign.flags[flag] ?? []);
+    if (then !== "[]" && !given[flag])
+      notice(`--last-failed: the last campaign had --${flag} ${then}, and this one does not.`);
+  }
+}

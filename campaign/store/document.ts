@@ -1,0 +1,18 @@
+/** Reads the file of a repro, a plan or another document of a campaign. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { shownPath, UsageError } from "../../runtime/errors.ts";
+import { MIB, readTextFile as readText } from "../../runtime/text-file.ts";
+import { FAILURE_FILES } from "./store-files.ts";
+
+/** A repro with the largest workload, a million operations, takes about half of this. */
+const DOCUMENT_BYTES_MAX = 256 * MIB;
+
+/** The text of a document, or of a file with one document a line. Throws UsageError. */
+export function readTextFile(file: string, bytesMax: number = DOCUMENT_BYTES_MAX): string {
+  // Shell completion stops at the folder of a failure.
+  const inside = path.join(file, FAILURE_FILES.repro);
+  if (fs.existsSync(inside))
+    throw new UsageError(`${shownPath(file)} is a folder; the repro in it is ${shownPath(inside)}.`);
+  return readText(file, { bytesMax });
+}

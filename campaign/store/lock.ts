@@ -1,0 +1,144 @@
+/**
+ * One process at a time writes into the folder of a campaign. The lock is a file that names its process; a process that
+ * was killed leaves it behind, and the next one takes it over. A network folder that two machines share is not watched
+ * across machines: there a lock that the other machine left has to be removed by hand.
+ */
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { UsageError } from "../../runtime/errors.ts";
+
+type Holder = { readonly pid: number; readonly started: string | null; readonly machine: string };
+
+const WAIT_MS_MAX = 20_000;
+const RETRY_MS = 20;
+
+/** Takes the lock of a folder and returns what releases it. Throws UsageError when another process holds it. */
+export function lockFolder(folder: string): () => void {
+  const file = path.join(folder, "lock");
+  const mine: Holder = { pid: process.pid, started: startOf(process.pid), machine: os.hostname() };
+  const text = `${JSON.stringify(mine)}\n`;
+  if (!create(file, text)) takeOver(file, text);
+  return () => {
+    try {
+      if (textOf(file) === text) fs.rmSync(file);
+    } catch {
+      // Gone already, with its folder: there is nothing to release.
+    }
+  };
+}
+
+/** As `lockFolder`, for a lock that is held for a moment. It blocks the process. */
+export function waitForLock(folder: string): () => void {
+  for (let waitedMs = 0; waitedMs < WAIT_MS_MAX; waitedMs += RETRY_MS) {
+    try {
+      return lockFolder(folder);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+    }
+  }
+  throw new UsageError(`Another process is writing to ${folder}. If none is, remove ${path.join(folder, "lock")}.`);
+}
+
+/** Whether a process is running the campaign in this folder. */
+export function isLocked(folder: string): boolean {
+  const holder = readHolder(path.join(folder, "lock"));
+  return holder !== null && isAlive(holder);
+}
+
+/** False when there is one. The file appears with its content: nobody ever reads half a lock. */
+function create(file: string, text: string): boolean {
+  const whole = `${file}.${process.pid}`;
+  fs.writeFileSync(whole, text);
+  try {
+    fs.linkSync(whole, file);
+    return true;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "EEXIST") return false;
+    // A file system without hard links.
+    return createExclusively(file, text);
+  } finally {
+    fs.rmSync(whole, { force: true });
+  }
+}
+
+function createExclusively(file: string, text: string): boolean {
+  try {
+    fs.writeFileSync(file, text, { flag: "wx" });
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
+    throw error;
+  }
+}
+
+/**
+ * Of two that find the same dead lock only one gets to remove it: the guard is a lock of its own, held for an instant.
+ */
+function takeOver(file: string, text: string): void {
+  const guard = `${file}.takeover`;
+  const holder = readHolder(file);
+  if (holder !== null && isAlive(holder)) throw held(file, holder);
+  if (!create(guard, text)) throw held(guard, readHolder(guard));
+  try {
+    const before = textOf(file);
+    const present = readHolder(file);
+    if (present !== null && isAlive(present)) throw held(file, present);
+    // The holder may have released it meanwhile, and another process taken it.
+    if (before !== null && textOf(file) === before) fs.rmSync(file, { force: true });
+    if (!create(file, text)) throw held(file, readHolder(file));
+  } finally {
+    fs.rmSync(guard, { force: true });
+  }
+}
+
+function held(file: string, holder: Holder | null): UsageError {
+  const who = holder === null ? "Another process" : `Process ${holder.pid} on ${holder.machine}`;
+  return new UsageError(
+    `${who} is running the campaign in ${path.dirname(file)}. Wait for it to finish, or choose another folder. (If that process no longer exists, remove ${file}.)`,
+  );
+}
+
+/** Null for a lock that is gone or damaged: nobody holds it. */
+function readHolder(file: string): Holder | null {
+  try {
+    const value = JSON.parse(textOf(file) ?? "null") as Partial<Holder> | null;
+    const { pid, started = null, machine } = value ?? {};
+    if (!Number.isSafeInteger(pid) || pid! <= 0 || typeof machine !== "string") return null;
+    return { pid: pid!, started, machine };
+  } catch {
+    return null;
+  }
+}
+
+function textOf(file: string): string | null {
+  try {
+    return fs.readFileSync(file, "utf8");
+  } catch {
+    return null;
+  }
+}
+
+function isAlive({ pid, started, machine }: Holder): boolean {
+  if (machine !== os.hostname()) return true;
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EPERM") return false;
+  }
+  // The number may belong to another process by now.
+  const now = startOf(pid);
+  return started === null || now === null || now === started;
+}
+
+/** When a process started, in ticks since boot; null where the platform does not tell. */
+function startOf(pid: number): string | null {
+  try {
+    const stat = fs.readFileSync(`/proc/${pid}/stat`, "utf8");
+    return stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19] ?? null;
+  } catch {
+    return null;
+  }
+}

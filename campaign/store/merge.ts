@@ -1,0 +1,210 @@
+/**
+ * Puts the shards of a campaign together: one store and one report, as the campaign would have them in one piece. A
+ * result counts once, and none may be missing without being told.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { UsageError } from "../../runtime/errors.ts";
+import { Aggregate } from "../summary/aggregate.ts";
+import { TRACES_MAX } from "../failures/traces.ts";
+import type { CampaignReport, Conclusion, StopReason } from "../summary/campaign-report.ts";
+import type { ChosenRuns } from "../runs/choose.ts";
+import { IndexSet } from "./index-set.ts";
+import { type RunLine, shownRun } from "./run-line.ts";
+import { nameOf, type RunPlan } from "../runs/run-plan.ts";
+import { formatShard, isInShard, parseShard, type Shard, shardNumber } from "../runs/shard.ts";
+import type { Store } from "./store.ts";
+import { FAILURE_FILES } from "./store-files.ts";
+import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
+import { StoredFailure } from "./stored-failure.ts";
+
+export type Part = { readonly folder: string; readonly campaign: CampaignConfig; readonly shard: Shard };
+
+/** The campaigns in these folders. Throws UsageError for one that is no shard, and for two that are the same. */
+export function partsOf(folders: readonly string[]): readonly [Part, ...Part[]] {
+  const parts = folders.map((folder): Part => {
+    const campaign = new StoredCampaign(folder).config();
+    const text = campaign.flags["shard"];
+    const shard = typeof text === "string" ? parseShard(text) : null;
+    if (shard === null)
+      throw new UsageError(`${folder} is not a shard: merge takes the folders that campaign --shard writes.`);
+    return { folder, campaign, shard };
+  });
+  const seen = new Map<number, Part>();
+  for (const part of parts) {
+    const { folder, shard } = part;
+    const before = seen.get(shard.index);
+    if (shard.count !== parts[0]!.shard.count)
+      throw new UsageError(
+        `${folder} is shard ${formatShard(shard)}, and ${parts[0]!.folder} is one of ${parts[0]!.shard.count}.`,
+      );
+    if (before !== undefined)
+      throw new UsageError(`${before.folder} and ${folder} are both shard ${formatShard(shard)}.`);
+    seen.set(shard.index, part);
+  }
+  return parts as [Part, ...Part[]]; // yargs demands one
+}
+
+export type Merging = {
+  readonly parts: readonly Part[];
+  /** The campaign in one piece. */
+  readonly whole: ChosenRuns;
+  /** Shards that are missing or were interrupted are accepted, and the report says what was not run. */
+  readonly isPartial: boolean;
+  readonly isPlanGiven: boolean;
+};
+
+/**
+ * Throws UsageError for a result that belongs elsewhere or is there twice, and for a shard that is missing or was
+ * interrupted.
+ */
+export function demandWhole({ parts, whole, isPartial }: Merging): void {
+  const seen = new IndexSet();
+  for (const { folder, shard } of parts) {
+    const stored = new StoredCampaign(folder);
+    const file = stored.path("results");
+    for (const { line, number } of stored.results((message) => refuseTorn(message, isPartial))) {
+      const index = whole.runs.indexOf(line);
+      const why = index < 0 ? "not a run of this campaign" : isInShard(line, shard) ? null : "a run of another shard";
+      if (why !== null) throw new UsageError(`${file}: line ${number} (${shownRun(line)}) is ${why}.`);
+      if (!seen.add(index)) throw new UsageError(`${file}: line ${number} (${shownRun(line)}) is a second result.`);
+      if (!isPartial) demandFailure(stored.failure(line), line);
+    }
+  }
+  const open = isPartial ? [] : openShards(parts, whole.runs, seen);
+  if (open.length === 0) return;
+  const told = open.map((index) => {
+    const part = parts.find(({ shard }) => shard.index === index);
+    const shard = formatShard({ index, count: parts[0]!.shard.count });
+    return part === undefined ? `shard ${shard} is missing` : `shard ${shard} was interrupted (${part.folder})`;
+  });
+  throw new UsageError(`merge: ${told.join(", ")}. ${COMPLETE}`);
+}
+
+const COMPLETE = "Finish it with campaign --resume, or merge the available results with --partial.";
+
+function refuseTorn(message: string, isPartial: boolean): void {
+  if (!isPartial) throw new UsageError(`${message} ${COMPLETE}`);
+}
+
+/** Throws UsageError where a shard was copied without the files of a failure. */
+function demandFailure(failure: StoredFailure, line: RunLine): void {
+  if (line.repro === null || failure.has("repro")) return;
+  throw new UsageError(
+    `merge: ${failure.path("repro")} is missing, the repro of ${shownRun(line)}. Copy the whole folder of the shard, or merge without it with --partial.`,
+  );
+}
+
+/** Shards that owe results. One that a limit of its own has stopped owes none: its report says so. */
+function openShards(parts: readonly Part[], runs: RunPlan, seen: IndexSet): readonly number[] {
+  const { count: shards } = parts[0]!.shard;
+  const stopped = parts.filter((part) => ["time", "failures", "novelty"].includes(endOf(part).stopped ?? ""));
+  const ended = new Set(stopped.map(({ shard }) => shard.index));
+  // Without a report it was killed, if only after its last run.
+  const killed = parts.filter(({ folder }) => !new StoredCampaign(folder).has("report"));
+  const open = new Set(killed.map(({ shard }) => shard.index));
+  for (let index = 0; index < runs.length && open.size + ended.size < shards; index++) {
+    const number = seen.has(index) ? null : shardNumber(nameOf(runs.at(index)), shards);
+    if (number !== null && !ended.has(number)) open.add(number);
+  }
+  return [...open].sort((x, y) => x - y);
+}
+
+/** Writes the results of all parts into the store, and adds them up. */
+export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging): Conclusion {
+  const aggregate = new Aggregate(whole.selected.map(({ scenario }) => scenario.name));
+  const traced: Traced[] = [];
+  let hasBug = false;
+  for (const { folder } of parts) {
+    const stored = new StoredCampaign(folder);
+    for (const { line } of stored.results()) {
+      const failure = stored.failure(line);
+      const moved = moveFailure(line, failure, store);
+      store.append(moved);
+      aggregate.add(moved);
+      hasBug ||= line.properties.some(({ name }) => name === "internal-error");
+      addTraced(traced, { index: whole.runs.indexOf(line), line, failure });
+    }
+  }
+  for (const { line, failure } of traced)
+    copy(failure.path("trace"), new StoredFailure(store.failureFolder(line)).path("trace"));
+  const ends = parts.map(endOf);
+  for (const { determinism } of ends) {
+    aggregate.determinism.checked += determinism.checked;
+    aggregate.determinism.differed += determinism.differed;
+  }
+  const lacksShards = parts.length < parts[0]!.shard.count;
+  return {
+    base: whole.base,
+    seedsText: whole.text,
+    isExact: whole.isExact,
+    isEndless: whole.isEndless,
+    leftOut: whole.leftOut,
+    plan: whole.runs,
+    workers: ends.reduce((sum, { workers }) => sum + workers, 0),
+    // Side by side they take as long as the longest.
+    wallMs: Math.max(...ends.map(({ totals }) => totals.wallMs)),
+    residentBytesPeak: Math.max(...ends.map(({ residentMbPeak }) => residentMbPeak)) * 1048576,
+    stopReason: worstReason(ends) ?? (lacksShards ? "shards" : null),
+    lacksShards,
+    corpus: whole.corpus,
+    hasMonitors: parts[0]!.campaign.flags["monitors"] !== false,
+    validation: parts[0]!.campaign.flags["validation"],
+    isPlanGiven,
+    aggregate,
+    hasBug,
+  };
+}
+
+/** What the results of the shards do not show: which shards are missing, and what control runs found. */
+export function remarksOf(parts: readonly Part[]): Pick<CampaignReport, "missingShards" | "controlFindings"> {
+  const { count } = parts[0]!.shard;
+  const present = new Set(parts.map(({ shard }) => shard.index));
+  const missing = Array.from({ length: count }, (_, index) => index).filter((index) => !present.has(index));
+  const all = parts.flatMap((part) => endOf(part).controlFindings ?? []);
+  const distinct = new Map(all.map((each) => [JSON.stringify([each.scenario, each.disk]), each]));
+  return {
+    ...(missing.length > 0 && { missingShards: missing.map((index) => formatShard({ index, count })) }),
+    ...(all.length > 0 && { controlFindings: [...distinct.values()] }),
+  };
+}
+
+/** What the report of a shard says of how it went; the rest is added up from its lines. */
+type End = Pick<CampaignReport, "determinism" | "workers" | "stopped" | "residentMbPeak" | "controlFindings"> & {
+  readonly totals: Pick<CampaignReport["totals"], "wallMs">;
+};
+
+/** A shard that was killed has no report. */
+function endOf({ folder }: Part): End {
+  const stored = new StoredCampaign(folder);
+  const none = { determinism: { checked: 0, differed: 0 }, workers: 0, residentMbPeak: 0, totals: { wallMs: 0 } };
+  return stored.has("report") ? stored.report() : { ...none, stopped: "interrupted" };
+}
+
+function worstReason(ends: readonly End[]): StopReason | null {
+  const reasons = ends.map(({ stopped }) => stopped);
+  return (["interrupted", "failures", "time", "novelty"] as const).find((reason) => reasons.includes(reason)) ?? null;
+}
+
+/** Copies what is on record of a run that did not hold, but for its trace. */
+function moveFailure(line: RunLine, from: StoredFailure, store: Store): RunLine {
+  if (line.repro === null) return line;
+  if (!fs.existsSync(from.folder)) return { ...line, repro: null };
+  const to = new StoredFailure(store.failureFolder(line));
+  for (const name of fs.readdirSync(from.folder))
+    if (name !== FAILURE_FILES.trace) copy(path.join(from.folder, name), path.join(to.folder, name));
+  return { ...line, repro: to.path("repro") };
+}
+
+function copy(from: string, to: string): void {
+  fs.cpSync(from, to, { recursive: true });
+}
+
+type Traced = { readonly index: number; readonly line: RunLine; readonly failure: StoredFailure };
+
+/** Every shard has traces of its first failures; the whole has as many as one campaign. */
+function addTraced(traced: Traced[], one: Traced): void {
+  if (one.line.verdict !== "failed" || !one.failure.has("trace")) return;
+  traced.push(one);
+  traced.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
+}

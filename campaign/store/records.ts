@@ -1,0 +1,164 @@
+/** What a campaign keeps of its runs: a line for each, and a folder with the details of the first that did not hold. */
+import type { RunInput } from "../../run/result.ts";
+import type { Task } from "../workers/crew.ts";
+import { FORMAT_VERSIONS } from "./formats.ts";
+import type { Killed, PoolResult } from "../workers/pool.ts";
+import type { FailureDetails } from "../workers/protocol.ts";
+import { isKnown } from "../failures/kinds.ts";
+import { failureRepro, Provenance, type Repro } from "../failures/repro.ts";
+import type { RunLine } from "./run-line.ts";
+import type { RunName } from "../runs/run-name.ts";
+import { nameOf, type PlannedRun } from "../runs/run-plan.ts";
+import { describeKinds, describeSignature, signaturesOf } from "../failures/signature.ts";
+import type { Store } from "./store.ts";
+import { FAILURE_FILES } from "./store-files.ts";
+import { StoredFailure } from "./stored-failure.ts";
+
+const DETAILS_MAX = 200;
+/** For a check whose every failure is a kind of its own. */
+const EXAMPLES_MAX = 2_000;
+
+export class Records {
+  readonly #store: Store | null;
+  readonly #provenance: Provenance = new Provenance();
+  readonly #bug: Repro["bug"];
+  #detailsWritten = 0;
+
+  /** The sources are hashed now: a file that is edited while the campaign runs is not what was run. */
+  constructor(store: Store | null, files: readonly (string | null)[], bug?: Repro["bug"]) {
+    this.#store = store;
+    this.#bug = bug;
+    for (const file of files) this.#provenance.sources(file);
+  }
+
+  /** The line of a run that came to its end. `write` adds its repro. */
+  lineOf({ run }: Task, { summary, wallMs, details }: Extract<PoolResult, { type: "done" }>): RunLine {
+    return {
+      scenario: summary.scenario,
+      seed: nameOf(run).seed,
+      verdict: summary.verdict,
+      digest: summary.digest,
+      events: summary.events,
+      virtualUs: summary.virtualUs,
+      wallMs,
+      operations: summary.operations,
+      faults: summary.faults,
+      planned: summary.planned,
+      unstruck: countsBy(summary.unstruck.map(({ code }) => code)),
+      counts: summary.counts,
+      sometimes: summary.sometimes,
+      ...(summary.distances === undefined ? {} : { distances: summary.distances }),
+      ...(summary.restarts === undefined ? {} : { restarts: summary.restarts }),
+      ...(summary.untested === undefined ? {} : { untested: summary.untested }),
+      ...(summary.failedWrites === undefined ? {} : { failedWrites: summary.failedWrites }),
+      ...(summary.happened === undefined ? {} : { happened: summary.happened }),
+      ...(summary.notes === undefined ? {} : { notes: summary.notes }),
+      ...(summary.episodes === undefined ? {} : { episodes: summary.episodes }),
+      marks: summary.marks,
+      ...(summary.states === undefined ? {} : { states: summary.states }),
+      ...(summary.aimed === undefined ? {} : { aimed: summary.aimed }),
+      properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),
+      ...(summary.specification === undefined ? {} : { specification: summary.specification }),
+      ...(summary.programs === undefined ? {} : { node: process.versions.node }),
+      ...originOf(run),
+      repro: null,
+      ...signatureOf(details),
+    };
+  }
+
+  /** The line of a run that left nothing but the reason why nothing is known. */
+  lineWithout({ run }: Task, { name, reason }: { readonly name: string; readonly reason: string }): RunLine {
+    return {
+      scenario: run.entry.scenario.name,
+      seed: nameOf(run).seed,
+      verdict: "unknown",
+      digest: null,
+      events: 0,
+      virtualUs: 0,
+      wallMs: 0,
+      operations: { ok: 0, fail: 0, info: 0 },
+      faults: {},
+      counts: {},
+      sometimes: {},
+      marks: {},
+      properties: [{ name, verdict: "unknown", reason, monitor: false }],
+      ...originOf(run),
+      repro: null,
+    };
+  }
+
+  lineOfKilled(task: Task, { reason, advice = "", settings }: Killed, how: string): RunLine {
+    const line = this.lineWithout(task, { name: "bounded", reason: `${reason}, ${how}\n${advice}`.trim() });
+    return { ...line, reason, ...(settings && { settings }) };
+  }
+
+  lineOfBug(task: Task, { message, stack }: Extract<PoolResult, { type: "error" }>): RunLine {
+    const reason = `a bug in Seedbed: ${task.job.scenario.name}, seed ${nameOf(task.run).seed}: ${message}\n${stack}`;
+    return this.lineWithout(task, { name: "internal-error", reason });
+  }
+
+  /**
+   * Returns the line as it was stored. Known failures, and those beyond the first 200, have only a line, unless the run
+   * is the example of a kind: a frequent failure must not cost a rare one its repro.
+   */
+  write({ run, job }: Task, given: RunLine, details: FailureDetails | null, isExample: boolean): RunLine {
+    // A guided or aimed run cannot be made again from its name.
+    const hasRoom = this.#detailsWritten < DETAILS_MAX || run.name !== undefined;
+    const isOpen = !isKnown(given) || given.entry?.goneKinds !== undefined;
+    const isKept = isExample ? this.#detailsWritten < EXAMPLES_MAX || hasRoom : hasRoom && isOpen;
+    let line = given;
+    if (given.verdict !== "held" && details !== null && isKept) {
+      line = { ...given, repro: this.#failureOf(nameOf(run))?.path("repro") ?? null };
+      this.#detailsWritten++;
+      const { result, verdicts, faultWindows, history } = details;
+      const verdict = { format: FORMAT_VERSIONS.verdict, properties: result.properties, verdicts, faultWindows };
+      const repro = failureRepro(job.scenario, details, this.#provenance, this.#bug);
+      this.#store?.writeFailure(nameOf(run), {
+        [FAILURE_FILES.repro]: `${JSON.stringify(repro, null, 1)}\n`,
+        [FAILURE_FILES.history]: history.map((event) => `${JSON.stringify(event)}\n`).join(""),
+        [FAILURE_FILES.verdict]: `${JSON.stringify(verdict, null, 1)}\n`,
+      });
+    }
+    this.#store?.append(line);
+    return line;
+  }
+
+  writeTrace({ run }: Task, { trace }: FailureDetails): void {
+    // The version is a field of the first record: a header line would break programs that expect a record on each line.
+    const lines = trace.map((line, i) => (i > 0 ? line : `${line.slice(0, -1)},"format":${FORMAT_VERSIONS.trace}}`));
+    this.#store?.writeFailure(nameOf(run), { [FAILURE_FILES.trace]: lines.map((line) => `${line}\n`).join("") });
+  }
+
+  /**
+   * The input of a failure from before an interruption whose trace was still to be recorded; null when there is none.
+   */
+  inputWithoutTrace(run: RunName): RunInput | null {
+    const failure = this.#failureOf(run);
+    return failure?.has("repro") === true && !failure.has("trace") ? failure.repro().input : null;
+  }
+
+  #failureOf(run: RunName): StoredFailure | null {
+    return this.#store === null ? null : new StoredFailure(this.#store.failureFolder(run));
+  }
+}
+
+function originOf(run: PlannedRun): Pick<RunLine, "isCorpus" | "isAdded" | "corpusId" | "entry"> {
+  const { isCorpus, isAdded, corpusId, entryResult: entry } = run;
+  return {
+    isCorpus,
+    ...(isAdded && { isAdded }),
+    ...(corpusId === undefined ? {} : { corpusId }),
+    ...(entry && { entry }),
+  };
+}
+
+function signatureOf(details: FailureDetails | null): Pick<RunLine, "signature" | "kinds"> {
+  const [first] = details === null ? [] : signaturesOf(details);
+  return first === undefined ? {} : { signature: describeSignature(first), kinds: describeKinds(details!) };
+}
+
+function countsBy(words: readonly string[]): { readonly [word: string]: number } {
+  const counts: Record<string, number> = {};
+  for (const word of words) counts[word] = (counts[word] ?? 0) + 1;
+  return counts;
+}

@@ -1,0 +1,45 @@
+/** The names of the files and folders in a campaign's store (docs/reference/store.md). */
+import { createHash } from "node:crypto";
+import * as path from "node:path";
+import type { RunName } from "../runs/run-name.ts";
+
+/** Files in the folder of a campaign. */
+export const CAMPAIGN_FILES = {
+  config: "campaign.json",
+  results: "results.jsonl",
+  report: "report.json",
+  junit: "junit.xml",
+  page: "report.html",
+} as const;
+
+/** Files in the folder of a run that did not hold. */
+export const FAILURE_FILES = {
+  repro: "repro.json",
+  shrunk: "shrunk.json",
+  history: "history.jsonl",
+  verdict: "verdict.json",
+  trace: "trace.jsonl",
+  page: "report.html",
+} as const;
+
+export const FAILURES_FOLDER = "failures";
+export const COVERAGE_FOLDER = "coverage";
+
+/** Folder names have at most 255 bytes on most file systems, and the scenario's name and a suffix need some of them. */
+const SEED_NAME_MAX = 120;
+
+/** Where the campaign in `folder` keeps the files of a failure. */
+export function failureFolderIn(folder: string, { scenario, seed, corpusId }: RunName): string {
+  const corpus = corpusId === undefined ? "" : `@corpus-${corpusId.slice(0, 8)}`;
+  return path.join(folder, FAILURES_FOLDER, `${scenario}-${seedName(seed)}${corpus}`);
+}
+
+/** The seed, percent-encoded. One that is long or not well-formed text is cut and ends in a hash. */
+function seedName(seed: string): string {
+  // Half of a surrogate pair, as JSON can hold it, has no percent-encoding.
+  const wellFormed = Buffer.from(seed, "utf8").toString("utf8");
+  const name = encodeURIComponent(wellFormed);
+  if (name.length <= SEED_NAME_MAX && wellFormed === seed) return name;
+  const hash = createHash("sha256").update(JSON.stringify(seed)).digest("hex").slice(0, 16);
+  return `${name.slice(0, SEED_NAME_MAX - 20).replace(/%[0-9A-F]?$/, "")}~${hash}`;
+}

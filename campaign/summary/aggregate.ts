@@ -1,0 +1,488 @@
+/** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
+import { episodeNumber } from "../../run/episodes/episodes.ts";
+import type { FaultCounts } from "../../run/result.ts";
+import { FaultEvidence } from "../runs/added-seeds.ts";
+import { type AimedReport, PairCoverage } from "../search/aimed.ts";
+import type { Account } from "../../run/service.ts";
+import { episodesOf, type EpisodesReport } from "./episodes.ts";
+import {
+  type FailureKindReport,
+  FailureKinds,
+  isKindOf,
+  isKnown,
+  kindsOfLine,
+  knownReason,
+} from "../failures/kinds.ts";
+import { Novelty, type NoveltyReport, perRun } from "./novelty.ts";
+import { Reachability } from "./reachability.ts";
+import type { RunLine } from "../store/run-line.ts";
+import { compareSeeds } from "../runs/seed-order.ts";
+import { Tally } from "./tally.ts";
+import { Never, type NeverReport } from "./unexercised.ts";
+import { RepeatedError } from "../failures/repeated-error.ts";
+import { Untested, type UntestedReport } from "./untested.ts";
+
+export type FailureReport = {
+  readonly seed: string;
+  readonly property: string;
+  /** How its first property failed, and all its kinds (docs/campaigns/ci.md); absent where no evidence was kept. */
+  readonly signature?: string;
+  readonly kinds?: readonly string[];
+  /** A description of the failure, at most 2,000 characters. */
+  readonly reason: string;
+  readonly digest: string | null;
+  readonly wallMs: number;
+  readonly repro: string | null;
+  /** The run came from the corpus. */
+  readonly isCorpus?: true;
+};
+
+/** Runs that are unknown for the same reason, apart from numbers in its text. */
+export type UnknownReport = {
+  readonly property: string;
+  /** The reason of the first run. */
+  readonly reason: string;
+  readonly runs: number;
+  /** The total time of these runs. */
+  readonly wallMs: number;
+  /** The seed of the first run. */
+  readonly seed: string;
+  readonly repro: string | null;
+};
+
+/** How many faults were planned for a scenario, and how many were never injected, by reason. */
+export type PlansReport = { readonly faults: number; readonly unstruck: { readonly [code: string]: number } };
+
+export type ScenarioReport = {
+  readonly name: string;
+  readonly runs: number;
+  /** How many of `runs` were added because no fault had had an effect; absent if none. */
+  readonly addedRuns?: number;
+  readonly corpusRuns: number;
+  readonly held: number;
+  /** Without the runs whose failures are all known; `known` counts those, and is absent if there are none. */
+  readonly failed: number;
+  readonly known?: number;
+  readonly unknown: number;
+  /** The total time of its runs. */
+  readonly wallMs: number;
+  /** Planned runs that were not executed, because the campaign stopped early. */
+  readonly notRun: number;
+  readonly events: number;
+  readonly virtualUs: number;
+  readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
+  readonly faults: FaultCounts;
+  readonly plans: PlansReport;
+  /** Sorted by seed; at most the first 10,000. */
+  readonly failures: readonly FailureReport[];
+  /** Why runs are unknown, the most frequent reason first. */
+  readonly unknowns: readonly UnknownReport[];
+  /** The unknown runs, with the order and limit of `failures`. */
+  readonly unknownRuns: readonly FailureReport[];
+  readonly floors: Floors;
+  /** How often each rare branch was reached, over all runs. */
+  readonly marks: { readonly [name: string]: number };
+  /** An estimate of the coverage that more runs would add. */
+  readonly novelty: NoveltyReport;
+  /** Only if it had aimed runs. */
+  readonly aimed?: AimedReport;
+  /** The runs that held although they tested little; absent if there are none. */
+  readonly untested?: UntestedReport;
+  /** What happened in none of its runs; absent if there is nothing to report. */
+  readonly never?: NeverReport;
+  /** Its remaining runs were left out, because most had the same `scenario-error`. */
+  readonly hasRepeatedError?: true;
+  /** Only if every run held without a successful write, although it had writes: how many were invoked. */
+  readonly failedWrites?: number;
+  /** How often each host exited or crashed by itself; absent if none did. */
+  readonly restarts?: { readonly [host: string]: number };
+  /** Only if it had runs of episodes. */
+  readonly episodes?: EpisodesReport;
+  /** Only for an application with routes. */
+  readonly account?: Account;
+  /** Only where runs were validated against a specification. */
+  readonly specification?: SpecificationReport;
+};
+
+/** How the runs of one scenario compare with its specification. */
+export type SpecificationReport = {
+  /** The root module. */
+  readonly module: string;
+  /** How many runs were validated. `mismatches` of them violated the specification. */
+  readonly runs: number;
+  readonly mismatches: number;
+  /** How many protocol steps matched an action. `matched` has the count for each action. */
+  readonly steps: number;
+  readonly matched: { readonly [action: string]: number };
+  /** Actions that no step matched, and that are therefore untested. */
+  readonly neverMatched: readonly string[];
+  /** Caveats, such as an outdated PlusCal translation; absent if there are none. */
+  readonly warnings?: readonly string[];
+};
+
+/** How much work the runs of one scenario did, as medians and percentages. */
+export type Floors = {
+  readonly completedMedian: number;
+  readonly wallMsMedian: number;
+  readonly invokedInFaultWindowPerCent: number;
+  readonly infoPerCent: number;
+  readonly effectiveFaultsMedian: number;
+  readonly hottestKeyConcurrencyMedian: number;
+  /** For each counter of the scenario: its median, and the percentage of runs in which it was above zero. */
+  readonly counts: { readonly [name: string]: { readonly median: number; readonly runsPerCent: number } };
+};
+
+export type CampaignTotals = {
+  readonly runs: number;
+  readonly failed: number;
+  readonly unknown: number;
+  readonly notRun: number;
+  readonly events: number;
+  readonly wallMs: number;
+  readonly eventsPerSecond: number;
+  readonly virtualSecondsPerSecond: number;
+};
+
+type Sum = {
+  lines: number;
+  corpusRuns: number;
+  held: number;
+  failed: number;
+  known: number;
+  unknown: number;
+  events: number;
+  virtualUs: number;
+  operations: { ok: number; fail: number; info: number };
+  faults: Map<string, { injected: number; effective: number }>;
+  marks: Map<string, number>;
+  specification: {
+    module: string;
+    runs: number;
+    mismatches: number;
+    steps: number;
+    matched: Map<string, number>;
+    warnings?: readonly string[];
+  } | null;
+  counts: Map<string, Tally>;
+  effective: Tally;
+  /** In whole milliseconds; `wallMsSum` is exact. */
+  wallMs: Tally;
+  wallMsSum: number;
+  failures: FailureReport[];
+  planned: number;
+  unstruck: Map<string, number>;
+  unknowns: Map<string, UnknownReport>;
+  unknownRuns: FailureReport[];
+  readonly novelty: Novelty;
+  readonly pairs: PairCoverage;
+  readonly untested: Untested;
+  readonly faultEvidence: FaultEvidence;
+  readonly never: Never;
+  readonly repeatedError: RepeatedError;
+  readonly ofEpisodes: RunLine[];
+};
+
+const REASON_MAX = 2000;
+const FAILURES_MAX = 10_000;
+/** A scenario whose runs are unknown for more reasons than this says something new in each of them. */
+const UNKNOWNS_MAX = 1_000;
+
+const MEASURED = new Set(["completed", "invoked", "invokedInFaultWindow", "hottestKeyConcurrency", "messages"]);
+
+export class Aggregate {
+  readonly #sums: Map<string, Sum> = new Map();
+  readonly kinds: FailureKinds = new FailureKinds();
+  readonly corpusLines: RunLine[] = [];
+  readonly reachability: Reachability = new Reachability();
+  readonly determinism: { checked: number; differed: number } = { checked: 0, differed: 0 };
+
+  constructor(names: readonly string[]) {
+    for (const name of names) this.#sums.set(name, emptySum());
+  }
+
+  add(line: RunLine): void {
+    const sum = this.#sums.get(line.scenario) ?? emptySum();
+    this.#sums.set(line.scenario, sum);
+    if (line.isCorpus) sum.corpusRuns++;
+    else sum.lines++;
+    sum[isKnown(line) ? "known" : line.verdict]++;
+    this.kinds.add(line);
+    if (line.isCorpus) this.corpusLines.push(line);
+    sum.events += line.events;
+    sum.virtualUs += line.virtualUs;
+    for (const type of ["ok", "fail", "info"] as const) sum.operations[type] += line.operations[type];
+    this.#addFaults(sum, line);
+    sum.planned += line.planned ?? 0;
+    for (const [code, count] of Object.entries(line.unstruck ?? {}))
+      sum.unstruck.set(code, (sum.unstruck.get(code) ?? 0) + count);
+    if (line.verdict === "unknown") addUnknown(sum.unknowns, line);
+    addSpecification(sum, line);
+    for (const [name, count] of Object.entries(line.marks)) sum.marks.set(name, (sum.marks.get(name) ?? 0) + count);
+    for (const [name, value] of Object.entries(line.counts)) {
+      const values = sum.counts.get(name) ?? new Tally();
+      values.add(value);
+      sum.counts.set(name, values);
+    }
+    sum.wallMs.add(Math.round(line.wallMs));
+    sum.wallMsSum += line.wallMs;
+    this.reachability.add(line);
+    sum.novelty.add(line);
+    sum.pairs.add(line);
+    sum.untested.add(line);
+    sum.faultEvidence.add(line, isKnown(line));
+    sum.never.add(line);
+    sum.repeatedError.add(line);
+    if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
+    if (line.verdict !== "held" && !isKnown(line)) addFailure(sum, line);
+  }
+
+  /** A run with the `scenario-error` that most runs of the scenario have had; null if there is none. */
+  repeatedError(name: string): RunLine | null {
+    return this.#sums.get(name)?.repeatedError.example ?? null;
+  }
+
+  /** The scenarios that would pass, although no fault had an effect in their seeds. */
+  withoutFault(): string[] {
+    return [...this.#sums].flatMap(([name, { faultEvidence }]) => (faultEvidence.isMissing ? name : []));
+  }
+
+  addedRuns(name: string): number {
+    return this.#sums.get(name)?.faultEvidence.addedRuns ?? 0;
+  }
+
+  /** How many runs of a scenario have a result. */
+  done(name: string): number {
+    const sum = this.#sums.get(name);
+    return sum === undefined ? 0 : sum.lines + sum.corpusRuns;
+  }
+
+  /**
+   * In order of scenario names as given; failures by seed. `notRun`: by scenario, how many runs were planned and not
+   * run.
+   */
+  scenarios(
+    notRun: ReadonlyMap<string, number> = new Map(),
+    episodesPlanned: (name: string) => number = () => 0,
+  ): ScenarioReport[] {
+    return [...this.#sums].map(([name, sum]) => ({
+      name,
+      runs: sum.lines,
+      ...(sum.faultEvidence.addedRuns === 0 ? {} : { addedRuns: sum.faultEvidence.addedRuns }),
+      corpusRuns: sum.corpusRuns,
+      held: sum.held,
+      failed: sum.failed,
+      ...(sum.known === 0 ? {} : { known: sum.known }),
+      unknown: sum.unknown,
+      wallMs: Math.round(sum.wallMsSum),
+      notRun: notRun.get(name) ?? 0,
+      events: sum.events,
+      virtualUs: sum.virtualUs,
+      operations: sum.operations,
+      faults: sorted(sum.faults),
+      plans: { faults: sum.planned, unstruck: sorted(sum.unstruck) },
+      unknowns: [...sum.unknowns.values()].sort((x, y) => y.runs - x.runs || compareSeeds(x.seed, y.seed)),
+      unknownRuns: firstFailures(sum.unknownRuns),
+      failures: firstFailures(sum.failures),
+      floors: floorsOf(sum),
+      marks: sorted(sum.marks),
+      novelty: sum.novelty.report(),
+      ...(sum.pairs.runs === 0 ? {} : { aimed: sum.pairs.report() }),
+      ...sum.untested.report(),
+      ...sum.never.report(),
+      ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
+      ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
+      ...(sum.specification === null ? {} : { specification: specificationOf(sum.specification) }),
+    }));
+  }
+
+  failureKinds(): FailureKindReport[] {
+    const all = this.kinds.list();
+    return all.map(({ kind, first, runs, corpusRuns, known }) => {
+      const { scenario, seed, repro, properties, signature } = first;
+      const found = properties.find(({ name, verdict }) => verdict === "invalid" && isKindOf(kind, name));
+      const { property, reason } = failureOf(found === undefined ? first : { ...first, properties: [found] });
+      const counts = { count: runs, corpusCount: corpusRuns, share: runs / this.done(scenario) };
+      const isAlsoKnown = all.some((each) => each.known && each.kind === kind && each.first.scenario === scenario);
+      const knownWithFaults = knownReason({ known: first.knownWithFaults ?? {} }, kind);
+      const open = {
+        ...(knownWithFaults && { knownWithFaults }),
+        ...(isAlsoKnown && corpusRuns > 0 && { isRegression: true as const }),
+      };
+      const state = known === undefined ? open : { known, ...(signature !== undefined && { signature }) };
+      return { scenario, kind, property, ...counts, seed, reason, repro, ...state };
+    });
+  }
+
+  /** How many new things the next run is expected to show, over all scenarios in turn. */
+  newPerRun(): number {
+    const all = [...this.#sums.values()].map(({ novelty }) => novelty);
+    const sum = (pick: (novelty: Novelty) => number): number => all.reduce((total, each) => total + pick(each), 0);
+    return perRun(
+      sum(({ once }) => once),
+      sum(({ runs }) => runs),
+    );
+  }
+
+  totals(wallMs: number, notRun: number = 0): CampaignTotals {
+    const sums = [...this.#sums.values()];
+    const total = (pick: (sum: Sum) => number): number => sums.reduce((all, sum) => all + pick(sum), 0);
+    const seconds = Math.max(wallMs, 1) / 1000;
+    return {
+      runs: total((sum) => sum.lines),
+      failed: total((sum) => sum.failed),
+      unknown: total((sum) => sum.unknown),
+      notRun,
+      events: total((sum) => sum.events),
+      wallMs: Math.round(wallMs),
+      eventsPerSecond: Math.round(total((sum) => sum.events) / seconds),
+      virtualSecondsPerSecond: Math.round(total((sum) => sum.virtualUs) / 1e6 / seconds),
+    };
+  }
+
+  #addFaults(sum: Sum, line: RunLine): void {
+    let effective = 0;
+    for (const [kind, counts] of Object.entries(line.faults)) {
+      const all = sum.faults.get(kind) ?? { injected: 0, effective: 0 };
+      all.injected += counts.injected;
+      all.effective += counts.effective;
+      effective += counts.effective;
+      sum.faults.set(kind, all);
+    }
+    sum.effective.add(effective);
+  }
+}
+
+/** Lines come in any order: the first by seed stay, the same for any number of workers. */
+function addFailure(sum: Sum, line: RunLine): void {
+  const list = line.verdict === "failed" ? "failures" : "unknownRuns";
+  sum[list].push(failureOf(line));
+  if (sum[list].length >= 2 * FAILURES_MAX) sum[list] = firstFailures(sum[list]);
+}
+
+function firstFailures(failures: readonly FailureReport[]): FailureReport[] {
+  // Lines of the corpus may share their seed with each other and with a run of the campaign.
+  const tie = ({ isCorpus, digest }: FailureReport): string => `${isCorpus === true ? "corpus" : "own"} ${digest}`;
+  return [...failures]
+    .sort((x, y) => compareSeeds(x.seed, y.seed) || compareSeeds(tie(x), tie(y)))
+    .slice(0, FAILURES_MAX);
+}
+
+function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
+  const found = line.properties.find(({ verdict }) => verdict === "unknown");
+  const property = found?.name ?? "unknown";
+  const reason = found?.reason ?? line.reason ?? "no reason was recorded";
+  const told = `${property} ${reason.replace(/\d+/g, "#")}`;
+  const key = unknowns.has(told) || unknowns.size < UNKNOWNS_MAX ? told : "others";
+  const before = unknowns.get(key);
+  // Lines come in any order: the first seed by number keeps the report the same for any number of workers.
+  const isFirst = before === undefined || compareSeeds(line.seed, before.seed) < 0;
+  const { seed, repro } = isFirst ? line : before;
+  const wallMs = (before?.wallMs ?? 0) + line.wallMs;
+  unknowns.set(key, {
+    property,
+    reason: isFirst ? reason : before.reason,
+    runs: (before?.runs ?? 0) + 1,
+    wallMs,
+    seed,
+    repro,
+  });
+}
+
+/** The property that decided, and all that is not valid as the reason. */
+function failureOf(line: RunLine): FailureReport {
+  const deciding = line.verdict === "failed" ? "invalid" : "unknown";
+  const decided = line.properties.filter(({ verdict }) => verdict === deciding).map(({ name }) => name);
+  const open = kindsOfLine(line).filter((kind) => knownReason(line, kind) === undefined);
+  const property = decided.find((name) => open.some((kind) => isKindOf(kind, name))) ?? decided[0] ?? "unknown";
+  const reason = line.properties.map(({ name, reason: why }) => `${name}: ${why}`).join("\n") || (line.reason ?? "");
+  return {
+    seed: line.seed,
+    property,
+    ...(line.signature === undefined ? {} : { signature: line.signature }),
+    ...(line.kinds === undefined ? {} : { kinds: line.kinds }),
+    reason: reason.length > REASON_MAX ? `${reason.slice(0, REASON_MAX - 1)}…` : reason,
+    digest: line.digest,
+    wallMs: line.wallMs,
+    repro: line.repro,
+    ...(line.isCorpus ? { isCorpus: true as const } : {}),
+  };
+}
+
+function addSpecification(sum: Sum, line: RunLine): void {
+  const found = line.specification;
+  if (found === undefined) return;
+  sum.specification ??= { module: found.module, runs: 0, mismatches: 0, steps: 0, matched: new Map() };
+  const all = sum.specification;
+  all.runs++;
+  if (found.warnings !== undefined) all.warnings = [...new Set([...(all.warnings ?? []), ...found.warnings])].sort();
+  if (found.verdict === "invalid") all.mismatches++;
+  all.steps += found.steps;
+  for (const [action, count] of Object.entries(found.matched))
+    all.matched.set(action, (all.matched.get(action) ?? 0) + count);
+}
+
+function specificationOf(sum: NonNullable<Sum["specification"]>): SpecificationReport {
+  const neverMatched = [...sum.matched].filter(([, count]) => count === 0).map(([action]) => action);
+  return { ...sum, matched: Object.fromEntries(sum.matched), neverMatched };
+}
+
+function emptySum(): Sum {
+  return {
+    lines: 0,
+    corpusRuns: 0,
+    held: 0,
+    failed: 0,
+    known: 0,
+    unknown: 0,
+    events: 0,
+    virtualUs: 0,
+    operations: { ok: 0, fail: 0, info: 0 },
+    faults: new Map(),
+    marks: new Map(),
+    specification: null,
+    counts: new Map(),
+    effective: new Tally(),
+    wallMs: new Tally(),
+    wallMsSum: 0,
+    failures: [],
+    planned: 0,
+    unstruck: new Map(),
+    unknowns: new Map(),
+    unknownRuns: [],
+    novelty: new Novelty(),
+    pairs: new PairCoverage(),
+    untested: new Untested(),
+    faultEvidence: new FaultEvidence(),
+    never: new Never(),
+    repeatedError: new RepeatedError(),
+    ofEpisodes: [],
+  };
+}
+
+function floorsOf(sum: Sum): Floors {
+  const of = (name: string): Tally => sum.counts.get(name) ?? new Tally();
+  const { ok, fail, info } = sum.operations;
+  const counts: Record<string, { median: number; runsPerCent: number }> = {};
+  for (const name of [...sum.counts.keys()].sort()) {
+    if (MEASURED.has(name)) continue;
+    const values = of(name);
+    counts[name] = { median: values.median(), runsPerCent: perCent(values.positive, values.length) };
+  }
+  return {
+    completedMedian: of("completed").median(),
+    wallMsMedian: sum.wallMs.median(),
+    invokedInFaultWindowPerCent: perCent(of("invokedInFaultWindow").sum, of("invoked").sum),
+    infoPerCent: perCent(info, ok + fail + info),
+    effectiveFaultsMedian: sum.effective.median(),
+    hottestKeyConcurrencyMedian: of("hottestKeyConcurrency").median(),
+    counts,
+  };
+}
+
+function sorted<T>(map: ReadonlyMap<string, T>): { [name: string]: T } {
+  return Object.fromEntries([...map].sort(([x], [y]) => (x < y ? -1 : 1)));
+}
+
+function perCent(part: number, whole: number): number {
+  return whole === 0 ? 0 : Math.round((part / whole) * 1000) / 10;
+}

@@ -1,0 +1,111 @@
+/** Compares a campaign with an earlier one: which kinds of failure are new or gone, and which marks were lost. */
+import type { CampaignReport } from "./campaign-report.ts";
+import type { FailureKindReport } from "../failures/kinds.ts";
+import { type Share, shareIn, withHigherShares } from "../corpus/known-shares.ts";
+import { StoredCampaign, type StoredFlags, type StoredReport } from "../store/stored-campaign.ts";
+
+export type Baseline = { readonly folder: string; readonly flags: StoredFlags; readonly report: StoredReport };
+
+/** A kind of the baseline that this campaign does not have. */
+export type AbsentKind = {
+  readonly scenario: string;
+  readonly kind: string;
+  /** In how many runs of the baseline it occurred. */
+  readonly count: number;
+  /** "not seen": its absence may be chance. "not run": this campaign does not have its scenario. */
+  readonly status: "gone" | "not seen" | "not run";
+  /** How many runs without it make it gone. Absent if no number would: only the corpus had it, or the flags differ. */
+  readonly runsNeeded?: number;
+};
+
+export type BaselineReport = {
+  readonly folder: string;
+  /** The flags that change the runs, and that the two campaigns do not share. */
+  readonly otherFlags: readonly string[];
+  /** An earlier release wrote the baseline, which has only signatures. They separate fewer causes than kinds. */
+  readonly isBySignature: boolean;
+  readonly absentKinds: readonly AbsentKind[];
+  /** The marks that the baseline reached `count` times, and that no run of this campaign reached. */
+  readonly lostMarks: readonly { readonly scenario: string; readonly mark: string; readonly count: number }[];
+};
+
+/** The accepted chance of calling a kind gone although its rate has not changed. */
+const ERROR_MAX = 0.05;
+const RUN_FLAGS = ["set", "plan", "nemesis", "strategy", "monitors", "validation"];
+
+/** Throws UsageError unless the folder holds a finished campaign. */
+export function readBaseline(folder: string): Baseline {
+  const stored = new StoredCampaign(folder);
+  return { folder, flags: stored.config().flags, report: stored.report() };
+}
+
+/**
+ * At an unchanged rate, each of `count` failures falls into the baseline with a chance of its share of all runs. This
+ * many runs make it unlikely that all of them did.
+ */
+export function runsNeeded({ count, runs }: { readonly count: number; readonly runs: number }): number {
+  return Math.ceil(runs * (Math.exp(-Math.log(ERROR_MAX) / count) - 1));
+}
+
+export function withBaseline(report: CampaignReport, flags: StoredFlags, baseline: Baseline): CampaignReport {
+  const otherFlags = RUN_FLAGS.filter((name) => JSON.stringify(flags[name]) !== JSON.stringify(baseline.flags[name]));
+  const earlier = earlierKinds(baseline.report, report);
+  const earlierShare = ({ scenario, kind }: Named): Share | undefined =>
+    otherFlags.length > 0 ? undefined : shareIn(baseline.report, scenario, kind);
+  const now = withHigherShares(report, "shareInBaseline", earlierShare).failureKinds ?? [];
+  const has = (kinds: readonly Named[], { scenario, kind }: Named): boolean =>
+    kinds.some((each) => each.scenario === scenario && each.kind === kind);
+  const absentKinds = earlier
+    .filter((each, i) => !has(now, each) && !has(earlier.slice(0, i), each))
+    .map(({ scenario, kind, count, corpusCount }): AbsentKind => {
+      const { runs } = baseline.report.scenarios.find(({ name }) => name === scenario)!;
+      const own = report.scenarios.find(({ name }) => name === scenario);
+      if (own === undefined) return { scenario, kind, count, status: "not run" };
+      if (otherFlags.length > 0 || count === corpusCount) return { scenario, kind, count, status: "not seen" };
+      const needed = runsNeeded({ count: count - corpusCount, runs });
+      // A run that another failure ended, or that has no verdict, may not have come to this one.
+      return {
+        scenario,
+        kind,
+        count,
+        status: own.held - own.corpusRuns >= needed ? "gone" : "not seen",
+        runsNeeded: needed,
+      };
+    });
+  const lostMarks = baseline.report.scenarios.flatMap(({ name, marks }) => {
+    const own = report.scenarios.find((each) => each.name === name && each.runs > 0);
+    const lost = Object.entries(marks).filter(([mark]) => own !== undefined && !Object.hasOwn(own.marks, mark));
+    return lost.map(([mark, count]) => ({ scenario: name, mark, count }));
+  });
+  return {
+    ...report,
+    failureKinds: now.map((each) => ({ ...each, status: has(earlier, each) ? "persisting" : "new" })),
+    baseline: {
+      folder: baseline.folder,
+      isBySignature: baseline.report.failureKinds === undefined,
+      otherFlags,
+      absentKinds,
+      lostMarks,
+    },
+  };
+}
+
+type Named = Pick<FailureKindReport, "scenario" | "kind">;
+type Counted = Pick<FailureKindReport, "scenario" | "kind" | "count" | "corpusCount">;
+
+/** A report of an earlier release has only signatures. Each stands for the kinds of today's runs that have it. */
+function earlierKinds({ failureKinds, scenarios }: StoredReport, now: CampaignReport): readonly Counted[] {
+  if (failureKinds !== undefined) return failureKinds;
+  return scenarios.flatMap(({ name, failures }) => {
+    const known = (now.failureKinds ?? []).flatMap((each) =>
+      each.scenario === name ? { ...each, kinds: [each.kind] } : [],
+    );
+    const today = [...(now.scenarios.find((each) => each.name === name)?.failures ?? []), ...known];
+    return [...new Set(failures.map(({ signature, property }) => signature ?? property))].flatMap((signature) => {
+      const same = failures.filter((each) => (each.signature ?? each.property) === signature);
+      const counts = { scenario: name, count: same.length, corpusCount: same.filter((each) => each.isCorpus).length };
+      const kinds = today.flatMap((each) => (each.signature === signature ? (each.kinds ?? []) : []));
+      return (kinds.length === 0 ? [signature] : [...new Set(kinds)]).map((kind) => ({ ...counts, kind }));
+    });
+  });
+}

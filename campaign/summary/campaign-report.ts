@@ -1,0 +1,257 @@
+/** What a campaign came to: its document and its exit code. */
+import { EXIT, exitOfVerdict, worstExit } from "../../runtime/errors.ts";
+import { toolVersion } from "../../runtime/version.ts";
+import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
+import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
+import type { BaselineReport } from "./baseline.ts";
+import type { ControlFinding } from "../failures/control-findings.ts";
+import { type CorpusReport, corpusReport, outdatedKnown } from "../corpus/report.ts";
+import type { CodeCoverage } from "../coverage/summary.ts";
+import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
+import { FORMAT_VERSIONS } from "../store/formats.ts";
+import { type FailureKindReport, isKnown } from "../failures/kinds.ts";
+import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
+import type { Unreached } from "./reachability.ts";
+import { idleMonitors } from "./unexercised.ts";
+import { mostlyUntested } from "./untested.ts";
+import type { PlannedRun, RunPlan } from "../runs/run-plan.ts";
+import { type Share, withHigherShares } from "../corpus/known-shares.ts";
+
+/** The result of a campaign, as stored in report.json. */
+export type CampaignReport = {
+  readonly tool: "seedbed";
+  readonly version: string;
+  /** The version of this document's format; absent means 1. */
+  readonly format?: number;
+  readonly verdict: "held" | "failed" | "unknown";
+  readonly base: string | null;
+  readonly seeds: string;
+  readonly workers: number;
+  /** How many runs were executed twice, and how many of them differed. */
+  readonly determinism: { readonly checked: number; readonly differed: number };
+  /** Reachability properties that no run satisfied. */
+  readonly sometimesMissed: readonly string[];
+  /** The same properties, with the scenarios that declare them. */
+  readonly unreached: readonly Unreached[];
+  /** How much new coverage the next run is expected to add (docs/reference/cli.md). */
+  readonly newPerRun: number;
+  /** Why the runs together tested too little, such as a plan without effect. The verdict is then unknown. */
+  readonly vacuous?: readonly string[];
+  /** Why some planned runs were not executed; absent if all were. */
+  readonly stopped?: StopReason;
+  readonly interrupted?: true;
+  /** The shards that `merge --partial` did not have, such as "2/4"; absent if it had all. */
+  readonly missingShards?: readonly string[];
+  /** The failures by scenario and kind, known ones included. Absent in reports of earlier releases. */
+  readonly failureKinds?: readonly FailureKindReport[];
+  /** The failures that need no fault, or that need the strict disk model; absent if none was found. */
+  readonly controlFindings?: readonly ControlFinding[];
+  /** Absent in reports of earlier releases. */
+  readonly corpus?: CorpusReport;
+  /** The scenarios whose aimed runs a range of seeds left out; absent if there are none. */
+  readonly aimedSkipped?: readonly string[];
+  /** The default number of seeds, if it ended the campaign before its time limit. */
+  readonly endedByDefaultSeeds?: number;
+  /** With --baseline. */
+  readonly baseline?: BaselineReport;
+  readonly scenarios: readonly ScenarioReport[];
+  readonly totals: CampaignTotals;
+  readonly residentMbPeak: number;
+  /** With --coverage (docs/campaigns/coverage.md). */
+  readonly codeCoverage?: CodeCoverage;
+};
+
+/**
+ * `time`: --time-limit; `failures`: --bail, --max-failures or a repeated `scenario-error`; `novelty`: --until; `interrupted`: a signal; `shards`:
+ * merged while some were missing.
+ */
+export type StopReason = "time" | "failures" | "novelty" | "interrupted" | "shards";
+
+/** What a choice of runs leaves out that the user may have expected. */
+export type LeftOut = {
+  readonly corpus?: CorpusReport["skipped"];
+  /** A sentence for each file of the corpus that belongs to no scenario. */
+  readonly orphans?: readonly string[];
+  readonly aimed?: readonly string[];
+  /** The number of seeds, if it is the default. */
+  readonly defaultSeeds?: number | undefined;
+};
+
+/** Runs with a known failure may be the majority if at least this many others held. */
+const HELD_MIN = 100;
+
+export type Conclusion = {
+  readonly base: string | null;
+  readonly seedsText: string;
+  readonly workers: number;
+  /** The seeds were asked for one by one. */
+  readonly isExact?: boolean | undefined;
+  /** Of each scenario one run was promised, and no more. */
+  readonly isEndless?: boolean | undefined;
+  readonly isPlanGiven?: boolean | undefined;
+  readonly earlierEpisodes?: EpisodesReport | undefined;
+  readonly leftOut?: LeftOut | undefined;
+  /** The entries of the corpus in all shards. */
+  readonly corpus?: readonly PlannedRun[];
+  readonly timeLimitMs?: number | undefined;
+  readonly plan: RunPlan;
+  readonly aggregate: Aggregate;
+  readonly stopReason: StopReason | null;
+  readonly lacksShards?: boolean;
+  readonly hasMonitors?: boolean;
+  readonly validation?: unknown;
+  /** The tool itself failed in a run. */
+  readonly hasBug: boolean;
+  readonly wallMs: number;
+  readonly residentBytesPeak: number;
+};
+
+export function conclude(conclusion: Conclusion): { report: CampaignReport; exitCode: number } {
+  const { plan, aggregate, isEndless = false } = conclusion;
+  const notRun = new Map<string, number>();
+  for (const [name, planned] of plan.counts) {
+    const done = aggregate.done(name) - aggregate.addedRuns(name);
+    notRun.set(name, Math.max(0, (isEndless ? 1 : planned) - done));
+  }
+  const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
+  const scenarios = aggregate
+    .scenarios(notRun, (name) => episodesPlanned(plan, name))
+    .map((each) => withAccount(withoutAdvice(each, plan), conclusion));
+  const stopReason = conclusion.stopReason ?? (scenarios.some((each) => each.hasRepeatedError) ? "failures" : null);
+  const totals = aggregate.totals(conclusion.wallMs, missing);
+  const { determinism } = aggregate;
+  const unreached = aggregate.reachability.missed();
+  const isInterrupted = stopReason === "interrupted";
+  const idle = scenarios.flatMap((each) => (conclusion.isPlanGiven ? idlePlan(each) : withoutFault(each, conclusion)));
+  const objections =
+    totals.failed > 0 || isInterrupted
+      ? []
+      : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...(each.account?.objections ?? [])]);
+  const thin = [mostlyUntested, idleMonitors].flatMap((reasonsOf) => scenarios.flatMap(reasonsOf));
+  const { corpus: skipped, orphans = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
+  const known = scenarios.flatMap((each) => mostlyKnown(each, aggregate));
+  const inOtherShards = (conclusion.corpus?.length ?? 0) - plan.corpusLength;
+  const corpus = { ...corpusReport(aggregate.corpusLines, skipped), ...(inOtherShards > 0 && { inOtherShards }) };
+  // Without its monitors or its specification, a known entry may only look fixed.
+  const outdated = conclusion.hasMonitors === false || conclusion.validation === "none" ? [] : outdatedKnown(corpus);
+  const ofCorpus = [...scenarios.flatMap(unconfirmed), ...entriesNotRun(conclusion), ...outdated, ...orphans];
+  const vacuous = [...idle, ...thin, ...known, ...objections, ...ofCorpus];
+  const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
+  const isUnsound = determinism.differed > 0 || conclusion.hasBug;
+  const isUnknown =
+    isUnsound || totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
+  const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
+  const report: CampaignReport = {
+    tool: "seedbed",
+    version: toolVersion(),
+    format: FORMAT_VERSIONS.report,
+    verdict,
+    base: conclusion.base,
+    seeds: conclusion.seedsText,
+    workers: conclusion.workers,
+    determinism: { checked: determinism.checked, differed: determinism.differed },
+    sometimesMissed: [...new Set(unreached.map(({ name }) => name))],
+    unreached,
+    newPerRun: aggregate.newPerRun(),
+    ...(vacuous.length === 0 ? {} : { vacuous }),
+    ...((missing > 0 || isEndless) && stopReason !== null ? { stopped: stopReason } : {}),
+    ...(isInterrupted ? { interrupted: true as const } : {}),
+    failureKinds: aggregate.failureKinds(),
+    corpus,
+    ...(aimed.length === 0 ? {} : { aimedSkipped: aimed }),
+    ...(isEarly ? { endedByDefaultSeeds: defaultSeeds } : {}),
+    scenarios,
+    totals,
+    residentMbPeak: Math.round(conclusion.residentBytesPeak / 1048576),
+  };
+  const codes: number[] = [exitOfVerdict(verdict)];
+  if (isInterrupted) codes.push(EXIT.interrupted);
+  if (conclusion.hasBug) codes.push(EXIT.internal);
+  if (corpus.refused.length > 0) codes.push(EXIT.usage);
+  if (determinism.differed > 0) codes.push(EXIT.nondeterminism);
+  if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
+    codes.push(EXIT.nothingMatched);
+  const marked = withHigherShares(report, "shareAtKeep", (kind) => shareAtKeep(conclusion, kind));
+  return { report: marked, exitCode: worstExit(codes) };
+}
+
+/** The highest one, if several entries have the kind. */
+function shareAtKeep({ corpus = [] }: Conclusion, { scenario, kind }: FailureKindReport): Share | undefined {
+  const shares = corpus.flatMap(({ kept }) => (kept?.scenario === scenario ? (kept.kept?.shares?.[kind] ?? []) : []));
+  return shares.sort((x, y) => y.count / y.runs - x.count / x.runs)[0];
+}
+
+function unconfirmed({ name, unknowns }: ScenarioReport): string[] {
+  if (!unknowns.some(({ property }) => property === UNCONFIRMED_PROPERTY)) return [];
+  return [`a known entry of ${name} did not reproduce in time, so runs of its kind are unknown: raise --time-limit`];
+}
+
+function entriesNotRun({ plan, aggregate, stopReason, lacksShards }: Conclusion): string[] {
+  const count = plan.corpusLength - aggregate.corpusLines.length;
+  if (count <= 0 || !(lacksShards || stopReason === "time")) return [];
+  const why = lacksShards ? "a shard is missing" : "the time limit came first";
+  return [`${count === 1 ? "1 entry" : `${count} entries`} of the corpus did not run: ${why}`];
+}
+
+/** A known failure ends its run or hides what else is wrong in it, so only the other runs are evidence. */
+function mostlyKnown({ name, runs, known = 0, held, failed }: ScenarioReport, { corpusLines }: Aggregate): string[] {
+  const entries = corpusLines.filter(({ scenario }) => scenario === name);
+  const knownRuns = known - entries.filter(isKnown).length;
+  const heldRuns = held - entries.filter(({ verdict }) => verdict === "held").length;
+  if (failed > 0 || knownRuns <= heldRuns || heldRuns >= HELD_MIN) return [];
+  return [
+    `${knownRuns} of ${runs} runs of ${name} ended in a known failure, and ${heldRuns} held. A pass needs at least as many runs that hold, or ${HELD_MIN} of them: run more seeds, or fix the failure`,
+  ];
+}
+
+/** What never happened is advice to the author of a scenario, and a user cannot follow it for a built-in one. */
+function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
+  const { never, ...rest } = report;
+  const isBuiltIn = entries?.some(({ ref }) => ref.name === report.name && ref.file === null) === true;
+  return isBuiltIn && never?.monitors === undefined ? rest : report;
+}
+
+function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusion): ScenarioReport {
+  const { service } = plan.entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
+  if (service?.verdictOf === undefined || report.runs + report.corpusRuns === 0) return report;
+  const account = service.verdictOf({
+    episodes: earlierEpisodes ?? report.episodes,
+    plansAllEpisodes:
+      earlierEpisodes !== undefined || episodesPlanned(plan, report.name) === (service.episodes?.count ?? 0),
+    hasRandomRuns: report.runs > (report.episodes?.runs ?? 0),
+  });
+  return account.routes.length === 0 && !account.objections?.length ? report : { ...report, account };
+}
+
+/**
+ * Whether something that was asked for by name was never looked at: a seed, a repro of the corpus, a whole scenario.
+ */
+function isPromiseOpen({ plan, isExact }: Conclusion, missing: number, scenarios: readonly ScenarioReport[]): boolean {
+  if (missing > 0 && isExact === true) return true;
+  if (scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, 0) < plan.corpusLength) return true;
+  return scenarios.some(({ runs, notRun }) => runs === 0 && notRun > 0);
+}
+
+function withoutFault(report: ScenarioReport, { plan, aggregate }: Conclusion): string[] {
+  const { name, runs, addedRuns } = report;
+  // With `floors.mustTest`, the reason is there already.
+  if (!aggregate.withoutFault().includes(name) || mostlyUntested(report).length > 0) return [];
+  if ((plan.addable?.(name) ?? []).length === 0) return [];
+  const which = runs === 1 ? "the one run" : `any of the ${runs} runs`;
+  const next =
+    addedRuns === undefined || addedRuns < ADDED_SEEDS_MAX
+      ? "the campaign ended too early"
+      : "check its faults, or test without them with --set hasFaults=false";
+  return [`no fault had an effect in ${which} of ${name}: ${next}`];
+}
+
+/** A sentence where the runs of a scenario had faults planned and none of them ever struck. */
+function idlePlan({ name, plans }: ScenarioReport): string[] {
+  const unstruck = Object.values(plans.unstruck).reduce((sum, count) => sum + count, 0);
+  if (plans.faults === 0 || unstruck < plans.faults) return [];
+  const reasons = Object.entries(plans.unstruck).map(([code, count]) => `${count} ${code}`);
+  const why = reasons.join(", ");
+  return plans.faults === 1
+    ? [`the one fault planned for ${name} was never injected (${why})`]
+    : [`none of the ${plans.faults} faults planned for ${name} was injected (${why})`];
+}

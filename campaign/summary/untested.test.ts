@@ -1,0 +1,84 @@
+import { expect, test } from "vitest";
+import { untestedLines } from "../../cli/report/untested.ts";
+import { run } from "../../run/execute.ts";
+import { scenario } from "../../run/scenario.ts";
+import { mostlyUntested, Untested } from "./untested.ts";
+
+const crashing = (mustTest) =>
+  scenario({
+    name: "crashing",
+    title: "a host that exits again and again",
+    nodeNames: ["db", "api"],
+    node: (name) => (host) => void (name === "db" && host.timers.after(500_000, () => host.exit("no reason"))),
+    client: () => ({ invoke: async () => ({ type: "ok" }) }),
+    operations: () => [{ process: 0, afterUs: 0, f: "read", value: null }],
+    faults: { kinds: ["loss"] },
+    floors: { operationsMin: 1, mustTest },
+    checks: [{ name: "blind", check: () => ({ kind: "valid", checker: "blind", operations: 0 }) }],
+  });
+
+async function reportOf(mustTest, soundRuns) {
+  const result = await run(crashing(mustTest), { seed: "1", settings: { hasFaults: true, healing: "all" } });
+  const sum = new Untested();
+  for (const isCorpus of [false, false, true]) sum.add({ ...result, isCorpus });
+  return { name: "crashing", runs: 2 + soundRuns, ...sum.report() };
+}
+
+test("a crash loop, faults without effect and a check without data are reported for every scenario", async () => {
+  const report = await reportOf(false, 0);
+  expect(untestedLines([report])).toEqual([
+    "tested little: in 2 runs, db crashed in a loop",
+    "tested little: in 2 runs, no fault had an effect",
+    'tested little: in 2 runs, the check "blind" saw no data',
+  ]);
+  expect(Object.keys(report.restarts)).toEqual(["db"]);
+  expect(mostlyUntested(report)).toEqual([]);
+});
+
+test("with mustTest, they make a campaign unknown if they are most of its runs", async () => {
+  expect(mostlyUntested(await reportOf(true, 1))).toEqual([
+    expect.stringMatching(/^2 of 3 runs of crashing tested too little: db/),
+  ]);
+  expect(mostlyUntested(await reportOf(true, 2))).toEqual([]);
+});
+
+test("an exit after SIGTERM is not counted as a restart, but a crash then is", async () => {
+  const restartsWith = async (onStop) => {
+    const node = () => (host) => void host.onStop(() => onStop(host));
+    const plan = { format: 1, faults: [{ kind: "stop", hosts: ["db"], atUs: 300_000, forUs: 10_000 }] };
+    const stopped = { ...crashing(false), node, faults: { kinds: ["stop"] } };
+    const { faults, restarts } = await run(stopped, { seed: "1", settings: { healing: "all" }, plan });
+    expect(faults.stop.injected).toBe(1);
+    return restarts;
+  };
+  expect(await restartsWith((host) => host.exit("done"))).toBeUndefined();
+  expect(await restartsWith(() => JSON.parse(""))).toEqual({ db: 1 });
+});
+
+test("a campaign is unknown if writes were invoked and no run had a successful one", async () => {
+  const runOf = (f, type, floors = {}) => {
+    const operations = () => ["read", f].map((f) => ({ process: 0, afterUs: 0, f, value: null }));
+    const client = () => ({
+      invoke: async ({ f }) => (f === "read" || type === "ok" ? { type: "ok" } : { type, error: "no" }),
+    });
+    const livenessOperations = () => operations().slice(0, 1);
+    const given = {
+      ...crashing(false),
+      operations,
+      livenessOperations,
+      client,
+      floors: { operationsMin: 1, ...floors },
+    };
+    return run(given, { seed: "1", settings: { hasFaults: false, healing: "all" } });
+  };
+  const reasons = (...results) => {
+    const sum = new Untested();
+    for (const result of results) sum.add({ ...result, isCorpus: false });
+    return mostlyUntested({ name: "typo", runs: results.length, ...sum.report() });
+  };
+  const [failed, readOnly] = [await runOf("put", "info"), await runOf("read", "ok")];
+  expect(failed.verdict).toBe("held");
+  expect(reasons(failed, readOnly, failed)).toEqual(["no write succeeded in any run of typo (2 invoked)"]);
+  expect(reasons(failed, failed, await runOf("put", "ok"), failed)).toEqual([]);
+  expect(reasons(readOnly, await runOf("put", "fail", { writes: [] }))).toEqual([]);
+});

@@ -1,0 +1,124 @@
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { pathToFileURL } from "node:url";
+import { expect, test } from "vitest";
+import { tierFlags } from "../../runtime/spawn.ts";
+import { Pool } from "./pool.ts";
+import type { Job } from "./protocol.ts";
+
+/** A runner that answers its jobs in turn with its process; seed "crash" ends it, seed "flags" asks for those of its engine. */
+const RUNNER = `
+let turn = Promise.resolve();
+process.send({ type: "ready" });
+process.on("message", ({ job }) => {
+  turn = turn.then(() => new Promise((then) => setTimeout(then, 20))).then(() => {
+    if (job.input.seed === "crash") process.exit(1);
+    const digest = job.input.seed === "flags" ? process.execArgv.join(" ") : String(process.pid);
+    process.send({ type: "done", id: job.id, summary: { digest }, wallMs: 0, cpuMs: 0, details: null });
+  });
+});
+`;
+
+const entry = pathToFileURL(path.join(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-pool-")), "runner.mjs"));
+fs.writeFileSync(entry, RUNNER);
+
+const jobOf = (id: number, seed: string, name = "fake"): Job => ({
+  id,
+  scenario: { name, file: null },
+  input: { seed },
+  hasMonitors: false,
+  isDeepChecking: false,
+  isTracing: false,
+});
+
+/** Runs the jobs of these seeds; the process of each, or why it was killed. */
+async function run(
+  seeds: readonly string[],
+  workers: number,
+  names: readonly string[] = [],
+): Promise<readonly string[]> {
+  const results: string[] = [];
+  const pool = new Pool({
+    workers,
+    runMsMax: 30_000,
+    residentMbMax: 900,
+    entry,
+    onResult: (job, result) => {
+      results[job.id] =
+        result.type === "done" ? String(result.summary.digest) : result.type === "killed" ? result.reason : "error";
+    },
+  });
+  await pool.run(seeds.map((seed, id) => jobOf(id, seed, names[id % names.length])));
+  pool.close();
+  return results;
+}
+
+test.each([
+  [4, 4, 4],
+  [2, 8, 2],
+  [5, 3, 3],
+  [1, 4, 1],
+])("%i jobs and %i workers are %i processes", async (jobs, workers, processes) => {
+  const results = await run(
+    Array.from({ length: jobs }, (_, i) => String(i)),
+    workers,
+  );
+  expect(results.filter((pid) => /^\d+$/.test(pid))).toHaveLength(jobs);
+  expect(new Set(results).size).toBe(processes);
+});
+
+test("a runner that ends takes its own run with it and no other", async () => {
+  const results = await run(["1", "crash", "3", "4", "5", "6", "7"], 2);
+  expect(results[1]).toBe("killed: crash");
+  expect(results.filter((pid) => /^\d+$/.test(pid))).toHaveLength(6);
+});
+
+test("jobs are made when runners will soon be free for them, and none after the waiting ones were dropped", async () => {
+  let made = 0;
+  let done = 0;
+  const endless = function* (): Generator<Job> {
+    for (;;) yield jobOf(made++, "x");
+  };
+  const pool = new Pool({
+    workers: 2,
+    runMsMax: 30_000,
+    residentMbMax: 900,
+    entry,
+    onResult: () => {
+      // In hand: three for each runner; and 64 are looked at, for one that suits it.
+      expect(made).toBeLessThanOrEqual(++done + 70);
+      if (done === 20) pool.dropWaiting();
+    },
+  });
+  await pool.run(endless());
+  pool.close();
+  expect(done).toBeGreaterThanOrEqual(20);
+  expect(done).toBeLessThanOrEqual(26);
+});
+
+test("each runner begins with a system of its own, and takes what is left of any", async () => {
+  const seeds = Array.from({ length: 12 }, (_, i) => String(i));
+  const shared = await run(seeds, 2, ["a", "a-more", "b", "b-more"]);
+  const at = (...places: readonly number[]): readonly (string | undefined)[] => places.map((place) => shared[place]);
+  // The three that each has in hand before a result has come.
+  expect([new Set(at(0, 1, 4)).size, new Set(at(2, 3, 6)).size, new Set(at(0, 2)).size]).toEqual([1, 1, 2]);
+  expect(new Set(await run(seeds, 2, ["a"])).size).toBe(2);
+});
+
+test.each([false, true])("a runner gets the flags of the engine for isLongLived: %s", async (isLongLived) => {
+  let flags = "";
+  const pool = new Pool({
+    workers: 1,
+    runMsMax: 30_000,
+    residentMbMax: 900,
+    entry,
+    isLongLived,
+    onResult: (_job, result) => {
+      if (result.type === "done") flags = String(result.summary.digest);
+    },
+  });
+  await pool.run([jobOf(0, "flags")]);
+  pool.close();
+  expect(flags.split(" ")).toEqual(expect.arrayContaining([...tierFlags(process.versions.node, isLongLived)]));
+});

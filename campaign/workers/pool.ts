@@ -1,0 +1,292 @@
+/**
+ * A pool of runner processes under watch. A runner that is silent too long, or grows too large, is killed; the run it
+ * was at is reported as such and the others go on in a new process.
+ *
+ * Wall time and memory are a backstop, never a verdict about the system: such a run is unknown.
+ */
+import { EPISODES_TIME_FACTOR, episodeNumber } from "../../run/episodes/episodes.ts";
+import type { ChildProcess } from "node:child_process";
+import type { RunSettings } from "../../runtime/progress.ts";
+import { isHeapFull, residentBytes } from "../../runtime/spawn.ts";
+import { askRunningHost } from "../../runtime/watchdog.ts";
+import type { Measurement } from "../coverage/measurement.ts";
+import type { FromRunner, Job, ToRunner } from "./protocol.ts";
+import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
+import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
+
+export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
+
+/** `advice`: lines that say what to do about it. A run that was killed before it began has no settings. */
+export type Killed = { readonly reason: KillReason; readonly advice?: string; readonly settings?: RunSettings };
+
+export type PoolResult =
+  | Extract<FromRunner, { type: "done" } | { type: "error" }>
+  | ({ readonly type: "killed"; readonly id: number } & Killed);
+
+export type PoolOptions = {
+  readonly workers: number;
+  /** A run that takes longer is killed, milliseconds of wall time. Default: its scenario's limit, or 30 s. */
+  readonly runMsMax?: number | undefined;
+  /** A runner whose resident memory passes this is killed, MiB. */
+  readonly residentMbMax: number;
+  readonly execPath?: string;
+  /** See SpawnOptions. Default false. */
+  readonly isLongLived?: boolean;
+  /** Within a campaign, its runners come from and go to other pools of this use. Default: they are its own. */
+  readonly use?: Use | undefined;
+  /** The runner of another build of the tool; default: our own. */
+  readonly entry?: URL;
+  /**
+   * How many jobs a runner has in hand: they still run after `dropWaiting`. Default 3, so that it never waits for the
+   * next.
+   */
+  readonly sentMax?: number;
+  /** Gets the code coverage of each run. */
+  readonly measurement?: Measurement | undefined;
+  readonly onResult: (job: Job, result: PoolResult) => void;
+};
+
+type Runner = {
+  readonly process: ChildProcess;
+  /** Jobs that were sent and have not come back, the present one first. */
+  readonly sent: Job[];
+  /** Families of scenarios that it has run: their code is loaded and compiled there. */
+  readonly families: Set<string>;
+  /** Of the present run. The time before a run, to boot and load a scenario, has its own limit. */
+  clock: RunClock;
+  /** Of the present run. */
+  settings: RunSettings | null;
+  killing: Killed | null;
+};
+
+const WATCH_MS = 100;
+const BOOT_MS_MAX = 60_000;
+/** Enough that a runner never waits for the coordinator, few enough that little is left when one is killed. */
+const SENT_MAX_DEFAULT = 3;
+/**
+ * How far ahead a runner looks for a run that suits it: some three seeds of each default scenario, so that a campaign
+ * that is cut short has still seen all of them.
+ */
+const AHEAD = 64;
+
+export class Pool {
+  readonly #options: PoolOptions;
+  readonly #runners: Set<Runner> = new Set();
+  readonly #watch: NodeJS.Timeout;
+  /** Jobs that nobody has asked for yet: they are taken one by one, since there may be more than a memory holds. */
+  #source: Iterator<Job> | null = null;
+  /** The next of them, and what came back from a runner that was killed. */
+  #waiting: Job[] = [];
+  #isClosing = false;
+  #onIdle: (() => void) | null = null;
+  /** The largest resident size seen in any runner, bytes. */
+  residentBytesPeak = 0;
+
+  constructor(options: PoolOptions) {
+    this.#options = options;
+    this.#watch = setInterval(() => this.#check(), WATCH_MS);
+  }
+
+  /** Runs all jobs; settles when each has a result. Called again, it goes on with the same runners. */
+  async run(jobs: Iterable<Job>): Promise<void> {
+    this.#source = jobs[Symbol.iterator]();
+    this.#look();
+    if (this.#isIdle) return;
+    const idle = new Promise<void>((resolve) => {
+      this.#onIdle = resolve;
+    });
+    while (!this.#isClosing && this.#runners.size < Math.min(this.#options.workers, this.#waiting.length))
+      this.#spawn();
+    // One for each first: so each finds a system that no other has.
+    for (const runner of this.#runners) this.#send(runner);
+    for (const runner of this.#runners) this.#feed(runner);
+    await idle;
+  }
+
+  /** Takes back the matching jobs that no runner has received yet. */
+  withdraw(matches: (job: Job) => boolean): Job[] {
+    const jobs = this.#waiting.filter(matches);
+    for (const job of jobs) this.#waiting.splice(this.#waiting.indexOf(job), 1);
+    return jobs;
+  }
+
+  /** Forgets what waits; jobs that a runner has in hand still come back. */
+  dropWaiting(): void {
+    this.#source = null;
+    this.#waiting = [];
+  }
+
+  /** Gives up every runner at once. What had no result gets none. */
+  close(): void {
+    this.#isClosing = true;
+    clearInterval(this.#watch);
+    this.dropWaiting();
+    for (const runner of this.#runners) {
+      runner.process.removeAllListeners();
+      if (runner.sent.splice(0).length === 0) releaseRunner(runner.process, this.#options);
+      else runner.process.kill("SIGKILL");
+    }
+    this.#runners.clear();
+    this.#settleIfIdle();
+  }
+
+  get #isIdle(): boolean {
+    return this.#waiting.length === 0 && [...this.#runners].every((runner) => runner.sent.length === 0);
+  }
+
+  #spawn(): Runner {
+    const { measurement } = this.#options;
+    const child = startRunner(this.#options);
+    const runner: Runner = {
+      process: child,
+      sent: [],
+      families: new Set(),
+      clock: loadingClock(),
+      settings: null,
+      killing: null,
+    };
+    this.#runners.add(runner);
+    child.on("message", (message: FromRunner) => this.#onMessage(runner, message));
+    child.on("exit", () => this.#onExit(runner));
+    child.on("error", () => this.#onExit(runner));
+    if (measurement !== undefined)
+      child.send({ type: "measure", selection: measurement.selection } satisfies ToRunner, () => {});
+    return runner;
+  }
+
+  #feed(runner: Runner): void {
+    while (this.#send(runner));
+  }
+
+  /** Gives the runner one more job, if it may have one. */
+  #send(runner: Runner): boolean {
+    if (runner.killing !== null || this.#waiting.length === 0 || runner.sent.length >= this.#handMax()) return false;
+    const job = this.#nextFor(runner);
+    this.#look();
+    if (runner.sent.length === 0) runner.clock = loadingClock();
+    runner.sent.push(job);
+    const message: ToRunner = { type: "job", job };
+    runner.process.send(message, () => {});
+    return true;
+  }
+
+  /**
+   * The next run that no other runner is better prepared for: a process loads and compiles what it runs, and two that
+   * took every scenario in turn would do all of that twice. Where there is none nearby, the first that waits.
+   */
+  #nextFor(runner: Runner): Job {
+    const taken = new Set([...this.#runners].flatMap((other) => (other === runner ? [] : [...other.families])));
+    const isOpen = (job: Job): boolean => runner.families.has(familyOf(job)) || !taken.has(familyOf(job));
+    const [job] = this.#waiting.splice(Math.max(0, this.#waiting.findIndex(isOpen)), 1);
+    runner.families.add(familyOf(job!));
+    return job!;
+  }
+
+  /** Looks at least as far ahead as all runners together can take, so that it is known when few jobs are left. */
+  #look(): void {
+    const { sentMax = SENT_MAX_DEFAULT, workers } = this.#options;
+    while (this.#source !== null && this.#waiting.length < Math.max(AHEAD, sentMax * workers)) {
+      const next = this.#source.next();
+      if (next.done === true) this.#source = null;
+      else this.#waiting.push(next.value);
+    }
+  }
+
+  /**
+   * How many jobs a runner may have in hand: where few are left they are shared, or one runner would do what others
+   * could.
+   */
+  #handMax(): number {
+    const { sentMax = SENT_MAX_DEFAULT, workers } = this.#options;
+    const sent = [...this.#runners].reduce((sum, each) => sum + each.sent.length, 0);
+    return Math.min(sentMax, Math.ceil((this.#waiting.length + sent) / workers));
+  }
+
+  #onMessage(runner: Runner, message: FromRunner): void {
+    // What it finishes while it is asked for its host would leave the next run with the blame.
+    if (runner.killing !== null) return;
+    if (message.type === "settings") {
+      runner.settings = message.settings;
+      return;
+    }
+    if (message.type === "ready" || message.type === "start") {
+      runner.clock = message.type === "ready" ? loadingClock() : this.#clockOf(runner.sent[0]!, message.runMsMax);
+      return;
+    }
+    if (message.type === "coverage") {
+      this.#options.measurement?.add(message.scripts);
+      return;
+    }
+    if (message.type !== "done" && message.type !== "error") {
+      runner.clock.hear(message.type, Date.now());
+      return;
+    }
+    const job = runner.sent.shift();
+    if (job === undefined || job.id !== message.id) throw new Error(`a runner returned run ${message.id} out of order`);
+    runner.clock = loadingClock();
+    runner.settings = null;
+    this.#options.onResult(job, message);
+    this.#feed(runner);
+    this.#settleIfIdle();
+  }
+
+  #clockOf({ input }: Job, statedMs = RUN_MS_MAX): RunClock {
+    const factor = episodeNumber(input.seed) === null ? 1 : EPISODES_TIME_FACTOR;
+    return new RunClock(Date.now(), factor * (this.#options.runMsMax ?? statedMs));
+  }
+
+  #onExit(runner: Runner): void {
+    if (!this.#runners.delete(runner)) return;
+    const [present, ...later] = runner.sent;
+    // The others were not at fault: they go to the front of the queue.
+    this.#waiting.unshift(...later);
+    runner.sent.length = 0;
+    if (present !== undefined) {
+      const killed = runner.killing ?? { reason: isHeapFull(runner.process) ? "killed: memory" : "killed: crash" };
+      const { settings } = runner;
+      this.#options.onResult(present, { type: "killed", id: present.id, ...killed, ...(settings && { settings }) });
+    }
+    if (!this.#isClosing && this.#waiting.length > 0) this.#feed(this.#spawn());
+    this.#settleIfIdle();
+  }
+
+  #settleIfIdle(): void {
+    if (!this.#isIdle) return;
+    const settle = this.#onIdle;
+    this.#onIdle = null;
+    settle?.();
+  }
+
+  #check(): void {
+    const nowMs = Date.now();
+    for (const runner of this.#runners) {
+      if (runner.sent.length === 0 || runner.killing !== null) continue;
+      const bytes = runner.process.pid === undefined ? null : residentBytes(runner.process.pid);
+      if (bytes !== null && bytes > this.residentBytesPeak) this.residentBytesPeak = bytes;
+      if (runner.clock.isOver(nowMs)) void killForTime(runner, nowMs);
+      else if (bytes !== null && bytes > this.#options.residentMbMax * 1024 * 1024) {
+        runner.killing = { reason: "killed: memory" };
+        runner.process.kill("SIGKILL");
+      }
+    }
+  }
+}
+
+async function killForTime(runner: Runner, nowMs: number): Promise<void> {
+  const reason = "killed: time";
+  runner.killing = { reason };
+  const host = await askRunningHost(runner.process);
+  runner.killing = { reason, advice: runner.clock.advice(nowMs, host).join("\n") };
+  runner.process.kill("SIGKILL");
+}
+
+function loadingClock(): RunClock {
+  return new RunClock(Date.now(), BOOT_MS_MAX);
+}
+
+/**
+ * Scenarios of one system share the first word of their names (kv, kv-disk). A wrong guess costs time and nothing else.
+ */
+export function familyOf({ scenario }: Job): string {
+  return scenario.file ?? scenario.name.replace(/-.*/, "");
+}

@@ -1,0 +1,82 @@
+/** What the coordinator of a campaign and its runner processes say to each other; all of it JSON. */
+import type { HistoryEvent } from "../../checkers/history.ts";
+import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
+import type { ScenarioRef } from "../catalog.ts";
+import type { FailedOperation } from "../corpus/operations.ts";
+import type { ScriptCounts } from "../coverage/script.ts";
+import type { Selection } from "../coverage/selection.ts";
+import type { FaultWindow, RunInput, RunOutcome, RunResult } from "../../run/result.ts";
+import type { RunSettings, Sign } from "../../runtime/progress.ts";
+
+export type Job = {
+  readonly id: number;
+  readonly scenario: ScenarioRef;
+  readonly input: RunInput;
+  readonly hasMonitors: boolean;
+  readonly hasStates?: boolean;
+  /** With deep checks, for the second execution of a sampled run. */
+  readonly isDeepChecking: boolean;
+  readonly isSampling?: boolean;
+  /** For every second execution. */
+  readonly isDisturbed?: boolean;
+  /** Also when the run holds: resolved input and trace are wanted. */
+  readonly isTracing: boolean;
+  readonly isTracingContents?: boolean;
+  /** Monitors only watch: the run goes on after they fire, to see what clients would have seen. */
+  readonly goesOnAfterMonitors?: boolean;
+  /** Against the scenario's specification, which it must have. */
+  readonly isValidating?: boolean;
+  readonly isSpecificationAlone?: boolean;
+  readonly eventsMax?: number;
+  readonly soleProperty?: string;
+  readonly soughtProperty?: string;
+  readonly untilUs?: number;
+  readonly disk?: HostDiskOptions;
+};
+
+/** The full record of a run that failed or is unknown. */
+export type FailureDetails = {
+  readonly result: RunResult;
+  readonly history: readonly HistoryEvent[];
+  readonly verdicts: RunOutcome["verdicts"];
+  readonly faultWindows: readonly FaultWindow[];
+  readonly fates?: RunOutcome["fates"];
+  readonly trace: readonly string[];
+};
+
+export type RunSummary = Omit<RunResult, "input"> & {
+  /** Only for a job with a recorded workload. */
+  readonly failedOperations?: readonly FailedOperation[];
+};
+
+export type ToRunner =
+  | { readonly type: "job"; readonly job: Job }
+  | { readonly type: "stop" }
+  /** For the runner of campaign/coverage, before its first job. */
+  | { readonly type: "measure"; readonly selection: Selection };
+
+export type FromRunner =
+  | { readonly type: "ready" }
+  /** `runMsMax`: the limit that the scenario states. */
+  | { readonly type: "start"; readonly id: number; readonly runMsMax?: number | undefined }
+  | { readonly type: Sign }
+  | { readonly type: "settings"; readonly settings: RunSettings }
+  /** What a run executed of the measured code. Its "done" follows. */
+  | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }
+  | {
+      readonly type: "done";
+      readonly id: number;
+      readonly summary: RunSummary;
+      readonly wallMs: number;
+      /** Processor time of the runner: unlike `wallMs` it does not depend on what else the machine does. */
+      readonly cpuMs: number;
+      readonly details: FailureDetails | null;
+    }
+  /** An error of ours, or of the user's input. */
+  | {
+      readonly type: "error";
+      readonly id: number;
+      readonly name: string;
+      readonly message: string;
+      readonly stack: string;
+    };

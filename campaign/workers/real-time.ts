@@ -1,0 +1,91 @@
+/** Executes the runs of real processes in this process. They mostly wait, and they share one prepared database. */
+import {
+  demandRealTime,
+  demandSimulated,
+  isRealTime,
+  type RealTimeOptions,
+  withSession,
+} from "../../run/real-time/real-time.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import type { StopReason } from "../summary/campaign-report.ts";
+import type { Cataloged } from "../catalog.ts";
+import type { RunChoice } from "../runs/choose.ts";
+import type { CampaignRequest } from "../conduct.ts";
+import type { Elsewhere, RemoteListener, Task } from "./crew.ts";
+
+/** Real processes have only runs of episodes. Throws UsageError for a choice that needs others. */
+export function realTimeChoice(choice: RunChoice, selected: readonly Cataloged[]): RunChoice {
+  const real = selected.find(({ scenario }) => isRealTime(scenario))?.scenario;
+  const simulated = selected.find(({ scenario }) => !isRealTime(scenario))?.scenario;
+  if (real === undefined) return choice;
+  if (simulated !== undefined)
+    throw new UsageError(
+      `${real.name} runs in real time, and ${simulated.name} is simulated. Give each a campaign of its own.`,
+    );
+  demandSimulated(real, {
+    "A count of seeds, as in --seeds N or mutate,": choice.seeds?.kind === "counted",
+    "--plan": choice.plan,
+    "--nemesis": choice.kinds,
+    "--strategy": choice.strategy,
+    "--set": Object.keys(choice.settings)[0],
+    "--episodes skip": choice.episodes === "skip",
+  });
+  return choice.seeds === null ? { ...choice, episodes: "only" } : choice;
+}
+
+/** Undefined for simulated scenarios. Throws UsageError for a request that does not fit them. */
+export function realTimeCrewOf(
+  { realTime, running, queue, coverage }: CampaignRequest,
+  selected: readonly Cataloged[],
+): Elsewhere | undefined {
+  const { scenario } = selected[0]!;
+  demandRealTime(scenario, realTime);
+  demandSimulated(scenario, {
+    "--queue": queue,
+    "--coverage": coverage,
+    "--verify-determinism": running.isVerifyingAll,
+    "--no-monitors": running.hasMonitors === false,
+  });
+  if (!isRealTime(scenario)) return undefined;
+  return new RealTimeCrew(running.workers, { ...realTime, runMsMax: running.runMsMax });
+}
+
+class RealTimeCrew implements Elsewhere {
+  readonly #workers: number;
+  readonly #options: RealTimeOptions;
+  #stopReason: StopReason | null = null;
+  #interrupt: () => void = () => {};
+
+  constructor(workers: number, options: RealTimeOptions = {}) {
+    this.#workers = workers;
+    this.#options = options;
+  }
+
+  async run(tasks: Iterable<Task>, { onResult }: RemoteListener): Promise<void> {
+    const all = [...tasks];
+    const interrupted = new Promise<void>((resolve) => {
+      this.#interrupt = resolve;
+    });
+    for (const scenario of new Set(all.map(({ run }) => run.entry.scenario)))
+      await withSession(scenario, this.#options, (session) => {
+        const waiting = all.filter(({ run }) => run.entry.scenario === scenario);
+        const work = async (): Promise<void> => {
+          while (waiting.length > 0 && this.#stopReason === null) {
+            const [task, startMs] = [waiting.shift()!, performance.now()];
+            const outcome = await session.execute(task.job.input);
+            const { input: _input, ...summary } = outcome.result;
+            const details = summary.verdict === "held" ? null : { ...outcome, trace: [] };
+            const times = { wallMs: performance.now() - startMs, cpuMs: 0 };
+            if (this.#stopReason !== "interrupted")
+              onResult(task, { type: "done", id: task.job.id, summary, details, ...times });
+          }
+        };
+        return Promise.race([Promise.all(waiting.slice(0, this.#workers).map(work)), interrupted]);
+      });
+  }
+
+  stop(reason: StopReason): void {
+    if (this.#stopReason !== "interrupted") this.#stopReason = reason;
+    if (reason === "interrupted") this.#interrupt();
+  }
+}

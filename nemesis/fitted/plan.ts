@@ -1,0 +1,42 @@
+/** A whole fitted plan: the faults of fitted.ts, and the chains that a scenario declares or that its profile suggests. */
+import type { Random } from "../../sim/random.ts";
+import { withConditions } from "./conditions.ts";
+import { drawLongCut } from "../cut-patterns.ts";
+import { type Episodes, withEpisode } from "../chains.ts";
+import { drawFitted, type Fitting } from "./fitted.ts";
+import { CHANCES } from "./chances.ts";
+import { isMesh, isWrite, profileOf } from "./hosts.ts";
+import type { GenerateOptions } from "../generate.ts";
+import type { DrawContext } from "../kinds/record.ts";
+import { inOrder } from "../order.ts";
+import type { Plan } from "../plan.ts";
+import { withoutSpared } from "../reach.ts";
+
+/** A chain around failovers needs about this many times their length. */
+const FAILOVERS_IN_CHAIN = 8;
+
+export function drawFittedPlan(random: Random, context: DrawContext, options: GenerateOptions & Fitting): Plan {
+  if (options.intensityPerMille === 0) return { format: 1, faults: [] };
+  const { kinds, nodes, killsClients, clientKinds = [] } = options;
+  const killed = killsClients === true && kinds.includes("kill") ? (["kill"] as const) : [];
+  const faults = drawFitted(random.fork("fitted"), context, { ...options, clientKinds: [...clientKinds, ...killed] });
+  const cluster = { ...options, harmed: null };
+  const hosts = nodes.map((node) => profileOf(cluster, node));
+  const endUs = Math.max(context.startUs + 1, Math.min(context.endUs, options.busyUntilUs));
+  const disk = hosts.some(({ points }) => points.some(isWrite)) ? context.points.disk : [];
+  const stage = { ...context, kinds, endUs, points: { ...context.points, disk } };
+  const timeoutsUs = hosts.flatMap(({ timeoutsUs }) => timeoutsUs);
+  const isMeshed = isMesh(cluster);
+  const learned = isMeshed ? failovers(random.fork("failover"), timeoutsUs, endUs - context.startUs) : {};
+  if (isMeshed && kinds.includes("partition")) faults.push(...drawLongCut(random.fork("long-cut"), stage));
+  const chained = withEpisode(random.fork("episode"), faults, { ...learned, ...options.episodes }, stage);
+  const all = withConditions(random.fork("conditions"), chained, cluster);
+  return { format: 1, faults: inOrder(withoutSpared(all, options.spared, nodes)) };
+}
+
+/** Any timeout may be the one that detects a silent node, and the longer ones are more likely. */
+function failovers(random: Random, timeoutsUs: readonly number[], spanUs: number): Episodes {
+  const fitting = timeoutsUs.filter((us) => us * FAILOVERS_IN_CHAIN <= spanUs);
+  if (fitting.length === 0) return {};
+  return { failoverUs: Math.max(random.pick(fitting), random.pick(fitting)), perMillion: CHANCES.failoverChain };
+}

@@ -1,0 +1,35 @@
+/** The catch-up phase: which planned operations a run continues with when faults have kept it below its floor. */
+import type { HistoryEvent } from "../../checkers/history.ts";
+import type { Floors, PlannedOperation } from "../scenario.ts";
+
+export type Shortfall = { readonly prefix: string; readonly completed: number; readonly floor: number };
+
+/** The floors of `byPrefix` that a history misses, even with the `expected` operations. */
+export function shortfallsOf(
+  floors: Floors | undefined,
+  history: readonly HistoryEvent[],
+  expected: readonly PlannedOperation[] = [],
+): Shortfall[] {
+  return Object.entries(floors?.byPrefix ?? {}).flatMap(([prefix, floor]) => {
+    const done = [...history.filter(({ type }) => type === "ok"), ...expected];
+    const completed = done.filter(({ f }) => f.startsWith(prefix)).length;
+    return completed < floor ? [{ prefix, completed, floor }] : [];
+  });
+}
+
+/**
+ * The operations of `workload` that no process has invoked, in their planned order. `history` must hold invocations
+ * of this workload only: each process takes its operations in order, and tries each once.
+ */
+export function remainingOperations(
+  workload: readonly PlannedOperation[],
+  history: readonly HistoryEvent[],
+  processes: number,
+): PlannedOperation[] {
+  const invoked = new Array<number>(processes).fill(0);
+  // After an `info`, a process continues under a number that is larger by the number of processes.
+  for (const { type, process } of history) if (type === "invoke") invoked[process % processes]! += 1;
+  const own = workload.filter(({ process, isShared }) => !isShared && invoked[process % processes]!-- <= 0);
+  const sharedInvoked = invoked.reduce((sum, beyondOwn) => sum + Math.max(0, beyondOwn), 0);
+  return [...own, ...workload.filter(({ isShared }) => isShared).slice(sharedInvoked)];
+}

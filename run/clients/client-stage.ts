@@ -1,0 +1,62 @@
+/** What the workload driver needs of the place where clients run. The simulator implements it here, live runs in run/live. */
+import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
+import type { Control } from "../../sim/control.ts";
+import { hashWords } from "../../sim/hash.ts";
+import type { EventKind } from "../../sim/kernel.ts";
+
+export type ClientStage = {
+  /** The one clock of the history. */
+  nowUs(): number;
+  /** Calls `invoke` on a client's host after at least this time, unless the host goes down. */
+  schedule(host: string, afterUs: number, invoke: () => void): void;
+  /** Returns a function that reports an uncaught error of the host's current boot. */
+  uncaughtOf(host: string): (error: unknown) => void;
+  /** Returns a function that says whether a fault has ended the host's current boot at a command. */
+  interruptionOf?(host: string): () => boolean;
+  /** Lengthens the pause before an operation is tried again. */
+  retryUsMin?(): number;
+  /** Called for each event of the history. `result` is what the client reported. */
+  record(host: string, event: HistoryEvent, result: PlainJson | undefined): void;
+};
+
+const RETRY_PAUSE_US = 20_000;
+
+export function retryPauseUs(stage: ClientStage): number {
+  return Math.max(RETRY_PAUSE_US, stage.retryUsMin?.() ?? 0);
+}
+
+const INVOKE: EventKind = { name: "client.invoke", sync: false, run: (invoke: () => void) => invoke() };
+
+export function simulatedClients(control: Control): ClientStage {
+  const { world } = control;
+  return {
+    nowUs: () => world.nowUs,
+    schedule: (host, afterUs, invoke) => {
+      const owner = control.host(host).incarnation;
+      if (owner !== null) world.at(world.nowUs + afterUs, { owner, kind: INVOKE, a: invoke });
+    },
+    uncaughtOf: (host) => {
+      const { incarnation } = control.host(host);
+      return (error) => {
+        if (incarnation !== null) world.uncaught(incarnation, error);
+      };
+    },
+    interruptionOf: (host) => {
+      const { incarnation } = control.host(host);
+      return () => world.hasCommandPoints && incarnation?.isAlive === false;
+    },
+    record: (host, event, result) => {
+      const { process, type, f, key, value } = event;
+      world.note(process);
+      world.note(hashWords([type, f, key ?? "", jsonOf(value), jsonOf(result)]));
+      if (!world.isTracing) return;
+      const { index: _index, timeUs: _timeUs, ...data } = event;
+      world.trace(`client.${type}`, host, data);
+    },
+  };
+}
+
+/** Most values are absent or numbers, and JSON.stringify is a call out of compiled code. */
+function jsonOf(value: PlainJson | undefined): string {
+  return value === null || value === undefined || Number.isFinite(value) ? `${value}` : JSON.stringify(value);
+}

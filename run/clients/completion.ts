@@ -1,0 +1,66 @@
+/** The phases in which every client must complete its operations within a bound: liveness, and the final reads. */
+import type { Verdict } from "../../checkers/verdict.ts";
+import type { Control } from "../../sim/control.ts";
+import { invalidVerdict, validVerdict } from "../checks.ts";
+import type { PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
+import type { Workload } from "./workload.ts";
+
+export const FINAL_US_MAX = 10_000_000;
+
+export type Bound = {
+  readonly name: "liveness" | "final-reads";
+  /** For the final reads, their pauses are added to it. */
+  readonly withinUs: number;
+  /** The time that has passed since the faults ended. */
+  readonly silentUs?: number;
+};
+
+type Stage = {
+  readonly control: Control;
+  readonly workload: Workload;
+  readonly nodes: readonly string[];
+  /** Resolves to false if the run has ended. */
+  readonly runUntil: (timeUs: number) => Promise<boolean>;
+};
+
+/** The pauses of the process that pauses longest. */
+export function pausesUsOf(operations: readonly PlannedOperation[]): number {
+  const sums = new Map<number, number>();
+  for (const { process, afterUs } of operations) sums.set(process, (sums.get(process) ?? 0) + afterUs);
+  return Math.max(0, ...sums.values());
+}
+
+/** For a run that has ended early, where the function may lack what it reads. */
+export function hasFinalOperations({ finalOperations }: Scenario, context: ScenarioContext): boolean {
+  try {
+    return (finalOperations?.(context) ?? []).length > 0;
+  } catch {
+    return true;
+  }
+}
+
+/** Null if the run ended for another reason. */
+export async function completeAll(
+  { control, workload, nodes, runUntil }: Stage,
+  operations: readonly PlannedOperation[],
+  { name, withinUs, silentUs = 0 }: Bound,
+): Promise<Verdict | null> {
+  const isFinal = name === "final-reads";
+  const pausesUs = isFinal ? pausesUsOf(operations) : 0;
+  const endUs = control.nowUs + withinUs + pausesUs;
+  workload.onIdle = () => {
+    if (workload.isIdle) control.world.pause();
+  };
+  workload.assign(operations, { mustSucceed: true, deadlineUs: isFinal ? endUs : undefined });
+  let goesOn = true;
+  while (goesOn && !workload.isIdle && control.nowUs < endUs) goesOn = await runUntil(endUs);
+  workload.onIdle = null;
+  if (!goesOn) return null;
+  if (workload.isIdle) return validVerdict(name, operations.length);
+  const states = nodes.map((node) => `${node} ${control.stateOf(node)}`).join(", ");
+  return invalidVerdict(name, operations.length, [
+    `After ${(silentUs + withinUs + pausesUs) / 1000} ms without faults, client operations have still not completed (${states}).`,
+    ...workload.waiting().slice(0, 6),
+    ...(isFinal ? ["If the system needs longer, raise limits.finalUsMax."] : []),
+  ]);
+}

@@ -1,0 +1,22 @@
+/** The errors that clients threw. */
+import { describeThrown } from "../place.ts";
+import type { Thrown } from "../result.ts";
+
+/** Different errors that are kept. */
+const THROWN_MAX = 20;
+
+export class ThrownErrors {
+  readonly #errors: Map<string, { readonly error: string; times: number }> = new Map();
+
+  add(error: unknown): void {
+    if (this.#errors.size >= THROWN_MAX && !this.#errors.has(String(error))) return;
+    const entry = this.#errors.get(String(error)) ?? { error: describeThrown(error), times: 0 };
+    this.#errors.set(String(error), entry);
+    entry.times++;
+  }
+
+  /** Each error once, the most frequent first. */
+  list(): readonly Thrown[] {
+    return [...this.#errors.values()].sort((x, y) => y.times - x.times || (x.error < y.error ? -1 : 1));
+  }
+}

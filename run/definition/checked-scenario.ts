@@ -1,0 +1,211 @@
+/**
+ * A scenario whose functions can be asked without harm: what they throw becomes a ScenarioError that names them, and
+ * what they return is checked (answers.ts). Everything that executes a scenario asks it through here.
+ */
+import { isThenable } from "../../nemesis/issue.ts";
+import { DEFAULT_DISK_OPTIONS } from "../../sim/disk/options.ts";
+import { LINK_DEFAULT } from "../../sim/net/properties.ts";
+import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
+import * as answers from "./return-checks.ts";
+import type { Check, Eventually, FaultPolicy, RunEnd, Scenario, ScenarioContext, Watch } from "../scenario.ts";
+import { requireEpisodes, requireTiming } from "./fault-return-checks.ts";
+import { isGiven } from "./optional-parts.ts";
+import { ScenarioError } from "./scenario-error.ts";
+
+/** Asks, and says of whatever is thrown which function threw it. */
+export function asked<T>(part: string, ask: () => T): T {
+  try {
+    return ask();
+  } catch (error) {
+    if (error instanceof ScenarioError) throw error;
+    throw new ScenarioError(part, null, error);
+  }
+}
+
+/** No function of a scenario is async: nobody would wait for it. */
+function requireNow<R>(answer: R, part: string): R {
+  if (!isThenable(answer)) return answer;
+  answer.then(undefined, () => {});
+  throw new ScenarioError(part, "expected a synchronous result, found a promise.");
+}
+
+/** A function that asks another one and checks its answer; `part` is how messages call it. */
+function guard<A extends readonly unknown[], R>(
+  part: string | ((...args: A) => string),
+  ask: (...args: A) => R,
+  check: (answer: R, part: string, args: A) => R = requireNow,
+): (...args: A) => R {
+  return (...args) => {
+    const name = typeof part === "string" ? part : part(...args);
+    return asked(name, () => check(ask(...args), name, args));
+  };
+}
+
+/** The same scenario, guarded. */
+export function guarded(scenario: Scenario): Scenario {
+  const { node, upgrade, client, operations, watch, specification } = scenario;
+  return {
+    ...scenario,
+    node: guardedProgram("node", node),
+    ...(upgrade && { upgrade: { ...upgrade, from: guardedProgram("upgrade.from", upgrade.from) } }),
+    client: isGiven(client) ? guard("client()", client, answers.requireClient) : client,
+    operations: isGiven(operations)
+      ? guard("operations()", operations, (list, part, [, { clients }]) =>
+          answers.requireOperations(list, part, clients.length),
+        )
+      : operations,
+    faults: guardedFaults(scenario.faults),
+    checks: scenario.checks.map(guardedCheck),
+    ...(watch === undefined
+      ? {}
+      : {
+          watch: guard("watch()", watch, (answer, part, [, context]) =>
+            guardedWatch(answers.requireWatch(answer, part, scenario.targets ?? []), context),
+          ),
+        }),
+    ...(specification === undefined
+      ? {}
+      : {
+          specification: { ...specification, config: guard("specification.config()", specification.config) },
+        }),
+    ...guardedPlanning(scenario),
+    ...guardedWorld(scenario),
+  };
+}
+
+function guardedProgram(field: string, ask: Scenario["node"]): Scenario["node"] {
+  return guard(`${field}()`, ask, (program, part) => {
+    answers.requireFunction(program, part, `a program, which is a function of a host (${field}: () => program)`);
+    return program;
+  });
+}
+
+function guardedPlanning({ livenessOperations, finalOperations, plan }: Scenario): Partial<Scenario> {
+  return {
+    ...(livenessOperations === undefined
+      ? {}
+      : {
+          livenessOperations: guard(
+            (process) => `livenessOperations(${process})`,
+            livenessOperations,
+            (list, part, [, { clients }]) => answers.requireOperations(list, part, clients.length),
+          ),
+        }),
+    ...(finalOperations === undefined
+      ? {}
+      : {
+          finalOperations: guard("finalOperations()", finalOperations, (list, part, [{ clients }]) =>
+            answers.requireOperations(list, part, clients.length),
+          ),
+        }),
+    ...(plan === undefined ? {} : { plan: guard("plan()", plan) }),
+  };
+}
+
+const NETWORK_FIELDS = { link: Object.keys(LINK_DEFAULT), stream: Object.keys(STREAM_DEFAULT), acceptsInOrder: null };
+const DISK_FIELDS = Object.fromEntries(Object.keys(DEFAULT_DISK_OPTIONS).map((name) => [name, null]));
+
+function guardedWorld({ network, disk, clocks, groups }: Scenario): Partial<Scenario> {
+  return {
+    ...(network === undefined
+      ? {}
+      : {
+          network: guard("network()", network, (options, part) =>
+            answers.requireOptions(options, part, NETWORK_FIELDS),
+          ),
+        }),
+    ...(disk === undefined
+      ? {}
+      : { disk: guard("disk()", disk, (options, part) => answers.requireOptions(options, part, DISK_FIELDS)) }),
+    ...(clocks === undefined ? {} : { clocks: guard("clocks()", clocks, requireClocks) }),
+    ...(groups === undefined
+      ? {}
+      : {
+          groups: guard("groups()", groups, (found, part, [{ nodes }]) => answers.requireGroups(found, part, nodes)),
+        }),
+  };
+}
+
+function requireClocks<T extends { readonly offsetUsMax: number }>(answer: T, part: string): T {
+  const { offsetUsMax } = answers.requireOptions<T>(answer, part, { offsetUsMax: null });
+  answers.requireCount(offsetUsMax, `${part}.offsetUsMax`);
+  return answer;
+}
+
+function guardedFaults(faults: FaultPolicy): FaultPolicy {
+  const { lastingHarmMax, episodes, timing, variant } = faults;
+  return {
+    ...faults,
+    ...(lastingHarmMax === undefined
+      ? {}
+      : { lastingHarmMax: guard("faults.lastingHarmMax()", lastingHarmMax, answers.requireCount) }),
+    ...(episodes === undefined ? {} : { episodes: guard("faults.episodes()", episodes, requireEpisodes) }),
+    ...(timing === undefined ? {} : { timing: guard("faults.timing()", timing, requireTiming) }),
+    ...(variant === undefined ? {} : { variant: guard("faults.variant()", variant) }),
+  };
+}
+
+function guardedCheck({ name, check, needsFinal }: Check): Check {
+  return {
+    name,
+    ...(needsFinal !== undefined && { needsFinal }),
+    check: guard(`check ${JSON.stringify(name)}`, check, answers.requireVerdict),
+  };
+}
+
+function guardedConditions(field: string, conditions: readonly Eventually[]): readonly Eventually[] {
+  return conditions.map((claim) => ({
+    name: claim.name,
+    withinUs: claim.withinUs,
+    measuredUs: claim.measuredUs ?? 0,
+    applies: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.applies?.() ?? true, Boolean),
+    pending: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.pending(), answers.requirePending),
+    mismatch: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.mismatch?.() ?? {}, answers.requireMismatch),
+    lateReason: guard(
+      `${field} ${JSON.stringify(claim.name)}`,
+      () => claim.lateReason?.() ?? null,
+      answers.requirePending,
+    ),
+  }));
+}
+
+function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch {
+  const hosts = new Set([...nodes, ...clients]);
+  const targets = Object.entries(watch.targets ?? {}).map(
+    ([name, target]) =>
+      [
+        name,
+        guard(`watch().targets.${name}()`, target, (found, part) => answers.requireHosts(found, part, hosts)),
+      ] as const,
+  );
+  const states = Object.entries(watch.states ?? {}).map(
+    ([kind, read]) => [kind, guard(`watch().states.${kind}()`, read, answers.requireTraits)] as const,
+  );
+  return {
+    targets: Object.fromEntries(targets),
+    states: Object.fromEntries(states),
+    monitors: (watch.monitors ?? []).map((monitor) => ({
+      name: monitor.name,
+      verdict: guard(
+        `monitor ${JSON.stringify(monitor.name)}`,
+        (run: RunEnd) => monitor.verdict(run),
+        answers.requireVerdict,
+      ),
+    })),
+    eventually: guardedConditions("eventually", watch.eventually ?? []),
+    silently: guardedConditions("silently", watch.silently ?? []),
+    canRecover: guard(
+      "watch().canRecover()",
+      (core: readonly string[]) => watch.canRecover === undefined || watch.canRecover(core),
+      answers.requireBoolean,
+    ),
+    counts: guard("watch().counts()", () => watch.counts?.() ?? {}, answers.requireCounts),
+    sometimes: guard("watch().sometimes()", (run: RunEnd) => watch.sometimes?.(run) ?? {}, answers.requireBooleans),
+    witness: guard(
+      "watch().witness()",
+      () => watch.witness?.(),
+      (found) => found,
+    ),
+    ...(watch.episodes === undefined ? {} : { episodes: guard("watch().episodes()", watch.episodes) }),
+  };
+}

@@ -1,0 +1,86 @@
+/** The field `faults` of a scenario: what its system must survive, and how plans are drawn for it. */
+import type { Condition } from "../../nemesis/fitted/conditions.ts";
+import type { Episodes } from "../../nemesis/chains.ts";
+import type { GenerateOptions } from "../../nemesis/generate.ts";
+import type { FaultKind } from "../../nemesis/kinds/registry.ts";
+import type { Profile } from "../../nemesis/fitted/profile.ts";
+import type { Spared } from "../../nemesis/reach.ts";
+import type { Timing } from "../../nemesis/timing.ts";
+import type { Settings, SettingsSpec } from "../settings.ts";
+
+export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
+  /** The fault kinds that the nodes must survive, in any combination. */
+  readonly kinds: readonly FaultKind[];
+  /** The fault kinds that reach clients. `client` is called at each boot. Default: none. */
+  readonly clientKinds?: readonly FaultKind[];
+  /** Those of the scenario's `targets` that match only clients. Fitted plans aim half of the clients' faults at them. */
+  readonly clientTargets?: readonly string[];
+  /** Hosts that faults never target, or for each host the kinds that do not: `{ db: ["kill"] }`. */
+  readonly spared?: Spared;
+  /** How many nodes may suffer permanent disk damage in a run. Default: 0. */
+  readonly lastingHarmMax?: (settings: Settings<S>) => number;
+  /**
+   * Undetectable fault kinds after which the system keeps the node out of quorums by itself, for example by not voting
+   * with an empty disk. Seedbed does not quarantine the node for these.
+   */
+  readonly selfQuarantined?: readonly FaultKind[];
+  /** The disk operations, message types, marks and states that can trigger faults in generated plans. */
+  readonly points?: GenerateOptions["points"];
+  /** Whether generated plans that kill nodes also kill clients, for a moment. Default: false. */
+  readonly killsClients?: boolean;
+  /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
+  readonly intensityPerMille?: number;
+  /** Chains of faults that generated plans may have in addition (docs/simulation/faults.md). Default: none. */
+  readonly episodes?: (settings: Settings<S>) => Episodes;
+  /** Fits the durations of faults to the timeouts of the programs. Default: 10 ms to a few seconds. */
+  readonly timing?: (settings: Settings<S>) => Timing;
+  /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/timing.md). Default: none. */
+  readonly conditions?: readonly Condition[];
+  /** Returns the fields that are different in a run with these settings, such as the kinds that a feature survives. */
+  readonly variant?: (settings: Settings<S>) => FaultVariant<S>;
+  /** Set by `scenario()` in the place of `timing: "auto"`. A `timing` function takes precedence. */
+  readonly learnsTiming?: boolean;
+  /** Set by `learnTiming`. */
+  readonly profile?: Profile;
+};
+
+export type FaultVariant<S extends SettingsSpec = SettingsSpec> = Partial<
+  Pick<FaultPolicy<S>, "kinds" | "points" | "killsClients" | "intensityPerMille" | "episodes" | "timing">
+>;
+
+/** The policy of a run with these settings. */
+export function policyOf(faults: FaultPolicy, settings: Settings): FaultPolicy {
+  return { ...faults, ...faults.variant?.(settings) };
+}
+
+/** `faults` as `scenario()` takes it. */
+export type FaultsDefinition<S extends SettingsSpec = SettingsSpec> = Omit<FaultPolicy<S>, "timing"> & {
+  /** "auto" learns the timing from a run without faults (docs/simulation/timing.md). A function declares it. */
+  readonly timing?: FaultPolicy<S>["timing"] | "auto";
+};
+
+/** A program may back off for about as long as an outage has lasted, and the longest one lasts 90 s. */
+const RECOVERY_US = 120_000_000;
+
+type Timed = {
+  readonly faults: FaultsDefinition;
+  readonly nodeNames?: readonly string[];
+  readonly settings?: SettingsSpec;
+  readonly limits?: object;
+};
+
+type Untimed<T> = Omit<T, "faults"> & { readonly faults: FaultPolicy };
+
+/** Replaces `timing: "auto"`, and sets the defaults that come with it. Any other definition is returned as it is. */
+export function withAutoTiming<T extends Timed>(definition: T): Untimed<T> {
+  const { timing, profile: _learned, ...faults } = definition.faults;
+  if (timing !== "auto") return definition as Untimed<T>;
+  const healing = { kind: "choice", of: ["all"], others: ["core"], about: "all nodes run after the chaos phase" };
+  const rest: Omit<T, "faults"> = definition;
+  return {
+    ...rest,
+    faults: { ...faults, learnsTiming: true },
+    ...(definition.nodeNames !== undefined && { settings: { healing, ...definition.settings } }),
+    limits: { livenessUsMax: RECOVERY_US, finalUsMax: RECOVERY_US, ...definition.limits },
+  };
+}

@@ -1,0 +1,43 @@
+/**
+ * Features: Boolean settings that declare what they require of others. A drawn feature yields to whatever the user
+ * has fixed, so adding one to a scenario breaks no `--set` and no `--plan`.
+ */
+import type { SettingsSpec, SettingValue } from "../settings.ts";
+
+/** What a run is given besides settings. A stored input is taken as it is, because shrinking lowers its settings. */
+export type Given = "nothing" | "plan" | "stored input";
+
+/**
+ * Changes drawn `settings` so that each feature that stays on has what it requires. Fixed features go first, then the
+ * others in the order of `spec`. Returns why fixed settings contradict each other, or null.
+ */
+export function fitFeatures(
+  settings: { [name: string]: SettingValue },
+  spec: SettingsSpec,
+  isFixed: (name: string) => boolean,
+  given: Given,
+): string | null {
+  const features = Object.entries(spec)
+    .flatMap(([name, it]) =>
+      it.kind === "boolean" && it.requires ? [[name, Object.entries(it.requires)] as const] : [],
+    )
+    .sort(([x], [y]) => Number(isFixed(y)) - Number(isFixed(x)));
+  const settled = new Set(Object.keys(spec).filter(isFixed));
+  for (const [name, requires] of features) {
+    if (settings[name] !== true) continue;
+    const unmet = requires.filter(([other, values]) => !values.includes(settings[other]!));
+    const conflicts = unmet.filter(([other]) => settled.has(other));
+    // A plan may name a host that the feature leaves idle, or a fault that it does not survive.
+    if (!settled.has(name) && (given !== "nothing" || conflicts.length > 0)) {
+      settings[name] = false;
+      continue;
+    }
+    const [other, values] = conflicts.find(([, values]) => values.length > 0) ?? [];
+    if (other !== undefined && given !== "stored input")
+      return `setting ${name}=true needs ${other}=${values!.join(" or ")}, found ${settings[other]}.`;
+    for (const [other, [first]] of unmet) if (first !== undefined && !settled.has(other)) settings[other] = first;
+    for (const [other, values] of requires) if (values.length > 0) settled.add(other);
+    settled.add(name);
+  }
+  return null;
+}

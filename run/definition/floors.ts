@@ -1,0 +1,51 @@
+/** How little a run may do and still pass, and how much it may take. */
+import type { HistoryEvent } from "../../checkers/history.ts";
+
+/** The minimum amount of work that a run must do to pass. */
+export type Floors = {
+  /**
+   * The number of `ok` operations required. Below it, an otherwise valid run is unknown. In a scenario without
+   * `operations` it also counts what the monitors checked, and the conditions that came true.
+   */
+  readonly operationsMin: number;
+  /** Further floors, each for the operations whose `f` begins with its key. */
+  readonly byPrefix?: { readonly [prefix: string]: number };
+  /**
+   * A run that would end below the floor continues its workload after healing until it reaches the floor, for at most
+   * this many microseconds of true time. Absent: the workload ends with the chaos phase.
+   */
+  readonly catchUpUsMax?: number;
+  /**
+   * Makes a campaign unknown if in most of its runs a host crashed in a loop, no fault had an effect, or a check saw no
+   * data. By default, its summary only reports such runs.
+   */
+  readonly mustTest?: boolean;
+  /**
+   * The functions (`f`) that write. A campaign or a live run is unknown if writes were invoked and none succeeded. By
+   * default they are recognized by their names. An empty list is for a workload whose writes are meant to fail.
+   */
+  readonly writes?: readonly string[];
+  /** Returns what a passing run has left untested, or null. Such a run counts as one that tested little. */
+  readonly gap?: (history: readonly HistoryEvent[], counts?: { readonly [name: string]: number }) => string | null;
+};
+
+export type Limits = {
+  readonly eventsMax: number;
+  /** If true, a run that reaches `eventsMax` is unknown. By default it fails. */
+  readonly isEventsMaxUnknown?: boolean;
+  /** The deadline for the liveness operations, in microseconds of true time after healing. */
+  readonly livenessUsMax: number;
+  /** The time that the final operations may take, in microseconds, besides their `afterUs` pauses. Default: 10 s. */
+  readonly finalUsMax?: number;
+  /**
+   * How long a run goes on after a deadline has passed, to tell a late recovery from none. It fails in both cases.
+   * Default: 0, except in ready workloads.
+   */
+  readonly overtimeUs?: number;
+  /** The real time after which a campaign kills a run, in milliseconds. `--run-timeout` overrides it. Default: 30 s. */
+  readonly runMsMax?: number;
+  /** The steps that a guest may make without waiting. More are an endless loop. Default: 5 million. */
+  readonly loopStepsMax?: number;
+  /** The total number of steps that the checks may take. */
+  readonly checkerStepsMax: number;
+};

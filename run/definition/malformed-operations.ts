@@ -1,0 +1,57 @@
+/**
+ * Looks at the liveness and final operations before a run, which would reach them only at its end.
+ *
+ * These functions may read what `watch` learns during the run. So an error that they throw, or a field without a value
+ * yet, is left to the real call. They get a context and random streams of their own, so that the run is not affected.
+ */
+import { requireOperations } from "./return-checks.ts";
+import { contextOf } from "../resolve.ts";
+import type { ResolvedInput } from "../result.ts";
+import type { Scenario } from "../scenario.ts";
+import type { Settings } from "../settings.ts";
+import { type Trouble, troubleOf } from "../verdict/run-error.ts";
+import { underGuards } from "./under-guards.ts";
+
+const PLACEHOLDERS = { process: 0, afterUs: 0, f: "f", key: "", value: null };
+
+/** The caller holds the guards. */
+export function malformedOperations(given: Scenario, { seed, settings }: ResolvedInput): Trouble | null {
+  const scenario = underGuards(given, seed);
+  const context = contextOf(settings as Settings, scenario);
+  const inspect = (part: string, signature: string, ask: () => unknown): Trouble | null => {
+    const answer = answerOf(ask);
+    if (answer === undefined) return null;
+    try {
+      requireOperations(Array.isArray(answer) ? answer.map(completed) : answer, part, context.clients.length);
+      return null;
+    } catch (error) {
+      const trouble = troubleOf(error);
+      return trouble && { ...trouble, lines: [...trouble.lines, `It is called as ${signature}.`] };
+    }
+  };
+  for (const process of context.clients.keys()) {
+    const trouble = inspect(`livenessOperations(${process})`, "livenessOperations(process, context)", () =>
+      scenario.livenessOperations?.(process, context),
+    );
+    if (trouble !== null) return trouble;
+  }
+  return inspect("finalOperations()", "finalOperations(context)", () => scenario.finalOperations?.(context));
+}
+
+function answerOf(ask: () => unknown): unknown {
+  try {
+    return ask() ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The operation with a placeholder in each field that it has, and whose value may still come. */
+function completed(operation: unknown): unknown {
+  if (typeof operation !== "object" || operation === null || Array.isArray(operation)) return operation;
+  const isOpen = (value: unknown): boolean => [undefined, null, Number.NaN, -1].includes(value as null);
+  const open = Object.entries(PLACEHOLDERS).filter(
+    ([field]) => field in operation && (field === "value" || isOpen(Reflect.get(operation, field))),
+  );
+  return { ...operation, ...Object.fromEntries(open) };
+}

@@ -1,0 +1,13 @@
+/** Which names a scenario may give to its nodes. */
+import { BUSIEST } from "../../nemesis/busiest.ts";
+import { BUILT_IN_TARGETS } from "../../nemesis/targets.ts";
+
+// A node may be named "busiest": in a plan, its name then takes precedence over the target.
+const TARGETS = BUILT_IN_TARGETS.filter((target) => target !== BUSIEST);
+const RESERVED: readonly string[] = [...TARGETS, "trigger", "sender", "localhost"];
+
+export const NODE_NAMES: string = `Use lower-case letters, digits and "-", as in "worker-1". Reserved are c1, c2, … and ${RESERVED.join(", ")}.`;
+
+export function isNodeName(name: string): boolean {
+  return /^[a-z][a-z\d-]{0,62}$/.test(name) && !/^c\d+$/.test(name) && !RESERVED.includes(name);
+}

@@ -1,0 +1,61 @@
+/**
+ * What `scenario()` puts in the place of an omitted `client` or `operations`. The placeholders carry a mark, so that
+ * they are recognized in a copy of the scenario, and by another copy of this module.
+ */
+import type { Client, Scenario, ScenarioDefinition } from "../scenario.ts";
+
+const MARK = { isPlaceholder: true };
+
+const NO_CLIENT: Scenario["client"] = Object.assign(
+  (): Client => ({ invoke: async () => ({ type: "fail", error: "the scenario has no client" }) }),
+  MARK,
+);
+const NO_OPERATIONS: Scenario["operations"] = Object.assign(() => [], MARK);
+
+/** What a scenario leaves out if its service executes all runs. The type `Scenario` demands these fields. */
+export const NO_SIMULATION: Pick<ScenarioDefinition, "node" | "faults"> = {
+  node: () => () => {},
+  faults: { kinds: [] },
+};
+
+/** Whether the scenario's author gave this `client` or `operations`. */
+export function isGiven(part: unknown): boolean {
+  return typeof part === "function" && !("isPlaceholder" in part);
+}
+
+/** A complete definition is returned as it is. */
+export function withDefaults(definition: ScenarioDefinition & Pick<Scenario, "faults">): Scenario {
+  const { client = NO_CLIENT, operations = NO_OPERATIONS, checks = [] } = definition;
+  // JavaScript may give the options themselves. The exported types cannot widen, as programs may call `disk`.
+  const disk: unknown = definition.disk;
+  const fixed = typeof disk === "object" ? { disk: () => disk } : null;
+  const isComplete =
+    client === definition.client && operations === definition.operations && checks === definition.checks && !fixed;
+  return (isComplete ? definition : { ...definition, client, operations, checks, ...fixed }) as Scenario;
+}
+
+type Parts = {
+  readonly [Field in "client" | "operations" | "livenessOperations" | "finalOperations" | "watch"]?: unknown;
+} & {
+  readonly checks?: readonly unknown[] | undefined;
+  readonly service?: { readonly realTime?: unknown } | undefined;
+  readonly settings?: object | undefined;
+  readonly faults: { readonly killsClients?: unknown; readonly clientKinds?: unknown };
+};
+
+/** The first of the omitted parts that another field needs, with the reason; null if there is none. */
+export function missingPart(parts: Parts): { readonly field: "client" | "operations"; readonly why: string } | null {
+  if (!isGiven(parts.client)) {
+    const user = Object.entries({
+      operations: isGiven(parts.operations),
+      livenessOperations: isGiven(parts.livenessOperations),
+      finalOperations: isGiven(parts.finalOperations),
+      "settings.clients": "clients" in (parts.settings ?? {}),
+      "faults.killsClients": parts.faults.killsClients === true,
+      "faults.clientKinds": parts.faults.clientKinds !== undefined,
+    }).find(([, isUsed]) => isUsed);
+    if (user !== undefined) return { field: "client", why: `the scenario has ${user[0]}` };
+  }
+  if (isGiven(parts.operations) || parts.watch !== undefined || parts.service?.realTime !== undefined) return null;
+  return { field: isGiven(parts.client) ? "operations" : "client", why: "there is no watch" };
+}

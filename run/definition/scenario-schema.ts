@@ -1,0 +1,267 @@
+/**
+ * The shape of a scenario, checked when it is made: every field, its type and its range. Objects are strict: in plain
+ * JavaScript nothing else finds a `chekcs` that nobody reads.
+ */
+import { z } from "zod";
+import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
+import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
+import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
+import { anyFunction, faultsSchema, pointsSchema, requireFaults } from "./faults-schema.ts";
+import { floorsSchema, limitsSchema } from "./floors-schema.ts";
+import { missingPart } from "./optional-parts.ts";
+import { isNodeName, NODE_NAMES } from "./node-names.ts";
+import { requireUpgrade, upgradeSchema } from "../upgrade/upgrade-schema.ts";
+
+const SEE = "docs/simulation/scenarios.md lists the fields.";
+const NAME = /^[a-z0-9][a-z0-9-]*$/;
+
+const text = z.string().min(1);
+const texts = z.array(text);
+const about = { about: z.string() };
+const choices = z.array(z.union([z.boolean(), z.string(), z.number()], "expected a string, a number, true or false"));
+
+const setting = z.discriminatedUnion("kind", [
+  z.strictObject({
+    kind: z.literal("integer"),
+    min: z.int().min(0),
+    max: z.int().min(0),
+    isLogarithmic: z.boolean().optional(),
+    isExtensible: z.boolean().optional(),
+    ...about,
+  }),
+  z.strictObject({
+    kind: z.literal("boolean"),
+    truePerMillion: z.int().min(0).max(1_000_000).optional(),
+    inOlderRepros: z.boolean().optional(),
+    requires: z.record(text, choices).optional(),
+    ...about,
+  }),
+  z.strictObject({
+    kind: z.literal("choice"),
+    of: choices.min(1),
+    others: choices.optional(),
+    ...about,
+  }),
+]);
+
+const check = z.strictObject({ name: text, check: anyFunction, needsFinal: z.boolean().optional() });
+
+const oneSpecification = z.strictObject({
+  folder: text,
+  module: text,
+  config: anyFunction,
+  mapping: z.custom<object>((value) => typeof value === "object" && value !== null),
+  observe: anyFunction,
+  isBatched: z.boolean().optional(),
+  variant: anyFunction.optional(),
+});
+
+const specification = oneSpecification.extend({ also: z.array(oneSpecification).optional() });
+
+const serviceMembers = {
+  realTime: anyFunction.optional(),
+  flows: z.strictObject({ file: text, names: z.array(text), scenarioOf: anyFunction }).optional(),
+  episodes: z
+    .strictObject({ count: z.int().min(0), scenarioOf: anyFunction, exhaustive: anyFunction.optional() })
+    .optional(),
+};
+
+const scenarioSchema = z.strictObject({
+  name: z.string(),
+  title: text,
+  default: z.boolean().optional(),
+  settings: z.record(text, setting).optional(),
+  nodeNames: z.array(z.string()).min(1).max(HOSTS_MAX).optional(),
+  node: anyFunction,
+  upgrade: upgradeSchema.optional(),
+  client: anyFunction.optional(),
+  nodesAreClients: z.boolean().optional(),
+  operations: anyFunction.optional(),
+  livenessOperations: anyFunction.optional(),
+  finalOperations: anyFunction.optional(),
+  faults: faultsSchema,
+  targets: texts.optional(),
+  watch: anyFunction.optional(),
+  checks: z.array(check).optional(),
+  checksNeedFinal: z.boolean().optional(),
+  optionalMonitors: z.union([z.literal(true), texts], "expected true or a list of names").optional(),
+  leftOut: z.array(z.strictObject({ what: text, unless: text.optional() })).optional(),
+  specification: specification.optional(),
+  sentences: anyFunction.optional(),
+  plan: anyFunction.optional(),
+  service: z.strictObject({ ...serviceMembers, verdictOf: anyFunction.optional() }).optional(),
+  ...serviceMembers,
+  routes: z.strictObject({ mustCover: z.boolean(), all: z.array(z.looseObject({})) }).optional(),
+  floors: floorsSchema.optional(),
+  limits: limitsSchema.optional(),
+  network: anyFunction.optional(),
+  disk: z.union([anyFunction, z.record(z.string(), z.unknown())]).optional(),
+  clocks: anyFunction.optional(),
+  groups: anyFunction.optional(),
+  uncaughtIsFailure: z.boolean().optional(),
+  hasProductionLimits: z.boolean().optional(),
+  aimsFaults: z.boolean().optional(),
+});
+
+type Shape = z.infer<typeof scenarioSchema>;
+type SettingShape = z.infer<typeof setting>;
+
+/**
+ * Throws TypeError for the first thing that is wrong: the scenario, the field, what was expected, what was found, and
+ * what to do.
+ */
+export function requireScenario(definition: unknown): void {
+  const result = scenarioSchema.safeParse(definition);
+  const name = valueAt(definition, ["name"]);
+  const of = typeof name === "string" ? `scenario ${showValue(name)}` : "scenario";
+  const complain = (path: string, what: string, next: string): never => {
+    throw new TypeError(`${of}: ${path === "" ? "" : `${path}: `}${what}\n${next}`);
+  };
+  if (result.success) requireSense(result.data, complain);
+  else {
+    const { issues } = result.error;
+    // A misspelt field may be the one that is missing: the near name helps more than "is missing".
+    const issue = issues.find(({ code, path }) => code === "unrecognized_keys" && path.length === 0) ?? issues[0]!;
+    complainAbout(issue, definition, complain); // a failure has an issue
+  }
+}
+
+type Complain = (path: string, what: string, next: string) => never;
+
+function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: Complain): never {
+  const path = formatPath(issue.path);
+  const found = valueAt(definition, issue.path);
+  const last = issue.path.at(-1);
+  const next = NEXT[formatPath(issue.path.filter((part) => typeof part === "string"))] ?? SEE;
+  switch (issue.code) {
+    case "unrecognized_keys": {
+      const key = issue.keys[0]!; // the issue is about at least one key
+      return complain(
+        path,
+        `unknown field ${showValue(key)}.`,
+        suggestion(key, fieldsAt(issue.path, definition), "Fields"),
+      );
+    }
+    case "invalid_union": {
+      if (last !== "kind") return complain(path, `${issue.message}, found ${showValue(found)}.`, next);
+      const kinds = ["integer", "boolean", "choice"];
+      if (found === undefined) return complain(path, "is missing.", `Kinds of settings are ${kinds.join(", ")}.`);
+      return complain(path, `unknown kind of setting ${showValue(found)}.`, suggestion(String(found), kinds, "Kinds"));
+    }
+    case "invalid_value": {
+      if (issue.path[0] !== "faults" || issue.path[1] === "conditions" || typeof found !== "string") break;
+      return complain(path, `unknown kind of fault ${showValue(found)}.`, suggestion(found, KNOWN_KINDS, "Kinds"));
+    }
+    case "custom": {
+      const expected = last === "mapping" ? "an object" : "a function";
+      return complain(path, `expected ${expected}, found ${showValue(found)}.`, next);
+    }
+    default:
+  }
+  return complain(path, describeIssue(issue, found), next);
+}
+
+/** What to do about a field that is missing or of another type. */
+const NEXT: { readonly [path: string]: string } = {
+  node: "It must return a node's program: node: () => (host) => { … }.",
+  client: "It must return a client: client: (host) => ({ invoke: async (operation) => … }).",
+  operations:
+    'It must return the workload: operations: (random, context) => [{ process: 0, afterUs: 0, f: "read", value: null }].',
+  faults: "For a scenario without faults write faults: { kinds: [] }.",
+  "faults.kinds": "For a scenario without faults write kinds: [].",
+  checks: 'Add a check, such as checks: [linearizable("register")].',
+  sentences: "It must return a function for each kind of observation: sentences: () => ({ commit: (record) => `…` }).",
+  title: "It is the one line that `list` shows.",
+  "checks.check": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',
+  "checks.name": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',
+  "floors.operationsMin": "The minimum, and the default, is 1: a run that completes no operation tests nothing.",
+};
+
+function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly string[] {
+  switch (path[0]) {
+    case undefined:
+      return Object.keys(scenarioSchema.shape);
+    case "faults":
+      return Object.keys(path[1] === "points" ? pointsSchema.shape : faultsSchema.shape);
+    case "settings": {
+      const kind = valueAt(definition, [...path, "kind"]);
+      return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});
+    }
+    case "upgrade":
+      return Object.keys(upgradeSchema.shape);
+    case "floors":
+      return Object.keys(floorsSchema.shape);
+    case "limits":
+      return Object.keys(limitsSchema.shape);
+    case "specification":
+      return Object.keys(specification.shape);
+    default:
+      return Object.keys(check.shape);
+  }
+}
+
+/** What no type says: names, ranges that fit together, and that something is judged. */
+function requireSense(scenario: Shape, complain: Complain): void {
+  if (!NAME.test(scenario.name))
+    complain(
+      "name",
+      `${showValue(scenario.name)} is not lower-case words joined by "-".`,
+      'Write it as in "my-register".',
+    );
+  const missing = missingPart(scenario);
+  if (missing !== null) complain(missing.field, `is missing, and ${missing.why}.`, NEXT[missing.field]!);
+  const names = (scenario.checks ?? []).map(({ name }) => name);
+  if (names.length === 0 && scenario.watch === undefined && scenario.service?.realTime === undefined) {
+    const what = scenario.checks === undefined ? "missing" : "empty";
+    complain("checks", `is ${what}, and there is no watch: nothing would be checked.`, NEXT["checks"]!);
+  }
+  const twice = names.find((name, i) => names.indexOf(name) !== i);
+  if (twice !== undefined)
+    complain(
+      "checks",
+      `two checks are called ${showValue(twice)}.`,
+      'Rename one: { ...linearizable("kv"), name: "kv-linearizable" }.',
+    );
+  if ((scenario.targets ?? []).length > 0 && scenario.watch === undefined)
+    complain(
+      "targets",
+      "are declared, but there is no watch to resolve them.",
+      'watch returns { targets: { leader: () => ["n1"] } }.',
+    );
+  scenario.nodeNames?.forEach((name, i, all) => {
+    if (isNodeName(name) && all.indexOf(name) === i) return;
+    complain(`nodeNames[${i}]`, `${showValue(name)} cannot name a node, or names two.`, NODE_NAMES);
+  });
+  for (const [name, spec] of Object.entries(scenario.settings ?? {})) requireSetting(name, spec, complain);
+  requireFaults(scenario.faults, scenario.nodeNames, complain);
+  requireUpgrade(scenario, complain);
+}
+
+function requireSetting(name: string, spec: SettingShape, complain: Complain): void {
+  const at = `settings.${name}`;
+  if (!/^[A-Za-z_][A-Za-z0-9_.-]*$/.test(name))
+    complain(at, "is not a valid name for --set.", "Start with a letter, followed by letters, digits, _ . or -.");
+  if (spec.kind === "integer") {
+    if (spec.min > spec.max) complain(`${at}.min`, `${spec.min} is above max, which is ${spec.max}.`, SEE);
+    if (spec.isLogarithmic === true && spec.min < 1)
+      complain(
+        `${at}.min`,
+        `${spec.min} is below 1, the minimum of a logarithmic range.`,
+        "Raise it, or leave isLogarithmic out.",
+      );
+  }
+  const rule = COMMON_RULES[name];
+  if (rule === undefined) return;
+  const isFit =
+    spec.kind === "choice"
+      ? spec.of.every(rule.fits)
+      : spec.kind === "integer"
+        ? rule.fits(spec.min) && rule.fits(spec.max)
+        : rule.isBoolean === true;
+  if (!isFit)
+    complain(
+      at,
+      `every run has this setting: expected ${rule.expected}.`,
+      "docs/simulation/scenarios.md describes the common settings.",
+    );
+}

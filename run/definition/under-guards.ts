@@ -1,0 +1,80 @@
+/**
+ * The functions of a scenario as the run calls them: under the guards, like code on hosts. `Math.random` in
+ * `operations` then draws from the seed, and `Date.now` is the time at which every run begins, so that a workload is
+ * the same in every process.
+ *
+ * They are synchronous and run outside of any event: a timer in one of them is an error that says so.
+ */
+import { printable } from "../../runtime/printable.ts";
+import { GuardError, runAs } from "../../runtime/guards.ts";
+import { scenarioFor } from "../episodes/episodes.ts";
+import { isGiven } from "./optional-parts.ts";
+import type { Scenario } from "../scenario.ts";
+import { EPOCH_US } from "../../sim/control.ts";
+import type { HostGlobals } from "../../sim/engine.ts";
+import { Random } from "../../sim/random.ts";
+
+/** Functions that are called for data. What `watch` returns and schedules runs in events, or is asked between them. */
+const FUNCTIONS = [
+  "node",
+  "operations",
+  "livenessOperations",
+  "finalOperations",
+  "plan",
+  "network",
+  "disk",
+  "clocks",
+  "groups",
+  "watch",
+] as const;
+
+/**
+ * The scenario of this seed with guarded functions, for a caller who holds the guards. Each draws from a stream of its own
+ * name.
+ */
+export function underGuards(given: Scenario, seed: string): Scenario {
+  const scenario = scenarioFor(given, seed);
+  const guarded: { [name: string]: unknown } = {};
+  for (const name of FUNCTIONS) {
+    const real = scenario[name] as ((...args: unknown[]) => unknown) | undefined;
+    if (real === undefined || !isGiven(real)) continue;
+    const globals = globalsOf(`${name} of scenario ${scenario.name}`, seed, name);
+    guarded[name] = (...args: unknown[]) => runAs(globals, () => real.apply(scenario, args));
+  }
+  const { upgrade } = scenario;
+  if (upgrade !== undefined) {
+    const globals = globalsOf(`upgrade.from of scenario ${scenario.name}`, seed, "upgrade.from");
+    const from: Scenario["node"] = (name, context) => runAs(globals, () => upgrade.from(name, context));
+    guarded["upgrade"] = { ...upgrade, from };
+  }
+  const checks = scenario.checks.map((check) => {
+    const globals = globalsOf(`check ${check.name} of scenario ${scenario.name}`, seed, `check/${check.name}`);
+    return {
+      ...check,
+      check: (run: Parameters<typeof check.check>[0]) => runAs(globals, () => check.check(run)),
+    };
+  });
+  return { ...scenario, ...guarded, checks };
+}
+
+function globalsOf(who: string, seed: string, stream: string): HostGlobals {
+  let random: Random | null = null;
+  const globals: HostGlobals = {
+    hostName: who,
+    isTestSide: true,
+    incarnation: 0,
+    wallUs: () => EPOCH_US,
+    monotonicUs: () => 0,
+    uint32: () => (random ??= new Random(seed, `guarded/${stream}`)).uint32(),
+    after: () => {
+      throw new GuardError("A timer", globals, "it is called for data, and nothing of it runs later.");
+    },
+    // There is no run yet, or none any more, that the line could be part of: it goes to the terminal, where results are
+    // not.
+    print: (_stream, text) => void runAs(null, () => process.stderr.write(printable(text))),
+    uncaught: (error) => {
+      throw error;
+    },
+  };
+  return globals;
+}

@@ -1,0 +1,204 @@
+/** Records what the programs of a run do, and summarizes it as a profile. It draws and schedules nothing. */
+import { type HistoryEvent, pairOperations } from "../../checkers/history.ts";
+import type { When } from "../../nemesis/plan.ts";
+import {
+  CLIENTS,
+  type HostProfile,
+  type Period,
+  type Profile,
+  type ProfiledPoint,
+  timeoutsOf,
+} from "../../nemesis/fitted/profile.ts";
+import type { Control } from "../../sim/control.ts";
+import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
+import { clientHostsOf } from "../resolve.ts";
+import type { ScenarioContext } from "../scenario.ts";
+
+/** Shorter timers schedule work. Longer ones do not fit into a run. */
+const TIMEOUT_US = { min: 20_000, max: 60_000_000 };
+/** The periods that faults can aim at. */
+const PERIOD_US = { min: 1_000_000, max: 900_000_000 };
+/** Of each host. Names that contain a number would otherwise never end. */
+const POINTS_MAX = 24;
+const CHAOS_US = { min: 3_000_000, max: 120_000_000 };
+/** The chaos phase of a busy system is cut to about this many events, if that leaves five seconds. */
+const CHAOS_EVENTS = 40_000;
+const BUSY_CHAOS_US = 5_000_000;
+const EXTENDED_EVENTS = 100_000;
+/** Syncs and changes. A crash around a read leaves the same disk as one of these. */
+const DISK_POINTS = /^(sync|write|append|truncate|rename|unlink)(-done)?$/;
+/** Reads before this time load the program, and are no sign of storage. */
+const LOADING_US = 100_000;
+
+type Sighting = { readonly on: When["on"]; readonly name: string; readonly timesUs: number[] };
+
+/** How often a timer of each duration was set, and when for the first time. */
+type Timers = Map<number, { readonly times: number; readonly firstUs: number }>;
+
+type HostLog = {
+  readonly sightings: Map<string, Sighting>;
+  readonly timers: Timers;
+  /** Those of a guest, whose own timers share one timer of the host. */
+  readonly guestTimers: Timers;
+  readonly commands: Set<string>;
+  hasDisk: boolean;
+  readonly peers: Set<string>;
+  hasConnections: boolean;
+  hasDatagrams: boolean;
+};
+
+export type ProfiledRun = {
+  readonly history: readonly HistoryEvent[];
+  readonly events: number;
+  readonly endUs: number;
+  /** When the workload would end if every operation took this long. */
+  readonly workloadEndUs: (operationUs: number) => number;
+};
+
+export class Profiler {
+  readonly #context: ScenarioContext;
+  readonly #logs: Map<string, HostLog> = new Map();
+  readonly #userTimeoutUs: number;
+  /** Of messages and observations, in ascending order. */
+  readonly #activityUs: number[] = [];
+
+  /** To be called before the first event. */
+  constructor(control: Control, context: ScenarioContext, userTimeoutUs: number = STREAM_DEFAULT.userTimeoutUs) {
+    this.#context = { ...context, clients: clientHostsOf(context) };
+    this.#userTimeoutUs = userTimeoutUs;
+    const { world } = control;
+    const before = world.onPoint;
+    world.hasObservationPoints = true;
+    world.onPoint = (...point) => {
+      before?.(...point);
+      const [on, name, incarnation, sender] = point;
+      if (incarnation !== null) this.#see(incarnation.hostName, { on, name, timeUs: world.nowUs }, sender);
+    };
+    world.onTimer = (host, delayUs, isGuest) => {
+      const timers = this.#logOf(host)[isGuest ? "guestTimers" : "timers"];
+      const { times, firstUs } = timers.get(delayUs) ?? { times: 0, firstUs: world.nowUs };
+      timers.set(delayUs, { times: times + 1, firstUs });
+    };
+  }
+
+  profile({ history, events, endUs, workloadEndUs }: ProfiledRun): Profile {
+    const done = pairOperations(history).filter(({ isPending }) => !isPending);
+    const durations = done.map((op) => history[op.return]!.timeUs - history[op.call]!.timeUs).sort((x, y) => x - y);
+    const operationUs = durations[durations.length >> 1] ?? 0;
+    const startUs = history.find(({ type }) => type === "ok")?.timeUs ?? this.#activityUs[0] ?? 0;
+    const idleFromUs = Math.max(startUs, workloadEndUs(operationUs));
+    const isBusyAlone = history.length === 0 || this.#isBusyAfter({ startUs, idleFromUs, endUs });
+    const spanUs = Math.max(1, (isBusyAlone ? endUs : Math.min(endUs, idleFromUs)) - startUs);
+    const names = [...this.#context.nodes, ...(this.#context.clients.length > 0 ? [CLIENTS] : [])];
+    const hosts = Object.fromEntries(names.map((name) => [name, this.#hostProfile(name, { startUs, spanUs, endUs })]));
+    const affordableUs = Math.max(BUSY_CHAOS_US, Math.floor((endUs * CHAOS_EVENTS) / Math.max(1, events)));
+    const bounded = (us: number): number =>
+      roundUp(startUs + Math.max(CHAOS_US.min, Math.min(us, affordableUs, CHAOS_US.max)));
+    const timeouts = timeoutsOf(hosts);
+    const workUs = isBusyAlone
+      ? Math.max(idleFromUs, 20 * (timeouts[timeouts.length >> 1] ?? 0))
+      : idleFromUs - startUs;
+    const chaosUs = { min: bounded(workUs), max: bounded(Math.max(workUs, 2 * (timeouts.at(-1) ?? 0))) };
+    const chaosUsMax = Math.floor((endUs * EXTENDED_EVENTS) / Math.max(1, events));
+    return { startUs, operationUs, isBusyAlone, chaosUs, chaosUsMax, hosts };
+  }
+
+  /** Whether, once the workload has ended, a quarter of the earlier rate of messages and observations goes on. */
+  #isBusyAfter({ startUs, idleFromUs, endUs }: { startUs: number; idleFromUs: number; endUs: number }): boolean {
+    // The first half is left to the last operations.
+    const quietFromUs = Math.floor((idleFromUs + endUs) / 2);
+    if (quietFromUs >= endUs) return false;
+    const during = this.#activityUs.filter((us) => us >= startUs && us < idleFromUs).length;
+    const after = this.#activityUs.filter((us) => us >= quietFromUs).length;
+    return after > 0 && after * 4 * (idleFromUs - startUs) >= during * (endUs - quietFromUs);
+  }
+
+  #hostProfile(
+    name: string,
+    { startUs, spanUs, endUs }: { startUs: number; spanUs: number; endUs: number },
+  ): HostProfile {
+    const { sightings, timers, guestTimers, commands, peers, hasConnections, hasDatagrams, hasDisk } =
+      this.#logOf(name);
+    const sharers = name === CLIENTS ? this.#context.clients.length : 1;
+    const points = [...sightings.values()].flatMap(({ on, name, timesUs }): ProfiledPoint[] => {
+      const times = timesUs.filter((us) => us >= startUs).length;
+      return times === 0 ? [] : [{ on, name, gapUs: Math.ceil((spanUs * sharers) / times) }];
+    });
+    const own = guestTimers.size > 0 ? guestTimers : timers;
+    // The operating system gives up on a connection like a timer of the program.
+    const all = new Map([...own].map(([delayUs, { times }]) => [delayUs, times]));
+    if (hasConnections) all.set(this.#userTimeoutUs, Number.POSITIVE_INFINITY);
+    return {
+      timeoutsUs: usualOfEachOctave(all),
+      points: points.sort((x, y) => x.gapUs - y.gapUs).slice(0, POINTS_MAX),
+      peers: [...peers].sort(),
+      hasConnections,
+      hasDatagrams,
+      hasDisk,
+      periods: periodsOf(own, { sharers, endUs }),
+      commands: [...commands],
+    };
+  }
+
+  #see(host: string, { on, name, timeUs }: Omit<Sighting, "timesUs"> & { timeUs: number }, sender?: string): void {
+    const log = this.#logOf(host);
+    if (on === "command" && log.commands.size < POINTS_MAX) log.commands.add(name);
+    if (on === "command" || (on === "message" && sender === host)) return;
+    log.hasDisk ||= on === "disk" && (DISK_POINTS.test(name) || timeUs > LOADING_US);
+    if (on === "message" || on === "observation") this.#activityUs.push(timeUs);
+    if (on === "message" && sender !== undefined) {
+      for (const [end, peer] of [[log, sender] as const, [this.#logOf(sender), host] as const]) {
+        end.peers.add(this.#roleOf(peer));
+        end[name === "stream" ? "hasConnections" : "hasDatagrams"] = true;
+      }
+    }
+    if (name === "" || (on === "disk" && !DISK_POINTS.test(name))) return;
+    const sighting = log.sightings.get(`${on} ${name}`) ?? { on, name, timesUs: [] };
+    log.sightings.set(`${on} ${name}`, sighting);
+    sighting.timesUs.push(timeUs);
+  }
+
+  #roleOf(host: string): string {
+    return this.#context.clients.includes(host) ? CLIENTS : host;
+  }
+
+  #logOf(host: string): HostLog {
+    const role = this.#roleOf(host);
+    const log = this.#logs.get(role) ?? {
+      sightings: new Map(),
+      timers: new Map(),
+      guestTimers: new Map(),
+      commands: new Set(),
+      hasDisk: false,
+      peers: new Set(),
+      hasConnections: false,
+      hasDatagrams: false,
+    };
+    this.#logs.set(role, log);
+    return log;
+  }
+}
+
+/** The timeout of a request is set more often than that. The longest periods are kept. */
+function periodsOf(timers: Timers, { sharers, endUs }: { sharers: number; endUs: number }): Period[] {
+  return [...timers]
+    .filter(([us, { times }]) => us >= PERIOD_US.min && us <= PERIOD_US.max && times <= sharers * (endUs / us + 2))
+    .map(([periodUs, { firstUs }]) => ({ periodUs, firstUs: firstUs + periodUs }))
+    .sort((x, y) => y.periodUs - x.periodUs)
+    .slice(0, POINTS_MAX);
+}
+
+/** Randomized timers have many durations. Of those within a factor of two, the most frequent or the longest is kept. */
+function usualOfEachOctave(counts: ReadonlyMap<number, number>): number[] {
+  const usual = new Map<number, readonly [delayUs: number, times: number]>();
+  for (const [delayUs, times] of [...counts].sort(([x], [y]) => x - y)) {
+    if (delayUs < TIMEOUT_US.min || delayUs > TIMEOUT_US.max) continue;
+    const octave = Math.clz32(delayUs);
+    if (times >= (usual.get(octave)?.[1] ?? 0)) usual.set(octave, [delayUs, times]);
+  }
+  return [...usual.values()].map(([delayUs]) => delayUs);
+}
+
+function roundUp(us: number): number {
+  return Math.ceil(us / 100_000) * 100_000;
+}

@@ -1,0 +1,132 @@
+/**
+ * Late is not never: a run that has missed a deadline goes on, to find out whether the system recovers.
+ *
+ * Its outcome is taken at the deadline, so its digest, history, trace and signature do not depend on what follows.
+ * The overtime only adds a line to the evidence, and decides its kinds.
+ */
+import type { Evidence, Verdict } from "../../checkers/verdict.ts";
+import { noteProgress } from "../../runtime/progress.ts";
+import type { World } from "../../sim/world.ts";
+import type { RunOutcome } from "../result.ts";
+
+/** Users store this kind, so keep its words. */
+export const LATE_KIND = "recovered after the deadline";
+
+/** A wait that has passed its deadline. */
+export type Wait = {
+  /** The time from which the deadline counts. */
+  readonly startUs: number;
+  /** The field of `limits` that holds the deadline, if it is not a condition's `withinUs`. */
+  readonly limit?: string;
+  /** What was wrong at the deadline. */
+  readonly reason: string;
+  /** What is still wrong, or null. */
+  readonly pending: () => string | null;
+  readonly kinds?: () => readonly string[] | undefined;
+};
+
+type Stage = {
+  readonly world: World;
+  readonly overtimeUs: number;
+  readonly eventsMax: number;
+  /** Resolves to false if the run has ended. */
+  readonly runUntil: (timeUs: number) => Promise<boolean>;
+};
+
+/** The overtime may take twice the events of the run before it, and at least this many. */
+const EVENTS_MIN = 10_000;
+const STEP_US_MIN = 50_000;
+/** Waits are polled at this fraction of their length. */
+const STEPS = 200;
+
+export class Overtime {
+  readonly #outcome: RunOutcome;
+  readonly #missed: Verdict;
+  readonly #stage: Stage;
+  #firstReason: string | null = null;
+  /** The longest wait that came to its end. */
+  #longest: { readonly tookUs: number; readonly wait: Wait } | null = null;
+  #unmet: { readonly tookUs: number; readonly reason: string; readonly kinds: Evidence["kinds"] } | null = null;
+
+  /** `missed` is the verdict in `outcome` that says that the deadline has passed. */
+  constructor(outcome: RunOutcome, missed: Verdict, stage: Stage) {
+    const { result, history, prints, trace } = outcome;
+    const copies = { result: structuredClone(result), history: [...history], prints: [...prints], trace: [...trace] };
+    this.#outcome = { ...outcome, ...copies };
+    this.#missed = missed;
+    this.#stage = stage;
+    const { world } = stage;
+    world.eventsMax = Math.min(stage.eventsMax, world.eventCount + Math.max(2 * world.eventCount, EVENTS_MIN));
+  }
+
+  /** Resolves to whether the wait came to its end. The run's later phases may then miss their deadlines too. */
+  async extend(wait: Wait): Promise<boolean> {
+    const { world, overtimeUs, runUntil } = this.#stage;
+    const endUs = world.nowUs + overtimeUs;
+    const tookUs = (): number => world.nowUs - wait.startUs;
+    let last = wait.reason;
+    this.#firstReason ??= last;
+    this.#unmet = { tookUs: tookUs(), reason: last, kinds: undefined };
+    for (let goesOn = true; goesOn && world.nowUs < endUs; ) {
+      // A run that has already failed must not become unknown by exceeding its real time.
+      noteProgress();
+      goesOn = await runUntil(Math.min(endUs, world.nowUs + Math.max(STEP_US_MIN, Math.ceil(tookUs() / STEPS))));
+      const pending = wait.pending();
+      if (pending === null) {
+        if (tookUs() > (this.#longest?.tookUs ?? 0)) this.#longest = { tookUs: tookUs(), wait };
+        this.#unmet = null;
+        return true;
+      }
+      last = pending;
+    }
+    this.#unmet = { tookUs: tookUs(), reason: last, kinds: wait.kinds?.() };
+    return false;
+  }
+
+  /** `isCut`: something other than a deadline has ended the overtime. */
+  outcome(isCut: boolean): RunOutcome {
+    const { result, verdicts } = this.#outcome;
+    const missed = this.#missed;
+    const at = verdicts.findIndex(({ verdict }) => verdict === missed);
+    if (missed.kind !== "invalid" || at < 0) return this.#outcome;
+    const evidence = this.#amended(missed.evidence, isCut);
+    const property = result.properties[at]!; // the two lists are made together
+    const notes = property.reason.slice(missed.evidence.lines.join("\n").length);
+    const properties = result.properties.with(at, { ...property, reason: evidence.lines.join("\n") + notes });
+    const amended = verdicts.with(at, { name: property.name, verdict: { ...missed, evidence } });
+    return { ...this.#outcome, result: { ...result, properties }, verdicts: amended };
+  }
+
+  #amended(evidence: Evidence, isCut: boolean): Evidence {
+    const cut = "another failure or the limit on events ended the run";
+    if (this.#unmet !== null) {
+      const { tookUs, reason, kinds } = this.#unmet;
+      const end = isCut ? `, when ${cut}` : "";
+      const isSaid = evidence.lines.some((line) => line.endsWith(reason));
+      const line = `It had not recovered after ${seconds(tookUs)}${end}${isSaid ? "." : `: ${reason}`}`;
+      // Reports expect the differences right after the first line.
+      const lines = evidence.lines.toSpliced(1 + (evidence.differences?.length ?? 0), 0, line);
+      return { ...evidence, lines, ...(kinds?.length && { kinds: [...new Set(kinds)] }) };
+    }
+    const { tookUs, wait } = this.#longest!; // no wait is unmet, and there was one
+    const limit = wait.limit === undefined ? "" : ` (limits.${wait.limit} outside a ready workload)`;
+    const effect = isCut ? `be enough for that${limit}, but then ${cut}` : `pass${limit}`;
+    const line = `It recovered after ${seconds(tookUs)}, which is too late. withinUs: ${enough(tookUs)} would ${effect}.`;
+    const [first = "", ...rest] = evidence.lines;
+    const details = rest.filter((each) => each !== this.#firstReason);
+    const lines = [line, `At the deadline: ${this.#firstReason}`, ...details];
+    // The differences are those of the deadline, so they stay behind its line.
+    return { ...evidence, lines, differences: [], signatureLine: first, kinds: [LATE_KIND] };
+  }
+}
+
+function seconds(us: number): string {
+  return `${us < 10_000_000 ? Math.round(us / 100_000) / 10 : Math.round(us / 1_000_000)} s`;
+}
+
+/** A tenth more, since the deadline moves the polls, rounded up to two digits and written as in a program. */
+function enough(tookUs: number): string {
+  const us = Math.ceil(tookUs * 1.1);
+  const unit = Number("1".padEnd(String(us).length - 1, "0"));
+  return String(Math.ceil(us / unit) * unit).replace(/\B(?=(\d{3})+$)/g, "_");
+}

@@ -1,0 +1,42 @@
+/** A run as a behaviour of its specification, in Apalache's Informal Trace Format (its ADR-015). */
+import { behaviourOf, counterexampleToItf, type Observation } from "../../tla/index.ts";
+import { contextOf } from "../resolve.ts";
+import type { RunOutcome } from "../result.ts";
+import type { Scenario, Specification } from "../scenario.ts";
+import type { Settings } from "../settings.ts";
+import { specificationModel, variantOf } from "./validate.ts";
+
+/**
+ * The scenario, and what its runs tell of their steps. The steps are kept as the validation hears them, so a run must
+ * be validated.
+ */
+export function listened(
+  scenario: Scenario,
+  specification: Specification,
+): { readonly scenario: Scenario; readonly observations: readonly Observation[] } {
+  const observations: Observation[] = [];
+  const observe: Specification["observe"] = (control, context, tell) =>
+    specification.observe(control, context, (observation, label) => {
+      if (label === undefined) observations.push(observation);
+      tell(observation, label);
+    });
+  return { scenario: { ...scenario, specification: { ...specification, observe, isBatched: false } }, observations };
+}
+
+/** The text of the document. Null where the steps of the run leave its states open. */
+export function toItf(
+  specification: Specification,
+  { result }: Pick<RunOutcome, "result">,
+  observations: readonly Observation[],
+  naming: Pick<Scenario, "nodeNames"> = {},
+): string | null {
+  const context = contextOf(result.input.settings as Settings, naming);
+  const variant = variantOf(specification, context);
+  const behaviour = behaviourOf(specificationModel(variant, context), observations);
+  if (behaviour === null) return null;
+  const document = counterexampleToItf(behaviour) as { readonly "#meta": object };
+  const { scenario, seed, digest } = result;
+  const meta = { ...document["#meta"], source: `${variant.module}.tla`, scenario, seed, digest };
+  const end = behaviour.mismatch === undefined ? {} : { mismatch: behaviour.mismatch };
+  return `${JSON.stringify({ ...document, "#meta": { ...meta, ...end } })}\n`;
+}

@@ -1,0 +1,103 @@
+/** Finds the modules of a scenario's TLA+ specification: those that Seedbed includes, or a project's own. */
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { quoted, shownPath, UsageError } from "../../runtime/errors.ts";
+import { findWithExtension } from "../../runtime/find-file.ts";
+import { toolRoot } from "../../runtime/version.ts";
+
+type Modules = { readonly folder: string; readonly module: string };
+type Specification = Modules & { readonly also?: readonly Modules[] };
+type Specified = { readonly specification?: Specification };
+
+/** A specification cannot be used, whatever the seed. */
+export class SpecificationError extends UsageError {
+  constructor({ module }: Modules, problem: string) {
+    super(`The specification ${quoted(module)} cannot be used: ${problem}`);
+  }
+}
+
+export function partsOf({ specification }: Specified): readonly Modules[] {
+  return specification === undefined ? [] : [specification, ...(specification.also ?? [])];
+}
+
+/** Whether the modules are among those that Seedbed includes. */
+export function isIncluded({ folder, module }: Modules): boolean {
+  return /^\w[\w/-]*$/.test(folder) && includedFolders(folder).some((each) => hasModule(each, module));
+}
+
+export function hasOwnSpecification(scenario: Specified): boolean {
+  return !partsOf(scenario).every(isIncluded);
+}
+
+/**
+ * Makes the folders of a project's own modules absolute, so that they stay valid in scenarios that other files derive
+ * from this one. `fileOf` returns the scenario's file.
+ */
+export function withAbsoluteFolders<T extends Specified>(scenario: T, fileOf: () => string | null): T {
+  const isSettled = (part: Modules): boolean => path.isAbsolute(part.folder) || isIncluded(part);
+  if (partsOf(scenario).every(isSettled)) return scenario;
+  const file = fileOf();
+  const base = file === null ? process.cwd() : path.dirname(path.resolve(file));
+  const [main, ...also] = partsOf(scenario).map((part) =>
+    isSettled(part) ? part : { ...part, folder: findFolder(part, base) },
+  );
+  return { ...scenario, specification: { ...main, ...(also.length === 0 ? {} : { also }) } };
+}
+
+/** The folder that has the root module. Throws SpecificationError. */
+export function specificationFolder(part: Modules): string {
+  const folder = findFolder(part, process.cwd());
+  if (hasModule(folder, part.module)) return folder;
+  const missing = fs.existsSync(folder) ? `file ${path.join(folder, part.module)}.tla` : `folder ${folder}`;
+  throw new SpecificationError(
+    part,
+    `there is no ${shownPath(missing)}.\nSet specification.folder to a path from the scenario's file, such as "./specs", and module to a file in it, without ".tla".`,
+  );
+}
+
+/** Throws SpecificationError if a root module is missing, whether or not this run would be validated. */
+export function demandSpecification(scenario: Specified): void {
+  for (const part of partsOf(scenario)) specificationFolder(part);
+}
+
+/** A hash of the project's own modules and configurations; undefined if the scenario has none. */
+export function hashSpecification(scenario: Specified): string | undefined {
+  const own = partsOf(scenario).filter((part) => !isIncluded(part));
+  if (own.length === 0) return undefined;
+  const hash = createHash("sha256");
+  for (const folder of own.map(specificationFolder))
+    for (const name of fs.readdirSync(folder).sort()) {
+      const file = path.join(folder, name);
+      if (/\.(tla|cfg)$/i.test(name) && fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true)
+        hash.update(`${name}\0`).update(fs.readFileSync(file)).update("\0");
+    }
+  return hash.digest("hex");
+}
+
+/** Without the module, returns the folder in which it was most likely meant to be. */
+function findFolder(part: Modules, base: string): string {
+  const { folder, module } = part;
+  if (path.isAbsolute(folder)) return folder;
+  const own = [path.resolve(base, folder), ...[base, projectOf(base)].map((root) => specsIn(root, folder))];
+  // Paths from the package's tla/specs stay valid, as the last choice.
+  const folders = [...(isIncluded(part) ? [] : own), ...includedFolders(folder)];
+  return folders.find((each) => hasModule(each, module)) ?? own.find((each) => fs.existsSync(each)) ?? own[0]!;
+}
+
+function projectOf(folder: string): string {
+  const parent = path.dirname(folder);
+  return parent === folder || fs.existsSync(path.join(folder, "package.json")) ? folder : projectOf(parent);
+}
+
+function includedFolders(name: string): string[] {
+  return [toolRoot(), path.dirname(toolRoot())].map((root) => specsIn(root, name));
+}
+
+function specsIn(root: string, name: string): string {
+  return path.join(root, "tla", "specs", name);
+}
+
+function hasModule(folder: string, module: string): boolean {
+  return findWithExtension(path.join(folder, module), ".tla") !== undefined;
+}

@@ -1,0 +1,90 @@
+/** Programs that crash again and again until the end of a run. Other nodes may hide that from the clients. */
+import type { Control } from "../../sim/control.ts";
+import { RESTART_US_MAX } from "../../sim/crashes.ts";
+import type { Machine } from "../../sim/machine.ts";
+import { unknownVerdict } from "../checks.ts";
+import { faultBefore, type Stuck, stuckVerdict } from "./stuck.ts";
+
+export const CRASH_LOOP_PROPERTY = "no-crash-loop";
+
+/** A node gets this many further boots to come back. */
+const CHANCES = 3;
+const STEP_US = 250_000;
+const LINES_SHOWN = 5;
+const FRAME = /^\s+at /;
+
+export type CrashLoopRules = {
+  readonly nodes: readonly string[];
+  /** When a crash loop fails the run. Null if it never does: it is then unknown. */
+  readonly deadlineUs: number | null;
+};
+
+/** Runs on until each program in a crash loop has come back, or has used its chances and passed the deadline. */
+export async function awaitCrashLoops(
+  control: Control,
+  { nodes, deadlineUs }: CrashLoopRules,
+  runUntil: (timeUs: number) => Promise<boolean>,
+): Promise<void> {
+  // One crash of a guest may be the first of a slow loop.
+  const isInDoubt = (machine: Machine): boolean =>
+    machine.crashes.isLooping(control.nowUs, machine.crashes.guest === "service" ? 1 : undefined);
+  while (deadlineUs !== null && control.nowUs < deadlineUs && candidates(control, nodes).some(isInDoubt))
+    if (!(await runUntil(Math.min(deadlineUs, control.nowUs + STEP_US)))) return;
+  const before = new Map(looping(control, nodes).map((machine) => [machine, machine.incarnationNumber]));
+  const endUs = control.nowUs + (CHANCES + 1) * RESTART_US_MAX;
+  const isOpen = (machine: Machine): boolean =>
+    machine.incarnationNumber <= (before.get(machine) ?? Infinity) + CHANCES;
+  while (control.nowUs < endUs && looping(control, nodes).some(isOpen))
+    if (!(await runUntil(control.nowUs + STEP_US))) return;
+}
+
+/** `isOverdue`: the run has missed a deadline, so clients have noticed. */
+export function judgeCrashLoops(control: Control, { nodes, deadlineUs }: CrashLoopRules, isOverdue: boolean): Stuck {
+  const machines = looping(control, nodes);
+  // A program may be right not to start while a host that it needs is down or damaged.
+  const isExcused = control.hosts.some(({ isHeldDown, disk }) => isHeldDown || disk.lastingHarm.length > 0);
+  const fails = ({ name, crashes }: Machine): boolean => {
+    if (deadlineUs === null || isExcused || crashes.guest === "script") return false;
+    if (isOverdue) return crashes.guest === "service";
+    // Otherwise it may end by design.
+    return control.nowUs >= deadlineUs && !crashes.isClean && faultBefore(control, name, crashes.firstUs) !== null;
+  };
+  const failing = machines.find(fails);
+  const notes = machines.filter((machine) => machine !== failing).map(sentenceOf);
+  if (failing !== undefined) return { verdict: cannotRestart(control, failing), notes };
+  return { verdict: notes[0] === undefined ? undefined : unknownVerdict(CRASH_LOOP_PROPERTY, 0, notes[0]), notes };
+}
+
+function sentenceOf({ name, crashes }: Machine): string {
+  const [error, ...frames] = crashes.cause.split("\n");
+  const place = frames.find((line) => FRAME.test(line))?.trim();
+  return `${name} never came back from a crash loop: ${[error, place].join(" ").trim()}`;
+}
+
+function cannotRestart(control: Control, { name, crashes }: Machine): Stuck["verdict"] {
+  const fault = faultBefore(control, name, crashes.firstUs);
+  const [status = ""] = crashes.cause.split("\n");
+  const lines = crashes.lastOutput?.lines() ?? [];
+  // An error that was printed with its stack and fields ends with indented lines and a brace.
+  const at = lines.findLastIndex((line) => /^[^\s}\])]/.test(line));
+  const words = lines[at] ?? status;
+  const start = Math.max(0, Math.min(at, lines.length - LINES_SHOWN));
+  const shown = lines.length > 1 ? lines.slice(start, start + LINES_SHOWN) : [];
+  return stuckVerdict(CRASH_LOOP_PROPERTY, `exits at every start: ${words.replace(/^[\d/:.TZ -]+/, "")}`, [
+    `${name} exits at every start${fault === null ? ", without any fault" : ` since ${fault}`}: ${words}`,
+    `It ended ${crashes.count} times in a row, last with ${status}${shown.length > 0 ? ", after this output:" : "."}`,
+    ...shown.map((line) => `  | ${line}`),
+  ]);
+}
+
+function looping(control: Control, nodes: readonly string[]): Machine[] {
+  return candidates(control, nodes).filter(({ crashes }) => crashes.isLooping(control.nowUs));
+}
+
+/** A node whose disk was damaged for good may be right to refuse to start. */
+function candidates(control: Control, nodes: readonly string[]): Machine[] {
+  return control.hosts.filter(
+    ({ name, crashes, isHeldDown, disk }) =>
+      (nodes.includes(name) || crashes.guest === "service") && !isHeldDown && disk.lastingHarm.length === 0,
+  );
+}

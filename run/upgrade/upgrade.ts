@@ -1,0 +1,48 @@
+/**
+ * The end of an upgrade: healing moves the remaining hosts to the new version. It does so only if a fault has begun the
+ * upgrade, so that shrinking and explaining can tell whether a failure needs it.
+ */
+import type { FaultStats } from "../../nemesis/index.ts";
+import type { Versions } from "../../nemesis/rollout.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Scenario, ScenarioContext } from "../scenario.ts";
+
+/** How long a program may take to exit after SIGTERM, as under Docker. */
+const GRACE_US = 10_000_000;
+const POLL_US = 10_000;
+
+export function hasOldVersion(upgrade: Scenario["upgrade"], node: string): boolean {
+  return upgrade !== undefined && (upgrade.nodes?.includes(node) ?? true);
+}
+
+/** The options of plans; none for a scenario with one version. */
+export function versionsOf({ upgrade }: Scenario, context: ScenarioContext): { readonly versions?: Versions } {
+  if (upgrade === undefined) return {};
+  const nodes = context.nodes.filter((node) => hasOldVersion(upgrade, node));
+  return { versions: { nodes, allowsRollbacks: upgrade.allowsRollbacks ?? false } };
+}
+
+export function wasUpgraded(stats: FaultStats): boolean {
+  return (stats["upgrade"]?.effective ?? 0) > 0;
+}
+
+export function installNewVersion(control: Control): void {
+  for (const machine of control.hosts) if (machine.installedVersion === "old") machine.install("new");
+}
+
+/** Restarts the hosts that still run the old version. `runUntil` resolves to false if the run has ended. */
+export async function finishUpgrade(control: Control, runUntil: (timeUs: number) => Promise<boolean>): Promise<void> {
+  const machines = control.hosts.filter(({ runningVersion }) => runningVersion === "old");
+  for (const machine of machines) {
+    machine.isHeldDown = true;
+    machine.stop();
+  }
+  const endUs = control.nowUs + GRACE_US;
+  while (control.nowUs < endUs && machines.some(({ state }) => state !== "down"))
+    if (!(await runUntil(control.nowUs + POLL_US))) return;
+  for (const machine of machines) {
+    machine.end("kill", "did not end when it was asked");
+    machine.isHeldDown = false;
+    machine.boot(false);
+  }
+}

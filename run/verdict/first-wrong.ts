@@ -1,0 +1,85 @@
+/** Where in a history a check begins to fail. */
+import type { HistoryEvent } from "../../checkers/history.ts";
+import type { Evidence, Verdict } from "../../checkers/verdict.ts";
+import { installGuards } from "../../runtime/guards.ts";
+import { guarded } from "../definition/checked-scenario.ts";
+import { chaosEndUs, contextOf } from "../resolve.ts";
+import type { RunOutcome } from "../result.ts";
+import type { Scenario } from "../scenario.ts";
+import type { Settings } from "../settings.ts";
+import { troubleOf } from "./run-error.ts";
+import { underGuards } from "../definition/under-guards.ts";
+
+const STEPS_MAX = 5_000_000;
+
+export type FirstWrong = {
+  /** The index of the entry with which the history became wrong: up to the one before, it lacks this violation. */
+  readonly entry: number;
+  /** What the check says of the history up to there. */
+  readonly evidence: Evidence;
+};
+
+/**
+ * Asks the check that failed first about the beginnings of the history. Null when no check of the history failed, or
+ * when it threw at a part of one.
+ */
+export function firstWrong(
+  scenario: Scenario,
+  { result, history }: Pick<RunOutcome, "result" | "history">,
+): FirstWrong | null {
+  const removeGuards = installGuards();
+  try {
+    const sound = guarded(underGuards(scenario, result.seed));
+    const failed = result.properties.find(({ verdict }) => verdict === "invalid");
+    const check = sound.checks.find(({ name }) => name === failed?.name);
+    if (check === undefined) return null;
+    const context = contextOf(result.input.settings as Settings, scenario);
+    const judge = (length: number): Verdict =>
+      check.check({ ...context, history: history.slice(0, length), stepsMax: STEPS_MAX });
+    const whole = judge(history.length);
+    if (whole.kind !== "invalid") return null;
+    const found = bisect(history, whole.evidence, judge);
+    const isEarly = history.some(
+      ({ index, timeUs }) => index === found.entry && timeUs <= chaosEndUs(context.settings),
+    );
+    const needsFinal = scenario.checks?.find(({ name }) => name === check.name)?.needsFinal === true;
+    // Such a check takes the last reads of a beginning for the final ones, and may blame a read that was allowed.
+    if (needsFinal && isEarly) return endOfProof(history, whole.evidence);
+    // The steps must end at an operation that the description of the failure names.
+    const isNamed = history.some((event) => event.index === found.entry && endsAnyOf(whole.evidence, event));
+    const isOther = String(found.evidence.kinds) !== String(whole.evidence.kinds);
+    return (isOther && !isNamed && endOfProof(history, whole.evidence)) || found;
+  } catch (error) {
+    if (troubleOf(error) === null) throw error;
+    return null;
+  } finally {
+    removeGuards();
+  }
+}
+
+function endOfProof(history: readonly HistoryEvent[], evidence: Evidence): FirstWrong | null {
+  const last = history.findLast((event) => endsAnyOf(evidence, event));
+  return last === undefined ? null : { entry: last.index, evidence };
+}
+
+function endsAnyOf({ proof }: Evidence, { type, process, timeUs }: HistoryEvent): boolean {
+  return type !== "invoke" && proof.some((each) => each.process === process && each.returnUs === timeUs);
+}
+
+function bisect(history: readonly HistoryEvent[], whole: Evidence, judge: (length: number) => Verdict): FirstWrong {
+  let [right, wrong, evidence] = [0, history.length, whole];
+  while (wrong - right > 1) {
+    const middle = (right + wrong) >> 1;
+    const found = judge(middle);
+    if (found.kind === "invalid" && isSameViolation(found.evidence, whole))
+      [wrong, evidence] = [middle, found.evidence];
+    else right = middle;
+  }
+  return { entry: history[wrong - 1]!.index, evidence };
+}
+
+/** A beginning may have another violation than the reported one, or fail only because the rest is missing. */
+function isSameViolation(part: Evidence, whole: Evidence): boolean {
+  if (whole.proof.length === 0) return part.lines[0] === whole.lines[0];
+  return part.proof.some(({ call }) => whole.proof.some((each) => each.call === call));
+}

@@ -1,0 +1,287 @@
+/**
+ * From what a run left to its verdict: every property with its own, the worst of them for the run, and the numbers of
+ * its floors.
+ */
+import type { Mismatch } from "../../checkers/differences.ts";
+import type { HistoryEvent } from "../../checkers/history.ts";
+import type { Verdict } from "../../checkers/verdict.ts";
+import { noWriteReason, writesOf } from "../../checkers/writes.ts";
+import { bootKey, doubtOfSharing, uncaughtOrigins } from "../../runtime/event-hooks.ts";
+import type { Undecided } from "../../runtime/undecided.ts";
+import { shortfallsOf } from "../clients/catch-up.ts";
+import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
+import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
+import { measure } from "./measure.ts";
+import { isGiven } from "../definition/optional-parts.ts";
+import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "../scenario.ts";
+import type { Properties } from "../../sim/properties.ts";
+import type { FaultWindow, PropertyResult, RunVerdict, Thrown } from "../result.ts";
+import type { Stuck } from "../stuck/stuck.ts";
+import { type Trouble, troubleOf } from "./run-error.ts";
+import { type RunValidation, SPECIFICATION_PROPERTY } from "../specification/validation.ts";
+
+/** Unknown when a plan that was given struck with none of its faults: the run says nothing about it. */
+export const PLAN_PROPERTY = "plan-struck";
+
+export type Judgement = {
+  readonly verdict: RunVerdict;
+  readonly properties: readonly PropertyResult[];
+  readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
+  readonly counts: { readonly [name: string]: number };
+  readonly sometimes: { readonly [name: string]: boolean };
+};
+
+type Evidence = {
+  readonly scenario: Scenario;
+  readonly context: ScenarioContext;
+  readonly history: readonly HistoryEvent[];
+  readonly watch: Watch;
+  readonly properties: Properties;
+  readonly liveness: Verdict | null;
+  /** What `eventually` came to, each by its name. */
+  readonly eventually: readonly Verdict[];
+  /** What a live run found after its faults had ended. */
+  readonly recovery?: readonly Verdict[];
+  readonly bounds: readonly { readonly name: string; readonly reason: string }[];
+  readonly windows: readonly FaultWindow[];
+  readonly limits: Pick<Limits, "checkerStepsMax">;
+  readonly validation: RunValidation | null;
+  readonly isSpecificationAlone: boolean;
+  /** What ended the run: then nothing was seen to its end, and no check is asked. */
+  readonly trouble: Trouble | null;
+  /** Why none of the faults of a plan that must strike did; null when one did, or none has to. */
+  readonly idlePlan: string | null;
+  /** The scenario is an upgrade test, and no host was upgraded. */
+  readonly lacksUpgrade?: boolean;
+  /** A single run needs a successful write. A campaign requires one of all its runs together. */
+  readonly mustWrite?: boolean;
+  /** The only property that counts where nothing fails; null for all of them. */
+  readonly soleProperty: string | null;
+  /** The only property that is asked for; null for all of them. */
+  readonly soughtProperty: string | null;
+  /** The run has final operations, and ended before all had completed. */
+  readonly lacksFinal?: boolean;
+  /** What clients threw, for a run that is too thin. */
+  readonly thrown: readonly Thrown[];
+  /** What else may explain a run that does not hold. */
+  readonly notes?: readonly string[];
+  /** About programs that cannot restart, and about loops that never wait. */
+  readonly stuck?: readonly Stuck[];
+  /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
+  readonly undecided?: Undecided | undefined;
+};
+
+type NamedVerdict = { readonly name: string; readonly verdict: Verdict; readonly monitor: boolean };
+
+export function judge(evidence: Evidence): Judgement {
+  const { history, watch, context } = evidence;
+  const troubles: Trouble[] = evidence.trouble === null ? [] : [evidence.trouble];
+  const named: NamedVerdict[] = evidence.isSpecificationAlone ? [] : allButSpecification(evidence, troubles);
+  if (evidence.validation !== null && evidence.trouble === null)
+    named.push({ name: SPECIFICATION_PROPERTY, verdict: evidence.validation.verdict(), monitor: true });
+  const measured = measure(history, evidence.windows, context.clients.length);
+  const own = evidence.trouble === null ? inTrouble(troubles, () => watch.counts?.() ?? {}) : {};
+  const counts = { ...measured, ...own };
+  const reached = evidence.trouble === null ? inTrouble(troubles, () => watch.sometimes?.(endOf(evidence))) : {};
+  const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
+  // First, as the cause of what else has failed.
+  named.unshift(...troubles.map(troubled), ...stuckIn(evidence, "invalid"));
+  const { soleProperty } = evidence;
+  const hasFailed = named.some(({ verdict }) => verdict.kind === "invalid");
+  const refusal = troubles.length === 0 ? endedByRefusal(evidence.properties) : undefined;
+  const undecided = evidence.undecided ?? refusal ?? doubtOfSharing(evidence.properties, hasFailed);
+  if (undecided !== undefined) {
+    const { property: name, cause, remedy } = undecided;
+    const verdict = unknownVerdict(name, history.length, `${cause}\n${remedy}`);
+    return { ...judgedBy([{ name, verdict, monitor: false }]), counts, sometimes };
+  }
+  if (soleProperty !== null && !hasFailed) return { ...judgedBy([soleNamed(named, soleProperty)]), counts, sometimes };
+  const thin = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
+  if (!hasFailed) {
+    // First, as the root of what the checks could not say.
+    named.unshift(...stuckIn(evidence, "unknown"), ...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
+  }
+  const stuckNotes = (evidence.stuck ?? []).flatMap((each) => each.notes);
+  const notes = [...denialNotes(evidence.properties), ...stuckNotes, ...(evidence.notes ?? [])];
+  return { ...withNotes(judgedBy(named), notes), counts, sometimes };
+}
+
+function stuckIn({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVerdict[] {
+  return stuck.flatMap(({ verdict }) =>
+    verdict?.kind === kind ? [{ name: verdict.checker, verdict, monitor: false }] : [],
+  );
+}
+
+/** Adds them to the reason of the deciding property, and not to its evidence, which signatures are made of. */
+function withNotes<T extends Pick<Judgement, "verdict" | "properties">>(judged: T, notes: readonly string[]): T {
+  const deciding = judged.properties.find(
+    ({ verdict }) => verdict === (judged.verdict === "failed" ? "invalid" : "unknown"),
+  );
+  if (deciding === undefined) return judged;
+  const added = notes.filter((note) => !deciding.reason.includes(note)).map((note) => NOTE + note);
+  const noted = { ...deciding, reason: [deciding.reason, ...added].join("\n") };
+  return { ...judged, properties: judged.properties.map((each) => (each === deciding ? noted : each)) };
+}
+
+function endOf({ history, windows }: Evidence): RunEnd {
+  return { history: [...history], faultWindows: windows };
+}
+
+function judgedBy(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "sometimes"> {
+  return {
+    verdict: worst(named),
+    properties: named.map(({ name, verdict, monitor }) => ({
+      name,
+      verdict: verdict.kind,
+      reason: reasonOf(verdict),
+      monitor,
+    })),
+    verdicts: named.map(({ name, verdict }) => ({ name, verdict })),
+  };
+}
+
+/** What is only listed when it is violated (a claim of the system, an uncaught error) held when it is not there. */
+function soleNamed(named: readonly NamedVerdict[], name: string): NamedVerdict {
+  return named.find((each) => each.name === name) ?? { name, verdict: validVerdict(name, 0), monitor: true };
+}
+
+/** Asks a function of the scenario; its trouble is noted, and nothing else of the judgement is lost. */
+function inTrouble<T>(troubles: Trouble[], ask: () => T): T | null {
+  try {
+    return ask();
+  } catch (error) {
+    const trouble = troubleOf(error);
+    if (trouble === null) throw error;
+    if (!troubles.some(({ property }) => property === trouble.property)) troubles.push(trouble);
+    return null;
+  }
+}
+
+function troubled({ property, lines }: Trouble): NamedVerdict {
+  return { name: property, verdict: invalidVerdict(property, 0, lines), monitor: false };
+}
+
+/** What makes a pass vacuous: no property at all, no successful write, a plan without effect, or no upgrade. */
+function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
+  const { idlePlan, history, scenario, mustWrite, thrown } = evidence;
+  const unwritten = mustWrite === true ? noWriteReason(writesOf(history, scenario.floors?.writes)) : null;
+  const unknown = (name: string, reason: string): NamedVerdict => ({
+    name,
+    verdict: unknownVerdict(name, history.length, reason),
+    monitor: false,
+  });
+  return [
+    ...(named.length === 0
+      ? [unknown("something-judged", "nothing was checked: the scenario has no checks, and no monitor was enabled")]
+      : []),
+    ...(unwritten === null ? [] : [unknown("write-succeeded", unwritten + firstThrown(thrown))]),
+    ...(idlePlan === null ? [] : [unknown(PLAN_PROPERTY, idlePlan)]),
+    ...(evidence.lacksUpgrade === true
+      ? [unknown("upgraded", 'no host was upgraded, so only the old version ran: the plan needs an "upgrade" fault')]
+      : []),
+  ];
+}
+
+/** Without a workload, the floor also counts what the monitors judged, and each condition that came true. */
+function tooLittle(evidence: Evidence, named: readonly NamedVerdict[], completed: number): NamedVerdict | null {
+  const { scenario, eventually } = evidence;
+  if (isGiven(scenario.operations)) return tooFewOperations(evidence, completed);
+  const monitors = named.filter(({ monitor }) => monitor);
+  const judged = monitors.reduce((sum, { verdict }) => sum + verdict.operations, completed + eventually.length);
+  const floor = scenario.floors?.operationsMin ?? 1;
+  if (named.length === 0 || judged >= floor) return null;
+  const name = "enough-operations";
+  const reason = `the scenario has no operations, and its monitors checked ${judged === 0 ? "nothing" : `only ${judged}`}; a pass requires at least ${floor}`;
+  return { name, verdict: unknownVerdict(name, judged, reason), monitor: false };
+}
+
+function tooFewOperations({ scenario, history, thrown }: Evidence, total: number): NamedVerdict | null {
+  const name = "enough-operations";
+  const whole = { prefix: "", completed: total, floor: scenario.floors?.operationsMin ?? 1 };
+  const { prefix, completed, floor } = shortfallsOf(scenario.floors, history)[0] ?? whole;
+  if (completed >= floor) return null;
+  const reason = `only ${completed} ${prefix && `${prefix}* `}operation${completed === 1 ? "" : "s"} completed; a pass requires at least ${floor}${firstThrown(thrown)}`;
+  return { name, verdict: unknownVerdict(name, completed, reason), monitor: false };
+}
+
+function firstThrown([first]: readonly Thrown[]): string {
+  if (first === undefined) return "";
+  return `; invoke threw ${first.times === 1 ? "once" : `${first.times} times`} ${first.error}`;
+}
+
+function allButSpecification(evidence: Evidence, troubles: Trouble[]): NamedVerdict[] {
+  const { scenario, context, history, watch, limits, trouble, soughtProperty } = evidence;
+  const named: NamedVerdict[] = [];
+  const skipped: string[] = [];
+  const add = (name: string, monitor: boolean, ask: () => Verdict): void => {
+    const verdict = inTrouble(troubles, ask);
+    if (verdict !== null) named.push({ name, verdict, monitor });
+  };
+  if (trouble === null) {
+    const stepsMax = Math.floor(limits.checkerStepsMax / scenario.checks.length);
+    const witness = inTrouble(troubles, () => watch.witness?.());
+    const seen = witness === undefined || witness === null ? {} : { witness };
+    // Each check has a list of its own: one that sorts it in place must not disturb the next.
+    for (const { name, check, needsFinal = scenario.checksNeedFinal ?? true } of scenario.checks) {
+      if (soughtProperty !== null && soughtProperty !== name) continue;
+      if (needsFinal && evidence.lacksFinal === true) skipped.push(name);
+      else add(name, false, () => check({ ...context, history: [...history], stepsMax, ...seen }));
+    }
+    for (const monitor of watch.monitors ?? []) add(monitor.name, true, () => monitor.verdict(endOf(evidence)));
+  }
+  named.push(...claims(evidence));
+  if (evidence.liveness !== null)
+    named.push({ name: evidence.liveness.checker, verdict: evidence.liveness, monitor: false });
+  for (const verdict of evidence.recovery ?? []) named.push({ name: verdict.checker, verdict, monitor: false });
+  for (const verdict of evidence.eventually) named.push({ name: verdict.checker, verdict, monitor: true });
+  for (const { name, reason } of evidence.bounds)
+    named.push({ name, verdict: invalidVerdict(name, 0, [reason]), monitor: false });
+  for (const name of skipped)
+    named.push({ name, verdict: unknownVerdict(name, 0, "the final operations did not complete"), monitor: false });
+  return named;
+}
+
+/** What the code under test claimed itself: violated `always`, and errors that nobody caught. Clients see neither. */
+function claims(evidence: Evidence): NamedVerdict[] {
+  const { properties, scenario } = evidence;
+  const named: NamedVerdict[] = [];
+  const seen = new Set<string>();
+  for (const violation of properties.violations) {
+    if (seen.has(violation.property)) continue;
+    seen.add(violation.property);
+    const where = `${violation.host ?? "the run"} at ${(violation.timeUs / 1000).toFixed(3)} ms (event ${violation.eventIndex})`;
+    const details = violation.details === null ? [] : [JSON.stringify(violation.details)];
+    const lines = [`${where}: ${violation.property} is violated.`, ...details];
+    named.push({
+      name: violation.property,
+      verdict: invalidVerdict(violation.property, 0, lines, [], mismatchIn(violation.details)),
+      monitor: true,
+    });
+  }
+  const uncaught = properties.uncaught[0];
+  if (uncaught !== undefined && scenario.uncaughtIsFailure !== false) {
+    const where = `${uncaught.host} at ${(uncaught.timeUs / 1000).toFixed(3)} ms (event ${uncaught.eventIndex})`;
+    const origin = uncaughtOrigins.get(bootKey(uncaught.host, uncaught.incarnation)) ?? [];
+    const lines = [`${where} did not catch an error.`, ...uncaught.error.split("\n").slice(0, 3), ...origin];
+    named.push({ name: "no-uncaught-error", verdict: invalidVerdict("no-uncaught-error", 0, lines), monitor: true });
+  }
+  return named;
+}
+
+/** The details of a failed assertion may have `about`, `expected`, and either `actual` or `found`. */
+function mismatchIn(details: unknown): Mismatch {
+  const { about, expected, found, actual = found } = Object(details) as { readonly [name: string]: unknown };
+  const names = [about].flat().filter((name) => typeof name === "string");
+  if (actual === undefined || expected === undefined) return { about: names };
+  return { about: names, differences: [{ about: names[0] ?? "the value", actual, expected }] };
+}
+
+function reasonOf(verdict: Verdict): string {
+  if (verdict.kind === "valid") return "";
+  return verdict.kind === "unknown" ? verdict.reason : verdict.evidence.lines.join("\n");
+}
+
+function worst(named: readonly NamedVerdict[]): RunVerdict {
+  if (named.some(({ verdict }) => verdict.kind === "invalid")) return "failed";
+  return named.some(({ verdict }) => verdict.kind === "unknown") ? "unknown" : "held";
+}

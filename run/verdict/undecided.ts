@@ -1,0 +1,30 @@
+/** Follows what the servers of a run say that they cannot do. */
+import { injectedFaults } from "../../nemesis/injected.ts";
+import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
+import { POSTGRES, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/undecided.ts";
+import type { Control } from "../../sim/control.ts";
+
+export function needsDisk(kind: FaultKind): boolean {
+  return familyOf(kind) === "disk" || kind === "wipe";
+}
+
+/** Calls `stop` when a server cannot go on. The result returns why the run is unknown, if it is. */
+export function watchUndecided(control: Control, stop: () => void): () => Undecided | undefined {
+  let first: Undecided | undefined;
+  const properties = new Map<string, string>();
+  control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
+    first ??= record as Undecided;
+    stop();
+  });
+  control.world.onObservation(WITHOUT_DISK, (host, _incarnation, property) => properties.set(host, property as string));
+  return () => {
+    for (const { kind, hosts } of injectedFaults(control))
+      for (const host of hosts.filter((each) => properties.has(each) && needsDisk(kind)))
+        first ??= {
+          property: properties.get(host)!,
+          cause: `the fault ${kind} cannot apply to ${host}, whose data is not on the simulated disk`,
+          remedy: `Leave that fault out${properties.get(host) === POSTGRES ? ", or use another engine for this server" : ""}.`,
+        };
+    return first;
+  };
+}
