@@ -2,6 +2,8 @@
  * The page store. A page is a base record and a chain of deltas in the log. Readers get immutable versions and take no
  * latch. A writer checks that the versions it has read are current, and commits in the same synchronous step: that is
  * the compare-and-swap of this tree.
+ *
+ * A page is consolidated when its chain is full, when a read needs three records from the disk, and by the cleaner.
  */
 import type { Step, StepRecord } from "../../checkers/blink/record.ts";
 import type { Channel } from "../../sim/host.ts";

@@ -1,4 +1,9 @@
-/** Finds pages, and takes the steps of splits and merges. Any of its awaits lets other operations change the tree. */
+/**
+ * Finds pages, and takes the steps of splits and merges. Any of its awaits lets other operations change the tree.
+ *
+ * A traversal that meets an unlinked page adds its sibling to the parent, also after a crash. A freed id is reused at
+ * once, because a traversal checks the tree, level and low key of every page.
+ */
 import type { Context } from "./context.ts";
 import { corruption } from "./files.ts";
 import { compareKeys, Page } from "./page.ts";

@@ -1,4 +1,21 @@
-/** One member of one range on this node: a Raft node on a nested host, with the node's socket as its transport. */
+/**
+ * One member of one range on this node: a Raft node on a nested host, with the node's socket as its transport.
+ *
+ * The protocol, and where its parts are:
+ * - Routing (router.ts). Range 1 holds the other ranges' descriptors and the list of nodes. Each range checks a request
+ *   against its own bounds, so a stale route costs only a redirect.
+ * - Leases (leaseholder.ts). The Raft leader commits a lease, an interval of hybrid time. A successor starts after the
+ *   expiration, or at once after a release. A command takes effect only under the lease and the bounds for which it was
+ *   proposed.
+ * - Retries (results.ts). After a split or a merge, a write's result is in the range that now has the key.
+ * - Splits and merges (reshaping.ts). One command divides a range. The left half keeps the right half's first state
+ *   until that group has had a leader. One command merges a frozen range into its left neighbour. If the neighbour has
+ *   split or merged meanwhile, the frozen range thaws.
+ * - Moves (members.ts, placement.ts). The leader replaces members that are dead, wiped or leaving, and evens out the
+ *   numbers of replicas and leases.
+ *
+ * Every unfinished step is in the range's replicated state, so the next leader completes it.
+ */
 import type { ReplicaView } from "../../checkers/ranges/record.ts";
 import type { Address } from "../../sim/host.ts";
 import { type NestedHost, nestHost } from "../kit/nested-host.ts";

@@ -1,4 +1,9 @@
-/** Replaces a cluster that has lost its quorum: stops all members, then chooses the most recent log as the seed. */
+/**
+ * Replaces a cluster that has lost its quorum: stops all members, then chooses the most recent log as the seed.
+ *
+ * If a change of the members is in doubt, a reseed begins only when every running member has confirmed that it cannot
+ * be elected. If the seed is lost before the new cluster is complete, the scheduler reseeds again.
+ */
 import type { Host } from "../../sim/host.ts";
 import { compareLogPositions } from "../etcd/open/offline-backup.ts";
 import type { Driver, LogPosition, Task } from "./driver.ts";

@@ -1,4 +1,10 @@
-/** The locks that a session has been granted. It keeps them alive with heartbeats, and sends the nodes their releases. */
+/**
+ * The locks that a session has been granted. It keeps them alive with heartbeats, and sends the nodes their releases.
+ *
+ * A session gives each key that it requests a number. Every request says up to which number they are answered and
+ * released, so a late copy can neither take a lock again nor release a newer one. A commit names each lock by the time
+ * of its grant.
+ */
 import type { LockerStep } from "../../checkers/transactions/record.ts";
 import type { Timer } from "../../sim/host.ts";
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";

@@ -1,4 +1,10 @@
-/** A leaseholder's part in locks: it grants them with their keys' newest values, and verifies them for commits. */
+/**
+ * A leaseholder's part in locks: it grants them with their keys' newest values, and verifies them for commits.
+ *
+ * A grant waits for the intents on its key. A write is accepted only while its lock is held. Within one range, one
+ * request verifies the other locks, commits and releases. The leaseholder of the store's first key also detects
+ * deadlocks (deadlocks.ts).
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, type Span, spanOf } from "../ranges/keys.ts";

@@ -1,4 +1,23 @@
-/** One attempt of a transaction, as the application sees it. The isolation levels differ only here. */
+/**
+ * One attempt of a transaction, as the application sees it. The isolation levels differ only here.
+ *
+ * The protocol:
+ * - Reads return the newest version at or below the snapshot's timestamp. The leaseholder enters them in its timestamp
+ *   cache, and places later writes above them. After a lease change, split or merge, the new cache starts above
+ *   everything that was read before.
+ * - A version up to the clock offset above the snapshot is uncertain, and causes a refresh (snapshot.ts). What a node
+ *   wrote after the snapshot first visited it is not uncertain.
+ * - A commit within one range takes one round of consensus. If its timestamp has to move and it has read other ranges,
+ *   it continues like any other.
+ * - A large commit in an embedded store with one range needs no intents, unless it is serializable and has read
+ *   (commit-in-parts.ts).
+ * - Any other commit writes intents to all ranges in parallel, refreshes its reads if it is serializable and the
+ *   timestamp has moved, and commits its record (commit.ts). The record's leaseholder then turns the intents into
+ *   versions.
+ * - A transaction that meets an intent asks for its record (serve-records.ts). An older writer aborts the owner, and an
+ *   older reader pushes it to a later timestamp; any reader may push an owner that needs no refresh. Otherwise it
+ *   waits, so there is no deadlock.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { spanOf } from "../ranges/keys.ts";

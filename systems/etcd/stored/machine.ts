@@ -1,4 +1,9 @@
-/** The store on disk as Raft's durable state machine. Observations: "etcd.image", as in images.ts. */
+/**
+ * The store on disk as Raft's durable state machine. Observations: "etcd.image", as in images.ts.
+ *
+ * Changes wait in memory until the next snapshot, which writes them atomically with their log index. Hashes, backups
+ * and snapshots for other members are read from a snapshot of the tree, next to other requests.
+ */
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { orExit } from "../../kit/files.ts";
 import type { DurableMachine, IncomingImage } from "../../raft/durable-machine.ts";

@@ -3,7 +3,8 @@
  * tables of a manifest whose `logNumber` is higher. It is created only once one of them has a durable name.
  *
  * Each log has one, and the latest that a manifest has made obsolete is kept. So recovery notices a log that was
- * deleted, and a manifest that was replaced by an older one. A directory without receipts is valid.
+ * deleted, and a manifest that was replaced by an older one. A directory without receipts, such as
+ * a checkpoint, is valid, and gets them when it is first opened.
  */
 import { type Context, closeQuietly, corruption, MANIFEST, type NumberedFile, numberedPath } from "../files.ts";
 

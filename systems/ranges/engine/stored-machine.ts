@@ -1,4 +1,9 @@
-/** A replica's state machine on the node's engine. Each save is one batch with the changed rows and the head. */
+/**
+ * A replica's state machine on the node's engine. Each save is one batch with the changed rows and the head.
+ *
+ * A command changes memory only. A range compacts its log after a save, and a restart applies only the entries after
+ * the last one.
+ */
 import { never } from "../../kit/nested-life.ts";
 import { decode, encode } from "../../kit/shape.ts";
 import type { Snapshot } from "../../lsm/types.ts";

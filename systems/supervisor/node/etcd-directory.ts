@@ -3,6 +3,9 @@
  *
  * `etcd --force-new-cluster` is not used. It keeps the cluster id, and discards the entries above the stored commit
  * index, which include the last acknowledged writes.
+ *
+ * Instead, the copy's write-ahead log gets a new cluster id, commits every entry, and ends with changes that leave one
+ * voter.
  */
 import { randomBytes } from "node:crypto";
 import fs from "node:fs";
