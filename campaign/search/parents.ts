@@ -2,6 +2,9 @@
  * The inputs that a guided search mutates: those that held and showed something new. An input has the more energy the
  * rarer its discoveries still are and the fewer children it has had (Böhme et al., "Coverage-based greybox fuzzing as
  * Markov chain", CCS 2016).
+ *
+ * A mutation follows its parent to a rare state, then changes the faults, a client's pace or the delays on one link,
+ * and randomizes everything later.
  */
 import { chaosEndUs, resolveInput } from "../../run/resolve.ts";
 import type { RunInput } from "../../run/result.ts";

@@ -1,6 +1,14 @@
 /**
  * What all guests of a process share: the built-in objects, and the modules that only compute. A boot's changes to them
  * stay its own as far as possible, and all are undone at the end of the run.
+ *
+ * Other hosts and the scenario do not see:
+ * - any change in an event in which the guest loads a module, as at its start;
+ * - a call of `Object.defineProperty`, `Object.defineProperties` or `Reflect.defineProperty`;
+ * - a new property with a string key on JSON or Math, or on Object, Function, Array, String, Number, BigInt, Symbol,
+ *   Promise, Error, Map, Set, Date, RegExp or their prototypes;
+ * - any later change to one of those properties, or to `Date.now`, `Math.random`, `performance.now`,
+ *   `Error.prepareStackTrace` or `Error.stackTraceLimit`.
  */
 import { EventEmitter } from "node:events";
 import { getDefaultHighWaterMark, Readable, setDefaultHighWaterMark, Writable } from "node:stream";

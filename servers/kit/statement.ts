@@ -1,4 +1,15 @@
-/** What a request does to the data of its server. Episodes skip work by these facts, so in doubt a statement is unknown. */
+/**
+ * What a request does to the data of its server. Episodes skip work by these facts, so in doubt a statement is unknown.
+ *
+ * A write also reads the tables that its foreign keys name, and writes those to which it may cascade. The decoders
+ * treat these as unknown:
+ * - Postgres (from its parser, its catalogue and the transaction status of each reply): views, rules, policies,
+ *   inheritance, partitions, users' functions and operators, advisory locks, writes with triggers, DDL.
+ * - MySQL and SQLite (from a tokenizer, the catalogue and the transaction status): views, virtual tables, routines,
+ *   variables, named locks, writes with triggers or to several tables, DDL.
+ * - MongoDB: views, cursors, and stages that use other collections.
+ * - Redis and HTTP: scripts and rare commands. Any write conflicts with all messages to its server.
+ */
 
 /** Names are the `word` of a collection in lower case. Equal names in two schemas count as one, which only adds conflicts. */
 export type Statement = {

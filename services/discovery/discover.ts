@@ -1,4 +1,17 @@
-/** Finds out what a port speaks, which routes it has, and a flow that reaches as many of them as possible. */
+/**
+ * Finds out what a port speaks, which routes it has, and a flow that reaches as many of them as possible.
+ *
+ * Where the parts of a request come from:
+ * - Accounts: a route such as /signup, /register or POST /users. A route that refuses the first account is tried with
+ *   the others.
+ * - Logins: cookies, `Authorization` with Bearer, Token, JWT or no prefix, the headers and cookies that the source
+ *   names, and a CSRF token from a cookie or a JSON response. A header such as x-user-id gets the account's id.
+ * - Shared keys: a denied request is tried with the program's variables in the headers, bearer token and query
+ *   parameters that it reads, if both are named like secrets.
+ * - Fields: values follow a field's name and declaration. Bodies are JSON, forms or text.
+ * - Parameters: a follow or a transfer is aimed at the second account. An id that names no resource follows its foreign
+ *   key, or tries the known objects, those of the route's own kind first.
+ */
 import type { Address, Host } from "../../sim/host.ts";
 import { isKeyed, methodOf, pathOf, referencesOf, type Step } from "../flows/flow.ts";
 import type { HttpRequest, HttpResponse } from "../flows/http.ts";

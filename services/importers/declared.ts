@@ -1,4 +1,10 @@
-/** Turns the requests of a Postman collection or of .http files into a flow. Unlike a recording, they have no responses. */
+/**
+ * Turns the requests of a Postman collection or of .http files into a flow. Unlike a recording, they have no responses.
+ *
+ * A variable without a value gets one by its name. An empty or pasted token refers to the last login, and an id to the
+ * last request that created such a resource. Requests that pass no values on are sorted: sign-up, login, creations, the
+ * rest, deletions.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { STEPS_MAX } from "../flows/file.ts";
 import { methodOf, referencesOf, type Step } from "../flows/flow.ts";

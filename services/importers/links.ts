@@ -1,4 +1,9 @@
-/** Turns recorded exchanges into steps. A value that an earlier response gave becomes a reference to that response. */
+/**
+ * Turns recorded exchanges into steps. A value that an earlier response gave becomes a reference to that response.
+ *
+ * For a small integer the names must match too: `/posts/1` and `post_id: 1` refer to the `id` from `POST /posts`, and
+ * `stars: 1` does not.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { decoded, referencesOf, type Step } from "../flows/flow.ts";
 import { looksRandom } from "../project/placeholders.ts";

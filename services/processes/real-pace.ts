@@ -1,4 +1,9 @@
-/** Decides when real programs have finished, and whether one request waits for another. */
+/**
+ * Decides when real programs have finished, and whether one request waits for another.
+ *
+ * B waits for A if the database names A as the holder of its lock, if it waits for a file lock, if it is refused a lock
+ * three times, or if it is queued on A's connection.
+ */
 import { mayWrite } from "../../servers/kit/statement.ts";
 import { ROWS_MAX } from "../../servers/store.ts";
 import type { Pace, PaceLimits, PaceRules } from "../episodes/pace.ts";

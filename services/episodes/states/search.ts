@@ -1,6 +1,8 @@
 /**
  * Searches for states in which A and another request conflict: each has an effect alone, and one acts differently after
  * the other. Every state is reached by requests. The search only proposes; races.ts checks (docs/services/states.md).
+ *
+ * A request is repeated up to 11 times until its behaviour changes, or up to 101 times if it reads its own effects.
  */
 import { type Flow, isWriteStep, namesOf, referencesOf, routeOfStep } from "../../flows/flow.ts";
 import type { Context } from "../episode.ts";

@@ -1,4 +1,9 @@
 // The finding on real sockets, with nothing of Seedbed loaded. With --fixed the broker has the workaround.
+//
+// Cause: `outgoingUpdate` (`asyncPersistence.js:237`) finds a packet by `brokerId` and `brokerCounter`. A PUBREL has
+// neither, so the second matches the first and overwrites its `messageId`.
+// Workaround: give each PUBREL an identity.
+// Upstream: no report found. moscajs/aedes#994 is a loss with a different cause.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";

@@ -1,4 +1,9 @@
 // A client recovers twice, the second time before the server has noticed the end of the connection before.
+//
+// Cause: `restoreSession` (`in-memory-adapter.js:376`) leaves the session stored. Two sockets then share an id, and
+// closing the older one removes that id from the namespace.
+// Workaround: restore each session only once.
+// Upstream: socketio/socket.io#4880 describes the same overlap with a different symptom.
 import { once } from "node:events";
 import { restoreOnce } from "../../../scenarios/guests/programs/socket-io-workarounds.mjs";
 import { client, disconnect, isFixed, proxy, report, server } from "../socket-io.mjs";
