@@ -1,4 +1,13 @@
-/** What is made smaller, and in which order: what takes the most away, or makes later removals easier, comes first. */
+/**
+ * What is made smaller, and in which order: what takes the most away, or makes later removals easier, comes first.
+ *
+ * 1. Everything after the failure.
+ * 2. Timing noise, where the failure allows. Otherwise removing an operation would change every later latency.
+ * 3. Faults, duration, operations, clients and nodes, in ever smaller groups. Remaining operations keep their times.
+ * 4. The same under other schedules, because a removal can hide a failure merely by shifting its timing.
+ * 5. The system's size limits, such as a log's length, so that fewer operations reach them.
+ * 6. Single operations and pairs, the durations and rates of the remaining faults, and single messages.
+ */
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";

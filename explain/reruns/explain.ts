@@ -2,7 +2,9 @@
  * Why a run failed: which faults it needs, the moment that decided it, and where it was first wrong.
  *
  * One schedule proves little: a fault that is taken away also moves what happens later. So each question is asked of
- * several futures (futures.ts).
+ * several futures (futures.ts). The futures of a rare failure keep the start of the original run. Removing a fault
+ * shifts that start, so they are also run with a no-op in the fault's place, and both tests must agree. If too few
+ * futures fail for a comparison, the original run is repeated without the fault (without.ts), and that decides.
  */
 import type { Plan } from "../../nemesis/index.ts";
 import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";

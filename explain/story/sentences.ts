@@ -1,4 +1,11 @@
-/** The steps of a failure in the system's own sentences, and how much of the run they leave out. */
+/**
+ * The steps of a failure in the system's own sentences, and how much of the run they leave out.
+ *
+ * If sentences mark steps as wrong, the first two of them are shown with their causes, the faults and the violation.
+ * Otherwise the violation's own event, the message that began it and the last changes of its objects are always shown,
+ * and the remaining lines go to the sentences that objects.ts ranks highest. What a host logged in the event of the
+ * violation, or of a wrong step, is always shown. Hosts that report the same sentence share a line.
+ */
 import type { StoryLine } from "../reruns/explain.ts";
 import type { Recording, Report } from "../reruns/recording.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
