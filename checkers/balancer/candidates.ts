@@ -29,7 +29,7 @@ export type Knowledge = {
   readonly wholeScanMax: number;
 };
 
-/** A backend without cost that has an attempt under way scores this at least; docs/systems/balancer.md, "Score". */
+/** A backend without cost that has an attempt under way scores this at least (docs/systems/balancer.md). */
 const PENALTY = 68_719_476_736;
 
 /** The classes of candidates, the best first. */

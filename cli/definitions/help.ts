@@ -26,7 +26,7 @@ const REAL_PROCESSES = "Real processes, in any language";
 
 /** By the name of a top-level command. */
 export const HELP: { readonly [command: string]: Help } = {
-  start: { examples: { start: "test the core systems" }, page: "start/tutorial.md", groups: CAMPAIGN_GROUPS },
+  start: { examples: { start: "test the core systems" }, page: "guide/first-campaign.md", groups: CAMPAIGN_GROUPS },
   try: {
     examples: {
       try: "simulate the Node service in this directory",
@@ -56,7 +56,7 @@ export const HELP: { readonly [command: string]: Help } = {
     examples: { "init --workload lock": "write a scenario and a toy lock to replace" },
     page: "simulation/workloads.md",
   },
-  lesson: { examples: { lesson: "find the bug of a small register" }, page: "start/tutorial.md" },
+  lesson: { examples: { lesson: "find the bug of a small register" }, page: "guide/first-campaign.md" },
   campaign: {
     examples: {
       "campaign kv --seeds 100": "test the built-in KV store",
@@ -73,13 +73,16 @@ export const HELP: { readonly [command: string]: Help } = {
       "replay lesson-stale-read --seed 13": "repeat one seed",
       "replay 2 --break-at violation": "stop at the violation, in Chrome or VS Code",
     },
-    page: "start/tutorial.md",
+    page: "guide/replay-shrink-explain.md",
     groups: { ...ONE_RUN, Debugger: "inspect break-at inspect-port", "Real processes": "times isolation" },
   },
-  shrink: { examples: { "shrink 1": "shrink failure 1 further, with no time limit" }, page: "campaigns/shrinking.md" },
+  shrink: {
+    examples: { "shrink 1": "shrink failure 1 further, with no time limit" },
+    page: "guide/replay-shrink-explain.md",
+  },
   explain: {
     examples: { "explain 2": "print the cause of failure 2 of the last campaign" },
-    page: "campaigns/explaining.md",
+    page: "guide/replay-shrink-explain.md",
   },
   report: {
     examples: { "report --open": "show the last campaign in the browser" },
@@ -102,11 +105,11 @@ export const HELP: { readonly [command: string]: Help } = {
       "keep 1": "later campaigns run failure 1 first",
       'keep 1 --known "bug 17"': "tolerate its kind of failure until it is fixed",
     },
-    page: "campaigns/ci.md",
+    page: "guide/ci.md",
   },
   corpus: {
     examples: { "corpus list": "print each entry with its id", "corpus fixed 9c41e377": "end a known failure" },
-    page: "campaigns/ci.md",
+    page: "guide/corpus-and-nightly.md",
   },
   mutate: {
     examples: { "mutate my.scenario.ts --files src": "see which bugs the scenario would miss" },

@@ -1,5 +1,5 @@
 /**
- * Groups of CRDT stores as a scenario: what crdt-counters, crdt-sets, … share. docs/systems/crdt.md says what they
+ * Groups of CRDT stores as a scenario: what crdt-counters, crdt-sets, … share. docs/guide/crdts.md says what they
  * demand.
  */
 import type { Sentences } from "../../run/definition/sentences.ts";

@@ -58,8 +58,8 @@ function compile(...files: string[]): string {
 }
 
 function example(): string {
-  const block = blocksOf(readPage("docs/start/tutorial.md")).find(({ info }) => info === "ts example.ts");
-  if (block === undefined) throw new Error("tutorial.md has no block `ts example.ts`");
+  const block = blocksOf(readPage("docs/guide/your-own-system.md")).find(({ info }) => info === "ts example.ts");
+  if (block === undefined) throw new Error("your-own-system.md has no block `ts example.ts`");
   return block.text;
 }
 
@@ -137,14 +137,14 @@ test("lesson finds, shrinks and explains a failure, and writes its page", async 
   expect(project.read(".seedbed/lesson/report.html")).toContain("<script");
 });
 
-test("the tutorial's example compiles, and holds as written", () => {
+test("the guide's example compiles, and holds as written", () => {
   fs.writeFileSync(path.join(project.folder, "example.ts"), example());
   expect(compile("example.ts")).toBe("");
   const { exitCode, said } = seedbed("campaign", "example.ts", "--seeds", "10");
   expect(exitCode, said).toBe(0);
 });
 
-test("the tutorial's example fails once it must survive kills, and its repro replays", () => {
+test("the guide's example fails once it must survive kills, and its repro replays", () => {
   const wrong = example().replace('"pause"]', '"pause", "kill"]').replace("my-register", "forgetful-register");
   fs.writeFileSync(path.join(project.folder, "wrong.ts"), wrong);
   const campaign = seedbed(

@@ -92,9 +92,9 @@ describe.each([
 
   // In the short version, the two majors share the tests. package.long.test.ts has a failure under vitest 4.
   test.runIf(sweep(major > 20, true))(
-    "the tutorial's example fails in one screen, shrunk, once it must survive kills",
+    "the guide's example fails in one screen, shrunk, once it must survive kills",
     async () => {
-      for (const { info, text } of blocksOf(readPage("docs/start/tutorial.md")))
+      for (const { info, text } of blocksOf(readPage("docs/guide/your-own-system.md")))
         if (info.startsWith("ts example.")) write(info.slice(3), text.replace('"pause"]', '"pause", "kill"]'));
       const said = await vitest("example");
       expect(said).toMatch(

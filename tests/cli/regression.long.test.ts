@@ -1,4 +1,4 @@
-/** Kinds of failure, known failures and the corpus, in the cases that the guide in docs/campaigns/ci.md leaves out. */
+/** Kinds of failure, known failures and the corpus, in the cases that the guide leaves out. */
 import { execSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";

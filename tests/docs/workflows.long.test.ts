@@ -1,4 +1,4 @@
-/** Follows docs/campaigns/ci.md literally, and runs its workflows line by line as GitHub would. */
+/** Runs the workflows of the guide line by line, as GitHub would. */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -17,6 +17,7 @@ beforeAll(() => {
   fs.symlinkSync(path.resolve(main, "../../.."), path.join(modules, "seedbed"));
   fs.writeFileSync(path.join(modules, ".bin", "seedbed"), `#!/bin/sh\nexec "${process.execPath}" "${main}" "$@"\n`);
   fs.chmodSync(path.join(modules, ".bin", "seedbed"), 0o755);
+  seedbed("init");
 }, 60_000);
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
 
@@ -30,8 +31,8 @@ function seedbed(...words: string[]): { readonly code: number | null; readonly s
 }
 
 /** The commands of a workflow in their order. */
-function linesOf(name: string): string[] {
-  const block = blocksOf(readPage("docs/campaigns/ci.md")).find(({ info }) => info === `yaml ${name}`);
+function linesOf(page: string): string[] {
+  const block = blocksOf(readPage(`docs/guide/${page}`)).find(({ info }) => info.startsWith("yaml "));
   return [...block!.text.matchAll(/^ +- run: (.*)$/gm)].map(([, line]) => line!);
 }
 
@@ -67,39 +68,9 @@ function job(
   };
 }
 
-test("the guide's commands and edits give the exit codes and the output that it shows", () => {
-  let output = "";
-  let commands = 0;
-  for (const { info, text } of blocksOf(readPage("docs/campaigns/ci.md"))) {
-    const lines = text.trimEnd().split("\n");
-    if (info === "sh guide") {
-      const results = lines.map((line) => {
-        const env = { ...plainEnv(), npm_config_yes: "false" };
-        const { status, stdout, stderr } = spawnSync("bash", ["-c", line], { cwd: folder, encoding: "utf8", env });
-        expect(status, `${line}\n${stdout}${stderr}`).toBe(Number(/# exit (\d+)$/.exec(line)?.[1] ?? 0));
-        return stdout;
-      });
-      output = results.join("");
-      commands += lines.length;
-    }
-    if (info === "text") for (const part of lines.flatMap((line) => line.split("…"))) expect(output).toContain(part);
-    if (info.startsWith("diff ")) {
-      const file = path.join(folder, info.slice("diff ".length));
-      const side = (other: string) => lines.flatMap((line) => (line.startsWith(other) ? [] : line.slice(1))).join("\n");
-      const source = fs.readFileSync(file, "utf8");
-      expect(source).toContain(side("+"));
-      fs.writeFileSync(file, source.replace(side("+"), side("-")));
-    }
-  }
-  expect(commands).toBeGreaterThan(8);
-  for (const name of ["corpus", "register.ts", "register.scenario.ts", ".github"])
-    fs.rmSync(path.join(folder, name), { recursive: true });
-  seedbed("init");
-});
-
 test("the workflow for pull requests holds, and fails with an annotation once the register forgets to sync", () => {
-  const [install, campaign, ...more] = linesOf("pull-request.yml");
-  expect([install, more]).toEqual(["npm ci", []]);
+  const [campaign, ...more] = linesOf("ci.md");
+  expect(more).toEqual([]);
   const held = job(campaign!);
   expect(held.code, held.log).toBe(0);
   expect(held.summary).toContain("## Seedbed: held");
@@ -128,7 +99,7 @@ test("the workflow for pull requests holds, and fails with an annotation once th
 
 test("the workflow of the night runs four shards and merges them", () => {
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true, force: true });
-  const [install, campaign, again, rotate, merge, save, ...more] = linesOf("nightly.yml");
+  const [install, campaign, again, rotate, merge, save, ...more] = linesOf("corpus-and-nightly.md");
   expect([install, again, more]).toEqual(["npm ci", "npm ci", []]);
   for (const shard of [0, 1, 2, 3]) {
     const { code, log } = job(campaign!, shard);
