@@ -1,5 +1,5 @@
 /**
- * Episodes: chains of faults that independent draws almost never produce. A scenario opts in with `faults.episodes`,
+ * Chains of faults that independent draws almost never produce. A scenario opts in with `faults.episodes`,
  * and a plan has at most one. See docs/simulation/faults.md.
  */
 import type { Random } from "../sim/random.ts";
@@ -9,8 +9,8 @@ import type { DrawContext, Points } from "./kinds/record.ts";
 import type { FaultKind } from "./kinds/registry.ts";
 import type { Fault, When } from "./plan.ts";
 
-/** The episodes that a run may have. One that needs a fault kind, a target or time that the run lacks is not drawn. */
-export type Episodes = {
+/** The chains that a run may have. One that needs a fault kind, a target or time that the run lacks is not drawn. */
+export type FaultChains = {
   /** Hits a node again while it recovers from a fault: soon after it, or at one of these points. */
   readonly recovery?: Partial<Points>;
   /** Message types of multi-message transfers. A node falls behind, and its transfer is interrupted at either end. */
@@ -26,22 +26,22 @@ export type Episodes = {
   readonly failoverUs?: number;
   /** A node's disk suffers one of these again and again, and each time the node boots before it has replaced the files. */
   readonly damage?: readonly ("disk-rot" | "wipe")[];
-  /** For a while, clients' datagrams arrive twice, and one copy is up to this late. Comes in addition to an episode. */
+  /** For a while, clients' datagrams arrive twice, and one copy is up to this late. Comes in addition to a chain. */
   readonly lateCopiesUs?: number;
-  /** The share of plans with a failover episode, and of the other plans with another episode. Default: 400,000. */
+  /** The share of plans with a failover chain, and of the other plans with another chain. Default: 400,000. */
   readonly perMillion?: number;
 };
 
-type Episode = {
+type Chain = {
   readonly faults: readonly Fault[];
-  /** No other fault of the plan lasts beyond this time, so that nothing masks or repairs what the episode caused. */
+  /** No other fault of the plan lasts beyond this time, so that nothing masks or repairs what the chain caused. */
   readonly calmFromUs: number | null;
 };
 
 type Stage = DrawContext & { readonly kinds: readonly FaultKind[] };
 type Time = ({ readonly atUs: number } | { readonly when: When }) & { readonly forUs: number };
 
-const EPISODE_PER_MILLION = 400_000;
+const CHAIN_PER_MILLION = 400_000;
 const DAMAGE_PER_MILLION = 300_000;
 const LATE_COPIES_PER_MILLION = 300_000;
 export type Interruption = "kill" | "power-loss" | "pause" | "partition";
@@ -53,21 +53,21 @@ const RECOVERY_US = { min: 200, max: 300_000 };
 /** How much longer than the scenario's duration a long fault lasts. */
 const EXCESS_PER_MILLE = { min: 1_100, max: 1_800 };
 
-/** The plan's faults with an episode among them, or unchanged if none is drawn. */
-export function withEpisode(random: Random, faults: readonly Fault[], episodes: Episodes, stage: Stage): Fault[] {
-  const episode =
-    drawDamage(random.fork("damage"), episodes, stage) ??
-    drawFailover(random.fork("failover"), episodes, stage) ??
-    drawOther(random, episodes, stage);
-  const { faults: chain, calmFromUs } = episode ?? { faults: [], calmFromUs: null };
+/** The plan's faults with a chain among them, or unchanged if none is drawn. */
+export function withChain(random: Random, faults: readonly Fault[], chains: FaultChains, stage: Stage): Fault[] {
+  const chain =
+    drawDamage(random.fork("damage"), chains, stage) ??
+    drawFailover(random.fork("failover"), chains, stage) ??
+    drawOther(random, chains, stage);
+  const { faults: chained, calmFromUs } = chain ?? { faults: [], calmFromUs: null };
   // A triggered fault may fire at any later time.
   const isKept = ({ atUs, forUs }: Fault): boolean =>
     calmFromUs === null || (atUs !== undefined && atUs + forUs <= calmFromUs);
-  return [...faults.filter(isKept), ...chain, ...drawLateCopies(random.fork("late-copies"), episodes, stage)];
+  return [...faults.filter(isKept), ...chained, ...drawLateCopies(random.fork("late-copies"), chains, stage)];
 }
 
 /** `reorder` delays the original, but not its copy. So a request arrives again after its response, and after later ones. */
-function drawLateCopies(random: Random, { lateCopiesUs }: Episodes, stage: Stage): Fault[] {
+function drawLateCopies(random: Random, { lateCopiesUs }: FaultChains, stage: Stage): Fault[] {
   const isPossible = stage.clients.length > 0 && stage.kinds.includes("duplicate") && stage.kinds.includes("reorder");
   if (lateCopiesUs === undefined || !isPossible || !random.chance(LATE_COPIES_PER_MILLION)) return [];
   const spanUs = stage.endUs - stage.startUs;
@@ -80,7 +80,7 @@ function drawLateCopies(random: Random, { lateCopiesUs }: Episodes, stage: Stage
   ];
 }
 
-function drawDamage(random: Random, { damage = [] }: Episodes, stage: Stage): Episode | null {
+function drawDamage(random: Random, { damage = [] }: FaultChains, stage: Stage): Chain | null {
   const kinds = damage.filter((kind) => stage.kinds.includes(kind) && stage.kinds.includes("kill"));
   if (kinds.length === 0 || !random.chance(DAMAGE_PER_MILLION)) return null;
   const { startUs, endUs } = stage;
@@ -98,25 +98,25 @@ function drawDamage(random: Random, { damage = [] }: Episodes, stage: Stage): Ep
   return { faults, calmFromUs: null };
 }
 
-function drawFailover(random: Random, { failoverUs, perMillion }: Episodes, stage: Stage): Episode | null {
-  if (failoverUs === undefined || !random.chance(perMillion ?? EPISODE_PER_MILLION)) return null;
+function drawFailover(random: Random, { failoverUs, perMillion }: FaultChains, stage: Stage): Chain | null {
+  if (failoverUs === undefined || !random.chance(perMillion ?? CHAIN_PER_MILLION)) return null;
   const faults = drawFailovers(random, failoverUs, stage);
   return faults.length === 0 ? null : { faults, calmFromUs: Math.min(...faults.flatMap(({ atUs }) => atUs ?? [])) };
 }
 
-function drawOther(random: Random, episodes: Episodes, stage: Stage): Episode | null {
-  if (!random.chance(episodes.perMillion ?? EPISODE_PER_MILLION)) return null;
-  const { recovery, transfers = [], deposedUs, stalledUs } = episodes;
+function drawOther(random: Random, chains: FaultChains, stage: Stage): Chain | null {
+  if (!random.chance(chains.perMillion ?? CHAIN_PER_MILLION)) return null;
+  const { recovery, transfers = [], deposedUs, stalledUs } = chains;
   const possible = [
     recovery === undefined ? null : drawRecovery(random.fork("recovery"), recovery, stage),
     transfers.length === 0 ? null : drawTransfer(random.fork("transfer"), transfers, stage),
     deposedUs === undefined ? null : drawDeposed(random.fork("deposed"), deposedUs, stage),
     stalledUs === undefined ? null : drawStalled(random.fork("stalled"), stalledUs, stage),
-  ].filter((episode) => episode !== null);
+  ].filter((chain) => chain !== null);
   return possible.length === 0 ? null : random.pick(possible);
 }
 
-function drawRecovery(random: Random, points: Partial<Points>, stage: Stage): Episode | null {
+function drawRecovery(random: Random, points: Partial<Points>, stage: Stage): Chain | null {
   const kinds = interruptionsOf(stage);
   if (kinds.length === 0) return null;
   const host = random.pick(stage.nodes);
@@ -140,7 +140,7 @@ function drawRecovery(random: Random, points: Partial<Points>, stage: Stage): Ep
   return { faults, calmFromUs };
 }
 
-function drawTransfer(random: Random, types: readonly string[], stage: Stage): Episode | null {
+function drawTransfer(random: Random, types: readonly string[], stage: Stage): Chain | null {
   const kinds = interruptionsOf(stage);
   if (kinds.length === 0 || stage.nodes.length < 2) return null;
   const host = random.pick(stage.nodes);
@@ -154,13 +154,13 @@ function drawTransfer(random: Random, types: readonly string[], stage: Stage): E
   return { faults: [outage, interrupt(random.pick(kinds), end, { when, forUs })], calmFromUs: afterUs };
 }
 
-function drawDeposed(random: Random, leastUs: number, stage: Stage): Episode | null {
+function drawDeposed(random: Random, leastUs: number, stage: Stage): Chain | null {
   if (!stage.kinds.includes("partition") || !stage.targets.includes("leader") || stage.nodes.length < 3) return null;
   const hosts = random.chance(700_000) ? ["leader"] : sideOfLeader(stage);
   return drawLong(random, leastUs, stage, (time) => ({ kind: "partition", shape: "halves", hosts, ...time }));
 }
 
-function drawStalled(random: Random, leastUs: number, stage: Stage): Episode | null {
+function drawStalled(random: Random, leastUs: number, stage: Stage): Chain | null {
   if (!stage.kinds.includes("reader-stall")) return null;
   const ofClients = stage.clients.length === 0 ? [] : ["clients", random.pick(stage.clients)];
   const hosts = [random.pick([...ofClients, ...ofClients, random.pick(stage.nodes)])];
@@ -168,7 +168,7 @@ function drawStalled(random: Random, leastUs: number, stage: Stage): Episode | n
 }
 
 /** One fault that outlasts `leastUs`; null if the chaos phase is too short for it. */
-function drawLong(random: Random, leastUs: number, stage: Stage, make: (time: Time) => Fault): Episode | null {
+function drawLong(random: Random, leastUs: number, stage: Stage, make: (time: Time) => Fault): Chain | null {
   const spanUs = stage.endUs - stage.startUs;
   if (leastUs >= spanUs) return null;
   const excess = random.between(EXCESS_PER_MILLE.min, EXCESS_PER_MILLE.max);

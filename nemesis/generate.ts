@@ -8,7 +8,7 @@
 import type { Random } from "../sim/random.ts";
 import { withReach } from "./client-faults.ts";
 import { drawLongCut, drawRotation } from "./cut-patterns.ts";
-import { type Episodes, withEpisode } from "./chains.ts";
+import { type FaultChains, withChain } from "./chains.ts";
 import type { Fitting } from "./fitted/fitted.ts";
 import { drawFittedPlan } from "./fitted/plan.ts";
 import type { DrawContext, Points } from "./kinds/record.ts";
@@ -49,7 +49,7 @@ export type GenerateOptions = {
    */
   readonly isAtPoints?: boolean;
   /** Chains of faults to draw in addition; default none. */
-  readonly episodes?: Episodes;
+  readonly episodes?: FaultChains;
   /** Fits the faults to a program's timeouts. No plan is empty then, and a long phase has no more faults. */
   readonly timing?: Timing;
   /** For the kind `upgrade`. Default: every node has two versions, and none is rolled back. */
@@ -141,7 +141,7 @@ function drawSwarm(random: Random, options: GenerateOptions): Plan {
   if (timing !== undefined) timed.push(...interrupting(random.fork("interrupting"), timing, context, options.kinds));
   if (timing !== undefined) timed.push(...longOutages(random.fork("long-outages"), timing, context, options.kinds));
   const stage = { ...context, kinds: options.kinds };
-  const all = episodes === undefined ? timed : withEpisode(random.fork("episode"), timed, episodes, stage);
+  const all = episodes === undefined ? timed : withChain(random.fork("episode"), timed, episodes, stage);
   return { format: 1, faults: inOrder(all) };
 }
 

@@ -10,7 +10,7 @@ export { BUILT_IN_TARGETS, type TargetResolvers } from "./targets.ts";
 export { type FaultStats, type FaultWindow, Nemesis, type NemesisOptions, type Unstruck } from "./nemesis.ts";
 export { type DirectedOptions, directedPlan } from "./directed.ts";
 export type { AimedCoverage, PairHits } from "./aiming.ts";
-export type { Episodes } from "./chains.ts";
+export type { FaultChains as Episodes } from "./chains.ts";
 export type { HostProfile, Profile, ProfiledPoint } from "./fitted/profile.ts";
 export type { Spared } from "./reach.ts";
 export type { Timing } from "./timing.ts";

@@ -6,7 +6,7 @@
  * budget is skipped. Conflicting faults never overlap: a host that is down cannot be killed, and a clock has one drift.
  */
 import type { Control } from "../sim/control.ts";
-import { Aim } from "./target-selector.ts";
+import { TargetSelector } from "./target-selector.ts";
 import type { HarmOptions } from "./budget.ts";
 import { BUSIEST, namesBusiest } from "./busiest.ts";
 import type { Hosts, Where } from "./kinds/record.ts";
@@ -48,7 +48,7 @@ const HEAL_NOTE = 0x4ea1_0000;
 export class Nemesis {
   readonly #stage: FaultStage;
   readonly #hosts: Hosts;
-  readonly #aim: Aim;
+  readonly #selector: TargetSelector;
   readonly #waitUsMax: number;
   readonly #strikes: Strike[];
   readonly #plannedCount: number;
@@ -63,7 +63,7 @@ export class Nemesis {
     this.#hosts = { nodes: options.nodes, clients: options.clients ?? [] };
     this.#stage = "world" in control ? simulatedStage(control, this.#hosts) : control;
     this.#waitUsMax = options.waitUsMax ?? WAIT_US_MAX;
-    this.#aim = new Aim(this.#stage, this.#hosts, options.targets ?? {}, {
+    this.#selector = new TargetSelector(this.#stage, this.#hosts, options.targets ?? {}, {
       lastingHarmMax: options.lastingHarmMax ?? 0,
       selfQuarantined: options.selfQuarantined ?? [],
       downMax: options.downMax ?? options.nodes.length,
@@ -84,7 +84,12 @@ export class Nemesis {
     if (this.#triggers.isEmpty && onPoint === undefined && !countsTraffic) return;
     stage.onPoint((on, name, incarnation, sender) => {
       if (this.#isOver) return;
-      if (countsTraffic && on === "message" && incarnation !== null && this.#aim.traffic.received(incarnation.hostName))
+      if (
+        countsTraffic &&
+        on === "message" &&
+        incarnation !== null &&
+        this.#selector.traffic.received(incarnation.hostName)
+      )
         this.#triggers.offer("state", BUSIEST, incarnation, stage.nowUs());
       if (!this.#triggers.isFiring) onPoint?.(on, name, incarnation, sender);
       this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
@@ -144,7 +149,7 @@ export class Nemesis {
 
   /** Returns the nodes with permanent damage, including quarantined ones. */
   harmedNodes(): readonly string[] {
-    return this.#aim.budget.harmed;
+    return this.#selector.budget.harmed;
   }
 
   /** Returns the faults that have not been injected, including those still waiting, with the reasons. */
@@ -197,7 +202,7 @@ export class Nemesis {
       stage.schedule(Math.max(atUs ?? 0, stage.nowUs()), () => this.#attempt(strike, null, null));
       return;
     }
-    const matches = (host: string): boolean => this.#aim.watched(when.target).includes(host);
+    const matches = (host: string): boolean => this.#selector.watched(when.target).includes(host);
     const counted = this.#triggers.add(when, struck?.at ?? null, matches, (at, sender) => {
       strike.sender = sender;
       strike.connection = stage.connectionAtPoint?.();
@@ -211,7 +216,7 @@ export class Nemesis {
   #attempt(strike: Strike, at: TriggerPoint | null, deadlineUs: number | null): void {
     if (this.#isOver || strike.state !== "waiting") return;
     const stage = this.#stage;
-    const where = this.#aim.at(strike, at?.host ?? null);
+    const where = this.#selector.at(strike, at?.host ?? null);
     if (where !== null) {
       this.#execute(strike, where, at);
       return;
@@ -228,15 +233,15 @@ export class Nemesis {
   #execute(strike: Strike, found: Where, at: TriggerPoint | null): void {
     const stage = this.#stage;
     const { fault } = strike;
-    const hosts = this.#aim.cover(fault, found.hosts);
+    const hosts = this.#selector.cover(fault, found.hosts);
     if (hosts.length === 0 && found.hosts.length > 0) {
       this.#refuse(strike, found.hosts);
       return;
     }
     const where = { ...found, hosts, connection: strike.connection };
     const isDummy = fault.isDummy === true;
-    if (!isDummy && this.#aim.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
-    this.#aim.occupy(strike, hosts);
+    if (!isDummy && this.#selector.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
+    this.#selector.occupy(strike, hosts);
     strike.state = "active";
     // The points of an added fault were not counted from the start. Its trigger identifies the point instead.
     strike.struck = struckAt(stage.nowUs(), where, strike.index < this.#plannedCount ? at : null);
@@ -252,7 +257,7 @@ export class Nemesis {
     const stage = this.#stage;
     strike.state = "healed";
     strike.endUs = stage.nowUs();
-    this.#aim.release(strike);
+    this.#selector.release(strike);
     stage.note(HEAL_NOTE ^ strike.index);
     stage.trace("nemesis.heal", null, { fault: strike.index, kind: strike.fault.kind, effects: strike.active.effects });
     strike.heal();
@@ -266,10 +271,10 @@ export class Nemesis {
   }
 
   #refuse(strike: Strike, hosts: readonly string[]): void {
-    const isHarm = hosts.every((host) => !this.#aim.budget.allows(strike.fault, host));
+    const isHarm = hosts.every((host) => !this.#selector.budget.allows(strike.fault, host));
     const what = isHarm ? "damaged" : "down";
     strike.state = "refused";
-    const reason = hosts.every((host) => this.#aim.budget.spares(strike.fault, host))
+    const reason = hosts.every((host) => this.#selector.budget.spares(strike.fault, host))
       ? `the scenario spares its target (${hosts.join(", ")})`
       : `the limit on nodes that are ${what} was reached (target: ${hosts.join(", ")})`;
     strike.miss = { code: "over-budget", reason };

@@ -128,7 +128,7 @@ function checkFault(fault: Fault, path: string, context: PlanContext, complain: 
     complain(path, what, 'Give either a time ("atUs") or a trigger ("when").');
   }
   checkNames(fault, path, context, complain);
-  checkAim(fault, path, complain);
+  checkTargets(fault, path, complain);
   checkVersions(fault, path, context, complain);
   const complainOf = (field: string, what: string, next = SEE): never =>
     complain(field === "" ? path : `${path}.${field}`, what, next);
@@ -217,7 +217,7 @@ function checkStruck(fault: Fault, path: string, context: PlanContext, complain:
   }
 }
 
-function checkAim(fault: Fault, path: string, complain: Complain): void {
+function checkTargets(fault: Fault, path: string, complain: Complain): void {
   // What a partition needs depends on its shape: its record checks that.
   if (fault.kind === "partition") return;
   const hasHosts = ("hosts" in fault && fault.hosts !== undefined) || fault.groups !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Aim: from the entries of a fault to the hosts that it strikes now, in three steps: what the entries stand for, which
- * of these can be struck, and what of them the budget covers.
+ * Selects the hosts that a fault hits now, in three steps: what its entries stand for, which of those hosts can be hit,
+ * and which of them the budget allows.
  */
 import { shuffled } from "../sim/random.ts";
 import { HarmBudget, type HarmOptions } from "./budget.ts";
@@ -20,7 +20,7 @@ import {
   type TargetResolvers,
 } from "./targets.ts";
 
-export class Aim {
+export class TargetSelector {
   readonly budget: HarmBudget;
   readonly traffic: Traffic;
   readonly #stage: FaultStage;

@@ -19,7 +19,7 @@ export function reproPlaces(where: string): InputPlaces {
   return { settings: `${where}: input.settings`, plan: `${where}: input.plan`, workload: `${where}: input.workload` };
 }
 
-/** Throws UsageError. Trouble of the scenario's own functions is left to its runs: they fail of it, and say so. */
+/** Throws UsageError. An error in the scenario's own functions is left to its runs, which report it. */
 export function demandInput(scenario: Scenario, input: RunInput, places: InputPlaces): void {
   demandSpecification(scenario);
   try {

@@ -19,7 +19,7 @@ import type { Scenario } from "./scenario.ts";
 import { resolveSettings } from "./settings.ts";
 import { demandSpecification, hasOwnSpecification } from "./specification/specification-files.ts";
 import { hashText } from "../sim/hash.ts";
-import { type Trouble, troubleOf } from "./verdict/run-error.ts";
+import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { underGuards } from "./definition/under-guards.ts";
 
 /**
@@ -106,9 +106,9 @@ async function executeGuarded(
   mayBatch: boolean,
 ): Promise<Execution> {
   const sound = guarded(underGuards(scenario, input.seed));
-  const { parts, trouble } = resolveParts(sound, input);
+  const { parts, runError } = resolveParts(sound, input);
   noteSettings(input.seed, parts.settings);
-  if (trouble !== null) return outcomeWithout(sound, parts, trouble);
+  if (runError !== null) return outcomeWithout(sound, parts, runError);
   // A stored input has its workload, and runs as it was recorded.
   const { workload: _, ...unstarted } = parts;
   const malformed = input.workload === undefined ? malformedOperations(scenario, parts) : null;
@@ -129,7 +129,7 @@ async function executeGuarded(
     try {
       made = new Run(sound, parts as WholeInput, { ...options, describeWrite }, engine, validate, input.aim);
     } catch (error) {
-      const found = troubleOf(error);
+      const found = runErrorOf(error);
       if (found === null) throw error;
       return outcomeWithout(sound, parts, found);
     }
@@ -138,7 +138,7 @@ async function executeGuarded(
 }
 
 /** The outcome of a run that could not begin. */
-function outcomeWithout(scenario: Scenario, input: ResolvedInput, { property, lines }: Trouble): Execution {
+function outcomeWithout(scenario: Scenario, input: ResolvedInput, { property, lines }: RunError): Execution {
   const verdict = invalidVerdict(property, 0, lines);
   const result: RunResult = {
     scenario: scenario.name,

@@ -12,7 +12,7 @@ import { isSpared } from "../nemesis/reach.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import type { Eventually, Limits, PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
 import { validVerdict, violatedVerdict } from "./checks.ts";
-import { asked } from "./definition/checked-scenario.ts";
+import { callScenario } from "./definition/checked-scenario.ts";
 import { remainingOperations, shortfallsOf } from "./clients/catch-up.ts";
 import { simulatedClients } from "./clients/client-stage.ts";
 import { type Bound, completeAll, FINAL_US_MAX, hasFinalOperations } from "./clients/completion.ts";
@@ -34,7 +34,7 @@ import type { LinkProperties } from "../sim/net/properties.ts";
 import { Random } from "../sim/random.ts";
 import type { Strategy } from "../sim/world.ts";
 import { watchUndecided } from "./verdict/undecided.ts";
-import { happenedIn } from "./verdict/exercised.ts";
+import { exercisedIn } from "./verdict/exercised.ts";
 import { judge } from "./verdict/judge.ts";
 import { Overtime, type Wait } from "./overtime/overtime.ts";
 import { callSites } from "./place.ts";
@@ -52,7 +52,7 @@ import type { RunOptions } from "./run-options.ts";
 import type { Settings } from "./settings.ts";
 import { followStates, type StateVisit } from "./states.ts";
 import type { Stuck } from "./stuck/stuck.ts";
-import { type Trouble, troubleOf } from "./verdict/run-error.ts";
+import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { untestedIn } from "./verdict/untested.ts";
 import { finishUpgrade, hasOldVersion, installNewVersion, wasUpgraded } from "./upgrade/upgrade.ts";
 import type { RunValidation, ValidateRun } from "./specification/validation.ts";
@@ -164,7 +164,7 @@ export class Run {
     this.#soleProperty = options.soleProperty ?? null;
     this.#soughtProperty = options.soughtProperty ?? null;
     this.#untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
-    this.#control = asked("network() or disk()", () => new Control(this.#controlOptions(options, engine)));
+    this.#control = callScenario("network() or disk()", () => new Control(this.#controlOptions(options, engine)));
     this.#control.world.onObserverError = observerError;
     const isAimed = aim !== undefined && this.#context.settings.hasFaults;
     this.#control.world.hasObservationPoints =
@@ -253,9 +253,9 @@ export class Run {
       if (this.#goesOn) await this.#catchUpAndRead();
       if (this.#goesOn) await this.#awaitStuck();
     } catch (error) {
-      const trouble = troubleOf(error);
-      if (trouble === null) throw error;
-      return this.#overtime?.outcome(true) ?? this.#finish(trouble);
+      const runError = runErrorOf(error);
+      if (runError === null) throw error;
+      return this.#overtime?.outcome(true) ?? this.#finish(runError);
     }
     return this.#overtime?.outcome(!this.#goesOn && !this.#isOverdue) ?? this.#finish(null);
   }
@@ -332,7 +332,7 @@ export class Run {
       const program = withClient(this.#scenario.node(name, this.#context));
       const oldProgram = hasOldVersion(upgrade, name) ? withClient(upgrade!.from(name, this.#context)) : undefined;
       // The disk's options are read when the machine is made.
-      asked("disk()", () => this.#control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
+      callScenario("disk()", () => this.#control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
     }
     const clientHosts = clientHostsOf(this.#context);
     for (const name of clientHosts) this.#control.addHost({ name, program: startClient });
@@ -536,7 +536,7 @@ export class Run {
     return unused.length === 0 ? {} : { unused };
   }
 
-  #finish(trouble: Trouble | null): RunOutcome {
+  #finish(runError: RunError | null): RunOutcome {
     const { world } = this.#control;
     const stuck = this.#stuck(this.#isOverdue);
     const history: readonly HistoryEvent[] = this.#workload.history;
@@ -555,7 +555,7 @@ export class Run {
       limits: this.#limits,
       validation: this.#validation,
       isSpecificationAlone: this.#isSpecificationAlone,
-      trouble,
+      runError,
       idlePlan: this.#idlePlan(),
       lacksUpgrade: this.#scenario.upgrade !== undefined && !wasUpgraded(this.#nemesis.stats()),
       soleProperty: this.#soleProperty,
@@ -574,7 +574,7 @@ export class Run {
       scenario: this.#scenario.name,
       seed: this.#input.seed,
       verdict: judged.verdict,
-      digest: trouble?.isOfSeed === false ? null : world.digest.hex(),
+      digest: runError?.isOfSeed === false ? null : world.digest.hex(),
       events: world.eventCount,
       virtualUs: world.nowUs,
       properties: judged.properties,
@@ -595,7 +595,7 @@ export class Run {
         verdicts: judged.verdicts,
         counts: judged.counts,
       }),
-      ...happenedIn(this.#scenario, {
+      ...exercisedIn(this.#scenario, {
         control: this.#control,
         context: this.#context,
         watch: this.#watch,

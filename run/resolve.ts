@@ -23,7 +23,7 @@ import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
 import { underGuards } from "./definition/under-guards.ts";
 import type { ResolvedInput, RunInput } from "./result.ts";
-import { type Trouble, troubleOf } from "./verdict/run-error.ts";
+import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { versionsOf } from "./upgrade/upgrade.ts";
 
 /** Time before the first fault: the cluster forms, sessions open. */
@@ -102,7 +102,7 @@ function extension({ settings, faults }: Scenario, seed: string): { readonly cha
   return chaosUs === null ? {} : { chaosUs };
 }
 
-export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; readonly trouble: Trouble | null };
+export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; readonly runError: RunError | null };
 
 /** As far as the scenario's functions give the parts: what one of them could not give is absent. */
 export function resolveParts(scenario: Scenario, input: RunInput): Parts {
@@ -114,11 +114,11 @@ export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   try {
     parts = { ...parts, plan: planOf(scenario, input, context) };
     parts = { ...parts, workload: workloadOf(scenario, input, context) };
-    return { parts, error: null, trouble: null };
+    return { parts, error: null, runError: null };
   } catch (error) {
-    const trouble = error instanceof PlanError || error instanceof UsageError ? null : troubleOf(error);
-    if (trouble === null) throw error;
-    return { parts, error, trouble };
+    const runError = error instanceof PlanError || error instanceof UsageError ? null : runErrorOf(error);
+    if (runError === null) throw error;
+    return { parts, error, runError };
   }
 }
 

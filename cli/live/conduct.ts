@@ -3,7 +3,7 @@ import { requireIsolation, startedMs } from "../../run/live/isolation.ts";
 import { findProgram } from "../../run/live/programs.ts";
 import { LiveRun, strayError } from "../../run/live/run.ts";
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
-import { troubleOf } from "../../run/verdict/run-error.ts";
+import { runErrorOf } from "../../run/verdict/run-error.ts";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { runPage } from "../report/html/run-data.ts";
@@ -24,7 +24,7 @@ export async function conductLive(args: LiveArguments, scratch: string): Promise
     return await conduct(args, scratch, interrupt);
   } catch (error) {
     if (interrupt.signal.aborted && error === interrupt.signal.reason) return EXIT.interrupted;
-    if (error instanceof ScenarioError) throw new UsageError(`${args.target}: ${troubleOf(error)!.lines.join("\n")}`);
+    if (error instanceof ScenarioError) throw new UsageError(`${args.target}: ${runErrorOf(error)!.lines.join("\n")}`);
     throw error;
   } finally {
     // The target's sockets and timers would keep this process alive. The caller sets the exit code first.

@@ -2,7 +2,7 @@
 import type { Random } from "../../sim/random.ts";
 import { withConditions } from "./conditions.ts";
 import { drawLongCut } from "../cut-patterns.ts";
-import { type Episodes, withEpisode } from "../chains.ts";
+import { type FaultChains, withChain } from "../chains.ts";
 import { drawFitted, type Fitting } from "./fitted.ts";
 import { CHANCES } from "./chances.ts";
 import { isMesh, isWrite, profileOf } from "./hosts.ts";
@@ -29,13 +29,13 @@ export function drawFittedPlan(random: Random, context: DrawContext, options: Ge
   const isMeshed = isMesh(cluster);
   const learned = isMeshed ? failovers(random.fork("failover"), timeoutsUs, endUs - context.startUs) : {};
   if (isMeshed && kinds.includes("partition")) faults.push(...drawLongCut(random.fork("long-cut"), stage));
-  const chained = withEpisode(random.fork("episode"), faults, { ...learned, ...options.episodes }, stage);
+  const chained = withChain(random.fork("episode"), faults, { ...learned, ...options.episodes }, stage);
   const all = withConditions(random.fork("conditions"), chained, cluster);
   return { format: 1, faults: inOrder(withoutSpared(all, options.spared, nodes)) };
 }
 
 /** Any timeout may be the one that detects a silent node, and the longer ones are more likely. */
-function failovers(random: Random, timeoutsUs: readonly number[], spanUs: number): Episodes {
+function failovers(random: Random, timeoutsUs: readonly number[], spanUs: number): FaultChains {
   const fitting = timeoutsUs.filter((us) => us * FAILOVERS_IN_CHAIN <= spanUs);
   if (fitting.length === 0) return {};
   return { failoverUs: Math.max(random.pick(fitting), random.pick(fitting)), perMillion: CHANCES.failoverChain };

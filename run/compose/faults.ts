@@ -1,5 +1,5 @@
 /** The fault policy of a composition: the faults that every part survives, at the trigger points of any part. */
-import type { Episodes } from "../../nemesis/chains.ts";
+import type { FaultChains } from "../../nemesis/chains.ts";
 import type { Points } from "../../nemesis/kinds/record.ts";
 import { type FaultKind, KNOWN_KINDS, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { isSpared, type Spared, sparedHostsOf } from "../../nemesis/reach.ts";
@@ -35,7 +35,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     intensityPerMille: Math.min(...policies.map(({ intensityPerMille = 1000 }) => intensityPerMille)),
     points: unite<Partial<Points>>(policies.map(({ points = {} }) => points)),
     ...(policies.some(({ episodes }) => episodes !== undefined) && {
-      episodes: (settings) => unite<Episodes>(each(settings, (it, own) => it.episodes?.(own))),
+      episodes: (settings) => unite<FaultChains>(each(settings, (it, own) => it.episodes?.(own))),
     }),
     ...(policies.some(({ timing }) => timing !== undefined) && {
       timing: (settings) => unite<Timing>(each(settings, (it, own) => it.timing?.(own))),

@@ -1,21 +1,21 @@
 /**
- * A scenario whose functions can be asked without harm: what they throw becomes a ScenarioError that names them, and
- * what they return is checked (answers.ts). Everything that executes a scenario asks it through here.
+ * Wraps the functions of a scenario: what they throw becomes a ScenarioError that names them, and what they return is
+ * checked (return-checks.ts). Everything that executes a scenario calls it through these wrappers.
  */
 import { isThenable } from "../../nemesis/issue.ts";
 import { DEFAULT_DISK_OPTIONS } from "../../sim/disk/options.ts";
 import { LINK_DEFAULT } from "../../sim/net/properties.ts";
 import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
-import * as answers from "./return-checks.ts";
+import * as checks from "./return-checks.ts";
 import type { Check, Eventually, FaultPolicy, RunEnd, Scenario, ScenarioContext, Watch } from "../scenario.ts";
 import { requireEpisodes, requireTiming } from "./fault-return-checks.ts";
 import { isGiven } from "./optional-parts.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
-/** Asks, and says of whatever is thrown which function threw it. */
-export function asked<T>(part: string, ask: () => T): T {
+/** Calls a function of the scenario. What it throws becomes a ScenarioError that names `part`. */
+export function callScenario<T>(part: string, call: () => T): T {
   try {
-    return ask();
+    return call();
   } catch (error) {
     if (error instanceof ScenarioError) throw error;
     throw new ScenarioError(part, null, error);
@@ -23,21 +23,21 @@ export function asked<T>(part: string, ask: () => T): T {
 }
 
 /** No function of a scenario is async: nobody would wait for it. */
-function requireNow<R>(answer: R, part: string): R {
-  if (!isThenable(answer)) return answer;
-  answer.then(undefined, () => {});
+function requireNow<R>(value: R, part: string): R {
+  if (!isThenable(value)) return value;
+  value.then(undefined, () => {});
   throw new ScenarioError(part, "expected a synchronous result, found a promise.");
 }
 
-/** A function that asks another one and checks its answer; `part` is how messages call it. */
+/** Wraps a function, and checks what it returns. `part` is its name in messages. */
 function guard<A extends readonly unknown[], R>(
   part: string | ((...args: A) => string),
-  ask: (...args: A) => R,
-  check: (answer: R, part: string, args: A) => R = requireNow,
+  call: (...args: A) => R,
+  check: (value: R, part: string, args: A) => R = requireNow,
 ): (...args: A) => R {
   return (...args) => {
     const name = typeof part === "string" ? part : part(...args);
-    return asked(name, () => check(ask(...args), name, args));
+    return callScenario(name, () => check(call(...args), name, args));
   };
 }
 
@@ -48,10 +48,10 @@ export function guarded(scenario: Scenario): Scenario {
     ...scenario,
     node: guardedProgram("node", node),
     ...(upgrade && { upgrade: { ...upgrade, from: guardedProgram("upgrade.from", upgrade.from) } }),
-    client: isGiven(client) ? guard("client()", client, answers.requireClient) : client,
+    client: isGiven(client) ? guard("client()", client, checks.requireClient) : client,
     operations: isGiven(operations)
       ? guard("operations()", operations, (list, part, [, { clients }]) =>
-          answers.requireOperations(list, part, clients.length),
+          checks.requireOperations(list, part, clients.length),
         )
       : operations,
     faults: guardedFaults(scenario.faults),
@@ -59,8 +59,8 @@ export function guarded(scenario: Scenario): Scenario {
     ...(watch === undefined
       ? {}
       : {
-          watch: guard("watch()", watch, (answer, part, [, context]) =>
-            guardedWatch(answers.requireWatch(answer, part, scenario.targets ?? []), context),
+          watch: guard("watch()", watch, (value, part, [, context]) =>
+            guardedWatch(checks.requireWatch(value, part, scenario.targets ?? []), context),
           ),
         }),
     ...(specification === undefined
@@ -73,9 +73,9 @@ export function guarded(scenario: Scenario): Scenario {
   };
 }
 
-function guardedProgram(field: string, ask: Scenario["node"]): Scenario["node"] {
-  return guard(`${field}()`, ask, (program, part) => {
-    answers.requireFunction(program, part, `a program, which is a function of a host (${field}: () => program)`);
+function guardedProgram(field: string, call: Scenario["node"]): Scenario["node"] {
+  return guard(`${field}()`, call, (program, part) => {
+    checks.requireFunction(program, part, `a program, which is a function of a host (${field}: () => program)`);
     return program;
   });
 }
@@ -88,14 +88,14 @@ function guardedPlanning({ livenessOperations, finalOperations, plan }: Scenario
           livenessOperations: guard(
             (process) => `livenessOperations(${process})`,
             livenessOperations,
-            (list, part, [, { clients }]) => answers.requireOperations(list, part, clients.length),
+            (list, part, [, { clients }]) => checks.requireOperations(list, part, clients.length),
           ),
         }),
     ...(finalOperations === undefined
       ? {}
       : {
           finalOperations: guard("finalOperations()", finalOperations, (list, part, [{ clients }]) =>
-            answers.requireOperations(list, part, clients.length),
+            checks.requireOperations(list, part, clients.length),
           ),
         }),
     ...(plan === undefined ? {} : { plan: guard("plan()", plan) }),
@@ -110,26 +110,24 @@ function guardedWorld({ network, disk, clocks, groups }: Scenario): Partial<Scen
     ...(network === undefined
       ? {}
       : {
-          network: guard("network()", network, (options, part) =>
-            answers.requireOptions(options, part, NETWORK_FIELDS),
-          ),
+          network: guard("network()", network, (options, part) => checks.requireOptions(options, part, NETWORK_FIELDS)),
         }),
     ...(disk === undefined
       ? {}
-      : { disk: guard("disk()", disk, (options, part) => answers.requireOptions(options, part, DISK_FIELDS)) }),
+      : { disk: guard("disk()", disk, (options, part) => checks.requireOptions(options, part, DISK_FIELDS)) }),
     ...(clocks === undefined ? {} : { clocks: guard("clocks()", clocks, requireClocks) }),
     ...(groups === undefined
       ? {}
       : {
-          groups: guard("groups()", groups, (found, part, [{ nodes }]) => answers.requireGroups(found, part, nodes)),
+          groups: guard("groups()", groups, (found, part, [{ nodes }]) => checks.requireGroups(found, part, nodes)),
         }),
   };
 }
 
-function requireClocks<T extends { readonly offsetUsMax: number }>(answer: T, part: string): T {
-  const { offsetUsMax } = answers.requireOptions<T>(answer, part, { offsetUsMax: null });
-  answers.requireCount(offsetUsMax, `${part}.offsetUsMax`);
-  return answer;
+function requireClocks<T extends { readonly offsetUsMax: number }>(value: T, part: string): T {
+  const { offsetUsMax } = checks.requireOptions<T>(value, part, { offsetUsMax: null });
+  checks.requireCount(offsetUsMax, `${part}.offsetUsMax`);
+  return value;
 }
 
 function guardedFaults(faults: FaultPolicy): FaultPolicy {
@@ -138,7 +136,7 @@ function guardedFaults(faults: FaultPolicy): FaultPolicy {
     ...faults,
     ...(lastingHarmMax === undefined
       ? {}
-      : { lastingHarmMax: guard("faults.lastingHarmMax()", lastingHarmMax, answers.requireCount) }),
+      : { lastingHarmMax: guard("faults.lastingHarmMax()", lastingHarmMax, checks.requireCount) }),
     ...(episodes === undefined ? {} : { episodes: guard("faults.episodes()", episodes, requireEpisodes) }),
     ...(timing === undefined ? {} : { timing: guard("faults.timing()", timing, requireTiming) }),
     ...(variant === undefined ? {} : { variant: guard("faults.variant()", variant) }),
@@ -149,7 +147,7 @@ function guardedCheck({ name, check, needsFinal }: Check): Check {
   return {
     name,
     ...(needsFinal !== undefined && { needsFinal }),
-    check: guard(`check ${JSON.stringify(name)}`, check, answers.requireVerdict),
+    check: guard(`check ${JSON.stringify(name)}`, check, checks.requireVerdict),
   };
 }
 
@@ -159,12 +157,12 @@ function guardedConditions(field: string, conditions: readonly Eventually[]): re
     withinUs: claim.withinUs,
     measuredUs: claim.measuredUs ?? 0,
     applies: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.applies?.() ?? true, Boolean),
-    pending: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.pending(), answers.requirePending),
-    mismatch: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.mismatch?.() ?? {}, answers.requireMismatch),
+    pending: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.pending(), checks.requirePending),
+    mismatch: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.mismatch?.() ?? {}, checks.requireMismatch),
     lateReason: guard(
       `${field} ${JSON.stringify(claim.name)}`,
       () => claim.lateReason?.() ?? null,
-      answers.requirePending,
+      checks.requirePending,
     ),
   }));
 }
@@ -175,11 +173,11 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
     ([name, target]) =>
       [
         name,
-        guard(`watch().targets.${name}()`, target, (found, part) => answers.requireHosts(found, part, hosts)),
+        guard(`watch().targets.${name}()`, target, (found, part) => checks.requireHosts(found, part, hosts)),
       ] as const,
   );
   const states = Object.entries(watch.states ?? {}).map(
-    ([kind, read]) => [kind, guard(`watch().states.${kind}()`, read, answers.requireTraits)] as const,
+    ([kind, read]) => [kind, guard(`watch().states.${kind}()`, read, checks.requireTraits)] as const,
   );
   return {
     targets: Object.fromEntries(targets),
@@ -189,7 +187,7 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
       verdict: guard(
         `monitor ${JSON.stringify(monitor.name)}`,
         (run: RunEnd) => monitor.verdict(run),
-        answers.requireVerdict,
+        checks.requireVerdict,
       ),
     })),
     eventually: guardedConditions("eventually", watch.eventually ?? []),
@@ -197,10 +195,10 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
     canRecover: guard(
       "watch().canRecover()",
       (core: readonly string[]) => watch.canRecover === undefined || watch.canRecover(core),
-      answers.requireBoolean,
+      checks.requireBoolean,
     ),
-    counts: guard("watch().counts()", () => watch.counts?.() ?? {}, answers.requireCounts),
-    sometimes: guard("watch().sometimes()", (run: RunEnd) => watch.sometimes?.(run) ?? {}, answers.requireBooleans),
+    counts: guard("watch().counts()", () => watch.counts?.() ?? {}, checks.requireCounts),
+    sometimes: guard("watch().sometimes()", (run: RunEnd) => watch.sometimes?.(run) ?? {}, checks.requireBooleans),
     witness: guard(
       "watch().witness()",
       () => watch.witness?.(),

@@ -1,6 +1,6 @@
 /** The field `faults` of a scenario: what its system must survive, and how plans are drawn for it. */
 import type { Condition } from "../../nemesis/fitted/conditions.ts";
-import type { Episodes } from "../../nemesis/chains.ts";
+import type { FaultChains } from "../../nemesis/chains.ts";
 import type { GenerateOptions } from "../../nemesis/generate.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import type { Profile } from "../../nemesis/fitted/profile.ts";
@@ -31,7 +31,7 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;
   /** Chains of faults that generated plans may have in addition (docs/simulation/faults.md). Default: none. */
-  readonly episodes?: (settings: Settings<S>) => Episodes;
+  readonly episodes?: (settings: Settings<S>) => FaultChains;
   /** Fits the durations of faults to the timeouts of the programs. Default: 10 ms to a few seconds. */
   readonly timing?: (settings: Settings<S>) => Timing;
   /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/timing.md). Default: none. */

@@ -1,6 +1,6 @@
 /** Validates what the functions `faults.episodes` and `faults.timing` of a scenario return. */
 import { z } from "zod";
-import type { Episodes } from "../../nemesis/chains.ts";
+import type { FaultChains } from "../../nemesis/chains.ts";
 import { describeIssue, formatPath, showValue, valueAt } from "../../nemesis/issue.ts";
 import type { Timing } from "../../nemesis/timing.ts";
 import { ScenarioError } from "./scenario-error.ts";
@@ -28,7 +28,7 @@ const timingSchema = z.strictObject({
   hasLongOutages: z.boolean().optional(),
 });
 
-export function requireEpisodes(value: Episodes, part: string): Episodes {
+export function requireEpisodes(value: FaultChains, part: string): FaultChains {
   return conforming(episodesSchema, value, part);
 }
 

@@ -9,38 +9,38 @@ import { contextOf } from "../resolve.ts";
 import type { ResolvedInput } from "../result.ts";
 import type { Scenario } from "../scenario.ts";
 import type { Settings } from "../settings.ts";
-import { type Trouble, troubleOf } from "../verdict/run-error.ts";
+import { type RunError, runErrorOf } from "../verdict/run-error.ts";
 import { underGuards } from "./under-guards.ts";
 
 const PLACEHOLDERS = { process: 0, afterUs: 0, f: "f", key: "", value: null };
 
 /** The caller holds the guards. */
-export function malformedOperations(given: Scenario, { seed, settings }: ResolvedInput): Trouble | null {
+export function malformedOperations(given: Scenario, { seed, settings }: ResolvedInput): RunError | null {
   const scenario = underGuards(given, seed);
   const context = contextOf(settings as Settings, scenario);
-  const inspect = (part: string, signature: string, ask: () => unknown): Trouble | null => {
-    const answer = answerOf(ask);
-    if (answer === undefined) return null;
+  const inspect = (part: string, signature: string, call: () => unknown): RunError | null => {
+    const value = returnedBy(call);
+    if (value === undefined) return null;
     try {
-      requireOperations(Array.isArray(answer) ? answer.map(completed) : answer, part, context.clients.length);
+      requireOperations(Array.isArray(value) ? value.map(completed) : value, part, context.clients.length);
       return null;
     } catch (error) {
-      const trouble = troubleOf(error);
-      return trouble && { ...trouble, lines: [...trouble.lines, `It is called as ${signature}.`] };
+      const runError = runErrorOf(error);
+      return runError && { ...runError, lines: [...runError.lines, `It is called as ${signature}.`] };
     }
   };
   for (const process of context.clients.keys()) {
-    const trouble = inspect(`livenessOperations(${process})`, "livenessOperations(process, context)", () =>
+    const runError = inspect(`livenessOperations(${process})`, "livenessOperations(process, context)", () =>
       scenario.livenessOperations?.(process, context),
     );
-    if (trouble !== null) return trouble;
+    if (runError !== null) return runError;
   }
   return inspect("finalOperations()", "finalOperations(context)", () => scenario.finalOperations?.(context));
 }
 
-function answerOf(ask: () => unknown): unknown {
+function returnedBy(call: () => unknown): unknown {
   try {
-    return ask() ?? undefined;
+    return call() ?? undefined;
   } catch {
     return undefined;
   }

@@ -1,6 +1,6 @@
 /**
  * What the functions of a scenario return, checked in one place: each `require…` returns the value, or throws a
- * ScenarioError that names the function, the place in its answer, what was expected and what was found.
+ * ScenarioError that names the function, the place in its result, what was expected and what was found.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Mismatch } from "../../checkers/differences.ts";

@@ -1,6 +1,6 @@
 /**
- * Trouble of a scenario: one of its functions threw, or returned what nobody can use. It is the trouble of the run that
- * asked, which fails with the property `scenario-error`; other runs go on.
+ * A function of a scenario threw, or returned an invalid value. The run that called it fails with the property
+ * `scenario-error`, and other runs go on.
  */
 import { SimulationError } from "../../sim/world.ts";
 

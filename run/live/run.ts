@@ -15,7 +15,7 @@ import { judge } from "../verdict/judge.ts";
 import type { RunOutcome, RunResult } from "../result.ts";
 import type { PlannedOperation } from "../scenario.ts";
 import { ScenarioError } from "../definition/scenario-error.ts";
-import { type Trouble, troubleOf } from "../verdict/run-error.ts";
+import { type RunError, runErrorOf } from "../verdict/run-error.ts";
 import { pausesUsOf } from "../clients/completion.ts";
 import type { Workload } from "../clients/workload.ts";
 import { liveWorkload, openClients, operationUsMaxOf } from "./clients.ts";
@@ -94,20 +94,20 @@ export class LiveRun {
   /** Rejects if the run ends before its first operation, or with an error that is not the target's. */
   async run(): Promise<LiveOutcome> {
     await this.#unlessEnded(this.#start());
-    let trouble: Trouble | null = null;
+    let runError: RunError | null = null;
     try {
       await this.#unlessEnded(this.#chaos().then(() => this.#recover()));
     } catch (error) {
       const isInterrupted = error === this.#options.signal.reason;
-      trouble = isInterrupted ? null : troubleOf(error);
-      if (!isInterrupted && trouble === null) throw error;
+      runError = isInterrupted ? null : runErrorOf(error);
+      if (!isInterrupted && runError === null) throw error;
     }
     this.#workload.assign([], { mustSucceed: false });
     this.#nemesis.healAll();
     await this.#faults.settled;
     const [history, trace, endUs] = [[...this.history], [...this.#clock.records], this.#clock.nowUs()];
     await this.#cluster.stop();
-    return this.#outcome({ history, trace, endUs, trouble });
+    return this.#outcome({ history, trace, endUs, runError });
   }
 
   /** The target's functions cannot be cancelled, so an ending run stops waiting for them. */
@@ -175,7 +175,7 @@ export class LiveRun {
     return violation === null;
   }
 
-  #outcome({ history, trace, endUs, trouble }: Ending): LiveOutcome {
+  #outcome({ history, trace, endUs, runError }: Ending): LiveOutcome {
     const { scenario, context, plan, seed } = this.#input;
     const nemesis = this.#nemesis;
     const windows = nemesis.windows();
@@ -200,7 +200,7 @@ export class LiveRun {
       limits: { checkerStepsMax },
       validation: null,
       isSpecificationAlone: false,
-      trouble,
+      runError,
       idlePlan: isIdle ? "no fault of the plan had an effect: no packet was dropped, and no node was struck" : null,
       mustWrite: true,
       soleProperty: null,
@@ -248,7 +248,7 @@ type Ending = {
   readonly history: readonly HistoryEvent[];
   readonly trace: readonly TraceRecord[];
   readonly endUs: number;
-  readonly trouble: Trouble | null;
+  readonly runError: RunError | null;
 };
 
 /** A filter's counter is read after the nemesis has recorded the heal. */

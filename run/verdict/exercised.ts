@@ -17,7 +17,7 @@ type Facts = {
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
 };
 
-export function happenedIn(scenario: Scenario, facts: Facts): { happened?: Happened } {
+export function exercisedIn(scenario: Scenario, facts: Facts): { happened?: Happened } {
   const happened = { ...watched(scenario, facts), ...faulted(scenario, facts), ...omitted(scenario, facts) };
   return Object.keys(happened).length === 0 ? {} : { happened };
 }

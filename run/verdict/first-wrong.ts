@@ -7,7 +7,7 @@ import { chaosEndUs, contextOf } from "../resolve.ts";
 import type { RunOutcome } from "../result.ts";
 import type { Scenario } from "../scenario.ts";
 import type { Settings } from "../settings.ts";
-import { troubleOf } from "./run-error.ts";
+import { runErrorOf } from "./run-error.ts";
 import { underGuards } from "../definition/under-guards.ts";
 
 const STEPS_MAX = 5_000_000;
@@ -50,7 +50,7 @@ export function firstWrong(
     const isOther = String(found.evidence.kinds) !== String(whole.evidence.kinds);
     return (isOther && !isNamed && endOfProof(history, whole.evidence)) || found;
   } catch (error) {
-    if (troubleOf(error) === null) throw error;
+    if (runErrorOf(error) === null) throw error;
     return null;
   } finally {
     removeGuards();

@@ -80,7 +80,7 @@ function judged(checks: readonly Check[], change: Partial<Evidence> = {}): Retur
     limits: { eventsMax: 1, livenessUsMax: 1, checkerStepsMax: 100 },
     validation: null,
     isSpecificationAlone: false,
-    trouble: null,
+    runError: null,
     idlePlan: null,
     soleProperty: null,
     soughtProperty: null,

@@ -17,7 +17,7 @@ import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "../scenar
 import type { Properties } from "../../sim/properties.ts";
 import type { FaultWindow, PropertyResult, RunVerdict, Thrown } from "../result.ts";
 import type { Stuck } from "../stuck/stuck.ts";
-import { type Trouble, troubleOf } from "./run-error.ts";
+import { type RunError, runErrorOf } from "./run-error.ts";
 import { type RunValidation, SPECIFICATION_PROPERTY } from "../specification/validation.ts";
 
 /** Unknown when a plan that was given struck with none of its faults: the run says nothing about it. */
@@ -48,7 +48,7 @@ type Evidence = {
   readonly validation: RunValidation | null;
   readonly isSpecificationAlone: boolean;
   /** What ended the run: then nothing was seen to its end, and no check is asked. */
-  readonly trouble: Trouble | null;
+  readonly runError: RunError | null;
   /** Why none of the faults of a plan that must strike did; null when one did, or none has to. */
   readonly idlePlan: string | null;
   /** The scenario is an upgrade test, and no host was upgraded. */
@@ -75,20 +75,20 @@ type NamedVerdict = { readonly name: string; readonly verdict: Verdict; readonly
 
 export function judge(evidence: Evidence): Judgement {
   const { history, watch, context } = evidence;
-  const troubles: Trouble[] = evidence.trouble === null ? [] : [evidence.trouble];
-  const named: NamedVerdict[] = evidence.isSpecificationAlone ? [] : allButSpecification(evidence, troubles);
-  if (evidence.validation !== null && evidence.trouble === null)
+  const runErrors: RunError[] = evidence.runError === null ? [] : [evidence.runError];
+  const named: NamedVerdict[] = evidence.isSpecificationAlone ? [] : allButSpecification(evidence, runErrors);
+  if (evidence.validation !== null && evidence.runError === null)
     named.push({ name: SPECIFICATION_PROPERTY, verdict: evidence.validation.verdict(), monitor: true });
   const measured = measure(history, evidence.windows, context.clients.length);
-  const own = evidence.trouble === null ? inTrouble(troubles, () => watch.counts?.() ?? {}) : {};
+  const own = evidence.runError === null ? catching(runErrors, () => watch.counts?.() ?? {}) : {};
   const counts = { ...measured, ...own };
-  const reached = evidence.trouble === null ? inTrouble(troubles, () => watch.sometimes?.(endOf(evidence))) : {};
+  const reached = evidence.runError === null ? catching(runErrors, () => watch.sometimes?.(endOf(evidence))) : {};
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
   // First, as the cause of what else has failed.
-  named.unshift(...troubles.map(troubled), ...stuckIn(evidence, "invalid"));
+  named.unshift(...runErrors.map(verdictOfError), ...stuckIn(evidence, "invalid"));
   const { soleProperty } = evidence;
   const hasFailed = named.some(({ verdict }) => verdict.kind === "invalid");
-  const refusal = troubles.length === 0 ? endedByRefusal(evidence.properties) : undefined;
+  const refusal = runErrors.length === 0 ? endedByRefusal(evidence.properties) : undefined;
   const undecided = evidence.undecided ?? refusal ?? doubtOfSharing(evidence.properties, hasFailed);
   if (undecided !== undefined) {
     const { property: name, cause, remedy } = undecided;
@@ -145,19 +145,19 @@ function soleNamed(named: readonly NamedVerdict[], name: string): NamedVerdict {
   return named.find((each) => each.name === name) ?? { name, verdict: validVerdict(name, 0), monitor: true };
 }
 
-/** Asks a function of the scenario; its trouble is noted, and nothing else of the judgement is lost. */
-function inTrouble<T>(troubles: Trouble[], ask: () => T): T | null {
+/** Calls a function of the scenario. If it throws, the error is noted and the other properties are still judged. */
+function catching<T>(runErrors: RunError[], ask: () => T): T | null {
   try {
     return ask();
   } catch (error) {
-    const trouble = troubleOf(error);
-    if (trouble === null) throw error;
-    if (!troubles.some(({ property }) => property === trouble.property)) troubles.push(trouble);
+    const runError = runErrorOf(error);
+    if (runError === null) throw error;
+    if (!runErrors.some(({ property }) => property === runError.property)) runErrors.push(runError);
     return null;
   }
 }
 
-function troubled({ property, lines }: Trouble): NamedVerdict {
+function verdictOfError({ property, lines }: RunError): NamedVerdict {
   return { name: property, verdict: invalidVerdict(property, 0, lines), monitor: false };
 }
 
@@ -209,17 +209,17 @@ function firstThrown([first]: readonly Thrown[]): string {
   return `; invoke threw ${first.times === 1 ? "once" : `${first.times} times`} ${first.error}`;
 }
 
-function allButSpecification(evidence: Evidence, troubles: Trouble[]): NamedVerdict[] {
-  const { scenario, context, history, watch, limits, trouble, soughtProperty } = evidence;
+function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVerdict[] {
+  const { scenario, context, history, watch, limits, runError, soughtProperty } = evidence;
   const named: NamedVerdict[] = [];
   const skipped: string[] = [];
   const add = (name: string, monitor: boolean, ask: () => Verdict): void => {
-    const verdict = inTrouble(troubles, ask);
+    const verdict = catching(runErrors, ask);
     if (verdict !== null) named.push({ name, verdict, monitor });
   };
-  if (trouble === null) {
+  if (runError === null) {
     const stepsMax = Math.floor(limits.checkerStepsMax / scenario.checks.length);
-    const witness = inTrouble(troubles, () => watch.witness?.());
+    const witness = catching(runErrors, () => watch.witness?.());
     const seen = witness === undefined || witness === null ? {} : { witness };
     // Each check has a list of its own: one that sorts it in place must not disturb the next.
     for (const { name, check, needsFinal = scenario.checksNeedFinal ?? true } of scenario.checks) {

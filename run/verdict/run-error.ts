@@ -1,7 +1,6 @@
 /**
- * A run's trouble: what was thrown while it ran, by whom, and the property that fails for it. The one place that tells
- * the user's errors from the tool's: a run in trouble fails, and all others go on; only what is neither the scenario's
- * nor its system's is a bug in the tool.
+ * An error that ends a run, and the property that fails for it. This is the one place that tells the user's errors from
+ * Seedbed's: an error of the scenario or of its system fails that run only, and any other is a bug in Seedbed.
  */
 import { ScenarioError } from "../definition/scenario-error.ts";
 import { SpecificationError } from "../specification/specification-files.ts";
@@ -15,7 +14,7 @@ export const SCENARIO_PROPERTY = "scenario-error";
 /** The code of a host left the simulation: real time or I/O came back into it, or the engine's stack was exhausted. */
 export const SYSTEM_PROPERTY = "system-error";
 
-export type Trouble = {
+export type RunError = {
   readonly property: typeof SCENARIO_PROPERTY | typeof SYSTEM_PROPERTY;
   readonly lines: readonly string[];
   /** False: the digest at this point says nothing, because what happened was not decided by the seed alone. */
@@ -23,7 +22,7 @@ export type Trouble = {
 };
 
 /** Null for an error that is neither the scenario's nor its system's. */
-export function troubleOf(error: unknown): Trouble | null {
+export function runErrorOf(error: unknown): RunError | null {
   if (error instanceof SpecificationError) return null;
   // A missing package is wrong with the project, not with this seed.
   if (error instanceof ScenarioError && error.cause instanceof PackageError) throw error.cause;

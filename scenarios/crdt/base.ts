@@ -7,7 +7,7 @@ import { HistoryError, type PlainJson } from "../../checkers/history.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
-import type { Episodes } from "../../nemesis/chains.ts";
+import type { FaultChains } from "../../nemesis/chains.ts";
 import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS, WALL_CLOCK_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
 import { KEYED_ROUND_BYTES_MIN } from "../../systems/crdt-store/backend.ts";
@@ -170,7 +170,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
 }
 
 /** A replica recovers by rewriting its files and catching up. Transfers are whole states and comparisons of trees. */
-function episodesOf({ isKeyed }: StoreKind, mode: StoreOptions["mode"]): Episodes {
+function episodesOf({ isKeyed }: StoreKind, mode: StoreOptions["mode"]): FaultChains {
   const transfers = isKeyed ? ["nodes", "bucket", "want", "objects"] : ["part", "want"];
   const updates = isKeyed ? "objects" : mode === "deltas" ? "delta" : "operations";
   return { recovery: { disk: ["write", "sync", "rename"], message: [...transfers, updates] }, transfers };

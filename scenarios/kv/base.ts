@@ -2,7 +2,7 @@
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { linkOf } from "../../run/phases.ts";
-import type { Episodes } from "../../nemesis/chains.ts";
+import type { FaultChains } from "../../nemesis/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts";
 import type { KvOperation } from "../../systems/kv/operation.ts";
@@ -150,7 +150,7 @@ export function kvScenario(variant: KvVariant): Scenario {
   });
 }
 
-function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): Episodes {
+function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): FaultChains {
   const { transport, hasLoyalClients, chunkBytes, electionTimeoutUsMin } = settings;
   const transfers = [transport === "datagrams" ? "snapshot-chunk" : "stream"];
   // Only in these runs does a snapshot take enough messages to have a middle.
@@ -165,7 +165,7 @@ function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): Epis
 }
 
 /** What a node recovers from. After any other damage it stays out of the group. */
-function damageOf({ hasRepair, hasMembershipChanges }: KvFeatures): Required<Episodes>["damage"] {
+function damageOf({ hasRepair, hasMembershipChanges }: KvFeatures): Required<FaultChains>["damage"] {
   if (hasMembershipChanges) return ["disk-rot", "wipe"];
   return hasRepair ? ["disk-rot"] : [];
 }
