@@ -47,14 +47,8 @@ export { type HistoryEvent, type Operation, type PlainJson, pairOperations } fro
 export type { HostRecords, Listeners, Moment, Monitor, Violation } from "./checkers/monitor.ts";
 export type { Evidence, Invalid, Unknown, Valid, Verdict } from "./checkers/verdict.ts";
 export type { FaultKind, Plan, Unstruck } from "./nemesis/index.ts";
-export {
-  invalidVerdict,
-  linearizable,
-  type ModelOptions,
-  satisfies,
-  unknownVerdict,
-  validVerdict,
-} from "./run/checks.ts";
+export { invalidVerdict, type ModelOptions, unknownVerdict, validVerdict } from "./run/checks.ts";
+export { linearizable, satisfies } from "./run/named-checks.ts";
 export { type Composition, compose } from "./run/compose/compose.ts";
 export { type CrashCheck, type CrashCheckOptions, checkEveryCrash } from "./run/crash/check-every-crash.ts";
 export type { Crash, CrashCoverage, CrashFailure, CrashOperation, CrashReport } from "./run/crash/report.ts";

@@ -3,7 +3,7 @@
  */
 import type { Budget } from "./budget.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
-import type { PlainJson } from "./history.ts";
+import { type Operation, pairOperations, type PlainJson } from "./history.ts";
 import type { Verdict } from "./verdict.ts";
 
 export type CheckOptions = {
@@ -28,6 +28,11 @@ export type HistoryChecker = {
   /** Throws HistoryError if the history does not fit this model. */
   check(history: RecordedHistory, options: CheckOptions): Verdict;
 };
+
+/** Operations of a history, paired from its events where the format has events. Throws HistoryError. */
+export function operationsOf(history: RecordedHistory): readonly Operation[] {
+  return history.operations ?? pairOperations(history.events);
+}
 
 /** An unknown model, option or format, or a model that cannot be detected from the file. */
 export class CheckUsageError extends Error {

@@ -3,7 +3,7 @@ import { hasPublicData } from "../tests/public-data.ts";
 import { checkHistory } from "./check.ts";
 import { readHistory } from "./formats/read-history.ts";
 import { AWDIT_ROWS, GENERATED_ROWS, JEPSEN_ROWS, KNOSSOS_ROWS, PORCUPINE_ROWS } from "./histories-table.fixture.ts";
-import { operationsOf } from "./formats/read-history.ts";
+import { operationsOf } from "./checker.ts";
 import { findFault } from "./linearizability/witness.ts";
 import { Meter } from "./budget.ts";
 import { casRegisterModel } from "./linearizability/models/register.ts";

@@ -4,6 +4,7 @@
 export * from "./balancer/index.ts";
 export { isLinearizable } from "./linearizability/brute-force.ts";
 export { type Budget, BudgetSpent, DEFAULT_BUDGET, Meter } from "./budget.ts";
+export { operationsOf } from "./checker.ts";
 export { CHECKERS, checkHistory, checkerFor, type CheckRequest } from "./check.ts";
 export { type CheckOptions, CheckUsageError, type HistoryChecker } from "./checker.ts";
 export * from "./crdt/index.ts";
@@ -14,7 +15,6 @@ export {
   detectFormat,
   FORMATS,
   type FormatName,
-  operationsOf,
   readHistory,
   type RecordedHistory,
 } from "./formats/read-history.ts";

@@ -1,7 +1,8 @@
 /** Judges one file; a file that cannot be judged is refused with its reason, and the others go on. */
 import { checkerFor, checkHistory, optionsFromText } from "../checkers/check.ts";
 import { CheckUsageError } from "../checkers/checker.ts";
-import { operationsOf, readHistory } from "../checkers/formats/read-history.ts";
+import { operationsOf } from "../checkers/checker.ts";
+import { readHistory } from "../checkers/formats/read-history.ts";
 import { HistoryError } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { CheckedHistory } from "./report/check.ts";

@@ -1,5 +1,6 @@
-/** Checks for scenarios: the checkers of checkers/, with the budget of the run. */
-import { CHECKERS, checkAgainstModel } from "../checkers/check.ts";
+/** Checks for scenarios: verdicts, and checkers with the budget of the run. It imports no model (named-checks.ts does). */
+import { applyChecker } from "../checkers/apply.ts";
+import type { HistoryChecker } from "../checkers/checker.ts";
 import { type Comparison, compare, type Mismatch } from "../checkers/differences.ts";
 import { checkDurability } from "../checkers/durability.ts";
 import {
@@ -10,54 +11,20 @@ import {
   pairOperations,
 } from "../checkers/history.ts";
 import { type Verdict, withComparison, withMismatch } from "../checkers/verdict.ts";
-import { showValue, suggestion } from "../nemesis/issue.ts";
 import type { Check, RunData } from "./scenario.ts";
 
 /** Memory that the checkers of one run may hold. */
 const BYTES_MAX = 200_000_000;
 
-/** These models take the end of the history for the final state. The others hold for every prefix of a valid history. */
-const READ_THE_END: ReadonlySet<string> = new Set(["final-set", "total-queue", "convergence"]);
-
 export type ModelOptions = { readonly [name: string]: PlainJson };
 
-/**
- * Checks that the history is linearizable under a model, such as "register" or "kv". Throws TypeError for an unknown
- * model or option.
- */
-export function linearizable(model: string, options: ModelOptions = {}): Check {
-  requireModel("linearizable", model, options);
-  return {
-    name: "linearizable",
-    needsFinal: READ_THE_END.has(model),
-    check: (run) => judgeByModel(run, model, options),
-  };
+/** The check "linearizable" with one of checkers/linearizability/registers.ts. */
+export function linearizableAs(checker: HistoryChecker): Check {
+  return { name: "linearizable", needsFinal: false, check: (run) => checkRun(run, checker, {}) };
 }
 
-/**
- * Checks the history with a named checker, such as "bank" or "set-full". Throws TypeError for an unknown model or
- * option.
- */
-export function satisfies(model: string, options: ModelOptions = {}): Check {
-  requireModel("satisfies", model, options);
-  return { name: model, needsFinal: READ_THE_END.has(model), check: (run) => judgeByModel(run, model, options) };
-}
-
-function requireModel(by: string, model: string, options: ModelOptions): void {
-  const names = CHECKERS.map(({ name }) => name);
-  const found = CHECKERS.find(({ name }) => name === model);
-  if (found === undefined)
-    throw new TypeError(
-      `${by}(${showValue(model)}): there is no such model. ${suggestion(String(model), names, "Models")}`,
-    );
-  const known = Object.keys(found.options);
-  const stray = Object.keys(options).find((name) => !known.includes(name));
-  if (stray === undefined) return;
-  const next = known.length === 0 ? "It has none." : suggestion(stray, known, "Options");
-  throw new TypeError(`${by}(${showValue(model)}): the model has no option ${showValue(stray)}. ${next}`);
-}
-
-function judgeByModel(run: RunData, model: string, options: ModelOptions): Verdict {
+export function checkRun(run: RunData, checker: HistoryChecker, options: ModelOptions): Verdict {
+  const model = checker.name;
   const history = {
     format: "history-jsonl",
     events: run.history,
@@ -66,7 +33,7 @@ function judgeByModel(run: RunData, model: string, options: ModelOptions): Verdi
     init: undefined,
   } as const;
   try {
-    return checkAgainstModel(history, { model, options, budget: { stepsMax: run.stepsMax, bytesMax: BYTES_MAX } });
+    return applyChecker(checker, history, { options, budget: { stepsMax: run.stepsMax, bytesMax: BYTES_MAX } });
   } catch (error) {
     // A client of the scenario recorded what no model can read: that is not a verdict about the system.
     if (error instanceof HistoryError)

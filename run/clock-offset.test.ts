@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { FAULT_KINDS, type FaultKind, familyOf } from "../nemesis/kinds/registry.ts";
 import { EPOCH_US } from "../sim/control.ts";
-import { linearizable } from "./checks.ts";
+import { linearizable } from "./named-checks.ts";
 import { run } from "./execute.ts";
 import { scenario } from "./scenario.ts";
 

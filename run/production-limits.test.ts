@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { DATAGRAM_BYTES_MAX } from "../sim/host.ts";
-import { linearizable } from "./checks.ts";
+import { linearizable } from "./named-checks.ts";
 import { run } from "./execute.ts";
 import { limitWarnings } from "./production-limits.ts";
 import { scenario } from "./scenario.ts";

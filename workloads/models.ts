@@ -1,7 +1,7 @@
 /** The workloads whose histories go to a model of checkers/: key-value, set, counter, unique ids and transactions. */
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
-import { linearizable, satisfies } from "../run/checks.ts";
+import { linearizable, satisfies } from "../run/named-checks.ts";
 import type { Outcome, Scenario } from "../run/scenario.ts";
 import type { Random } from "../sim/random.ts";
 import { UsageError } from "../runtime/errors.ts";

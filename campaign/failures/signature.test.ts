@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../checkers/history.ts";
-import { invalidVerdict, linearizable, unknownVerdict, validVerdict, violatedVerdict } from "../../run/checks.ts";
+import { invalidVerdict, unknownVerdict, validVerdict, violatedVerdict } from "../../run/checks.ts";
+import { linearizable } from "../../run/named-checks.ts";
 import { contextOf } from "../../run/resolve.ts";
 import { resolveSettings } from "../../run/settings.ts";
 import { describeSignature, isSameSignature, type JudgedRun, signaturesOf } from "./signature.ts";

@@ -8,7 +8,8 @@ import { publicText } from "../public-histories.fixture.ts";
 import { marked } from "../marked-values.ts";
 import { readHistoryJsonl, writeHistoryJsonl } from "./history-jsonl.ts";
 import { readNestedValues, type Syntax } from "./nested-values.ts";
-import { detectFormat, operationsOf, readHistory } from "./read-history.ts";
+import { operationsOf } from "../checker.ts";
+import { detectFormat, readHistory } from "./read-history.ts";
 import { SAMPLES } from "./samples.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.

@@ -4,7 +4,7 @@
  * The input is an iterable of chunks of text, read once; the file is never held as a whole.
  */
 import { CheckUsageError } from "../checker.ts";
-import { type HistoryEvent, HistoryError, type Operation, pairOperations, type PlainJson, show } from "../history.ts";
+import { type HistoryEvent, HistoryError, type Operation, type PlainJson, show } from "../history.ts";
 import { readHistoryJsonl } from "./history-jsonl.ts";
 import { readJepsen } from "./jepsen.ts";
 import { isJepsenLog, isOldJepsenLog, readJepsenLog } from "./jepsen-log.ts";
@@ -64,11 +64,6 @@ export function readHistory(chunks: Iterable<string>, options: { readonly format
     );
   }
   return readAs(format, all, head);
-}
-
-/** Operations of a history, paired from its events where the format has events. Throws HistoryError. */
-export function operationsOf(history: RecordedHistory): readonly Operation[] {
-  return history.operations ?? pairOperations(history.events);
 }
 
 /** Detects the format from the beginning of a file. Undefined if none matches. */

@@ -1,13 +1,12 @@
 /**
  * The checkers of linearizability by name: a model for each, and how its options are read.
  */
-import { INDEPENDENT, looksIndependent, splitIndependent } from "./independent.ts";
-import type { Budget } from "../budget.ts";
-import type { HistoryChecker } from "../checker.ts";
-import { operationsOf, type RecordedHistory } from "../formats/read-history.ts";
-import { HistoryError, type Operation, type PlainJson, show } from "../history.ts";
-import { checkLinearizability, partition } from "./check.ts";
-import type { Model } from "./model.ts";
+import { INDEPENDENT } from "./independent.ts";
+import { type HistoryChecker, operationsOf } from "../checker.ts";
+import type { RecordedHistory } from "../formats/read-history.ts";
+import { type Operation, type PlainJson, show } from "../history.ts";
+import { partition } from "./check.ts";
+import { demandShape, INIT, linearizable, objectsOf } from "./model-checker.ts";
 import { dequeModel, isLook, priorityQueueModel, queueModel, stackModel } from "./models/containers.ts";
 import { counterModel } from "./models/counter.ts";
 import { monotonicIdsModel } from "./models/ids.ts";
@@ -15,10 +14,9 @@ import { kvAppendModelFor } from "./models/kv-append.ts";
 import { mutexModel, reentrantMutexModel, semaphoreModel } from "./models/locks.ts";
 import { logModel } from "./models/log.ts";
 import { multiRegisterModel, registersNamed } from "./models/multi-register.ts";
-import { casRegisterModel, kvModel, refineRegister, registerModel } from "./models/register.ts";
 import { setModel } from "./models/set.ts";
-import { booleanOption, type CheckerOptions, choiceOption, integerOption, OptionError } from "../named-checker.ts";
-import { checkSequential } from "../sequential/check.ts";
+import { booleanOption, type CheckerOptions, integerOption, OptionError } from "../named-checker.ts";
+import { CAS_REGISTER, KV, REGISTER } from "./registers.ts";
 import { counterByValues } from "./special/counter.ts";
 import { dequeByValues } from "./special/deque.ts";
 import { holdsByOwner } from "./special/holds.ts";
@@ -27,18 +25,9 @@ import { checkLease, leaseProblem } from "./special/lease.ts";
 import { logByPositions } from "./special/log.ts";
 import { priorityQueueByValues } from "./special/priority-queue.ts";
 import { queueByValues } from "./special/queue.ts";
-import { registerZones } from "./special/register-zones.ts";
 import type { Special } from "./special/special.ts";
 import { stackByValues } from "./special/stack.ts";
 import type { Verdict } from "../verdict.ts";
-
-const INIT = { init: "the state before the first operation, as JSON" };
-
-const CONSISTENCY_MODELS = ["linearizable", "sequential"] as const;
-const CONSISTENCY = {
-  "consistency-models":
-    "linearizable, or sequential: one order over all keys that keeps each process's order (linearizable)",
-};
 
 const OWNERS = { owners: "true when only the process that acquired may release" };
 const REENTRANT = { reentrant: "true when the owner may acquire the lock again, and must release it as many times" };
@@ -64,9 +53,9 @@ const LEASE: HistoryChecker = {
 };
 
 export const LINEARIZABLE_CHECKERS: readonly HistoryChecker[] = [
-  register("register", "linearizable register: read, write", registerModel),
-  register("cas-register", "linearizable register with compare-and-set: read, write, cas", casRegisterModel),
-  register("kv", "linearizable key-value store: get, put, delete, cas", kvModel),
+  REGISTER,
+  CAS_REGISTER,
+  KV,
   linearizable("kv-append", "linearizable store of strings: get, put, append", {}, (_, operations) => ({
     model: kvAppendModelFor(operations),
   })),
@@ -145,84 +134,6 @@ function unknownLease(operations: number, reason: string): Verdict {
 /** What only shows an element is more than these algorithms know: the search decides. */
 function byValues(special: Special, operations: readonly Operation[]): { readonly special?: Special } {
   return operations.some(isLook) ? {} : { special };
-}
-
-type Setup<S> = {
-  readonly model: Model<S>;
-  readonly special?: Special;
-  /** Decides a weaker consistency model instead; `checkLinearizable` runs the usual check within a budget. */
-  readonly weaker?: (budget: Budget, checkLinearizable: (budget: Budget) => Verdict) => Verdict;
-};
-
-function register(name: string, summary: string, modelOf: typeof registerModel): HistoryChecker {
-  return linearizable(name, summary, { ...INIT, ...CONSISTENCY }, (options, operations) => {
-    const { init = null } = options;
-    const setup = { model: refineRegister(modelOf({ init }), operations), special: registerZones(init) };
-    if (choiceOption(options, "consistency-models", CONSISTENCY_MODELS, "linearizable") === "linearizable")
-      return setup;
-    return { ...setup, weaker: (budget, check) => checkSequential(operations, init, budget, check) };
-  });
-}
-
-function linearizable<S>(
-  name: string,
-  summary: string,
-  options: Readonly<Record<string, string>>,
-  prepare: (options: CheckerOptions, operations: readonly Operation[]) => Setup<S>,
-): HistoryChecker {
-  return {
-    name,
-    summary,
-    options: { ...options, ...INDEPENDENT },
-    jsonOptions: ["init"],
-    check: (history, given) => {
-      const operations = objectsOf(operationsOf(history), given.options);
-      const fromFile = history.init !== undefined && "init" in options && !("init" in given.options);
-      const effective = fromFile ? { ...given.options, init: history.init } : given.options;
-      const { model: ofOne, special, weaker } = prepare(effective, operations);
-      demandShape(operations, ofOne);
-      // Without a key of its own a model judges one object, and the keys of the history name several.
-      const model = ofOne.keyOf === undefined ? { ...ofOne, keyOf: keyOfOperation } : ofOne;
-      const check = (budget: Budget): Verdict =>
-        checkLinearizability(operations, model, {
-          budget,
-          isShrinking: given.isShrinking && weaker === undefined,
-          ...(special === undefined ? {} : { special }),
-        });
-      return weaker === undefined ? check(given.budget) : weaker(given.budget, check);
-    },
-  };
-}
-
-function keyOfOperation(operation: Operation): string {
-  return operation.key ?? "";
-}
-
-/** The operations with their keys, where the values hold them. Throws OptionError, HistoryError. */
-function objectsOf(operations: readonly Operation[], options: CheckerOptions): readonly Operation[] {
-  const isIndependent = booleanOption(options, "independent", looksIndependent(operations));
-  return isIndependent ? splitIndependent(operations) : operations;
-}
-
-/**
- * Throws HistoryError for an operation that the model does not know, or whose argument or outcome has another shape.
- */
-function demandShape(
-  operations: readonly Operation[],
-  model: Pick<Model<never>, "name" | "functions" | "problemWith">,
-): void {
-  const known = new Set(model.functions);
-  for (const operation of operations) {
-    const where = `operation ${operation.id} of process ${operation.process}`;
-    if (!known.has(operation.f)) {
-      const expected = `${model.functions.join(", ")} for the model ${model.name}`;
-      throw new HistoryError(0, expected, `${show(operation.f)} (${where})`);
-    }
-    const problem = model.problemWith?.(operation);
-    if (problem !== undefined) {
-      throw new HistoryError(0, problem, `${show(operation.input)} -> ${show(operation.output)} (${where})`);
-    }
-  }
 }
 
 function objectOf(options: CheckerOptions, name: string): Readonly<Record<string, PlainJson>> {

@@ -1,7 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DEFAULT_BUDGET, Meter } from "../budget.ts";
-import { CHECKERS, checkAgainstModel } from "../check.ts";
+import { applyChecker } from "../apply.ts";
+import { CHECKERS, checkerFor } from "../check.ts";
 import { readHistory } from "../formats/read-history.ts";
 import type { Operation, PlainJson } from "../history.ts";
 import { kvModel } from "../linearizability/models/register.ts";
@@ -9,6 +10,8 @@ import type { Verdict } from "../verdict.ts";
 import { accessesOf } from "./accesses.ts";
 import { checkSequential } from "./check.ts";
 import { searchInterleaving } from "./search.ts";
+
+const checkAgainstModel = (history, request) => applyChecker(checkerFor(history, request.model), history, request);
 
 const OPTIONS = { "consistency-models": "sequential" };
 

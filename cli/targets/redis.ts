@@ -1,5 +1,5 @@
 /** The target `redis`. Replication is asynchronous, so a failover loses writes that the old primary acknowledged. */
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import { type LiveTarget, type LiveWorkload, target } from "../../run/live/index.ts";
 import { ask, isHealthy, primary, primaryBy, SENTINELS, SERVERS, start } from "./redis/cluster.ts";
 import { Refused } from "./redis/connection.ts";

@@ -5,7 +5,7 @@ import { explain } from "../reruns/explain.ts";
 import { kindsIn, type Recording, record } from "../reruns/recording.ts";
 import { inputWithout, suspectsOf } from "../reruns/without.ts";
 import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunInput } from "../../run/result.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";

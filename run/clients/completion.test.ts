@@ -1,6 +1,7 @@
 /** The final operations: their pauses, their deadline, and their shape. */
 import { expect, test } from "vitest";
-import { invalidVerdict, linearizable, satisfies, validVerdict } from "../checks.ts";
+import { invalidVerdict, validVerdict } from "../checks.ts";
+import { linearizable, satisfies } from "../named-checks.ts";
 import { execute, run } from "../execute.ts";
 import { type ScenarioDefinition, scenario } from "../scenario.ts";
 

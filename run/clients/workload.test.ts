@@ -5,7 +5,7 @@ import { writeHistoryJsonl } from "../../checkers/formats/history-jsonl.ts";
 import { readHistory } from "../../checkers/formats/read-history.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import { SOUND } from "../../tests/broken/sound.ts";
-import { satisfies } from "../checks.ts";
+import { satisfies } from "../named-checks.ts";
 import { execute } from "../execute.ts";
 import type { RunOutcome } from "../result.ts";
 import type { Outcome } from "../scenario.ts";

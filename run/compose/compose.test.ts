@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
-import { invalidVerdict, linearizable } from "../checks.ts";
+import { invalidVerdict } from "../checks.ts";
+import { linearizable } from "../named-checks.ts";
 import { execute, run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
 import { fileOf } from "../scenario-file.ts";

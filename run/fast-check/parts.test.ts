@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { linearizable } from "../checks.ts";
+import { linearizable } from "../named-checks.ts";
 import { resolveInput } from "../resolve.ts";
 import type { RunData } from "../scenario.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";

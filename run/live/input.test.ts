@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Random } from "../../sim/random.ts";
-import { linearizable } from "../checks.ts";
+import { linearizable } from "../named-checks.ts";
 import { pacedStage } from "./clients.ts";
 import { type LiveRequest, resolveLiveInput } from "./input.ts";
 import { requireIsolation, runIsolated } from "./isolation.ts";

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { UsageError } from "../../runtime/errors.ts";
 import { toolRoot } from "../../runtime/version.ts";
-import { linearizable } from "../checks.ts";
+import { linearizable } from "../named-checks.ts";
 import { run } from "../execute.ts";
 import { type Scenario, scenario } from "../scenario.ts";
 import { specificationFolder, withAbsoluteFolders } from "./specification-files.ts";

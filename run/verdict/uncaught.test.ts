@@ -1,6 +1,6 @@
 /** An error that a program does not catch ends its boot; whether it fails the run is the scenario's to say. */
 import { expect, test } from "vitest";
-import { linearizable } from "../checks.ts";
+import { linearizable } from "../named-checks.ts";
 import { type Scenario, scenario } from "../scenario.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { run } from "../execute.ts";

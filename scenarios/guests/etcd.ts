@@ -1,7 +1,8 @@
 /** Three members of `seedbed serve etcd` on the production host, and clients with etcd3. */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { EVERY_KIND } from "../../nemesis/index.ts";
-import { linearizable } from "../../run/checks.ts";
+import { KV } from "../../checkers/linearizability/registers.ts";
+import { linearizableAs } from "../../run/checks.ts";
 import { type Eventually, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { etcd, guestClient } from "../../servers/index.ts";
 import type { Control } from "../../sim/control.ts";
@@ -84,7 +85,7 @@ export const guestEtcd: Scenario = scenario({
     points: { disk: ["write", "sync", "sync-done", "rename"] },
   },
   watch: (control, { nodes }) => ({ silently: [membersReady(control, nodes)] }),
-  checks: [linearizable("kv")],
+  checks: [linearizableAs(KV)],
   floors: floorsOf(10),
   limits: { livenessUsMax: 30_000_000 },
 });

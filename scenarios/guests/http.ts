@@ -1,6 +1,6 @@
 /** Guests: a service on node:http and clients with fetch, both as they would run on real machines. */
 import { guest, guestClient } from "../../servers/index.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { WITHOUT_CRASHES } from "./common.ts";
 import { listed } from "./index.ts";

@@ -1,6 +1,6 @@
 /** A bank in Postgres, and clients with pg: money is neither made nor lost, and a committed transfer stays. */
 import { guestClient, postgres } from "../../servers/index.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { network, SETTINGS, spread, WITHOUT_CRASHES } from "./common.ts";

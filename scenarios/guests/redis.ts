@@ -1,6 +1,6 @@
 /** Counters in a Redis server that keeps every change before it answers, and clients with ioredis. */
 import { guest, guestClient, redisServer } from "../../servers/index.ts";
-import { linearizable } from "../../run/checks.ts";
+import { linearizable } from "../../run/named-checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Program } from "../../sim/host.ts";
 import { WITHOUT_CRASHES } from "./common.ts";

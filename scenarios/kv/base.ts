@@ -9,7 +9,8 @@ import type { KvOperation } from "../../systems/kv/operation.ts";
 import { KV_CLIENT_DEFAULTS, KV_SERVER_DEFAULTS, type KvServerSettings } from "../../systems/kv/options.ts";
 import { type KvMember, type KvServerOptions, kvServer } from "../../systems/kv/server.ts";
 import { acceptStreams, datagrams, dialStreams } from "../../systems/kv/transport.ts";
-import { durableWrites, linearizable } from "../../run/checks.ts";
+import { KV } from "../../checkers/linearizability/registers.ts";
+import { durableWrites, linearizableAs } from "../../run/checks.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
 import { foundersOf, type KV_FEATURES, type KvFeatures, specificationOf, watchFeatures } from "./features.ts";
 import { operateGroup } from "./group-operator.ts";
@@ -135,7 +136,7 @@ export function kvScenario(variant: KvVariant): Scenario {
       const watch = (variant.watch ?? watchFeatures)(control, context, watchOptions, featuresOf(context.settings));
       return withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
     },
-    checks: [linearizable("kv"), durableWrites(), ...(variant.checks ?? [])],
+    checks: [linearizableAs(KV), durableWrites(), ...(variant.checks ?? [])],
     sentences: async () => (await import("./sentences.ts")).kvSentences(),
     specification: {
       ...specificationOf(variant.features ?? {}, { nodes: ["n1", "n2", "n3"] }),

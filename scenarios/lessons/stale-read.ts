@@ -1,6 +1,7 @@
 /** A register that reads from any replica: the first failure that a newcomer sees, and a canary for the tool. */
 import { staleReadClient, staleReadReplica } from "../../systems/lessons/stale-read.ts";
-import { linearizable } from "../../run/checks.ts";
+import { REGISTER } from "../../checkers/linearizability/registers.ts";
+import { linearizableAs } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
@@ -42,6 +43,6 @@ export const lessonStaleRead: Scenario = scenario({
     return operations;
   },
   finalOperations: ({ clients }) => clients.map((_, process) => ({ process, afterUs: 1_000, f: "read", value: null })),
-  checks: [linearizable("register")],
+  checks: [linearizableAs(REGISTER)],
   floors: floorsOf(10),
 });

@@ -1,5 +1,6 @@
 /** A topology store, two managers and up to eleven simulated servers, under an application's writes. */
-import { linearizable } from "../../run/checks.ts";
+import { KV } from "../../checkers/linearizability/registers.ts";
+import { linearizableAs } from "../../run/checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Program } from "../../sim/host.ts";
 import { mysqlServer, storeServer } from "../../systems/mysql/index.ts";
@@ -17,7 +18,7 @@ import { clientOf, finalReads, livenessOf, operationsOf, writesOf } from "./work
 const lastWrite: Check = {
   name: "linearizable",
   check: (run) =>
-    linearizable("kv").check({ ...run, history: run.history.filter(({ f }) => f === "put" || f === "get") }),
+    linearizableAs(KV).check({ ...run, history: run.history.filter(({ f }) => f === "put" || f === "get") }),
 };
 
 function programOf(name: string, context: MysqlContext): Program {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { linearizable } from "../../run/checks.ts";
+import { linearizable } from "../../run/named-checks.ts";
 import { run } from "../../run/execute.ts";
 import { scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";

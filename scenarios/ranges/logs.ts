@@ -1,7 +1,7 @@
 /** The log collection: appends, reads, trims, and subscribers that fall behind, while a log spreads over ranges. */
 import { LogsMonitor, untidy } from "../../checkers/ranges/logs-monitor.ts";
 import { asKafkaHistory, checkLogOffsets } from "../../checkers/ranges/logs.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Check, Client, Outcome, PlannedOperation, Scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";

@@ -1,6 +1,7 @@
 /** The object collection, with clients that crash, stall and give up in the middle of their uploads. */
 import { ObjectsMonitor, uncollected } from "../../checkers/ranges/objects-monitor.ts";
-import { linearizable } from "../../run/checks.ts";
+import { KV } from "../../checkers/linearizability/registers.ts";
+import { linearizableAs } from "../../run/checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Client, Outcome, PlannedOperation, Scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
@@ -56,7 +57,7 @@ export const rangesObjects: Scenario = rangesScenario({
   },
   finalOperations: (context) =>
     objectsOf(context).map((key) => ({ process: 0, afterUs: 0, f: "get", key, value: null })),
-  checks: [linearizable("kv")],
+  checks: [linearizableAs(KV)],
   watch: (control, { nodes, settings }, options) => {
     const live = inspectNodes(control);
     const pending = (): string | null => uncollected(rowsOf<ObjectRow>(live, PREFIXES.objects));

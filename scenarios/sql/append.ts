@@ -1,7 +1,7 @@
 /** Transactions that append to lists and read them, by the primary key or through an index, for the checker `list-append`. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { ClientStep } from "../../checkers/sql/snapshot-monitor.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Check, Outcome } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import { seesCompletedAppends } from "../txn/isolation.ts";

@@ -1,5 +1,5 @@
 /** Transfers between accounts, written in the ways that services write them. Each leaves a row with two foreign keys. */
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import { type Contents, numbersOf, type Schema } from "./audit.ts";
 import type { Row } from "./driver.ts";

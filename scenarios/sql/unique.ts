@@ -2,7 +2,8 @@
  * Clients race for unique names, each of which is a linearizable register of its user's token. Other tables refer to the
  * users meanwhile, and an advisory lock is all that keeps the numbers of tickets distinct.
  */
-import { linearizable } from "../../run/checks.ts";
+import { KV } from "../../checkers/linearizability/registers.ts";
+import { linearizableAs } from "../../run/checks.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import { type Contents, numbersOf, repeats, type Schema } from "./audit.ts";
 import type { Row } from "./driver.ts";
@@ -186,7 +187,7 @@ export const UNIQUE: Workload = {
     {
       name: "linearizable",
       check: (run) =>
-        linearizable("kv").check({ ...run, history: run.history.filter(({ f }) => REGISTER.includes(f)) }),
+        linearizableAs(KV).check({ ...run, history: run.history.filter(({ f }) => REGISTER.includes(f)) }),
     },
   ],
   paths: [TAKEN, REFERENCED],

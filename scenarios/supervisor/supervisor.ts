@@ -1,6 +1,7 @@
 /** A scheduler, a resource manager and five to seven agents keep an etcd cluster alive under client load. */
 import { splitByCluster } from "../../checkers/supervisor/clusters.ts";
-import { linearizable } from "../../run/checks.ts";
+import { KV } from "../../checkers/linearizability/registers.ts";
+import { linearizableAs } from "../../run/checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { floorsOf } from "../floors.ts";
@@ -13,7 +14,7 @@ import { clientOf, finalReads, livenessOf, operationsOf } from "./workload.ts";
 
 const eachCluster: Check = {
   name: "linearizable",
-  check: (run) => linearizable("kv").check({ ...run, history: splitByCluster(run.history) }),
+  check: (run) => linearizableAs(KV).check({ ...run, history: splitByCluster(run.history) }),
 };
 
 const SHARED = {

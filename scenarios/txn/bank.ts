@@ -1,5 +1,5 @@
 /** Transfers between accounts. An account with its opening balance has no row, so rows come and go under the scans. */
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Check, Outcome, Scenario } from "../../run/scenario.ts";
 import { type Performing, type TxnVariant, txnScenario } from "./base.ts";
 import { listed } from "./index.ts";

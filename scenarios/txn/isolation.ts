@@ -1,6 +1,7 @@
 /** What each isolation level promises of a history, and the anomalies that the weaker ones must be seen to allow. */
 import { type HistoryEvent, type Operation, type PlainJson, pairOperations } from "../../checkers/history.ts";
-import { invalidVerdict, satisfies, validVerdict } from "../../run/checks.ts";
+import { invalidVerdict, validVerdict } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Check, RunData } from "../../run/scenario.ts";
 import type { IsolationSetting, TxnContext } from "./settings.ts";
 

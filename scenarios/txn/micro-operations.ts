@@ -1,6 +1,6 @@
 /** Transactions of reads, writes and appends, as the checkers `list-append`, `rw-register` and `long-fork` take them. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Outcome, Scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
 import { type Performing, type TxnVariant, txnScenario } from "./base.ts";

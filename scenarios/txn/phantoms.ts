@@ -1,5 +1,5 @@
 /** Each client inserts a row for a name, into one of several tables, if scans of all tables find none for that name. */
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { txnScenario } from "./base.ts";
 import { listed } from "./index.ts";

@@ -8,7 +8,7 @@ import * as path from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { execute } from "../../run/execute.ts";
-import { linearizable } from "../../run/checks.ts";
+import { linearizable } from "../../run/named-checks.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { FIELDS, SOUND } from "./sound.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";

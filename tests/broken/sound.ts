@@ -1,5 +1,5 @@
 /** A small sound scenario with every field, and the paths of its fields: what the broken ones are made of. */
-import { linearizable } from "../../run/checks.ts";
+import { linearizable } from "../../run/named-checks.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 

@@ -1,6 +1,6 @@
 /** Whatever a scenario's functions do, the run that asked has a verdict and says whose trouble it was. */
 import { expect, test } from "vitest";
-import { linearizable } from "../../run/checks.ts";
+import { linearizable } from "../../run/named-checks.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { run } from "../../run/execute.ts";

@@ -12,7 +12,7 @@ import { execute } from "../../run/execute.ts";
 import { resolveInput } from "../../run/resolve.ts";
 import { installGuards } from "../../runtime/guards.ts";
 import { residentBytes } from "../../runtime/spawn.ts";
-import { linearizable } from "../../run/checks.ts";
+import { linearizable } from "../../run/named-checks.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";

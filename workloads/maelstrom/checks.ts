@@ -3,7 +3,7 @@ import type { Mismatch } from "../../checkers/differences.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import { type Call, conclude, onCalls, same, textOf, type Violation } from "../../checkers/jepsen/support.ts";
 import { type Verdict, withMismatch } from "../../checkers/verdict.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Check, RunData } from "../../run/scenario.ts";
 
 const VALUES_SHOWN_MAX = 8;

@@ -1,6 +1,6 @@
 /** The workload kafka: clients append to logs, poll the logs that are assigned to them, and commit their offsets. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { type Caller, integer, listIn, type Reply, type Result } from "./client.ts";
 import type { Cluster } from "./cluster.ts";

@@ -1,6 +1,6 @@
 /** The workloads broadcast and g-set: values are added at any node, and must reach all of them. */
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import type { Check } from "../../run/scenario.ts";
 import { SETS_CONVERGE } from "./checks.ts";
 import { listIn, type Result } from "./client.ts";

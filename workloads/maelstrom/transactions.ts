@@ -1,6 +1,6 @@
 /** The workloads txn-list-append and txn-rw-register. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { satisfies } from "../../run/checks.ts";
+import { satisfies } from "../../run/named-checks.ts";
 import { listIn, type Result } from "./client.ts";
 import type { Test } from "./definition.ts";
 import { Keys } from "./keys.ts";

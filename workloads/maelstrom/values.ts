@@ -1,6 +1,6 @@
 /** The workloads whose requests carry one value: echo, unique-ids, the counters and lin-kv. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { linearizable, satisfies } from "../../run/checks.ts";
+import { linearizable, satisfies } from "../../run/named-checks.ts";
 import { COUNTERS_CONVERGE, ECHOED } from "./checks.ts";
 import { field, integer } from "./client.ts";
 import type { Test } from "./definition.ts";

@@ -3,7 +3,7 @@
  * collection, and their lease expires. Without fencing, such a client then overwrites what later holders have added.
  */
 import { type Fields, listOf, textOf } from "../../../checkers/etcd/requests.ts";
-import { satisfies } from "../../../run/checks.ts";
+import { satisfies } from "../../../run/named-checks.ts";
 import type { LiveWorkload } from "../../../run/live/index.ts";
 import type { Outcome } from "../../../run/scenario.ts";
 import { Requests } from "../../../scenarios/etcd/requests.ts";

@@ -1,5 +1,5 @@
 /** The register workload of the `kv` scenarios, on etcd's keys. */
-import { linearizable } from "../../../run/checks.ts";
+import { linearizable } from "../../../run/named-checks.ts";
 import type { LiveWorkload } from "../../../run/live/index.ts";
 import type { Outcome, PlannedOperation } from "../../../run/scenario.ts";
 import { listOf, textOf } from "../../../checkers/etcd/requests.ts";

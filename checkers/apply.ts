@@ -1,0 +1,89 @@
+/** Applies one checker to a history. It knows no checker by name, so a scenario loads only those that it imports. */
+import { type Budget, DEFAULT_BUDGET } from "./budget.ts";
+import { CheckUsageError, type HistoryChecker } from "./checker.ts";
+import type { RecordedHistory } from "./formats/read-history.ts";
+import { type HistoryEvent, HistoryError, type PlainJson, requireSameOperation, show } from "./history.ts";
+import { plainSentence } from "./marked-values.ts";
+import { OptionError } from "./named-checker.ts";
+import type { Unknown, Verdict } from "./verdict.ts";
+
+type Request = {
+  readonly options?: Readonly<Record<string, PlainJson>>;
+  readonly budget?: Budget;
+  readonly isShrinking?: boolean;
+};
+
+/** Unlike `checkHistory`, it needs no successful write: a campaign asks that of all its runs together. */
+export function applyChecker(checker: HistoryChecker, history: RecordedHistory, request: Request): Verdict {
+  const options = request.options ?? {};
+  demandKnown(checker, options);
+  demandInit(checker, history);
+  demandOneAtATime(history.events);
+  if (!hasCompletion(history, checker)) return emptyVerdict(history, checker.name, "no operation completed with ok");
+  const budget = request.budget ?? DEFAULT_BUDGET;
+  try {
+    return forPeople(checker.check(history, { options, budget, isShrinking: request.isShrinking ?? true }));
+  } catch (error) {
+    if (error instanceof OptionError) throw new CheckUsageError(error.message);
+    throw error;
+  }
+}
+
+export function demandKnown(checker: HistoryChecker, options: Readonly<Record<string, PlainJson>>): void {
+  for (const name of Object.keys(options)) {
+    if (Object.hasOwn(checker.options, name)) continue;
+    const known = Object.keys(checker.options).join(", ");
+    throw new CheckUsageError(
+      `model ${checker.name} has no option ${show(name)}; it has ${known === "" ? "none" : known}`,
+    );
+  }
+}
+
+function demandInit(checker: HistoryChecker, history: RecordedHistory): void {
+  if (history.init === undefined || Object.hasOwn(checker.options, "init")) return;
+  throw new CheckUsageError(
+    `the file gives an initial state, init ${show(history.init)}, but model ${checker.name} does not accept one`,
+  );
+}
+
+/** In every model a process has one operation at a time, and completes the one it invoked. Throws HistoryError. */
+function demandOneAtATime(events: readonly HistoryEvent[]): void {
+  const open = new Map<number, HistoryEvent | undefined>();
+  for (const event of events) {
+    const { process, type, f, index } = event;
+    if (process < 0) continue; // the file does not name one
+    const invocation = open.get(process);
+    open.set(process, type === "invoke" ? event : undefined);
+    if (invocation === undefined) continue;
+    if (type === "invoke") {
+      const found = `a second invoke, ${show(f)} (entry ${index}, process ${process})`;
+      throw new HistoryError(0, "the completion of the previous operation", found);
+    }
+    requireSameOperation(invocation, event);
+  }
+}
+
+/** The verdict with its sentences free of marks (marked-values.ts). */
+function forPeople(verdict: Verdict): Verdict {
+  if (verdict.kind === "unknown") return { ...verdict, reason: plainSentence(verdict.reason) };
+  if (verdict.kind === "valid") return verdict;
+  return { ...verdict, evidence: { ...verdict.evidence, lines: verdict.evidence.lines.map(plainSentence) } };
+}
+
+/** Failed operations did not happen: where all failed nothing was judged, unless the model is about failures. */
+function hasCompletion(history: RecordedHistory, checker: HistoryChecker): boolean {
+  if (history.operations !== undefined) return history.operations.some((operation) => !operation.isPending);
+  const judgesFailures = checker.judgesFailures === true;
+  return history.events.some(({ type }) => type === "ok" || (type === "fail" && judgesFailures));
+}
+
+export function emptyVerdict(history: RecordedHistory, checker: string, cause: string): Unknown {
+  const operations = history.operations?.length ?? history.events.filter((event) => event.type === "invoke").length;
+  return {
+    kind: "unknown",
+    checker,
+    operations,
+    reason: `${cause}, so there is nothing to check`,
+    progress: { operationsPassed: 0, steps: 0, bytes: 0, widest: 0 },
+  };
+}

@@ -1,0 +1,80 @@
+/** Makes a checker from a sequential model. */
+import type { Budget } from "../budget.ts";
+import { type HistoryChecker, operationsOf } from "../checker.ts";
+import { HistoryError, type Operation, show } from "../history.ts";
+import { booleanOption, type CheckerOptions } from "../named-checker.ts";
+import type { Verdict } from "../verdict.ts";
+import { checkLinearizability } from "./check.ts";
+import { INDEPENDENT, looksIndependent, splitIndependent } from "./independent.ts";
+import type { Model } from "./model.ts";
+import type { Special } from "./special/special.ts";
+
+export const INIT = { init: "the state before the first operation, as JSON" };
+
+type Setup<S> = {
+  readonly model: Model<S>;
+  readonly special?: Special;
+  /** Decides a weaker consistency model instead; `checkLinearizable` runs the usual check within a budget. */
+  readonly weaker?: (budget: Budget, checkLinearizable: (budget: Budget) => Verdict) => Verdict;
+};
+
+export function linearizable<S>(
+  name: string,
+  summary: string,
+  options: Readonly<Record<string, string>>,
+  prepare: (options: CheckerOptions, operations: readonly Operation[]) => Setup<S>,
+): HistoryChecker {
+  return {
+    name,
+    summary,
+    options: { ...options, ...INDEPENDENT },
+    jsonOptions: ["init"],
+    check: (history, given) => {
+      const operations = objectsOf(operationsOf(history), given.options);
+      const fromFile = history.init !== undefined && "init" in options && !("init" in given.options);
+      const effective = fromFile ? { ...given.options, init: history.init } : given.options;
+      const { model: ofOne, special, weaker } = prepare(effective, operations);
+      demandShape(operations, ofOne);
+      // Without a key of its own a model judges one object, and the keys of the history name several.
+      const model = ofOne.keyOf === undefined ? { ...ofOne, keyOf: keyOfOperation } : ofOne;
+      const check = (budget: Budget): Verdict =>
+        checkLinearizability(operations, model, {
+          budget,
+          isShrinking: given.isShrinking && weaker === undefined,
+          ...(special === undefined ? {} : { special }),
+        });
+      return weaker === undefined ? check(given.budget) : weaker(given.budget, check);
+    },
+  };
+}
+
+function keyOfOperation(operation: Operation): string {
+  return operation.key ?? "";
+}
+
+/** The operations with their keys, where the values hold them. Throws OptionError, HistoryError. */
+export function objectsOf(operations: readonly Operation[], options: CheckerOptions): readonly Operation[] {
+  const isIndependent = booleanOption(options, "independent", looksIndependent(operations));
+  return isIndependent ? splitIndependent(operations) : operations;
+}
+
+/**
+ * Throws HistoryError for an operation that the model does not know, or whose argument or outcome has another shape.
+ */
+export function demandShape(
+  operations: readonly Operation[],
+  model: Pick<Model<never>, "name" | "functions" | "problemWith">,
+): void {
+  const known = new Set(model.functions);
+  for (const operation of operations) {
+    const where = `operation ${operation.id} of process ${operation.process}`;
+    if (!known.has(operation.f)) {
+      const expected = `${model.functions.join(", ")} for the model ${model.name}`;
+      throw new HistoryError(0, expected, `${show(operation.f)} (${where})`);
+    }
+    const problem = model.problemWith?.(operation);
+    if (problem !== undefined) {
+      throw new HistoryError(0, problem, `${show(operation.input)} -> ${show(operation.output)} (${where})`);
+    }
+  }
+}
