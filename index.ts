@@ -19,7 +19,7 @@ export { type Cataloged, type ScenarioRef, type Selection, selectScenarios } fro
 export { EXIT, UsageError } from "./runtime/errors.ts";
 export { execute, learnTiming, run } from "./run/execute.ts";
 export { LATENCIES, type LatencyPreset } from "./run/definition/latencies.ts";
-export type { RunOptions } from "./run/phases.ts";
+export type { RunOptions } from "./run/run-options.ts";
 export { resolveInput } from "./run/resolve.ts";
 export { makeRepro, readRepro, type Repro } from "./campaign/failures/repro.ts";
 export type {

@@ -6,6 +6,7 @@
  */
 import { isSampled } from "../run/execute.ts";
 import { UsageError } from "../runtime/errors.ts";
+import { assertInvariant } from "../sim/invariant.ts";
 import { Aggregate } from "./summary/aggregate.ts";
 import { type CampaignReport, conclude, type StopReason } from "./summary/campaign-report.ts";
 import type { ConductedOptions } from "./campaign-options.ts";
@@ -41,6 +42,7 @@ export class Campaign {
   readonly #records: Records;
   readonly #crew: Crew;
   readonly #finished: IndexSet = new IndexSet();
+  readonly #counted: IndexSet = new IndexSet();
   #nextId = 0;
   readonly #secondChances: (Task & { readonly killed: Killed })[] = [];
   readonly #repeats: Repeats;
@@ -257,6 +259,7 @@ export class Campaign {
   }
 
   #count(index: number, line: RunLine): void {
+    assertInvariant(this.#counted.add(index), "a run has one result");
     this.#done++;
     const { failuresOf } = this.#options;
     const violates = line.properties.some(({ name, verdict }) => name === failuresOf && verdict === "invalid");

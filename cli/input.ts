@@ -9,7 +9,7 @@ import { demandUniqueKeys, parseJson } from "../runtime/json-document.ts";
 import { isGuidedRun } from "../campaign/search/strategy.ts";
 import { PlanError } from "../nemesis/index.ts";
 import { execute } from "../run/execute.ts";
-import type { RunOptions } from "../run/phases.ts";
+import type { RunOptions } from "../run/run-options.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { SettingError } from "../run/settings.ts";

@@ -11,9 +11,9 @@ import { editedParts, readRepro, type Repro, soleOf } from "../campaign/failures
 import { exampleKindOf } from "../campaign/failures/numbered-failures.ts";
 import { describeSignature } from "../campaign/failures/signature.ts";
 import { leadingWith } from "./report/leading-kind.ts";
-import { demandInput, reproPlaces } from "../run/demand-input.ts";
+import { demandInput, reproPlaces } from "../run/definition/demand-input.ts";
 import { execute } from "../run/execute.ts";
-import type { RunOptions } from "../run/phases.ts";
+import type { RunOptions } from "../run/run-options.ts";
 import { hashSpecification } from "../run/specification/specification-files.ts";
 import { hasSpecification, SPECIFICATION_PROPERTY } from "../run/specification/validation.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";

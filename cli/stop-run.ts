@@ -4,7 +4,7 @@ import { learnTiming } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { nodeLines, nodeReports } from "./report/node-states.ts";
 import { printTrace } from "./report/run.ts";
-import type { RunOptions } from "../run/phases.ts";
+import type { RunOptions } from "../run/run-options.ts";
 import type { RunOutcome } from "../run/result.ts";
 import { EXIT, quoted, UsageError } from "../runtime/errors.ts";
 import { inputOf, oneScenario, timed } from "./input.ts";

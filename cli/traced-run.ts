@@ -1,5 +1,5 @@
 /** Runs a repro, or a seed of a scenario, again with its trace: for commands that show what happened. */
-import { asUsageError, reproPlaces } from "../run/demand-input.ts";
+import { asUsageError, reproPlaces } from "../run/definition/demand-input.ts";
 import { execute } from "../run/execute.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";

@@ -7,7 +7,7 @@ import { kindsOf } from "../campaign/failures/signature.ts";
 import { type Failing, failingOf } from "../campaign/shrink/failing.ts";
 import { type Laboratory, RunnerLaboratory, type RunsAs } from "../campaign/shrink/laboratory.ts";
 import type { execute } from "../run/execute.ts";
-import type { RunOptions } from "../run/phases.ts";
+import type { RunOptions } from "../run/run-options.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { originIn } from "../runtime/event-hooks.ts";

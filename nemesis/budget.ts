@@ -6,6 +6,7 @@
  * break its word; before it strikes, the node is put in quarantine, so that it never votes, acks or counts again.
  * Protocol-aware recovery (Alagappan et al., FAST 2018) and TigerBeetle's fault atlas are where the idea comes from.
  */
+import { assertInvariant } from "../sim/invariant.ts";
 import { type FaultKind, harmOf } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
 import { isSpared, type Spared } from "./reach.ts";
@@ -23,7 +24,6 @@ export type HarmOptions = {
 
 export class HarmBudget {
   readonly #options: HarmOptions;
-  /** Invariant: never more than lastingHarmMax. */
   readonly #harmed: Set<string> = new Set();
 
   constructor(options: HarmOptions) {
@@ -58,7 +58,9 @@ export class HarmBudget {
   charge(fault: Fault, nodes: readonly string[]): readonly string[] {
     return nodes.filter((node) => {
       if (!this.allows(fault, node)) return false;
-      if (harmOf(fault) !== "passing") this.#harmed.add(node);
+      if (harmOf(fault) === "passing") return true;
+      this.#harmed.add(node);
+      assertInvariant(this.#harmed.size - 1 < this.#options.lastingHarmMax, "lasting harm stays within its budget");
       return true;
     });
   }

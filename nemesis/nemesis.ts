@@ -6,14 +6,15 @@
  * budget is skipped. Conflicting faults never overlap: a host that is down cannot be killed, and a clock has one drift.
  */
 import type { Control } from "../sim/control.ts";
+import { assertInvariant } from "../sim/invariant.ts";
 import { TargetSelector } from "./target-selector.ts";
 import type { HarmOptions } from "./budget.ts";
 import { BUSIEST, namesBusiest } from "./busiest.ts";
 import type { Hosts, Where } from "./kinds/record.ts";
 import type { FaultKind } from "./kinds/registry.ts";
-import type { Fault, Plan, When } from "./plan.ts";
+import type { Fault, Plan } from "./plan.ts";
 import { type FaultStage, type PointListener, simulatedStage } from "./stage.ts";
-import { makeStrike, type Miss, type MissCode, type Strike, struckAt } from "./strike.ts";
+import { advance, makeStrike, type Miss, type MissCode, type Strike, struckAt, whyNotFired } from "./strike.ts";
 import type { TargetResolvers } from "./targets.ts";
 import { type TriggerPoint, Triggers } from "./triggers.ts";
 
@@ -97,6 +98,11 @@ export class Nemesis {
     });
   }
 
+  /** True once `healAll` has been called. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
   /** Appends a fault to the plan after the start, and returns its index. */
   add(fault: Fault): number {
     const strike = makeStrike(fault, this.#strikes.length);
@@ -116,6 +122,7 @@ export class Nemesis {
       if (strike.state === "active") this.#heal(strike);
       else if (strike.state === "waiting") this.#miss(strike, this.#whyWaiting(strike));
     }
+    assertInvariant(!this.#strikes.some(({ state }) => state === "active"), "no fault is active after healing");
     for (const name of [...this.#hosts.nodes, ...this.#hosts.clients]) this.#stage.revive(name);
   }
 
@@ -172,25 +179,7 @@ export class Nemesis {
     if (when === undefined || this.#fired.has(strike)) {
       return { code: "no-target", reason: "its target matched no host before fault injection ended" };
     }
-    return this.#whyNotFired(strike, when);
-  }
-
-  #whyNotFired(strike: Strike, when: When): Miss {
-    const reached = this.#triggers.reached(when.on);
-    const point = `${when.on} ${JSON.stringify(when.name)}`;
-    if (!reached.includes(when.name)) {
-      const others = reached.length === 0 ? "none seen" : `seen: ${listed(reached)}`;
-      return { code: "point-never-reached", reason: `its trigger, ${point}, never occurred (${others})` };
-    }
-    const counted = this.#counted.get(strike)?.() ?? 0;
-    const where = when.target === undefined ? "" : ` on ${when.target}`;
-    const after = when.afterUs === undefined ? "" : ` after ${when.afterUs} us`;
-    const exact = strike.fault.struck?.at;
-    const reason =
-      exact === undefined
-        ? `its trigger, ${point}${where}${after}, occurred only ${counted} of ${when.count} times`
-        : `occurrence ${exact.ordinal} of ${point} in boot ${exact.incarnation} of ${exact.host} was not reached`;
-    return { code: "too-few-points", reason };
+    return whyNotFired(strike, when, this.#triggers.reached(when.on), this.#counted.get(strike)?.() ?? 0);
   }
 
   // ---- Striking ----
@@ -242,7 +231,7 @@ export class Nemesis {
     const isDummy = fault.isDummy === true;
     if (!isDummy && this.#selector.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
     this.#selector.occupy(strike, hosts);
-    strike.state = "active";
+    advance(strike, "active");
     // The points of an added fault were not counted from the start. Its trigger identifies the point instead.
     strike.struck = struckAt(stage.nowUs(), where, strike.index < this.#plannedCount ? at : null);
     stage.note(STRIKE_NOTE ^ strike.index);
@@ -255,7 +244,7 @@ export class Nemesis {
 
   #heal(strike: Strike): void {
     const stage = this.#stage;
-    strike.state = "healed";
+    advance(strike, "healed");
     strike.endUs = stage.nowUs();
     this.#selector.release(strike);
     stage.note(HEAL_NOTE ^ strike.index);
@@ -264,7 +253,7 @@ export class Nemesis {
   }
 
   #miss(strike: Strike, miss: Miss): void {
-    strike.state = "missed";
+    advance(strike, "missed");
     strike.miss = miss;
     const { index, fault } = strike;
     this.#stage.trace("nemesis.miss", null, { fault: index, kind: fault.kind, reason: miss.reason });
@@ -273,7 +262,7 @@ export class Nemesis {
   #refuse(strike: Strike, hosts: readonly string[]): void {
     const isHarm = hosts.every((host) => !this.#selector.budget.allows(strike.fault, host));
     const what = isHarm ? "damaged" : "down";
-    strike.state = "refused";
+    advance(strike, "refused");
     const reason = hosts.every((host) => this.#selector.budget.spares(strike.fault, host))
       ? `the scenario spares its target (${hosts.join(", ")})`
       : `the limit on nodes that are ${what} was reached (target: ${hosts.join(", ")})`;
@@ -289,11 +278,4 @@ export class Nemesis {
     this.#stage.quarantine(host);
     this.#stage.trace("nemesis.quarantine", host);
   }
-}
-
-const LISTED_MAX = 12;
-
-function listed(names: readonly string[]): string {
-  const more = names.length - LISTED_MAX;
-  return `${names.slice(0, LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

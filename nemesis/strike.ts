@@ -1,7 +1,8 @@
 /** One fault of a plan while a run executes it. */
+import { assertInvariant } from "../sim/invariant.ts";
 import type { ActiveFault } from "../sim/kernel.ts";
 import type { Where } from "./kinds/record.ts";
-import type { Fault, StrikePoint } from "./plan.ts";
+import type { Fault, StrikePoint, When } from "./plan.ts";
 import type { TriggerPoint } from "./triggers.ts";
 
 export type StrikeState =
@@ -59,6 +60,12 @@ export function makeStrike(fault: Fault, index: number): Strike {
   };
 }
 
+export function advance(strike: Strike, state: Exclude<StrikeState, "waiting">): void {
+  const before = state === "healed" ? "active" : "waiting";
+  assertInvariant(strike.state === before, "a fault is injected at most once, and healed only while it is active");
+  strike.state = state;
+}
+
 export function struckAt(timeUs: number, { hosts, order, links }: Where, at: TriggerPoint | null): StrikePoint {
   return {
     timeUs,
@@ -67,4 +74,28 @@ export function struckAt(timeUs: number, { hosts, order, links }: Where, at: Tri
     ...(links.length === 0 ? {} : { links }),
     ...(at === null ? {} : { at }),
   };
+}
+
+/** `reached` are the points of the trigger's sort that occurred, and `counted` how many counted for it. */
+export function whyNotFired(strike: Strike, when: When, reached: readonly string[], counted: number): Miss {
+  const point = `${when.on} ${JSON.stringify(when.name)}`;
+  if (!reached.includes(when.name)) {
+    const others = reached.length === 0 ? "none seen" : `seen: ${listed(reached)}`;
+    return { code: "point-never-reached", reason: `its trigger, ${point}, never occurred (${others})` };
+  }
+  const where = when.target === undefined ? "" : ` on ${when.target}`;
+  const after = when.afterUs === undefined ? "" : ` after ${when.afterUs} us`;
+  const exact = strike.fault.struck?.at;
+  const reason =
+    exact === undefined
+      ? `its trigger, ${point}${where}${after}, occurred only ${counted} of ${when.count} times`
+      : `occurrence ${exact.ordinal} of ${point} in boot ${exact.incarnation} of ${exact.host} was not reached`;
+  return { code: "too-few-points", reason };
+}
+
+const LISTED_MAX = 12;
+
+function listed(names: readonly string[]): string {
+  const more = names.length - LISTED_MAX;
+  return `${names.slice(0, LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

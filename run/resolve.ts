@@ -1,6 +1,5 @@
 /** What the seed leaves to be drawn, before a run: settings, plan and workload, each from random streams of its own. */
 import { pairHitsSchema } from "../nemesis/aiming.ts";
-import { drawExtension } from "../nemesis/fitted/conditions.ts";
 import {
   drawPlan as drawFaults,
   type GenerateOptions,
@@ -18,7 +17,8 @@ import { policyOf } from "./definition/fault-policy.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
 import { HOSTS_MAX } from "./definition/setting-rules.ts";
 import { olderSettings, resolveSettings, SettingError, type Settings, settingsSpec } from "./settings.ts";
-import { bulksUs, quietPeriodOf } from "./fitted/workload-shape.ts";
+import { drawsFromProfile, fittingOf, longerChaos, needsProfile } from "./fitted/draws.ts";
+import { chaosEndUs, SETUP_US } from "./timeline.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
 import { underGuards } from "./definition/under-guards.ts";
@@ -26,35 +26,7 @@ import type { ResolvedInput, RunInput } from "./result.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { versionsOf } from "./upgrade/upgrade.ts";
 
-/** Time before the first fault: the cluster forms, sessions open. */
-export const SETUP_US = 600_000;
-
-export const WORKLOAD_START_US = 250_000;
-
 export type WholeInput = Required<ResolvedInput>;
-
-/** When the workload and the faults of the plan end, true microseconds. */
-export function chaosEndUs(settings: ResolvedInput["settings"]): number {
-  return SETUP_US + Number(settings["chaosUs"]);
-}
-
-/** When the last client would finish, if no fault delayed it and each operation took `operationUs`. */
-export function workloadEndUs(workload: readonly PlannedOperation[], operationUs: number): number {
-  const busyUs = new Map<number, number>();
-  for (const { process, afterUs, isConcurrent } of workload)
-    if (!isConcurrent) busyUs.set(process, (busyUs.get(process) ?? 0) + afterUs + operationUs);
-  return WORKLOAD_START_US + Math.max(0, ...busyUs.values());
-}
-
-/** True for a scenario with `timing: "auto"` that has not been through `learnTiming`. */
-export function needsProfile({ faults }: Pick<Scenario, "faults">): boolean {
-  return faults.learnsTiming === true && faults.timing === undefined && faults.profile === undefined;
-}
-
-/** Whether a run draws something that a profile decides. A stored input has all of that. */
-export function drawsFromProfile({ settings, plan, aim }: RunInput): boolean {
-  return plan === undefined || settings?.["chaosUs"] === undefined || aim !== undefined;
-}
 
 /**
  * Generates the parts that the input omits. Each part has its own random stream, so fixing one does not change the
@@ -90,16 +62,8 @@ function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !=
       `scenario ${scenario.name} has timing: "auto". Pass the result of await learnTiming(scenario) instead.`,
     );
   const isStored = settings !== undefined && plan !== undefined && workload !== undefined;
-  const held = { ...(isStored ? olderSettings(scenario) : extension(scenario, seed)), ...settings };
+  const held = { ...(isStored ? olderSettings(scenario) : longerChaos(scenario, seed)), ...settings };
   return resolveSettings(scenario, seed, held, isStored ? "stored input" : hasPlan ? "plan" : "nothing");
-}
-
-/** The seed's chaos phase, if it is longer than usual. */
-function extension({ settings, faults }: Scenario, seed: string): { readonly chaosUs?: number } {
-  const [usual, { profile, conditions = [] }] = [settings?.["chaosUs"], faults];
-  if (profile === undefined || usual?.kind !== "integer" || usual.isExtensible !== true) return {};
-  const chaosUs = drawExtension(new Random(seed, "extension"), { profile, conditions, usualUs: usual.max });
-  return chaosUs === null ? {} : { chaosUs };
 }
 
 export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; readonly runError: RunError | null };
@@ -211,24 +175,8 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInpu
   if (!hasFaults) return drawFaults("swarm", random, { ...options, kinds: ["upgrade"] });
   // Aimed faults replace half of the drawn ones, so that the system has as much time to work.
   const intensityPerMille = Math.ceil(options.intensityPerMille / (aim === undefined ? 1 : 2));
-  return drawFaults(strategy, random, { ...options, intensityPerMille, ...fittingOf(scenario, seed, context) });
-}
-
-/** The seed's own workload counts, so that a given one does not change the plan. */
-function fittingOf(scenario: Scenario, seed: string, context: ScenarioContext): Pick<GenerateOptions, "fitting"> {
-  const { profile, lastingHarmMax, clientTargets = [], conditions = [] } = scenario.faults;
-  if (profile === undefined) return {};
-  const { settings } = context;
-  const isNeeded = !profile.isBusyAlone || conditions.includes("missed-bulk") || conditions.includes("quiet-period");
-  const workload = isNeeded ? workloadOf(scenario, { seed }, context) : [];
-  const busyUntilUs = profile.isBusyAlone ? chaosEndUs(settings) : workloadEndUs(workload, profile.operationUs);
-  const mayHarm = (lastingHarmMax?.(settings) ?? 0) > 0;
-  const isExtended = extension(scenario, seed).chaosUs === settings.chaosUs;
-  const ofWorkload = {
-    bulksUs: bulksUs(workload, WORKLOAD_START_US),
-    quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),
-  };
-  return { fitting: { profile, busyUntilUs, clientTargets, mayHarm, conditions, isExtended, ...ofWorkload } };
+  const fitting = fittingOf(scenario, seed, context, () => workloadOf(scenario, { seed }, context));
+  return drawFaults(strategy, random, { ...options, intensityPerMille, ...fitting });
 }
 
 /** What the faults of a run are drawn from. */

@@ -41,3 +41,11 @@ export type RunOptions = {
   readonly disk?: HostDiskOptions;
   readonly yieldPolicy?: YieldPolicy;
 };
+
+/** What execute.ts adds for one simulation. */
+export type SimulationOptions = RunOptions & {
+  /** See specification/batching.ts. */
+  readonly mayBatch?: boolean;
+  /** See stuck/usual-loops.ts. */
+  readonly usualLoops?: readonly string[];
+};

@@ -1,6 +1,6 @@
 /** How the main scenario of a core system reaches all that its narrow scenarios do. */
 import { Part } from "../run/compose/part.ts";
-import { linkOf } from "../run/phases.ts";
+import { linkOf } from "../run/environment.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { COMMON_SETTINGS, type Setting, type Settings } from "../run/settings.ts";
 

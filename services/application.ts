@@ -5,8 +5,8 @@ import { ACCESS } from "../checkers/lost-updates/lost-updates.ts";
 import { callerIn } from "../runtime/caller.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import { comesToRest } from "../servers/index.ts";
-import { linkOf } from "../run/phases.ts";
-import { SETUP_US } from "../run/resolve.ts";
+import { linkOf } from "../run/environment.ts";
+import { SETUP_US } from "../run/timeline.ts";
 import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../run/scenario.ts";
 import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
 import {

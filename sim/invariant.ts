@@ -1,4 +1,4 @@
-/** Invariants of the simulator itself. Runs with deep checks assert them; in all others they cost nothing. */
+/** Seedbed's own invariants. Those in `World.invariants` are costly, and only runs with deep checks assert them. */
 
 /** Throws an Error that names what should hold: a run on a broken simulator says nothing about the system. */
 export function assertInvariant(holds: boolean, what: string): void {

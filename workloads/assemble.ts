@@ -2,7 +2,7 @@
 import type { z } from "zod";
 import { HALF_OPEN } from "../run/verdict/connections.ts";
 import { LATENCIES } from "../run/definition/latencies.ts";
-import { linkOf } from "../run/phases.ts";
+import { linkOf } from "../run/environment.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
 import type { Setting } from "../run/settings.ts";

@@ -1,7 +1,7 @@
 /** The runs that corpus/ adds to a campaign: failures that were fixed, and known ones (docs/campaigns/ci.md). */
 import * as path from "node:path";
 import { nearest } from "../../nemesis/suggest.ts";
-import { demandInput, reproPlaces } from "../../run/demand-input.ts";
+import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandSpecification } from "../../run/specification/specification-files.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { LISTED } from "../../scenarios/index.ts";

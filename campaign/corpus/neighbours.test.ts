@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { Fault, Plan } from "../../nemesis/index.ts";
-import { chaosEndUs, resolveInput, SETUP_US } from "../../run/resolve.ts";
+import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
+import { resolveInput } from "../../run/resolve.ts";
 import { loadScenario } from "../catalog.ts";
 import { neighbourOf, type Origin } from "./neighbours.ts";
 import { aimedAnew } from "../shrink/plans.ts";

@@ -6,7 +6,7 @@
  * the script of a directed scenario keeps its times.
  */
 import type { Fault, Plan } from "../../nemesis/index.ts";
-import { chaosEndUs, SETUP_US } from "../../run/resolve.ts";
+import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { Random } from "../../sim/random.ts";

@@ -1,7 +1,7 @@
 /** Which runs a campaign has: of the scenarios, seeds, settings, plans and kinds of faults that were asked for. */
 import { randomBytes } from "node:crypto";
 import type { FaultKind, Strategy } from "../../nemesis/index.ts";
-import { demandInput } from "../../run/demand-input.ts";
+import { demandInput } from "../../run/definition/demand-input.ts";
 import { learnTiming } from "../../run/execute.ts";
 import { resolvePlan } from "../../run/resolve.ts";
 import type { RunInput } from "../../run/result.ts";

@@ -1,6 +1,7 @@
 /** Checks a plan from `--plan` against the settings that seeds can draw, before any run. */
 import { type Plan, undeclaredTriggers } from "../../nemesis/index.ts";
-import { boundsOf, chaosEndUs, WORKLOAD_START_US } from "../../run/resolve.ts";
+import { boundsOf } from "../../run/resolve.ts";
+import { chaosEndUs, WORKLOAD_START_US } from "../../run/timeline.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { resolveSettings, type SettingValue } from "../../run/settings.ts";
 import type { SeedList } from "./run-plan.ts";

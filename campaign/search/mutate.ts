@@ -6,7 +6,8 @@
  * draws, and operations only change their timing: checkers rely on what a workload writes.
  */
 import type { Fault } from "../../nemesis/index.ts";
-import { chaosEndUs, contextOf, resolvePlan, SETUP_US, type WholeInput } from "../../run/resolve.ts";
+import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
+import { contextOf, resolvePlan, type WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Settings } from "../../run/settings.ts";
 import { PURPOSE } from "../../sim/kernel.ts";

@@ -6,7 +6,8 @@
  * A mutation follows its parent to a rare state, then changes the faults, a client's pace or the delays on one link,
  * and randomizes everything later.
  */
-import { chaosEndUs, resolveInput } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
+import { resolveInput } from "../../run/resolve.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";

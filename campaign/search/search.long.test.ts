@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { afterAll, expect, test } from "vitest";
 import { run } from "../../run/execute.ts";
-import { chaosEndUs, resolveInput } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
+import { resolveInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { installGuards } from "../../runtime/guards.ts";
 import { Random } from "../../sim/random.ts";

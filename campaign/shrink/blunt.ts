@@ -2,7 +2,7 @@
  * One blunt fault in place of the whole plan. A node that fell behind by an unlucky mix of delays does so under one
  * schedule only, and no operation can go without losing it; a node that is cut off or killed falls behind under all.
  */
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { type Pass, replacing } from "./attempts.ts";
 import { type Failing, failedUs, withFaults, withSettings } from "./failing.ts";

@@ -1,6 +1,6 @@
 /** A laboratory without processes, for tests and measurements: `execute` may be that of a mutant. */
 import type { execute } from "../../run/execute.ts";
-import type { RunOptions } from "../../run/phases.ts";
+import type { RunOptions } from "../../run/run-options.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { PoolResult } from "../workers/pool.ts";

@@ -1,4 +1,5 @@
 /** What a campaign came to: its document and its exit code. */
+import { assertInvariant } from "../../sim/invariant.ts";
 import { EXIT, exitOfVerdict, worstExit } from "../../runtime/errors.ts";
 import { toolVersion } from "../../runtime/version.ts";
 import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
@@ -172,7 +173,10 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
     codes.push(EXIT.nothingMatched);
   const marked = withHigherShares(report, "shareAtKeep", (kind) => shareAtKeep(conclusion, kind));
-  return { report: marked, exitCode: worstExit(codes) };
+  const exitCode = worstExit(codes);
+  const isPass = totals.failed + totals.unknown + determinism.differed === 0 && !isInterrupted;
+  assertInvariant(exitCode !== EXIT.held || isPass, "a campaign passes only if no run failed, was unknown or differed");
+  return { report: marked, exitCode };
 }
 
 /** The highest one, if several entries have the kind. */

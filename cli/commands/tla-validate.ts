@@ -5,7 +5,7 @@
 import type { Cataloged } from "../../campaign/catalog.ts";
 import { counted } from "../report/style.ts";
 import { validationLines } from "../report/tla/validate.ts";
-import { demandInput, reproPlaces } from "../../run/demand-input.ts";
+import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import type { RunInput } from "../../run/result.ts";
 import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/verdict/run-error.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";

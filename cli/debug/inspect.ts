@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { fileURLToPath } from "node:url";
 import { post } from "../../campaign/coverage/collector.ts";
 import { learnTiming } from "../../run/execute.ts";
-import type { RunOptions } from "../../run/phases.ts";
+import type { RunOptions } from "../../run/run-options.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";

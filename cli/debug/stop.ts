@@ -2,8 +2,8 @@
 import type { Debugger } from "node:inspector";
 import * as path from "node:path";
 import { firstWrong } from "../../run/verdict/first-wrong.ts";
-import type { RunOptions } from "../../run/phases.ts";
-import { WORKLOAD_START_US } from "../../run/resolve.ts";
+import type { RunOptions } from "../../run/run-options.ts";
+import { WORKLOAD_START_US } from "../../run/timeline.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/errors.ts";

@@ -1,7 +1,7 @@
 /** Explains a recorded failure: `explainRepro` of the package, and the work of `seedbed explain`. */
 import { z } from "zod";
 import type { Explanation } from "../../explain/reruns/explain.ts";
-import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
+import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { episodeNumber, type Finding, findingLines } from "../../run/episodes/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";

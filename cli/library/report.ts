@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { z } from "zod";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
-import { asUsageError, reproPlaces } from "../../run/demand-input.ts";
+import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
 import { UsageError } from "../../runtime/errors.ts";

@@ -10,7 +10,7 @@ import { keptFirst, type Reproduced, reproduce } from "../../campaign/shrink/rec
 import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store/store.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
-import { demandInput, reproPlaces } from "../../run/demand-input.ts";
+import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandSimulated } from "../../run/real-time/real-time.ts";
 import { hasSpecification } from "../../run/specification/validation.ts";
 import { UsageError } from "../../runtime/errors.ts";

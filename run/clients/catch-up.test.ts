@@ -4,7 +4,7 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import { remainingOperations } from "./catch-up.ts";
 import { validVerdict } from "../checks.ts";
 import { execute } from "../execute.ts";
-import { chaosEndUs } from "../resolve.ts";
+import { chaosEndUs } from "../timeline.ts";
 import { type Floors, type Outcome, type PlannedOperation, type Scenario, scenario } from "../scenario.ts";
 
 const SETTINGS = { nodes: 1, clients: 2, chaosUs: 1_000_000 };

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { SOUND } from "../../tests/broken/sound.ts";
 import { remainingOperations } from "./catch-up.ts";
 import { execute } from "../execute.ts";
-import { WORKLOAD_START_US } from "../resolve.ts";
+import { WORKLOAD_START_US } from "../timeline.ts";
 import type { Scenario } from "../scenario.ts";
 
 const PLANNED = [0, 1, 2, 3, 4, 5].map((value) => ({

@@ -3,7 +3,7 @@ import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { FaultPolicy, FaultsDefinition, FaultVariant } from "../definition/fault-policy.ts";
 import { isGiven } from "../definition/optional-parts.ts";
-import { LIMITS } from "../phases.ts";
+import { LIMITS } from "../run.ts";
 import {
   type Check,
   type Floors,

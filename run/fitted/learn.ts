@@ -3,14 +3,16 @@
  * fixed settings, so the profile is a function of the scenario alone, and every process learns the same one.
  */
 import type { Profile } from "../../nemesis/fitted/profile.ts";
-import type { RunOptions } from "../phases.ts";
+import { noteSettings } from "../../runtime/progress.ts";
+import type { Execute, Extension } from "../extension.ts";
+import { resolveSettings } from "../settings.ts";
+import { drawsFromProfile, needsProfile } from "./draws.ts";
 import { Profiler } from "./profiler.ts";
-import { boundsOf, needsProfile, resolveInput, workloadEndUs } from "../resolve.ts";
-import type { RunInput, RunOutcome } from "../result.ts";
+import { boundsOf, resolveInput } from "../resolve.ts";
+import { workloadEndUs } from "../timeline.ts";
+import type { RunInput } from "../result.ts";
 import { ScenarioError } from "../definition/scenario-error.ts";
 import type { Scenario } from "../scenario.ts";
-
-type Execute = (scenario: Scenario, input: RunInput, options: RunOptions) => Promise<RunOutcome>;
 
 const SEED = "profile";
 /** The run ends a while after the workload, within these bounds. It is repeated with the last if nothing has started. */
@@ -18,6 +20,19 @@ const LENGTH_US = { min: 4_000_000, afterWorkload: 2_000_000, max: 10_000_000, s
 const EVENTS_MAX = 30_000;
 
 const learned: WeakMap<Scenario, Scenario> = new WeakMap();
+
+export function fittedTiming(scenario: Scenario): Extension | null {
+  if (!needsProfile(scenario)) return null;
+  return {
+    execute(input, options, execute) {
+      if (!drawsFromProfile(input)) return null;
+      // For a run that is killed while it learns. The length of its chaos phase is not known yet.
+      const { chaosUs: _, ...drawn } = resolveSettings(scenario, input.seed, input.settings ?? {});
+      noteSettings(input.seed, drawn);
+      return withProfile(scenario, execute).then((fitted) => execute(fitted, input, options));
+    },
+  };
+}
 
 /** Returns the scenario with its profile and the fitted length of its chaos phase, if it needs them. */
 export async function withProfile(scenario: Scenario, execute: Execute): Promise<Scenario> {

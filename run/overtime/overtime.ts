@@ -7,23 +7,11 @@
 import type { Evidence, Verdict } from "../../checkers/verdict.ts";
 import { noteProgress } from "../../runtime/progress.ts";
 import type { World } from "../../sim/world.ts";
+import type { Wait } from "../extension.ts";
 import type { RunOutcome } from "../result.ts";
 
 /** Users store this kind, so keep its words. */
 export const LATE_KIND = "recovered after the deadline";
-
-/** A wait that has passed its deadline. */
-export type Wait = {
-  /** The time from which the deadline counts. */
-  readonly startUs: number;
-  /** The field of `limits` that holds the deadline, if it is not a condition's `withinUs`. */
-  readonly limit?: string;
-  /** What was wrong at the deadline. */
-  readonly reason: string;
-  /** What is still wrong, or null. */
-  readonly pending: () => string | null;
-  readonly kinds?: () => readonly string[] | undefined;
-};
 
 type Stage = {
   readonly world: World;

@@ -1,5 +1,6 @@
 /** Scenarios whose runs use real processes. They are no pure functions of their input (docs/services/processes.md). */
 import { UsageError } from "../../runtime/errors.ts";
+import type { Extension } from "../extension.ts";
 import type { RunInput, RunOutcome } from "../result.ts";
 import type { Scenario } from "../scenario.ts";
 
@@ -21,6 +22,20 @@ export type RealTime = (options: RealTimeOptions) => RealTimeSession;
 
 export function isRealTime({ service }: Scenario): boolean {
   return service?.realTime !== undefined;
+}
+
+export function realTime(scenario: Scenario): Extension | null {
+  if (!isRealTime(scenario)) return null;
+  return {
+    execute(input, options) {
+      demandSimulated(scenario, {
+        "A trace": options.isTracing,
+        "A plan": input.plan,
+        "A setting": Object.keys(input.settings ?? {})[0],
+      });
+      return withSession(scenario, options.realTime ?? {}, (session) => session.execute(input));
+    },
+  };
 }
 
 export async function withSession<T>(

@@ -2,16 +2,40 @@
  * The end of an upgrade: healing moves the remaining hosts to the new version. It does so only if a fault has begun the
  * upgrade, so that shrinking and explaining can tell whether a failure needs it.
  */
-import type { FaultStats } from "../../nemesis/index.ts";
 import type { Versions } from "../../nemesis/rollout.ts";
 import type { Control } from "../../sim/control.ts";
+import { unknownVerdict } from "../checks.ts";
+import type { Extension } from "../extension.ts";
+import type { Run } from "../run.ts";
 import type { Scenario, ScenarioContext } from "../scenario.ts";
 
 /** How long a program may take to exit after SIGTERM, as under Docker. */
 const GRACE_US = 10_000_000;
 const POLL_US = 10_000;
+const NOT_UPGRADED = 'no host was upgraded, so only the old version ran: the plan needs an "upgrade" fault';
 
-export function hasOldVersion(upgrade: Scenario["upgrade"], node: string): boolean {
+export function upgrade(scenario: Scenario): Extension | null {
+  const { upgrade } = scenario;
+  if (upgrade === undefined) return null;
+  return {
+    oldProgram: (node, context) => (hasOldVersion(upgrade, node) ? upgrade.from(node, context) : undefined),
+    async heal(run, endFaults) {
+      if (!wasUpgraded(run)) return endFaults();
+      // First, so that a host that is down does not boot the old version again.
+      for (const machine of run.control.hosts) if (machine.installedVersion === "old") machine.install("new");
+      await endFaults();
+      await finishUpgrade(run.control, run.runUntil);
+    },
+    untested: (run) =>
+      wasUpgraded(run) ? null : unknownVerdict("upgraded", run.workload.history.length, NOT_UPGRADED),
+  };
+}
+
+function wasUpgraded({ nemesis }: Run): boolean {
+  return (nemesis.stats()["upgrade"]?.effective ?? 0) > 0;
+}
+
+function hasOldVersion(upgrade: Scenario["upgrade"], node: string): boolean {
   return upgrade !== undefined && (upgrade.nodes?.includes(node) ?? true);
 }
 
@@ -22,16 +46,8 @@ export function versionsOf({ upgrade }: Scenario, context: ScenarioContext): { r
   return { versions: { nodes, allowsRollbacks: upgrade.allowsRollbacks ?? false } };
 }
 
-export function wasUpgraded(stats: FaultStats): boolean {
-  return (stats["upgrade"]?.effective ?? 0) > 0;
-}
-
-export function installNewVersion(control: Control): void {
-  for (const machine of control.hosts) if (machine.installedVersion === "old") machine.install("new");
-}
-
 /** Restarts the hosts that still run the old version. `runUntil` resolves to false if the run has ended. */
-export async function finishUpgrade(control: Control, runUntil: (timeUs: number) => Promise<boolean>): Promise<void> {
+async function finishUpgrade(control: Control, runUntil: (timeUs: number) => Promise<boolean>): Promise<void> {
   const machines = control.hosts.filter(({ runningVersion }) => runningVersion === "old");
   for (const machine of machines) {
     machine.isHeldDown = true;

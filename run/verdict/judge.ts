@@ -14,6 +14,7 @@ import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "../definition/optional-parts.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "../scenario.ts";
+import { assertInvariant } from "../../sim/invariant.ts";
 import type { Properties } from "../../sim/properties.ts";
 import type { FaultWindow, PropertyResult, RunVerdict, Thrown } from "../result.ts";
 import type { Stuck } from "../stuck/stuck.ts";
@@ -51,8 +52,8 @@ type Evidence = {
   readonly runError: RunError | null;
   /** Why none of the faults of a plan that must strike did; null when one did, or none has to. */
   readonly idlePlan: string | null;
-  /** The scenario is an upgrade test, and no host was upgraded. */
-  readonly lacksUpgrade?: boolean;
+  /** The unknown verdicts of the run's extensions. */
+  readonly untested?: readonly Verdict[];
   /** A single run needs a successful write. A campaign requires one of all its runs together. */
   readonly mustWrite?: boolean;
   /** The only property that counts where nothing fails; null for all of them. */
@@ -128,6 +129,7 @@ function endOf({ history, windows }: Evidence): RunEnd {
 }
 
 function judgedBy(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "sometimes"> {
+  assertInvariant(named.length > 0, "no run is judged without a property");
   return {
     verdict: worst(named),
     properties: named.map(({ name, verdict, monitor }) => ({
@@ -161,7 +163,7 @@ function verdictOfError({ property, lines }: RunError): NamedVerdict {
   return { name: property, verdict: invalidVerdict(property, 0, lines), monitor: false };
 }
 
-/** What makes a pass vacuous: no property at all, no successful write, a plan without effect, or no upgrade. */
+/** What makes a pass vacuous: no property at all, no successful write, a plan without effect, or an unused extension. */
 function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
   const { idlePlan, history, scenario, mustWrite, thrown } = evidence;
   const unwritten = mustWrite === true ? noWriteReason(writesOf(history, scenario.floors?.writes)) : null;
@@ -176,9 +178,7 @@ function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): Name
       : []),
     ...(unwritten === null ? [] : [unknown("write-succeeded", unwritten + firstThrown(thrown))]),
     ...(idlePlan === null ? [] : [unknown(PLAN_PROPERTY, idlePlan)]),
-    ...(evidence.lacksUpgrade === true
-      ? [unknown("upgraded", 'no host was upgraded, so only the old version ran: the plan needs an "upgrade" fault')]
-      : []),
+    ...(evidence.untested ?? []).map((verdict) => ({ name: verdict.checker, verdict, monitor: false })),
   ];
 }
 

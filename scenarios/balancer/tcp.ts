@@ -3,7 +3,7 @@ import type { Sentences } from "../../run/definition/sentences.ts";
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
-import { linkOf } from "../../run/phases.ts";
+import { linkOf } from "../../run/environment.ts";
 import { type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";

@@ -1,7 +1,7 @@
 /** The etcd store on Raft as a scenario: what kv-etcd and kv-lease share. */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
-import { linkOf } from "../../run/phases.ts";
+import { linkOf } from "../../run/environment.ts";
 import { type Check, type Client, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsOverride } from "../../run/settings.ts";
 import type { Host, Program } from "../../sim/host.ts";

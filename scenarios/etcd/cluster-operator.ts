@@ -4,7 +4,7 @@
  * It lingers between these steps, and is quiet from the end of the chaos phase until the clients resume.
  */
 import { MemberLists } from "../../checkers/etcd/member-lists.ts";
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import type { Host } from "../../sim/host.ts";
 import { EtcdClient, type Outcome } from "../../systems/etcd/client.ts";
 import { type EtcdMember, peerUrlOf } from "../../systems/etcd/cluster.ts";

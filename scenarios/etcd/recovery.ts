@@ -3,7 +3,7 @@
  * with `hasRepair` use `etcdServer` instead.
  */
 import { interrupt } from "../../nemesis/chains.ts";
-import { SETUP_US } from "../../run/resolve.ts";
+import { SETUP_US } from "../../run/timeline.ts";
 import type { Eventually, PlannedOperation, Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";

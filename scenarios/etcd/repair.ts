@@ -2,7 +2,7 @@
  * One member's disk rots again and again, and each time the member boots at once, before the damage is compacted away: drawn
  * plans seldom do both. Now and then the leader fails during the repair, or the member does.
  */
-import { chaosEndUs, SETUP_US } from "../../run/resolve.ts";
+import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
 import { listed } from "./index.ts";

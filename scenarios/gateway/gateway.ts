@@ -2,7 +2,7 @@
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import type { Limits } from "../../checkers/gateway/traffic.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
 import { etcd, guest } from "../../servers/index.ts";
 import type { Program } from "../../sim/host.ts";

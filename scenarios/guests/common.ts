@@ -1,7 +1,7 @@
 /** What the scenarios of published packages share. */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
-import { linkOf } from "../../run/phases.ts";
+import { linkOf } from "../../run/environment.ts";
 import type { PlannedOperation, ScenarioContext } from "../../run/scenario.ts";
 import type { NetworkOptions } from "../../sim/net/network.ts";
 import type { Random } from "../../sim/random.ts";

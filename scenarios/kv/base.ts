@@ -1,7 +1,7 @@
 /** The KV store on Raft as a scenario: what all of kv, kv-partitions, kv-disk … share. */
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
-import { linkOf } from "../../run/phases.ts";
+import { linkOf } from "../../run/environment.ts";
 import type { FaultChains } from "../../nemesis/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts";

@@ -4,7 +4,7 @@
  */
 import { Random } from "../../sim/random.ts";
 import type { Host, HostRandom } from "../../sim/host.ts";
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import type { KvClient } from "../../systems/kv/client.ts";
 import type { KvContext } from "./settings.ts";
 

@@ -2,7 +2,7 @@
 import { generatePlan } from "../../nemesis/generate.ts";
 import { FAULT_KINDS, type FaultKind, harmOf } from "../../nemesis/kinds/registry.ts";
 import type { Fault, Plan } from "../../nemesis/plan.ts";
-import { chaosEndUs, SETUP_US } from "../../run/resolve.ts";
+import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { Random } from "../../sim/random.ts";
 import { MANAGERS, type MysqlContext } from "./settings.ts";
 

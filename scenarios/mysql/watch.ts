@@ -8,7 +8,7 @@ import { ReplicaMonitor } from "../../checkers/mysql/replica-monitor.ts";
 import { ReportMonitor } from "../../checkers/mysql/report-monitor.ts";
 import { RoutingMonitor } from "../../checkers/mysql/routing-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { MysqlContext } from "./settings.ts";

@@ -5,7 +5,7 @@
 import { interrupt } from "../../nemesis/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import type { When } from "../../nemesis/plan.ts";
-import { chaosEndUs, SETUP_US } from "../../run/resolve.ts";
+import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { ScenarioContext } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Random } from "../../sim/random.ts";

@@ -1,6 +1,6 @@
 /** The operator requests splits, merges, moves and lease transfers, and lets nodes leave and return, during chaos. */
 import type { RangeRecords, RequestRecord } from "../../checkers/ranges/records.ts";
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import { EPOCH_US } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";

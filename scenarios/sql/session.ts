@@ -1,5 +1,5 @@
 /** A client's connection to some front end. It runs transactions, interrupts some, and turns errors into outcomes. */
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import { EPOCH_US } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";

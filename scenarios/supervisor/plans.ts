@@ -3,7 +3,7 @@ import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { generatePlan } from "../../nemesis/generate.ts";
 import { FAULT_KINDS, type FaultKind, harmOf, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Fault, Plan } from "../../nemesis/plan.ts";
-import { chaosEndUs, SETUP_US } from "../../run/resolve.ts";
+import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { Random } from "../../sim/random.ts";
 import { MANAGER, SCHEDULER, type SupervisorContext } from "./settings.ts";
 

@@ -5,7 +5,7 @@ import type { SupervisorRecords, ViewRecord } from "../../checkers/supervisor/re
 import { ReseedMonitor } from "../../checkers/supervisor/reseed-monitor.ts";
 import { StepsMonitor } from "../../checkers/supervisor/steps-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { nameOf } from "../../systems/supervisor/driver.ts";

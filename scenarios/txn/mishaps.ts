@@ -2,7 +2,7 @@
  * What can happen between one coordinator and the store, aimed at single requests: generated faults seldom hit the few
  * milliseconds of a commit.
  */
-import { chaosEndUs } from "../../run/resolve.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import { EPOCH_US } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { RangesError } from "../../systems/ranges/errors.ts";

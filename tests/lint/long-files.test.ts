@@ -21,7 +21,6 @@ const LONG_FILES = [
   "systems/crdt/types/move-tree.ts",
   // A loop or driver in which the order of the steps matters.
   "sim/world.ts",
-  "run/phases.ts",
   "systems/raft/node.ts",
   "systems/raft/storage.ts",
   "systems/etcd/replica.ts",

@@ -2,14 +2,14 @@
  * Settings and plan of an input, checked before any process is started: what is wrong with them is told by the place
  * they came from.
  */
-import { PlanError } from "../nemesis/index.ts";
-import { ScenarioError } from "./definition/scenario-error.ts";
-import type { Scenario } from "./scenario.ts";
-import { SettingError } from "./settings.ts";
-import { demandSpecification } from "./specification/specification-files.ts";
-import { UsageError, WorkloadError } from "../runtime/errors.ts";
-import { resolveInput } from "./resolve.ts";
-import type { RunInput } from "./result.ts";
+import { PlanError } from "../../nemesis/index.ts";
+import { ScenarioError } from "./scenario-error.ts";
+import type { Scenario } from "../scenario.ts";
+import { SettingError } from "../settings.ts";
+import { demandSpecification } from "../specification/specification-files.ts";
+import { UsageError, WorkloadError } from "../../runtime/errors.ts";
+import { resolveInput } from "../resolve.ts";
+import type { RunInput } from "../result.ts";
 
 /** How messages call the parts: the names of flags, or of fields of a repro. */
 export type InputPlaces = { readonly settings: string; readonly plan: string; readonly workload?: string };

@@ -1,0 +1,23 @@
+/** With `healing: core`, a random majority of nodes without lasting harm must recover alone. The others stay down. */
+import { isSpared } from "../nemesis/reach.ts";
+import { scale } from "../sim/hash.ts";
+import { PURPOSE } from "../sim/kernel.ts";
+import type { Run } from "./run.ts";
+
+/** The nodes that stay down after healing. */
+export function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
+  const { nodes, settings } = context;
+  const { plan, upgrade, faults } = scenario;
+  if (settings.healing !== "core" || plan !== undefined || upgrade !== undefined) return [];
+  const consumer = world.consumer("healing");
+  const harmed = new Set(nemesis.harmedNodes());
+  const ranked = nodes
+    .map((node, i) => ({ node, rank: scale(world.outcome(consumer, i, PURPOSE.nemesisPick), 1_000_000) }))
+    .filter(({ node }) => !isSpared(faults.spared, "kill", node))
+    .sort(
+      (x, y) =>
+        Number(harmed.has(y.node)) - Number(harmed.has(x.node)) || x.rank - y.rank || (x.node < y.node ? -1 : 1),
+    );
+  const outsiders = ranked.slice(0, nodes.length - (Math.floor(nodes.length / 2) + 1)).map(({ node }) => node);
+  return watch.canRecover?.(nodes.filter((node) => !outsiders.includes(node))) === false ? [] : outsiders;
+}

@@ -1,0 +1,26 @@
+/** Lets a run with `limits.overtimeUs` go on after a deadline (overtime.ts). */
+import type { Extension } from "../extension.ts";
+import { LIMITS } from "../run.ts";
+import type { Scenario } from "../scenario.ts";
+import { takeOutcome } from "../verdict/outcome.ts";
+import { Overtime } from "./overtime.ts";
+
+export function overtime({ limits }: Scenario): Extension | null {
+  const { overtimeUs = 0 } = limits ?? {};
+  if (overtimeUs <= 0) return null;
+  /** Null until a deadline has passed. */
+  let begun: Overtime | null = null;
+  return {
+    async missedDeadline(run, missed, wait) {
+      // A run that only looks for a property, or is to be stopped, has no use for more than the verdict.
+      if (run.options.soughtProperty !== undefined || run.untilUs !== Number.POSITIVE_INFINITY) return false;
+      // A stuck program explains the miss, and is slow to simulate.
+      if (begun === null && run.stuck.judge(true).some(({ verdict }) => verdict?.kind === "invalid")) return false;
+      const eventsMax = limits?.eventsMax ?? LIMITS.eventsMax;
+      const stage = { world: run.control.world, overtimeUs, eventsMax, runUntil: run.runUntil };
+      begun ??= new Overtime(takeOutcome(run), missed, stage);
+      return begun.extend(wait);
+    },
+    outcome: (run, take) => begun?.outcome(run.error !== null || (!run.goesOn && !run.isOverdue)) ?? take(),
+  };
+}

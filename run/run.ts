@@ -1,0 +1,189 @@
+/** A simulated run under way: its parts, how far it has come, and whether it goes on. phases.ts drives it. */
+import type { Verdict } from "../checkers/verdict.ts";
+import { Aiming, type PairHits } from "../nemesis/aiming.ts";
+import { Nemesis } from "../nemesis/index.ts";
+import type { Undecided } from "../runtime/undecided.ts";
+import type { Topic } from "../sim/channel.ts";
+import { Control } from "../sim/control.ts";
+import type { Engine } from "../sim/engine.ts";
+import type { Host, Program } from "../sim/host.ts";
+import type { DescribeWrite } from "../sim/kernel.ts";
+import { Random } from "../sim/random.ts";
+import { simulatedClients } from "./clients/client-stage.ts";
+import { FINAL_US_MAX } from "./clients/completion.ts";
+import { Workload } from "./clients/workload.ts";
+import { callScenario } from "./definition/checked-scenario.ts";
+import { ScenarioError } from "./definition/scenario-error.ts";
+import { environmentOf } from "./environment.ts";
+import type { Extension } from "./extension.ts";
+import { enforceProductionLimits } from "./production-limits.ts";
+import { clientHostsOf, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
+import type { SimulationOptions } from "./run-options.ts";
+import type { Limits, Scenario, ScenarioContext, Watch } from "./scenario.ts";
+import type { Settings } from "./settings.ts";
+import type { RunValidation, ValidateRun } from "./specification/validation.ts";
+import { followStates, type StateVisit } from "./states.ts";
+import { LOOP_STEPS_MAX } from "./stuck/endless-loops.ts";
+import { StuckPrograms } from "./stuck/stuck-programs.ts";
+import type { RunError } from "./verdict/run-error.ts";
+import { watchUndecided } from "./verdict/undecided.ts";
+
+export const LIMITS: Limits = {
+  eventsMax: 4_000_000,
+  livenessUsMax: 15_000_000,
+  checkerStepsMax: 5_000_000,
+  finalUsMax: FINAL_US_MAX,
+  loopStepsMax: LOOP_STEPS_MAX,
+};
+
+/** What execute.ts provides for a run. */
+type Provided = {
+  readonly engine: Engine;
+  readonly extensions: readonly Extension[];
+  /** Null for a run that no specification judges. */
+  readonly validate: ValidateRun | null;
+  readonly describeWrite: DescribeWrite | undefined;
+  /** Only for an aimed run. */
+  readonly aim: PairHits | undefined;
+};
+
+export class Run {
+  readonly scenario: Scenario;
+  readonly input: WholeInput;
+  readonly options: SimulationOptions;
+  readonly extensions: readonly Extension[];
+  readonly context: ScenarioContext;
+  readonly limits: Limits;
+  readonly untilUs: number;
+  readonly hasMonitors: boolean;
+
+  readonly control: Control;
+  readonly workload: Workload;
+  readonly watch: Watch;
+  /** Those that `watch` listens to. */
+  readonly topics: readonly Topic[];
+  readonly nemesis: Nemesis;
+  readonly aiming: Aiming | null = null;
+  readonly stuck: StuckPrograms;
+  readonly states: readonly StateVisit[] | null;
+  readonly validation: RunValidation | null;
+  /** Why one of Seedbed's servers could not serve the run. */
+  readonly undecided: () => Undecided | undefined;
+
+  // What the phases have found.
+  /** Null until the faults have ended. */
+  faultsEndUs: number | null = null;
+  liveness: Verdict | null = null;
+  readonly eventually: Map<string, Verdict> = new Map();
+  hasReadFinally = false;
+
+  // Why the run ends before its last phase.
+  error: RunError | null = null;
+  /** A deadline has passed. */
+  isOverdue = false;
+  /** It has reached `untilUs`. */
+  isStopped = false;
+  isOutOfEvents = false;
+  #hasViolation = false;
+
+  /** The order of these steps is part of the digest, since most of them schedule events or listen to them. */
+  constructor(scenario: Scenario, input: WholeInput, options: SimulationOptions, provided: Provided) {
+    const { engine, validate, describeWrite, aim } = provided;
+    const context = contextOf(input.settings as Settings, scenario);
+    const limits = { ...LIMITS, ...scenario.limits };
+    const isCheckSought = scenario.checks.some(({ name }) => name === options.soughtProperty);
+    const isAimed = aim !== undefined && context.settings.hasFaults;
+    this.scenario = scenario;
+    this.input = input;
+    this.options = options;
+    this.extensions = provided.extensions;
+    this.context = context;
+    this.limits = { ...limits, eventsMax: Math.min(limits.eventsMax, options.eventsMax ?? limits.eventsMax) };
+    this.untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
+    this.hasMonitors = (options.hasMonitors ?? true) && options.isSpecificationAlone !== true && !isCheckSought;
+
+    // The world, and the hosts in it.
+    const control = callScenario(
+      "network() or disk()",
+      () => new Control({ ...environmentOf(this), engine, describeWrite }),
+    );
+    const { world } = control;
+    this.control = control;
+    world.onObserverError = (kind, error) =>
+      new ScenarioError(`watch(), which observes ${JSON.stringify(kind)}`, null, error);
+    world.hasObservationPoints = isAimed || input.plan.faults.some(({ when }) => when?.on === "observation");
+    world.hasCommandPoints = input.plan.faults.some(({ when }) => when?.on === "command");
+    world.followsLinux = context.settings["followsLinux"] === true;
+    this.undecided = watchUndecided(control, this.#stopEarly);
+    if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
+    this.stuck = new StuckPrograms(this);
+    const stage = { ...simulatedClients(control), retryUsMin: () => this.stuck.retryUsMin() };
+    this.workload = new Workload(stage, context.clients);
+    this.#addHosts();
+
+    // The monitors.
+    const onViolation = options.goesOnAfterMonitors === true ? () => {} : this.#stopEarly;
+    const ownTopics = world.observedTopics();
+    this.watch = scenario.watch?.(control, context, { hasMonitors: this.hasMonitors, onViolation }) ?? {};
+    this.topics = world.observedTopics().filter((topic) => !ownTopics.includes(topic));
+    this.states = options.hasStates === true ? followStates(control, context.nodes, this.watch.states ?? {}) : null;
+    this.validation =
+      (scenario.specification && validate?.(scenario.specification, control, context, onViolation)) ?? null;
+
+    // The faults.
+    this.nemesis = new Nemesis(control, input.plan, {
+      targets: this.watch.targets ?? {},
+      nodes: context.nodes,
+      clients: clientHostsOf(context),
+      lastingHarmMax: scenario.faults.lastingHarmMax?.(context.settings) ?? 0,
+      selfQuarantined: scenario.faults.selfQuarantined ?? [],
+      spared: scenario.faults.spared,
+    });
+    this.stuck.limitBackOff();
+    if (isAimed) {
+      const drawing = { random: new Random(input.seed, "aim"), options: faultOptions(scenario, context) };
+      this.aiming = new Aiming(control, this.nemesis, { ...drawing, earlier: aim });
+    }
+
+    // The system's own assertions and errors.
+    if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;
+    world.properties.onViolation = this.#stopEarly;
+    if (scenario.uncaughtIsFailure !== false) world.properties.onUncaught = this.#stopEarly;
+  }
+
+  get goesOn(): boolean {
+    const hasFailed = this.#hasViolation || this.stuck.loops.isBlocked;
+    return !hasFailed && !this.isOverdue && !this.isStopped && !this.isOutOfEvents;
+  }
+
+  /** Executes events until this time, or until something pauses the world. Resolves to `goesOn`. */
+  readonly runUntil = async (timeUs: number): Promise<boolean> => {
+    const stop = await this.control.run(Math.min(timeUs, this.untilUs));
+    if (stop === "events-max") this.isOutOfEvents = true;
+    else if (stop !== "paused" && this.untilUs <= timeUs) this.isStopped = true;
+    return this.goesOn;
+  };
+
+  readonly #stopEarly = (): void => {
+    this.#hasViolation = true;
+    this.control.world.pause();
+  };
+
+  #addHosts(): void {
+    const { scenario, context, control, extensions } = this;
+    const groups = groupsOf(scenario, context);
+    const startClient = (host: Host): void =>
+      this.workload.setClient(context.clients.indexOf(host.name), scenario.client(host, context));
+    const withClient = (program: Program): Program =>
+      scenario.nodesAreClients === true ? (host) => [program(host), startClient(host)][0] : program;
+    for (const name of context.nodes) {
+      const program = withClient(scenario.node(name, context));
+      const [oldProgram] = extensions.flatMap((each) => each.oldProgram?.(name, context) ?? []).map(withClient);
+      // The disk's options are read when the machine is made.
+      callScenario("disk()", () => control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
+    }
+    const clientHosts = clientHostsOf(context);
+    for (const name of clientHosts) control.addHost({ name, program: startClient });
+    for (const name of [...context.nodes, ...clientHosts]) control.boot(name, true);
+  }
+}

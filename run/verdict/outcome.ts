@@ -1,0 +1,169 @@
+/** Turns what a simulated run has left into its outcome: judge.ts decides the verdict, and the rest is copied. */
+import type { Undecided } from "../../runtime/undecided.ts";
+import { invalidVerdict } from "../checks.ts";
+import { hasFinalOperations } from "../clients/completion.ts";
+import { around } from "../extension.ts";
+import type { NodeState, ResolvedInput, RunOutcome, RunResult } from "../result.ts";
+import type { Run } from "../run.ts";
+import type { Scenario } from "../scenario.ts";
+import type { Stuck } from "../stuck/stuck.ts";
+import { halfOpenNotes, unansweredNotes } from "./connections.ts";
+import { exercisedIn } from "./exercised.ts";
+import { type Judgement, judge } from "./judge.ts";
+import type { RunError } from "./run-error.ts";
+import { untestedIn } from "./untested.ts";
+
+export function takeOutcome(run: Run): RunOutcome {
+  const take = (): RunOutcome => {
+    const { control, workload, nemesis, untilUs } = run;
+    const { history } = workload;
+    const stuck = run.stuck.judge(run.isOverdue);
+    const judged = judgeRun(run, stuck);
+    return {
+      result: resultOf(run, judged, stuck),
+      history,
+      prints: control.world.prints,
+      trace: workload.late.amendedTrace(control.world.traceRecords),
+      verdicts: judged.verdicts,
+      faultWindows: nemesis.windows(),
+      fates: control.world.fates.complete(),
+      ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
+    };
+  };
+  return around(run, (extension) => extension.outcome, take);
+}
+
+function judgeRun(run: Run, stuck: readonly Stuck[]): Judgement {
+  const { scenario, context, options, limits, control, workload } = run;
+  const { history } = workload;
+  const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
+  const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
+  return judge({
+    scenario,
+    context,
+    history,
+    watch: run.watch,
+    properties: control.world.properties,
+    liveness: run.liveness,
+    eventually: [...run.eventually.values()],
+    bounds: run.isOutOfEvents ? [{ name: bounded.property, reason }] : [],
+    windows: run.nemesis.windows(),
+    limits,
+    validation: run.validation,
+    isSpecificationAlone: options.isSpecificationAlone ?? false,
+    runError: run.error,
+    idlePlan: idlePlan(run),
+    untested: run.extensions.flatMap((extension) => extension.untested?.(run) ?? []),
+    soleProperty: options.soleProperty ?? null,
+    soughtProperty: options.soughtProperty ?? null,
+    lacksFinal: !run.hasReadFinally && !run.isStopped && hasFinalOperations(scenario, context),
+    thrown: workload.thrown.list(),
+    notes: [
+      ...(workload.counts.ok === 0 && history.length > 0 ? unansweredNotes(control) : []),
+      ...halfOpenNotes(control),
+    ],
+    stuck,
+    undecided: run.undecided() ?? (run.isOutOfEvents && limits.isEventsMaxUnknown === true ? bounded : undefined),
+  });
+}
+
+function resultOf(run: Run, judged: Judgement, stuck: readonly Stuck[]): RunResult {
+  const { scenario, input, context, control, workload, nemesis, watch, topics, states, aiming, validation } = run;
+  const { world } = control;
+  const { verdict, verdicts } = judged;
+  const plan = nemesis.resolved();
+  const notes = verdict === "held" ? stuck.flatMap((each) => each.notes) : [];
+  return {
+    scenario: scenario.name,
+    seed: input.seed,
+    verdict,
+    digest: run.error?.isOfSeed === false ? null : world.digest.hex(),
+    events: world.eventCount,
+    virtualUs: world.nowUs,
+    properties: judged.properties,
+    operations: { ...workload.counts },
+    faults: nemesis.stats(),
+    planned: plan.faults.length,
+    unstruck: nemesis.notInjected(),
+    thrown: workload.thrown.list(),
+    ...unusedIn(run),
+    ...(notes.length === 0 ? {} : { notes }),
+    ...untestedIn(scenario, {
+      isHeld: verdict === "held" && (run.options.soleProperty ?? null) === null,
+      hasFaults: context.settings.hasFaults,
+      history: workload.history,
+      exits: control.exits,
+      faults: nemesis.stats(),
+      windows: nemesis.windows(),
+      verdicts,
+      counts: judged.counts,
+    }),
+    ...exercisedIn(scenario, { control, context, watch, topics, verdicts }),
+    marks: Object.fromEntries(world.properties.marks),
+    sometimes: judged.sometimes,
+    ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),
+    ...(states === null ? {} : { states }),
+    ...(aiming === null ? {} : { aimed: aiming.coverage() }),
+    counts: { ...judged.counts, messages: control.network.datagramsSent },
+    ...(validation === null ? {} : { specification: validation.result() }),
+    ...(world.programs.size === 0 ? {} : { programs: Object.fromEntries(world.programs) }),
+    input: { ...input, plan },
+  };
+}
+
+/** Why a plan that must strike did not; null when it did, or does not have to. */
+function idlePlan({ nemesis, input, options }: Run): string | null {
+  const unstruck = nemesis.notInjected();
+  const { length } = input.plan.faults;
+  if (options.mustStrike !== true || length === 0 || unstruck.length < length) return null;
+  const why = unstruck.slice(0, 3).map(({ index, kind, reason }) => `faults[${index}] (${kind}): ${reason}`);
+  const none =
+    length === 1 ? "the plan's only fault was never injected" : `none of the plan's ${length} faults was injected`;
+  return `${none}: ${why.join("; ")}`;
+}
+
+function unusedIn({ control }: Run): Pick<RunResult, "unused"> {
+  const { choices, reseeds } = control.world.unused();
+  const unused = [
+    ...choices.map((at) => `choices: the run made no random choice at ${JSON.stringify(at)}`),
+    ...reseeds.map((atEvent) => `reseeds: the run ended before event ${atEvent}`),
+  ];
+  return unused.length === 0 ? {} : { unused };
+}
+
+function nodeStates({ context, control }: Run): readonly NodeState[] {
+  return context.nodes.map((name) => {
+    const { state, incarnationNumber, disk } = control.host(name);
+    return { name, state, incarnation: incarnationNumber, files: disk.fileSizes() };
+  });
+}
+
+/** The outcome of a run that could not begin. */
+export function outcomeWithout(scenario: Scenario, input: ResolvedInput, { property, lines }: RunError): RunOutcome {
+  const verdict = invalidVerdict(property, 0, lines);
+  const result: RunResult = {
+    scenario: scenario.name,
+    seed: input.seed,
+    verdict: "failed",
+    digest: null,
+    events: 0,
+    virtualUs: 0,
+    properties: [{ name: property, verdict: "invalid", reason: lines.join("\n"), monitor: false }],
+    operations: { ok: 0, fail: 0, info: 0 },
+    faults: {},
+    planned: input.plan?.faults.length ?? 0,
+    unstruck: (input.plan?.faults ?? []).map(({ kind }, index) => ({
+      index,
+      kind,
+      code: "after-end" as const,
+      reason: "the run could not begin",
+    })),
+    thrown: [],
+    marks: {},
+    sometimes: {},
+    counts: {},
+    input,
+  };
+  const verdicts = [{ name: property, verdict }];
+  return { result, history: [], prints: [], trace: [], verdicts, faultWindows: [] };
+}
