@@ -23,7 +23,7 @@ export type ServerStatus = {
   readonly isReadOnly: boolean;
   /** Commits wait for a replica's acknowledgement, without a time limit. */
   readonly isSemiSync: boolean;
-  /** The end of the binary log. */
+  /** The end of the binary log. The rows of its last transactions may not be visible yet. */
   readonly applied: Position;
   /** The last transaction of each domain and originating server: `gtid_binlog_state`. On MySQL, `applied`. */
   readonly history: readonly Gtid[];

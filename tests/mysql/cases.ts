@@ -1,4 +1,5 @@
 /** What the manager relies on. Every case runs on the simulated server, on MariaDB and on MySQL. */
+import { isDeepStrictEqual } from "node:util";
 import { expect } from "vitest";
 import type { Driver, ServerStatus, Target } from "../../systems/mysql/driver.ts";
 import { formatPosition, hasReached, isInHistory } from "../../systems/mysql/position.ts";
@@ -41,6 +42,12 @@ async function statusWhen(
 async function caughtUp(bench: Bench, replica: string, source: string): Promise<ServerStatus> {
   const goal = (await bench.driver.status(source)).applied;
   return await statusWhen(bench, replica, ({ applied }) => hasReached(applied, goal));
+}
+
+/** A transaction is in the log, and so counts as applied, a moment before other sessions can read its rows. */
+async function expectSoon(bench: Bench, read: () => Promise<unknown[]>, expected: readonly unknown[]): Promise<void> {
+  for (let attempt = 0; attempt < 1_000 && !isDeepStrictEqual(await read(), expected); attempt++) await bench.sleep(10);
+  expect(await read()).toEqual(expected);
 }
 
 async function writeAll(bench: Bench, server: string, ids: readonly number[]): Promise<void> {
@@ -125,7 +132,7 @@ export const CASES: readonly Case[] = [
         const status = await caughtUp(bench, server, b);
         expect([countOf(status.applied), status.history.length]).toEqual([3, 2]);
         expect([isInHistory(applied, status.history), isInHistory(status.applied, history)]).toEqual([true, false]);
-        expect(await bench.read(server, 3)).toBe(30);
+        await expectSoon(bench, async () => [await bench.read(server, 3)], [30]);
       }
     },
   },
@@ -137,7 +144,7 @@ export const CASES: readonly Case[] = [
       await bench.driver.openForWrites(on(a), true);
       const [write] = await startWaiting(bench, a, [1]);
       await caughtUp(bench, b, a);
-      expect([await bench.read(a, 1), await bench.read(b, 1)]).toEqual([null, 10]);
+      await expectSoon(bench, async () => [await bench.read(a, 1), await bench.read(b, 1)], [null, 10]);
       await bench.driver.replicate(on(b), a, true);
       await writeAll(bench, a, [2]);
       expect([await write, await bench.read(a, 1)]).toEqual(["ok", 10]);
@@ -266,7 +273,7 @@ export const CASES: readonly Case[] = [
       expect([second.position, await driver.countRows(b, ALL)]).toEqual([snapshot.position, 3]);
       await driver.replicate(on(b), a, false);
       await caughtUp(bench, b, a);
-      expect([await bench.read(b, 4), await bench.read(b, 9)]).toEqual([40, null]);
+      await expectSoon(bench, async () => [await bench.read(b, 4), await bench.read(b, 9)], [40, null]);
       const [equal] = await driver.checksums!(b);
       expect(await driver.checksums!(a)).toEqual([equal]);
       await driver.stopReceiving(on(b));
@@ -288,7 +295,7 @@ export const CASES: readonly Case[] = [
       expect([await driver.countRows(a, keep), await driver.countRows(a, { min: 4, max: null })]).toEqual([2, 3]);
       for (const count of [2, 2, 1, 0]) expect(await driver.prune(on(a), keep, 2)).toBe(count);
       await caughtUp(bench, b, a);
-      expect([await driver.countRows(b, ALL), await driver.countRows(b, keep)]).toEqual([2, 2]);
+      await expectSoon(bench, async () => [await driver.countRows(b, ALL), await driver.countRows(b, keep)], [2, 2]);
     },
   },
 ];
