@@ -122,6 +122,11 @@ test("a client that queues while offline must deliver what it could not acknowle
   expect(await topic((message) => [message, message], { guarantee: "offline-queue" })).toEqual([]);
 });
 
+test("a participant may have a helper whose name resembles that of a later function", async () => {
+  const participant = () => ({ edit: () => {}, read: () => [], readserver: () => [], is_settled: () => true });
+  expect(await kindsOf(replicas({ participant, withinUs }))).not.toEqual([]);
+});
+
 test("what is wrong at rest fails a run, and is checked only if a participant can say it", async () => {
   const view = () => ["n1", "n2", "n3"];
   const withRest = (atRest) =>

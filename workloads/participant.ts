@@ -145,7 +145,8 @@ export class Participant<Functions> {
       if (typeof functions[name] === "function") continue;
       const isRespelt = (key: string): boolean =>
         /^[a-z]/.test(key) && key.replace("_", "").toLowerCase() === name.toLowerCase();
-      if (isLater && !others.some(isRespelt)) continue;
+      // A misspelt atRest would pass unchecked. The other spellings of later names were accepted in releases.
+      if (isLater && !(name === "atRest" && others.some(isRespelt))) continue;
       if (functions[name] !== undefined) throw this.mistake(`${name} must be a function: ${signature}.`);
       const misnamed = others.find((key) => isRespelt(key) || nearest(key, [name]) !== null);
       if (misnamed !== undefined) throw this.mistake(`"${misnamed}" is not a known function. Did you mean "${name}"?`);
