@@ -109,6 +109,14 @@ test("only code that can change a run belongs to the layer of a run", () => {
   expect(others.filter((file) => runLayerOf(file) !== undefined)).toEqual([]);
 });
 
+test("the files on the way of a run in ARCHITECTURE.md exist", () => {
+  const [section] = /^## One run of .*?^## Three groups/ms.exec(read("ARCHITECTURE.md"));
+  const files = [...section.matchAll(/`([\w/-]+\.ts)`/g)].map(([, file]) => file);
+  const whole = files.filter((file) => SOURCE_FOLDERS.includes(file.split("/")[0]));
+  expect(whole.length).toBeGreaterThan(20);
+  expect(whole.filter((file) => !fs.existsSync(path.join(repository, file)))).toEqual([]);
+});
+
 test("every top-level folder with source code is a layer, and ARCHITECTURE.md describes it", () => {
   const folders = fs
     .readdirSync(repository, { withFileTypes: true })
