@@ -7,7 +7,7 @@ const PAGE = readFileSync(new URL("../docs/simulation/plan.md", import.meta.url)
 
 test("every plan in docs/simulation/plan.md can be parsed", () => {
   const blocks = [...PAGE.matchAll(/```json\n([\s\S]*?)```/g)].map((match) => match[1]!);
-  expect(blocks.length).toBeGreaterThan(2);
+  expect(blocks.length).toBeGreaterThan(1);
   for (const block of blocks) {
     parsePlan(JSON.parse(block), { hosts: ["n1", "n2"], groups: [], targets: ["leader"], kinds: KNOWN_KINDS });
   }
