@@ -15,7 +15,7 @@ import { quoted, UsageError } from "../../runtime/errors.ts";
 import { builtPackage } from "./built.ts";
 import { headline, row } from "./measure.ts";
 
-export const OWN_CHECKOUT: string = path.resolve(import.meta.dirname, "../..");
+const OWN_CHECKOUT = path.resolve(import.meta.dirname, "../..");
 
 /** `main` is the command line of the checkout's built package. */
 type Side = { readonly checkout: string; readonly main: string };
@@ -179,16 +179,4 @@ function defaultScenarios({ main }: Side): readonly string[] {
   const text = execFileSync(process.execPath, [main, "list", "--json"], { encoding: "utf8" });
   const listed: { scenarios: { name: string; default: boolean }[] } = JSON.parse(text);
   return listed.scenarios.filter((scenario) => scenario.default).map(({ name }) => name);
-}
-
-/** Runs a campaign from the sources that must hold, and shows its store before that is removed. */
-export function withCampaign<T>(checkout: string, words: readonly string[], read: (store: string) => T): T {
-  const out = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
-  try {
-    const store = path.join(out, "store");
-    timeOf(["npm", "run", "-s", "seedbed", "--", "campaign", ...words, "--out", store], checkout);
-    return read(store);
-  } finally {
-    fs.rmSync(out, { recursive: true, force: true });
-  }
 }

@@ -1,10 +1,15 @@
-/** The cost of a run of one service on SQLite, on Postgres, and on Postgres with an outside service. Needs the npm registry. */
+/** The cost of a run of a service on SQLite, on Postgres, with an outside service, and on MongoDB. Needs the npm registry. */
+import { run } from "../../run/execute.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import { application } from "../../services/application.ts";
+import { installedMongodb } from "../../servers/mongodb/real/program.ts";
 import { installedPostgres } from "../../runtime/installed.ts";
 import { install } from "../guests/install.fixture.ts";
-import { row } from "./measure.ts";
-import { compareRuns } from "./mongodb.ts";
+import { headline, median, row, treeMs } from "./measure.ts";
 
+const RUNS = 24;
+/** The first runs compile, and start mongod. */
+const WARM_UP = 4;
 const DB = { server: "postgres", engine: "installed" } as const;
 const SERVERS = {
   sqlite: {},
@@ -26,4 +31,35 @@ export async function benchDependencies(): Promise<void> {
     });
   });
   await compareRuns(scenarios);
+  if (installedMongodb() === null) return headline("mongodb", "skipped", "it needs mongod");
+  await compareRuns(mongodbScenarios());
+}
+
+/** A second service, which can use either database. */
+function mongodbScenarios(): Scenario[] {
+  install("tests/guests/mongodb");
+  return Object.entries({ mongodb: { server: "mongodb" } as const, "postgres-for-mongodb": DB }).map(([name, db]) => {
+    const api = { entry: "../guests/mongodb/orders.cjs", port: 80, argv: [db.server] };
+    return application({ name, hosts: { db, api }, requests: { "PUT /$id": {}, "GET /": {} } });
+  });
+}
+
+/** Runs them in turns, and prints a row for each. */
+async function compareRuns(scenarios: readonly Scenario[]): Promise<void> {
+  const all = scenarios.map((scenario) => ({ scenario, wallMs: [] as number[], processorMs: [] as number[] }));
+  for (let seed = 0; seed < RUNS; seed++)
+    for (const { scenario, wallMs, processorMs } of all) {
+      const [startMs, usedMs] = [performance.now(), treeMs(process.pid)];
+      const { verdict } = await run(scenario, { seed: String(seed) });
+      // A run that ends early does not count.
+      if (seed < WARM_UP || verdict !== "held") continue;
+      wallMs.push(performance.now() - startMs);
+      processorMs.push(treeMs(process.pid) - usedMs);
+    }
+  for (const { scenario, wallMs, processorMs } of all)
+    headline(
+      `${scenario.name}: processor time of a run`,
+      `${median(processorMs)} ms`,
+      `${Math.round(median(wallMs))} ms of wall time; ${wallMs.length} runs`,
+    );
 }

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:explanations [-- id … --seed TEXT --count N --again]`: draws catalogued bugs by a hash of their ids,
+ * `npm run bench -- explanations [id … --seed TEXT --count N --again]`: draws catalogued bugs by a hash of their ids,
  * finds and shrinks a failure of each, and prints its explanation next to the bug's mechanism, for a reader to compare.
  * A shrunk failure of an earlier call is reused while it still fails, unless `--again` is given. It needs
  * Linux, for the processor time of worker processes.
@@ -27,19 +27,31 @@ const DEVELOPED_ON: readonly string[] =
 const SEARCH = { seedsMax: 2000, starts: 1, clientSeedsMax: 0, workers: 1, cpuMsMax: 30_000 };
 const SHRINK_ATTEMPTS_MAX = 200;
 
-const { values, positionals: named } = parseArgs({
-  options: {
-    seed: { type: "string", default: "explanations" },
-    count: { type: "string", default: "10" },
-    again: { type: "boolean", default: false },
-  },
-  allowPositionals: true,
-});
+export async function benchExplanations(args: string[]): Promise<void> {
+  const { values, positionals: named } = parseArgs({
+    args,
+    options: {
+      seed: { type: "string", default: "explanations" },
+      count: { type: "string", default: "10" },
+      again: { type: "boolean", default: false },
+    },
+    allowPositionals: true,
+  });
+  let left = named.length > 0 ? named.length : Number(values.count);
+  for (const bug of named.length > 0 ? BUGS.filter(({ id }) => named.includes(id)) : drawn(values.seed)) {
+    if (left === 0) break;
+    print("", `## ${bug.id}: ${bug.title}`, "", bug.mechanism, "");
+    const file = path.join(REPROS_FOLDER, `${bug.id}-explained.json`);
+    const isReused = !values.again && fs.existsSync(file) && (await printExplanation(file));
+    if (isReused || ((await findAndShrink(bug, file)) && (await printExplanation(file)))) left--;
+    else print(`No failure within ${SEARCH.cpuMsMax / 1000} processor seconds; the next bug takes its place.`);
+  }
+}
 
 const print = (...lines: readonly string[]): void => void process.stdout.write(`${lines.join("\n")}\n`);
 
-function drawn(): readonly Bug[] {
-  const rank = ({ id }: Bug): string => createHash("sha256").update(`${values.seed}/${id}`).digest("hex");
+function drawn(seed: string): readonly Bug[] {
+  const rank = ({ id }: Bug): string => createHash("sha256").update(`${seed}/${id}`).digest("hex");
   return BUGS.filter(({ id }) => !DEVELOPED_ON.includes(id)).sort((x, y) => (rank(x) < rank(y) ? -1 : 1));
 }
 
@@ -78,14 +90,4 @@ async function printExplanation(file: string): Promise<boolean> {
   const { reruns, events } = result.explanation.effort!; // explainRepro always measures it
   print("```text", ...result.lines, "```", `${seconds} processor seconds, ${reruns} reruns, ${events} events`);
   return true;
-}
-
-let left = named.length > 0 ? named.length : Number(values.count);
-for (const bug of named.length > 0 ? BUGS.filter(({ id }) => named.includes(id)) : drawn()) {
-  if (left === 0) break;
-  print("", `## ${bug.id}: ${bug.title}`, "", bug.mechanism, "");
-  const file = path.join(REPROS_FOLDER, `${bug.id}-explained.json`);
-  const isReused = !values.again && fs.existsSync(file) && (await printExplanation(file));
-  if (isReused || ((await findAndShrink(bug, file)) && (await printExplanation(file)))) left--;
-  else print(`No failure within ${SEARCH.cpuMsMax / 1000} processor seconds; the next bug takes its place.`);
 }

@@ -1,7 +1,6 @@
 /**
- * `npm run bench [-- part …]`: what is fast and how fast, on this machine. Figures, never verdicts. With
- * `--against <checkout>` those of `campaign`, `kv`, `go` or `sql-bulk` stand next to those of another commit. `--write` puts the
- * headline figures into docs/reference/benchmarks.md, which also lists the flags of `reports`.
+ * `npm run bench [-- part …]`: what is fast and how fast, on this machine. Figures, never verdicts. README.md lists the
+ * flags, and the benchmarks that take their own arguments.
  */
 import { parseArgs } from "node:util";
 import { UsageError } from "../../runtime/errors.ts";
@@ -10,31 +9,44 @@ import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
 import { benchEngines } from "./engines.ts";
+import { benchExplanations } from "./explanations.ts";
 import { benchGateway } from "./gateway.ts";
 import { benchGo } from "./go.ts";
 import { benchGuests } from "./guests.ts";
-import { benchKv } from "./kv.ts";
 import { benchMaelstrom } from "./maelstrom.ts";
 import { headlines, machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
 import { benchDependencies } from "./dependencies.ts";
-import { benchMongodb } from "./mongodb.ts";
 import { benchMysql } from "./mysql.ts";
 import { benchOrganizer } from "./organizer.ts";
 import { writeTable } from "./page.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchReports, REPORT_FLAGS } from "./reports.ts";
 import { benchScheduler } from "./scheduler.ts";
+import { benchSearch } from "./search.ts";
 import { benchServe } from "./serve.ts";
+import { benchShrinking } from "./shrinking.ts";
 import { benchSql } from "./sql.ts";
 import { benchSqlBulk } from "./sql-bulk.ts";
 import { benchSqlSize } from "./sql-size.ts";
+import { benchStrategies } from "./strategies.ts";
 import { benchTla } from "./tla.ts";
 import { benchTransactions } from "./transactions.ts";
 import { benchTry } from "./try.ts";
 import { benchWorld } from "./world.ts";
 
+/** These take their own arguments, so each runs alone, and only when it is named first. */
+const STUDIES = new Map([
+  ["search", benchSearch],
+  ["strategies", benchStrategies],
+  ["shrinking", benchShrinking],
+  ["explanations", benchExplanations],
+]);
+
+const args = process.argv.slice(2);
+const study = STUDIES.get(args[0] ?? "");
 const { values, positionals: wanted } = parseArgs({
+  args: study === undefined ? args : [],
   options: { against: { type: "string" }, write: { type: "boolean" }, ...REPORT_FLAGS },
   allowPositionals: true,
 });
@@ -43,7 +55,6 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["scheduler", benchScheduler],
   ["world", benchWorld],
   ["campaign", () => benchCampaign(values.against)],
-  ["kv", () => benchKv(values.against)],
   ["membership", benchMembership],
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
@@ -55,7 +66,6 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["maelstrom", benchMaelstrom],
   ["go", () => benchGo(values.against)],
   ["try", benchTry],
-  ["mongodb", benchMongodb],
   ["dependencies", benchDependencies],
   ["serve", benchServe],
   ["ranges", benchRanges],
@@ -67,12 +77,15 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["sql-size", benchSqlSize],
   ["reports", benchAllReports],
 ];
-const COMPARING: readonly string[] = ["campaign", "kv", "go", "sql-bulk"];
+const COMPARING: readonly string[] = ["campaign", "go", "sql-bulk"];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
 const reportFlag = Object.keys(REPORT_FLAGS).find((flag) => flag in values);
-if (unknown.length > 0) {
-  process.stderr.write(`bench: no part ${unknown.join(", ")} (parts are ${PARTS.map(([name]) => name).join(", ")})\n`);
+if (study !== undefined) {
+  await study(args.slice(1)).catch(reportUsageError);
+} else if (unknown.length > 0) {
+  const names = `${PARTS.map(([name]) => name).join(", ")}; ${[...STUDIES.keys()].join(", ")} each run alone`;
+  process.stderr.write(`bench: no part ${unknown.join(", ")} (parts are ${names})\n`);
   process.exitCode = 64;
 } else if (values.against !== undefined && !wanted.some((name) => COMPARING.includes(name))) {
   process.stderr.write(`bench: --against needs one of the parts ${COMPARING.join(", ")}\n`);
@@ -85,14 +98,16 @@ if (unknown.length > 0) {
   for (const [name, part] of PARTS) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
     process.stdout.write(`${name}\n`);
-    await part().catch((error) => {
-      if (!(error instanceof UsageError)) throw error;
-      process.stderr.write(`bench: ${error.message}\n`);
-      process.exitCode = 64;
-    });
+    await part().catch(reportUsageError);
     const figures = headlines.splice(0);
     if (values.write) writeTable(name, figures);
   }
+}
+
+function reportUsageError(error: unknown): void {
+  if (!(error instanceof UsageError)) throw error;
+  process.stderr.write(`bench: ${error.message}\n`);
+  process.exitCode = 64;
 }
 
 async function benchAllReports(): Promise<void> {

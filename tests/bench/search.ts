@@ -1,71 +1,146 @@
 /**
- * `npm run bench:search -- <checkout> [--screen-only]`: the processor time that default campaigns need for hard
- * catalogued bugs, here and in a checkout of an earlier commit (docs/reference/benchmarks.md).
- *
- * A screening in that checkout ranks the bugs by the seeds that they need; the ten hardest are measured on other seeds.
- * The checkout's results are kept in its .seedbed/, so a second call measures only this one.
+ * `npm run bench -- search COMMIT…`: how soon the default campaigns find catalogued bugs of the core.
+ * It takes the 40 bugs whose ids have the lowest SHA-256; tune with `--others` or `--bug ID`. Needs Linux.
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, execSync, spawn, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import * as fs from "node:fs";
+import * as os from "node:os";
 import * as path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { toolRoot } from "../../runtime/version.ts";
-import { BUGS } from "../../scenarios/bugs.ts";
-import type { Request } from "./search-hunt.ts";
+import { applyPatch } from "../../campaign/bugs/patch.ts";
+import { integerOf } from "../../runtime/command/values.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import type { Bug } from "../../scenarios/bug.ts";
+import { BUGS_BY_SYSTEM, patchPath } from "../../scenarios/bugs.ts";
+import { repository } from "../package/pack.ts";
 
-type Start = { readonly caught: boolean; readonly seeds: number; readonly cpuMs: number };
+const COMMANDS: { readonly [system: string]: readonly string[] } = {
+  kv: ["kv"],
+  crdt: ["crdt*"],
+  membership: ["membership", "balancer"],
+  balancer: ["membership", "balancer"],
+  stack: ["stack"],
+};
+const HELD_OUT = 40;
+const SEEDBED = ["runtime/boot.mjs", "cli/main.ts"];
 
-const BUGS_COUNT = 10;
-const CPU_MS_MAX = 30_000;
-const SCREENING = { base: "screen", starts: 2, seedsMax: 80, cpuMsMax: CPU_MS_MAX, easySeedsMax: 15 };
-const MEASURING = { base: "measure", starts: 5, seedsMax: 1_000_000, cpuMsMax: CPU_MS_MAX, easySeedsMax: 0 };
+export async function benchSearch(args: string[]): Promise<void> {
+  const { values, positionals: commits } = parseArgs({
+    args,
+    options: {
+      others: { type: "boolean", default: false },
+      bug: { type: "string", multiple: true },
+      base: { type: "string", default: "bench" },
+      seconds: { type: "string", default: "60" },
+    },
+    allowPositionals: true,
+  });
+  if (commits.length === 0) throw new UsageError("search needs a commit, such as HEAD");
+  const secondsMax = integerOf("--seconds", values.seconds, 1);
+  const hashOf = ({ id }: Bug): string => createHash("sha256").update(id).digest("hex");
+  const all = Object.entries(COMMANDS)
+    .flatMap(([system, scenarios]) => BUGS_BY_SYSTEM[system]!.map((bug) => ({ bug, scenarios })))
+    .sort((x, y) => (hashOf(x.bug) < hashOf(y.bug) ? -1 : 1));
+  const chosen = all.filter(({ bug }, i) => values.bug?.includes(bug.id) ?? i >= HELD_OUT === values.others);
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { "screen-only": { type: "boolean" } } });
-if (positionals.length !== 1) throw new Error("Name a checkout of the earlier commit, after `npm ci` in it.");
-const earlier = path.resolve(positionals[0]!);
-
-function search(root: string, request: Request): readonly Start[] {
-  console.error(`${request.id}: ${request.base} in ${root}`);
-  const script = path.join(toolRoot(), "tests/bench/search-hunt.ts");
-  const args = ["--import", "tsx", script, JSON.stringify(request)];
-  return JSON.parse(execFileSync(process.execPath, args, { cwd: root, encoding: "utf8" })) as Start[];
+  const copies = commits.map(copyOf);
+  const rows: (number | null)[][] = [];
+  for (const { bug, scenarios } of chosen) {
+    // At the same time, so that all commits meet the same load.
+    const found = await Promise.all(
+      copies.map((copy) => search(copy, { bug, scenarios, base: values.base, secondsMax })),
+    );
+    rows.push(found.map(({ seconds }) => seconds));
+    console.log([bug.id, ...found.map(({ seconds, what }) => `${seconds?.toFixed(1) ?? "missed"} ${what}`)].join("\t"));
+  }
+  for (const [i, commit] of commits.entries()) {
+    const sum = (some: typeof rows): string =>
+      some.reduce((total, row) => total + (row[i] ?? secondsMax), 0).toFixed(0);
+    const common = rows.filter((row) => !row.includes(null));
+    const count = rows.filter((row) => row[i] !== null).length;
+    console.log(
+      `${commit}: ${count} of ${rows.length} in ${sum(rows)} s; the ${common.length} common in ${sum(common)} s`,
+    );
+  }
 }
 
-function searchEarlier(request: Request): readonly Start[] {
-  const file = path.join(earlier, ".seedbed", "search", `${request.id}-${request.base}.json`);
-  if (!fs.existsSync(file)) {
-    const starts = search(earlier, request);
-    fs.mkdirSync(path.dirname(file), { recursive: true });
-    fs.writeFileSync(file, JSON.stringify(starts));
-  }
-  return JSON.parse(fs.readFileSync(file, "utf8")) as Start[];
+function copyOf(commit: string): string {
+  const copy = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-search-"));
+  process.once("exit", () => fs.rmSync(copy, { recursive: true, force: true }));
+  execSync('git archive "$COMMIT" | tar -x -C "$COPY" --anchored --exclude "corpus/*" && cp -a node_modules "$COPY"', {
+    cwd: repository,
+    env: { ...process.env, COMMIT: commit, COPY: copy },
+  });
+  return copy;
 }
 
-const mean = (numbers: readonly number[]): number => numbers.reduce((sum, n) => sum + n, 0) / numbers.length;
-const meanSeeds = (starts: readonly Start[]): number => mean(starts.map(({ seeds }) => seeds));
-/** A start that found nothing counts with the whole budget. */
-const meanSeconds = (starts: readonly Start[]): number =>
-  mean(starts.map(({ cpuMs }) => Math.min(cpuMs, CPU_MS_MAX))) / 1000;
-const cell = (starts: readonly Start[]): string =>
-  `${starts.filter(({ caught }) => caught).length} of ${starts.length}, ${meanSeeds(starts).toFixed(0)} seeds, ${meanSeconds(starts).toFixed(1)} s`;
+type Search = {
+  readonly bug: Bug;
+  readonly scenarios: readonly string[];
+  readonly base: string;
+  readonly secondsMax: number;
+};
+type Found = { readonly seconds: number | null; readonly what: string };
 
-// The bug of a rule was used to develop that rule.
-const ranked = BUGS.filter(({ difficulty, rule }) => difficulty !== "easy" && rule === undefined)
-  .map(({ id }) => ({ id, starts: searchEarlier({ id, ...SCREENING }) }))
-  .filter(({ starts }) => starts.length > 0)
-  .sort((x, y) => meanSeeds(y.starts) - meanSeeds(x.starts));
-console.log(`Screening: ${ranked.map(({ id, starts }) => `${id} ${meanSeeds(starts)}`).join(", ")}\n`);
-
-if (values["screen-only"] !== true) {
-  console.log("| bug | earlier | here | ratio |\n|---|---|---|---|");
-  const ratios: number[] = [];
-  for (const { id } of ranked) {
-    if (ratios.length === BUGS_COUNT) break;
-    const before = searchEarlier({ id, ...MEASURING });
-    if (!before.some(({ caught }) => caught)) continue;
-    const after = search(toolRoot(), { id, ...MEASURING });
-    ratios.push(meanSeconds(after) / meanSeconds(before));
-    console.log(`| ${id} | ${cell(before)} | ${cell(after)} | ${ratios.at(-1)!.toFixed(2)} |`);
+async function search(copy: string, { bug, scenarios, base, secondsMax }: Search): Promise<Found> {
+  const read = (file: string): string => fs.readFileSync(path.join(copy, file), "utf8");
+  const patched = applyPatch(read(patchPath(bug)), read);
+  const originals = [...patched.keys()].map((file) => [file, read(file)] as const);
+  for (const [file, text] of patched) fs.writeFileSync(path.join(copy, file), text);
+  // The first command builds the bundle, which is not a part of the search. It keeps none of sources that are brand new.
+  await sleep(100);
+  execFileSync(process.execPath, [...SEEDBED, "--version"], { cwd: copy });
+  const flags = "--seeds unlimited --time-limit 1h --bail --no-shrink --workers 1 --out out".split(" ");
+  const command = [...SEEDBED, "campaign", ...scenarios, ...flags, "--base", `${base}-${bug.id}`];
+  // The shell outlives the campaign, and so keeps the processor time of all its processes.
+  const script = '"$@" >/dev/null 2>&1; echo $?; read line';
+  const shell = spawn("sh", ["-c", script, "sh", process.execPath, ...command], { cwd: copy });
+  let [exitCode, seconds] = ["", 0];
+  shell.stdout.on("data", (data) => (exitCode += data));
+  for (let hasEnded = false; !hasEnded && seconds < secondsMax; await sleep(250)) {
+    hasEnded = exitCode !== "";
+    seconds = Math.max(
+      seconds,
+      treeOf(shell.pid!).reduce((sum, each) => sum + each.seconds, 0),
+    );
   }
-  console.log(`\nGeometric mean of the ratios: ${Math.exp(mean(ratios.map(Math.log))).toFixed(2)}`);
+  spawnSync("sh", [
+    "-c",
+    `kill -9 ${treeOf(shell.pid!)
+      .map(({ pid }) => pid)
+      .join(" ")}`,
+  ]);
+  if (!fs.existsSync(path.join(copy, "out/results.jsonl"))) {
+    const why = exitCode === "" ? `did not start in ${secondsMax} s` : `exited with ${exitCode.trim()}`;
+    throw new Error(`${bug.id}: the campaign ${why}, and has no results`);
+  }
+  const lines = read("out/results.jsonl").trim().split("\n");
+  const failed = lines.find((line) => line.includes('"verdict":"failed"'));
+  const property = failed === undefined ? "" : JSON.parse(failed.slice(failed.indexOf("{"))).properties[0]?.name;
+  fs.rmSync(path.join(copy, "out"), { recursive: true, force: true, maxRetries: 5 });
+  for (const [file, text] of originals) fs.writeFileSync(path.join(copy, file), text);
+  const isFound = failed !== undefined && seconds < secondsMax;
+  return { seconds: isFound ? seconds : null, what: `(${lines.length} runs) ${property}` };
+}
+
+/** A process and its descendants. `seconds` is user and system time, with that of children that have ended. */
+function treeOf(root: number): { readonly pid: number; readonly seconds: number }[] {
+  const processes = fs.readdirSync("/proc").flatMap((name) => {
+    try {
+      const fields = fs
+        .readFileSync(`/proc/${Number(name)}/stat`, "utf8")
+        .split(") ")
+        .at(-1)!
+        .split(" ")
+        .map(Number);
+      return { pid: Number(name), parent: fields[1], seconds: fields.slice(11, 15).reduce((x, y) => x + y) / 100 };
+    } catch {
+      return []; // not a process, or one that has just ended
+    }
+  });
+  const tree = processes.filter(({ pid }) => pid === root);
+  for (const { pid } of tree) tree.push(...processes.filter(({ parent }) => parent === pid));
+  return tree;
 }

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:shrinking [-- id … --attempts N --workers N]`: shrinks the first failure of each catalogued bug,
- * and prints a row for each. The failures are those that `seedbed bugs run --starts 1` has
- * kept; what is left of each lies next to it. With `--against <checkout>`, it compares two commits instead (shrinking-against.ts).
+ * `npm run bench -- shrinking [id … --attempts N --workers N]`: shrinks the first failure of each catalogued bug, and
+ * prints a row for each. `seedbed bugs run --starts 1` saves those failures, and each shrunk repro is written next to
+ * its own. A second table says whether shrinking keeps the bug.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -19,26 +19,45 @@ import { shrink } from "../../campaign/shrink/shrink.ts";
 import { describeSignature } from "../../campaign/failures/signature.ts";
 import { writeWhole } from "../../campaign/store/store.ts";
 import { execute } from "../../run/execute.ts";
-import { compareShrinking } from "./shrinking-against.ts";
+import { integerOf } from "../../runtime/command/values.ts";
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { printSlippage } from "./shrinking-slippage.ts";
 
 /** Beyond its attempts or this time, what is left of a row is marked as cut. */
 const MS_MAX = 59_000;
 
-const { values, positionals: wanted } = parseArgs({
-  options: {
-    attempts: { type: "string", default: "1000" },
-    workers: { type: "string", default: "1" },
-    against: { type: "string" },
-  },
-  allowPositionals: true,
-});
-if (values.against !== undefined) process.exit(compareShrinking(values.against, wanted));
-const [attemptsMax, workers] = [Number(values.attempts), Number(values.workers)];
+const HEADS = ["bug", "failure", "before", "after", "attempts", "seconds", "run, ms", "without the bug"];
+
+export async function benchShrinking(args: string[]): Promise<void> {
+  const { values, positionals: wanted } = parseArgs({
+    args,
+    options: { attempts: { type: "string", default: "1000" }, workers: { type: "string", default: "1" } },
+    allowPositionals: true,
+  });
+  const attemptsMax = integerOf("--attempts", values.attempts, 1);
+  const workers = integerOf("--workers", values.workers, 1);
+  const unknown = wanted.find((name) => !BUGS.some(({ id }) => id === name));
+  if (unknown !== undefined) throw new UsageError(`no bug ${quoted(unknown)} (seedbed bugs lists them)`);
+  const bugs = BUGS.filter(({ id }) => wanted.length === 0 || wanted.includes(id));
+  process.stdout.write(`| ${HEADS.join(" | ")} |\n|${"---|".repeat(HEADS.length)}\n`);
+  for (const bug of bugs) {
+    const { runnerEntry, patchHash } = buildMutant(bug);
+    const runner = new RunnerLaboratory({ workers }, runnerEntry);
+    const cells = await cellsOf(bug, runner, patchHash, attemptsMax).finally(() => runner.close());
+    process.stdout.write(`| ${bug.id} | ${cells.join(" | ")} |\n`);
+  }
+  await printSlippage(bugs);
+}
 
 const sizeText = ({ faults, messages, operations, clients, nodes }: InputSize): string =>
   `${faults}${messages === undefined ? "" : `+${messages}`} / ${operations} / ${clients} / ${nodes}`;
 
-async function cellsOf(bug: Bug, runner: Laboratory, patch: string): Promise<readonly (string | number)[]> {
+async function cellsOf(
+  bug: Bug,
+  runner: Laboratory,
+  patch: string,
+  attemptsMax: number,
+): Promise<readonly (string | number)[]> {
   const file = path.join(REPROS_FOLDER, `${bug.id}-0.json`);
   if (!fs.existsSync(file)) return ["no failure was kept", "", "", "", "", "", ""];
   const as = { scenario: { name: bug.scenario, file: null } };
@@ -66,14 +85,4 @@ async function cellsOf(bug: Bug, runner: Laboratory, patch: string): Promise<rea
     again.wallMs.toFixed(0),
     result.verdict,
   ];
-}
-
-const HEADS = ["bug", "failure", "before", "after", "attempts", "seconds", "run, ms", "without the bug"];
-process.stdout.write(`| ${HEADS.join(" | ")} |\n|${"---|".repeat(HEADS.length)}\n`);
-for (const bug of BUGS) {
-  if (wanted.length > 0 && !wanted.includes(bug.id)) continue;
-  const { runnerEntry, patchHash } = buildMutant(bug);
-  const runner = new RunnerLaboratory({ workers }, runnerEntry);
-  const cells = await cellsOf(bug, runner, patchHash).finally(() => runner.close());
-  process.stdout.write(`| ${bug.id} | ${cells.join(" | ")} |\n`);
 }

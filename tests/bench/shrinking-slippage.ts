@@ -1,15 +1,11 @@
 /**
- * `npm run bench:slippage`: does a failure that is made smaller stay the failure of its bug? Twenty builds have two bugs
- * of the museum each, which fail with one signature. A failure of the first is shrunk, and what is left must hold in the
- * build in which the first alone is mended. Else the shrinker has slipped to the second.
- *
- * The failures are those that `seedbed bugs run --starts 1` has kept, with the signatures that `npm run bench:shrinking`
- * has found for them.
+ * The second table of shrinking.ts: does a shrunk failure keep its bug? Each build has two catalogued bugs that fail
+ * with the same signature. A failure of the first is shrunk, and the result must hold once the first is fixed.
+ * Otherwise the shrinker has slipped to the second.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Bug } from "../../scenarios/bug.ts";
-import { BUGS } from "../../scenarios/bugs.ts";
 import { REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
 import { buildMutant, buildPatched, patchText } from "../../campaign/bugs/mutant.ts";
 import { PatchError } from "../../campaign/bugs/patch.ts";
@@ -30,6 +26,24 @@ const ATTEMPTS_MAX = 500;
 
 type Pair = { readonly first: Bug; readonly second: Bug; readonly signature: Signature };
 
+export async function printSlippage(bugs: readonly Bug[]): Promise<void> {
+  process.stdout.write("\n| first bug | second bug | failure | left | with the first fixed |\n|---|---|---|---|---|\n");
+  let built = 0;
+  for (const pair of pairs(bugs)) {
+    if (built === BUILDS) break;
+    try {
+      const result = await resultOf(pair);
+      if (result === null) continue;
+      built++;
+      const failure = describeSignature(pair.signature).replaceAll("|", "\\|");
+      process.stdout.write(`| ${pair.first.id} | ${pair.second.id} | ${failure} | ${result} |\n`);
+    } catch (error) {
+      // Two patches of the same lines, or an endless loop that they make together.
+      if (!(error instanceof PatchError)) throw error;
+    }
+  }
+}
+
 /** Scenarios with one suffix less run the same system; only those of CRDTs have a type of data each. */
 function systemOf({ scenario }: Bug): string {
   return scenario.startsWith("crdt-") ? scenario : scenario.split("-")[0]!; // split gives at least one
@@ -42,9 +56,9 @@ function signatureOf({ id }: Bug): Signature | null {
 }
 
 /** Pairs of one system and signature. The signatures take turns, so that none has most of the builds. */
-function pairs(): readonly Pair[] {
+function pairs(bugs: readonly Bug[]): readonly Pair[] {
   const kinds = new Map<string, { readonly bug: Bug; readonly signature: Signature }[]>();
-  for (const bug of BUGS) {
+  for (const bug of bugs) {
     const signature = signatureOf(bug);
     if (signature === null) continue;
     const kind = JSON.stringify([systemOf(bug), signature]);
@@ -60,12 +74,12 @@ function pairs(): readonly Pair[] {
 }
 
 /** What became of a pair; null where the two patches do not go together, or no seed shows the first bug alone. */
-async function judged({ first, second, signature }: Pair): Promise<string | null> {
+async function resultOf({ first, second, signature }: Pair): Promise<string | null> {
   const both = new RunnerLaboratory(
     { workers: 1 },
     buildPatched(`${first.id}+${second.id}`, textOf(first, second)).runnerEntry,
   );
-  const mended = new RunnerLaboratory({ workers: 1 }, buildMutant(second).runnerEntry);
+  const fixed = new RunnerLaboratory({ workers: 1 }, buildMutant(second).runnerEntry);
   const as = { scenario: { name: first.scenario, file: null } };
   const runIn = async (laboratory: RunnerLaboratory, input: RunInput): Promise<FailureDetails | null> => {
     const [result] = await laboratory.run({ ...as, soleProperty: signature.property }, [input]);
@@ -78,17 +92,17 @@ async function judged({ first, second, signature }: Pair): Promise<string | null
       const details = await runIn(both, input);
       const signatures = details === null ? [] : kindsOf(details);
       const isOfBoth = signatures.length > 0 && isSameSignature(signatures[0]!, signature);
-      if (!isOfBoth || (await runIn(mended, input)) !== null) continue;
+      if (!isOfBoth || (await runIn(fixed, input)) !== null) continue;
       const limits = { attemptsMax: ATTEMPTS_MAX, pass: everyPass(await loadScenario(as.scenario)) };
       const { smallest, record } = await shrink(both, as, failingOf(details!)!, signatures, limits);
       const { faults, messages = 0, operations } = record.after;
-      const isSlipped = (await runIn(mended, smallest.input)) !== null;
+      const isSlipped = (await runIn(fixed, smallest.input)) !== null;
       return `${faults + messages} / ${operations} | ${isSlipped ? "fails" : "holds"}`;
     }
     return null;
   } finally {
     both.close();
-    mended.close();
+    fixed.close();
   }
 }
 
@@ -106,22 +120,4 @@ function inputsOf(bug: Bug): readonly RunInput[] {
   const kept = readRepro(keptFailure(bug));
   const seeds = Array.from({ length: SEEDS_MAX }, (_, i) => ({ seed: `${id}/1/${i}`, ...(settings && { settings }) }));
   return [kept.input, ...seeds];
-}
-
-process.stdout.write("| first bug | second bug | failure | left | the first mended |\n|---|---|---|---|---|\n");
-let built = 0;
-for (const pair of pairs()) {
-  if (built === BUILDS) break;
-  try {
-    const became = await judged(pair);
-    if (became === null) continue;
-    built++;
-    const { first, second, signature } = pair;
-    process.stdout.write(
-      `| ${first.id} | ${second.id} | ${describeSignature(signature).replaceAll("|", "\\|")} | ${became} |\n`,
-    );
-  } catch (error) {
-    // Two patches of the same lines, or an endless loop that they make together.
-    if (!(error instanceof PatchError)) throw error;
-  }
 }
