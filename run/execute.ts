@@ -41,7 +41,7 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
   // Held over the whole of it: to install them costs milliseconds.
   const removeGuards = installGuards();
   try {
-    // Both simulate once, and again only to confirm a failure of their kind.
+    // This is one call of `simulate`, unless a violation of the specification or an endless loop has to be confirmed.
     return await batchedThenExact(scenario, options, (mayBatch) =>
       excusingUsualLoops(simulate, scenario, input, { ...options, mayBatch }),
     );
@@ -51,6 +51,7 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
 }
 
 async function simulate(given: Scenario, input: RunInput, options: SimulationOptions): Promise<Simulated> {
+  // The scenario's own functions get seeded randomness, and what they return or throw is checked.
   const scenario = guarded(underGuards(given, input.seed));
   const unstarted = (drawn: ResolvedInput, error: RunError): Simulated => ({
     outcome: outcomeWithout(scenario, drawn, error),

@@ -21,6 +21,7 @@ export type Wait = {
   readonly reason: string;
   /** What is still wrong, or null. */
   readonly pending: () => string | null;
+  /** The kinds of failure that name what is still wrong. */
   readonly kinds?: () => readonly string[] | undefined;
 };
 
@@ -45,5 +46,6 @@ export type Extension = {
 /** Carries out `step` inside the hooks of the run's extensions. The first extension is the outermost. */
 export function around<T>(run: Run, hookOf: (extension: Extension) => Around<T> | undefined, step: () => T): T {
   const hooks = run.extensions.flatMap((extension) => hookOf(extension) ?? []);
-  return hooks.reduceRight<() => T>((inner, hook) => () => hook(run, inner), step)();
+  const from = (i: number): T => (i < hooks.length ? hooks[i]!(run, () => from(i + 1)) : step());
+  return from(0);
 }

@@ -19,7 +19,7 @@ const CATCH_UP_STEP_US = 20_000;
 const SETTLE_US = 1_000_000;
 
 export async function goThroughPhases(run: Run): Promise<void> {
-  // The cluster forms.
+  // The hosts boot.
   if (!(await run.runUntil(WORKLOAD_START_US))) return;
   const remaining = await chaos(run);
   if (run.goesOn) await heal(run);
@@ -101,6 +101,7 @@ async function prove(run: Run, all: readonly Eventually[], startUs: number, abse
       return;
     }
     const sinceUs = control.nowUs - startUs;
+    // A condition that needs time to be measured gets at least that, even if this phase began late.
     const late = pending.find(({ withinUs, measuredUs = 0 }) => sinceUs >= Math.max(withinUs, firstUs + measuredUs));
     if (late !== undefined && !hasMonitors) return;
     if (late !== undefined) {

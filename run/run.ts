@@ -43,7 +43,7 @@ type Provided = {
   /** Null for a run that no specification judges. */
   readonly validate: ValidateRun | null;
   readonly describeWrite: DescribeWrite | undefined;
-  /** Only for an aimed run. */
+  /** Only for an aimed run, which adds faults at the points that it reaches (nemesis/aiming.ts). */
   readonly aim: PairHits | undefined;
 };
 
@@ -73,6 +73,7 @@ export class Run {
   // What the phases have found.
   /** Null until the faults have ended. */
   faultsEndUs: number | null = null;
+  /** Of the liveness operations, or of the final reads if those have failed. */
   liveness: Verdict | null = null;
   readonly eventually: Map<string, Verdict> = new Map();
   hasReadFinally = false;
@@ -86,7 +87,7 @@ export class Run {
   isOutOfEvents = false;
   #hasViolation = false;
 
-  /** The order of these steps is part of the digest, since most of them schedule events or listen to them. */
+  /** The order of these steps is part of the digest. A helper that gets `this` may read only the fields set before it. */
   constructor(scenario: Scenario, input: WholeInput, options: SimulationOptions, provided: Provided) {
     const { engine, validate, describeWrite, aim } = provided;
     const context = contextOf(input.settings as Settings, scenario);
@@ -174,8 +175,14 @@ export class Run {
     const groups = groupsOf(scenario, context);
     const startClient = (host: Host): void =>
       this.workload.setClient(context.clients.indexOf(host.name), scenario.client(host, context));
-    const withClient = (program: Program): Program =>
-      scenario.nodesAreClients === true ? (host) => [program(host), startClient(host)][0] : program;
+    const withClient = (program: Program): Program => {
+      if (scenario.nodesAreClients !== true) return program;
+      return (host) => {
+        const started = program(host);
+        startClient(host);
+        return started;
+      };
+    };
     for (const name of context.nodes) {
       const program = withClient(scenario.node(name, context));
       const [oldProgram] = extensions.flatMap((each) => each.oldProgram?.(name, context) ?? []).map(withClient);
