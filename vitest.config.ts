@@ -65,7 +65,7 @@ const config: ViteUserConfig = defineConfig({
     pool: "forks",
     maxWorkers: "100%",
     sequence: { sequencer: SlowestFirst },
-    globalSetup: ["tests/public-data.ts"],
+    globalSetup: ["tests/public-data.ts", "tests/setup/certificates.ts"],
     projects: [
       {
         extends: true,

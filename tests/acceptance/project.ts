@@ -6,6 +6,7 @@ import * as path from "node:path";
 import { expect, inject } from "vitest";
 import "../cli/compiled.ts";
 import { plainEnv } from "../package/pack.ts";
+import { certificatesFor } from "../setup/certificates.ts";
 
 export type Result = { readonly code: number | null; readonly stdout: string; readonly output: string };
 
@@ -92,7 +93,8 @@ export class Project {
 
   /** Runs a shell command, with the project's programs on its PATH. */
   run(command: string): Promise<Result> {
-    const child = spawn("sh", ["-c", command], { cwd: this.folder, env: this.#env, stdio: ["ignore", "pipe", "pipe"] });
+    const env = { ...this.#env, ...certificatesFor(command) };
+    const child = spawn("sh", ["-c", command], { cwd: this.folder, env, stdio: ["ignore", "pipe", "pipe"] });
     let [stdout, output] = ["", ""];
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
       stdout += text;

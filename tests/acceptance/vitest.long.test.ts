@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { nodeOf } from "../majors/nodes.ts";
 import { plainEnv } from "../package/pack.ts";
+import { certificatesFor } from "../setup/certificates.ts";
 import { Project, tarball } from "./project.ts";
 import { sweep } from "../sweep.ts";
 
@@ -77,7 +78,7 @@ describe.each([
     fs.writeFileSync(path.join(cwd, name), text);
   };
   const shell = async (command: string): Promise<string> => {
-    const child = spawn("sh", ["-c", `exec 2>&1; ${command}; echo "exit $?"`], { cwd, env });
+    const child = spawn("sh", ["-c", `exec 2>&1; ${command}; echo "exit $?"`], { cwd, env: { ...env, ...certificatesFor(command) } });
     return (await child.stdout.setEncoding("utf8").toArray()).join("");
   };
   const vitest = (words: string): Promise<string> => shell(`node ${VITEST} run --maxWorkers 1 ${words}`);
