@@ -140,7 +140,7 @@ test("lesson finds, shrinks and explains a failure, and writes its page", async 
 test("the guide's example compiles, and holds as written", () => {
   fs.writeFileSync(path.join(project.folder, "example.ts"), example());
   expect(compile("example.ts")).toBe("");
-  const { exitCode, said } = seedbed("campaign", "example.ts", "--seeds", "10");
+  const { exitCode, said } = seedbed("campaign", "example.ts", "--seeds", "10", "--workers", "1");
   expect(exitCode, said).toBe(0);
 });
 
@@ -156,6 +156,9 @@ test("the guide's example fails once it must survive kills, and its repro replay
     "readme",
     "--max-failures",
     "1",
+    "--workers",
+    "1",
+    "--no-shrink",
     "--json",
   );
   expect(campaign.exitCode, campaign.said).toBe(1);
@@ -221,7 +224,7 @@ test("an example in plain JavaScript runs too", () => {
     .replace(/: (Program|Message|Address|PlannedOperation|void|string \| null)\b/g, "")
     .replace(/<Message>|nodes\[0\]!| as string \| null/g, (found) => (found.startsWith("nodes") ? "nodes[0]" : ""));
   fs.writeFileSync(path.join(project.folder, "plain.mjs"), plain);
-  const { exitCode, said } = seedbed("campaign", "plain.mjs", "--seeds", "4");
+  const { exitCode, said } = seedbed("campaign", "plain.mjs", "--seeds", "4", "--workers", "1");
   expect(exitCode, said).toBe(0);
 });
 
@@ -231,7 +234,7 @@ test("init writes a starter that compiles and holds", () => {
   expect(compile("register.ts", "register.scenario.ts")).toBe("");
   const compiler = path.join(repository, "node_modules", ".bin", "tsc");
   expect(run(compiler, "-p", "tsconfig.json").stdout).toBe("");
-  const { exitCode, said } = seedbed("campaign", "register.scenario.ts", "--seeds", "20");
+  const { exitCode, said } = seedbed("campaign", "register.scenario.ts", "--seeds", "20", "--workers", "1");
   expect(exitCode, said).toBe(0);
 });
 

@@ -78,7 +78,10 @@ describe.each([
     fs.writeFileSync(path.join(cwd, name), text);
   };
   const shell = async (command: string): Promise<string> => {
-    const child = spawn("sh", ["-c", `exec 2>&1; ${command}; echo "exit $?"`], { cwd, env: { ...env, ...certificatesFor(command) } });
+    const child = spawn("sh", ["-c", `exec 2>&1; ${command}; echo "exit $?"`], {
+      cwd,
+      env: { ...env, ...certificatesFor(command) },
+    });
     return (await child.stdout.setEncoding("utf8").toArray()).join("");
   };
   const vitest = (words: string): Promise<string> => shell(`node ${VITEST} run --maxWorkers 1 ${words}`);

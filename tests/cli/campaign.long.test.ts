@@ -17,13 +17,15 @@ type Report = {
 };
 
 const LESSON = ["campaign", "lesson-stale-read", "--no-shrink"];
+/** Each further worker costs a process that loads and compiles everything again. */
+const ALONE = [...LESSON, "--workers", "1"];
 /** Runs that --verbose has told. */
 const finishedRuns = (text: string): number => text.split("\n").filter((line) => /^(held|failed)/.test(line)).length;
 const linesOf = (folder: string) => readLines(path.join(folder, "results.jsonl"), () => {}).lines;
 
 test("a campaign over a lesson fails, names a repro, and its replay has the same digest and verdict", async () => {
   const cwd = temporaryFolder();
-  const campaign = await seedbed([...LESSON, "--seeds", "1..20", "--json"], { cwd });
+  const campaign = await seedbed([...ALONE, "--seeds", "1..20", "--json"], { cwd });
   expect(campaign.code).toBe(1);
   const report = JSON.parse(campaign.stdout) as Report;
   const failure = report.scenarios[0]!.failures[0]!;
@@ -85,7 +87,7 @@ test("killed in mid-campaign and resumed, no result is lost and no run is done t
   expect(after.slice(0, before.length)).toEqual(before);
   expect(new Set(after.map(({ seed }) => seed)).size).toBe(90);
   expect(after).toHaveLength(90);
-  const whole = JSON.parse((await seedbed([...args, "--json"])).stdout) as Report;
+  const whole = JSON.parse((await seedbed([...args, "--workers", "1", "--json"])).stdout) as Report;
   const table = ({ scenarios }: Report): unknown =>
     scenarios.map(({ name, runs, failures }) => [name, runs, failures.map(({ seed, digest }) => [seed, digest])]);
   expect(table(JSON.parse(resumed.stdout) as Report)).toEqual(table(whole));
@@ -109,16 +111,16 @@ test("Ctrl-C keeps what was found, says so and exits with 130", async () => {
 
 test("resuming with other flags is refused", async () => {
   const out = path.join(temporaryFolder(), "out");
-  await seedbed([...LESSON, "--seeds", "1..3", "--out", out]);
-  const { code, stderr } = await seedbed([...LESSON, "--seeds", "1..4", "--resume", out]);
+  await seedbed([...ALONE, "--seeds", "1..3", "--out", out]);
+  const { code, stderr } = await seedbed([...ALONE, "--seeds", "1..4", "--resume", out]);
   expect(stderr).toContain("was started with other flags");
   expect(code).toBe(64);
 });
 
 test("a pipe gets no colour and no redrawn line; NO_COLOR wins over FORCE_COLOR", async () => {
-  const plain = await seedbed([...LESSON, "--seeds", "1..3"]);
-  const silenced = await seedbed([...LESSON, "--seeds", "1..3"], { env: { NO_COLOR: "1", FORCE_COLOR: "1" } });
-  const forced = await seedbed([...LESSON, "--seeds", "1..3"], { env: { FORCE_COLOR: "1" } });
+  const plain = await seedbed([...ALONE, "--seeds", "1..3"]);
+  const silenced = await seedbed([...ALONE, "--seeds", "1..3"], { env: { NO_COLOR: "1", FORCE_COLOR: "1" } });
+  const forced = await seedbed([...ALONE, "--seeds", "1..3"], { env: { FORCE_COLOR: "1" } });
   const control = "\u001b[";
   expect(plain.stdout + plain.stderr).not.toContain(control);
   expect(silenced.stdout + silenced.stderr).not.toContain(control);

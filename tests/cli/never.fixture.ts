@@ -1,7 +1,5 @@
 /** Scenarios in which something never happens. */
-import { validVerdict } from "../../run/checks.ts";
-import { listenTo, watchMonitors } from "../../run/monitors.ts";
-import { type Scenario, type ScenarioDefinition, scenario } from "../../run/scenario.ts";
+import { listenTo, type Scenario, type ScenarioDefinition, scenario, validVerdict, watchMonitors } from "seedbed";
 
 /** Each client keeps a connection to the node. The node publishes "claim" only if `claims` is set. */
 function service(name: string, more: Partial<ScenarioDefinition>): Scenario {

@@ -41,10 +41,18 @@ async function report(flags, env) {
   return { code, ...JSON.parse(stdout) };
 }
 
+/** Copies of the corpora that `keep` has made, by what they depend on. Most tests start from the same one. */
+const corpora = new Map<string, string>();
+
 async function keep(kind, flags = "", env = {}) {
+  const key = JSON.stringify([kind, flags, env, fs.readFileSync(path.join(cwd, "two.mjs"), "utf8")]);
+  const corpus = path.join(cwd, "corpus");
+  if (corpora.has(key)) return fs.cpSync(corpora.get(key), corpus, { recursive: true });
   const { failureKinds } = await report("--seeds 1..60", env);
   const { repro } = failureKinds.find((each) => each.kind === `sound: ${kind}`);
   expect((await tool(`keep ${path.dirname(repro)}${flags}`, env)).code).toBe(0);
+  corpora.set(key, temporaryFolder());
+  fs.cpSync(corpus, corpora.get(key), { recursive: true });
 }
 
 test("each kind is printed once, and the summary says what a range of seeds left out", async () => {

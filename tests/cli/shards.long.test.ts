@@ -64,7 +64,7 @@ test("four shards that are merged equal the campaign in one piece; incomplete or
 
 test("a shard that no run fell to is merged like any other; one without its report or its repros is refused", async () => {
   const cwd = fs.realpathSync(temporaryFolder());
-  const campaign = ["campaign", "lesson-stale-read", "--seeds", "5..6", "--no-shrink", "--quiet"];
+  const campaign = ["campaign", "lesson-stale-read", "--seeds", "5..6", "-j", "1", "--no-shrink", "--quiet"];
   const parts = ["0", "1", "2", "3"].map((index) => `part-${index}`);
   const codes: (number | null)[] = [];
   for (const [index, part] of parts.entries())

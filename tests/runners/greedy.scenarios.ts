@@ -1,7 +1,5 @@
 /** Systems that a runner must survive: endless loops and endless growth, each from some seeds only. */
-import type { Program } from "../../sim/host.ts";
-import { validVerdict } from "../../run/checks.ts";
-import { type Scenario, scenario } from "../../run/scenario.ts";
+import { type Program, type Scenario, scenario, validVerdict } from "seedbed";
 
 /** The seed "bad" draws a setting that arms the program. */
 function greedy(name: string, misbehave: () => void | Promise<void>): Scenario {
