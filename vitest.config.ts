@@ -40,9 +40,11 @@ const isolated = [
 /** These share processes of their own: guests set promise hooks and engine flags, which slow down other code. */
 const hosting = [
   "{runtime,servers,services}/**/*.test.ts",
-  "{campaign/{load-file,mutation/*},explain/story/service,scenarios/guests/*,tests/{guests,explanations}/*}.test.ts",
+  "{campaign/{load-file,mutation/*},explain/story/service,scenarios/guests/*,tests/guests/*}.test.ts",
 ];
-const sharing = { testTimeout: 120_000, isolate: false, execArgv: [...engineFlags({ heapMbMax: HEAP_MB })] };
+/** With the flags of a runner, a test that simulates in its own process takes a sixth less processor time. */
+const execArgv = [...engineFlags({ heapMbMax: HEAP_MB })];
+const sharing = { testTimeout: 120_000, isolate: false, execArgv };
 
 /** Parts of a regular expression: the repository, and a file that is neither a test nor a fixture. */
 const root = import.meta.dirname.replaceAll("\\", "/").replace(/[^\w/]/g, "\\$&");
@@ -96,6 +98,7 @@ const config: ViteUserConfig = defineConfig({
           include: [`${folders}/${long}`],
           exclude: [foreign, ...guests],
           globalSetup: ["tests/cli/compiled.ts"],
+          execArgv,
           // Many of these wait for servers, timers or the registry, and a further worker uses that time.
           maxWorkers: availableParallelism() + 1,
           sequence: { groupOrder: 1 },

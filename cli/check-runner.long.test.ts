@@ -36,6 +36,8 @@ it("reports the same as a check in this process", async () => {
 });
 
 it("reports a file that fills the heap as unknown, and checks the next one", async () => {
+  // The child would inherit the heap limit of this process, which comes before that of NODE_OPTIONS.
+  process.execArgv = [];
   vi.stubEnv("NODE_OPTIONS", "--max-old-space-size=32");
   const large = save("large.edn", `{:type :ok, :f :read, :value [${"[] ".repeat(3_000_000)}]}`);
   const { code, out } = await check([large, save("ok.edn", SAMPLES[2]!.text(2))]);

@@ -1,8 +1,9 @@
-/** The README's command for a core system reaches whatever its narrow scenarios do. */
+/** The README's command for a core system reaches whatever its narrow scenarios do, and validates it. */
 import { expect, test } from "vitest";
-import { execute } from "../run/execute.ts";
+import { execute, run } from "../run/execute.ts";
 import { SCENARIOS as BALANCER } from "./balancer/index.ts";
 import { SCENARIOS as KV } from "./kv/index.ts";
+import { kv } from "./kv/kv.ts";
 import { SCENARIOS as MEMBERSHIP } from "./membership/index.ts";
 import { stack } from "./stack/stack.ts";
 import { sweep } from "../tests/sweep.ts";
@@ -48,4 +49,23 @@ test.for([KV, MEMBERSHIP, BALANCER].map(([main, ...narrow]) => ({ name: main.nam
 test("stack reaches the features of the KV store", { timeout: 600_000 }, async () => {
   const features = ["kv.group-changed", "raft.lease-read", "kv.storage-drilled", "raft.repaired"];
   expect(await missedBy(stack, features)).toEqual([]);
+});
+
+test("a run with lease reads and changes of membership is validated against both", async () => {
+  const settings = {
+    hasLeaseReads: true,
+    hasMembershipChanges: true,
+    hasFaults: false,
+    chaosUs: 2_000_000,
+    pace: "usual",
+  };
+  const { verdict, specification } = await run(kv, { seed: "2", settings }, { isValidating: true });
+  expect([verdict, specification.module]).toEqual(["held", "RaftMembershipTrace"]);
+  expect(Math.min(specification.matched.LeaseRead, specification.matched.ChangeGroup)).toBeGreaterThan(0);
+});
+
+test("a boot after a repair is validated as one", async () => {
+  const input = { seed: "1", settings: { hasRepair: true, chaosUs: 300_000 } };
+  const { verdict, specification } = await run(kv, input, { isValidating: true });
+  expect([verdict, specification.matched.RepairedRestart]).toEqual(["held", 1]);
 });

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { run } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
 import { resolveSettings } from "../run/settings.ts";
 import * as counters from "../systems/crdt-store/counters.ts";
@@ -44,25 +43,6 @@ test("fixed settings that contradict each other are refused", () => {
   expect(() => resolveSettings(kv, "1", { hasLeaseReads: "true", hasCheckQuorum: "false" })).toThrow(
     "setting hasLeaseReads=true needs hasCheckQuorum=true, found false.",
   );
-});
-
-test("a run with lease reads and changes of membership is validated against both", async () => {
-  const settings = {
-    hasLeaseReads: true,
-    hasMembershipChanges: true,
-    hasFaults: false,
-    chaosUs: 2_000_000,
-    pace: "usual",
-  };
-  const { verdict, specification } = await run(kv, { seed: "2", settings }, { isValidating: true });
-  expect([verdict, specification.module]).toEqual(["held", "RaftMembershipTrace"]);
-  expect(Math.min(specification.matched.LeaseRead, specification.matched.ChangeGroup)).toBeGreaterThan(0);
-});
-
-test("a boot after a repair is validated as one", async () => {
-  const input = { seed: "1", settings: { hasRepair: true, chaosUs: 300_000 } };
-  const { verdict, specification } = await run(kv, input, { isValidating: true });
-  expect([verdict, specification.matched.RepairedRestart]).toEqual(["held", 1]);
 });
 
 test("the crdt scenarios draw every type of the store in every mode", async () => {

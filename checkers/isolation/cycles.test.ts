@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { findComponents } from "./components.ts";
 import { classify, findCycles } from "./cycles.ts";
-import { type Edge, graphOf, testLargeComponents, typesOf } from "./cycles.fixture.ts";
+import { type Edge, graphOf, typesOf } from "./cycles.fixture.ts";
 import { EdgeList } from "./edges.ts";
 import { boundaryOf } from "./lattice.ts";
 import type { Hop } from "./path-search.ts";
@@ -193,9 +193,6 @@ describe("every cycle type is told from its neighbours", () => {
 });
 
 describe("large components", () => {
-  // A recursion over that many would exhaust the stack; cycles.long.test.ts takes five times as many.
-  testLargeComponents(20_000);
-
   it("a spent budget is admitted, and what exists is still ruled out", () => {
     // Anti-dependencies back, alternating with dependencies, over a path: G-nonadjacent whatever the budget finds.
     const edges: Edge[] = [];

@@ -47,6 +47,11 @@ const expectShare = (all, has, perMillion) =>
   expect(all.filter(has).length / all.length).toBeCloseTo(perMillion / 1e6, 1);
 const isBurst = (faults) => faults.length >= 10 && faults.every(({ kind }) => kind === "kill");
 
+function without(faults, others) {
+  const texts = new Set(others.map((each) => JSON.stringify(each)));
+  return faults.filter((each) => !texts.has(JSON.stringify(each)));
+}
+
 test("bursts of crashes, triggers and offline hosts are as frequent as the record says", () => {
   expectShare(usual, isBurst, CHANCES.crashBurst);
   const sequences = usual.filter((faults) => !isBurst(faults));
@@ -68,10 +73,9 @@ test.each([
   ["silent-connections", ({ isSilent }) => isSilent],
   ["slow-resets", ({ kind }) => kind === "delay" || kind === "reset"],
 ])("%s is added to its share of plans, and moves no other fault", (name, isIts) => {
-  const added = plans({ conditions: [name] }).map((faults, i) => {
-    expect(faults).toEqual(expect.arrayContaining(usual[i]));
-    return faults.filter((fault) => !usual[i].some((each) => JSON.stringify(each) === JSON.stringify(fault)));
-  });
+  const changed = plans({ conditions: [name] });
+  expect(usual.flatMap((faults, i) => without(faults, changed[i]))).toEqual([]);
+  const added = changed.map((faults, i) => without(faults, usual[i]));
   expectShare(added, (faults) => faults.length > 0, CHANCES.conditions[name]);
   expect(added.flat().every(isIts)).toBe(true);
 });

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bytesOf, DiskRig, text } from "../../tests/conformance/disk-rig.ts";
 import type { Disk } from "../host.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 const SECTOR = 16;
 
@@ -176,7 +177,7 @@ describe("a power loss", () => {
           rig.powerLoss();
           expect(rig.disk.durableView()).toEqual(view);
         }),
-        { numRuns: 400 },
+        { numRuns: sweep(150, 800) },
       );
     });
   }

@@ -22,6 +22,7 @@ const SLOWEST: readonly string[] = [
   "tests/acceptance/lost-update",
   "tests/output/golden",
   "tests/neutrality",
+  "tests/explanations/golden",
   "tests/guests/states",
   "tests/acceptance/go",
   "campaign/bugs/directed",

@@ -1,4 +1,4 @@
-/** The answers that systems/sql/tables.test.ts requires are those of Debian's Postgres. */
+/** The answers that systems/sql/tables.long.test.ts requires are those of Debian's Postgres. */
 import { createRequire } from "node:module";
 import { expect, onTestFinished, test } from "vitest";
 import { replay, TRANSCRIPT } from "../../systems/sql/transcript.fixture.ts";
