@@ -30,7 +30,7 @@ const guests = runsGuests(process.versions.node)
  * loaded and compiled: that is most of the time of a short test.
  */
 const isolated = [
-  "cli/{commands/!(init),library/*,program,report/dashboard/board,vitest/hold}.test.ts",
+  "cli/{commands/!(init),report/dashboard/board,vitest/hold}.test.ts",
   "runtime/{barrier,packages,real/**/*}.test.ts",
   "sim/machine.test.ts",
   "tests/{engines/invariants,guards/*}.test.ts",
