@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { readPage } from "../docs/pages.ts";
 import { sweep } from "../sweep.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { Project } from "./project.ts";
 
 const PACKAGES = [
   ...["express@5.3.0", "pg@8.23.1", "drizzle-orm@0.45.2", "bullmq@6.1.2", "ioredis@5.11.1"],
@@ -12,7 +12,7 @@ const TRY = "seedbed try --seeds 1 --base episodes --workers 1";
 
 const project = Project.create();
 beforeAll(async () => {
-  await project.expect(`${NPM_INSTALL} --ignore-scripts --legacy-peer-deps ${tarball()} ${PACKAGES.join(" ")}`);
+  await project.addSeedbed(`--ignore-scripts --legacy-peer-deps ${PACKAGES.join(" ")}`);
 }, 600_000);
 afterAll(() => project.remove(), 120_000);
 

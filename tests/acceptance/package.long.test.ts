@@ -14,7 +14,7 @@ const project = Project.create();
 let files: readonly string[];
 
 beforeAll(async () => {
-  await project.expect(`${NPM_INSTALL} ${tarball()} @types/node@20`);
+  await project.addSeedbed("@types/node@20");
   files = (await project.run(`tar -tzf ${tarball()}`)).stdout
     .trim()
     .replace(/^package\//gm, "")

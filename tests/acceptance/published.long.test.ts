@@ -1,15 +1,14 @@
 /** Applications and packages that others have published run unchanged under the installed package. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { Project } from "./project.ts";
 
-const project = Project.create({
-  dependencies: {
-    ...{ s3rver: "3.7.1", "turborepo-remote-cache": "2.12.0", verdaccio: "6.8.0" },
-    ...{ argon2: "0.44.0", bcrypt: "6.0.0", pino: "10.4.0", "pino-pretty": "13.2.0", "prom-client": "15.1.3" },
-  },
-});
+const PACKAGES = [
+  ...["s3rver@3.7.1", "turborepo-remote-cache@2.12.0", "verdaccio@6.8.0"],
+  ...["argon2@0.44.0", "bcrypt@6.0.0", "pino@10.4.0", "pino-pretty@13.2.0", "prom-client@15.1.3"],
+];
 
-beforeAll(() => project.expect(`${NPM_INSTALL} --ignore-scripts ${tarball()}`), 300_000);
+const project = Project.create();
+beforeAll(() => project.addSeedbed(`--ignore-scripts ${PACKAGES.join(" ")}`), 600_000);
 afterAll(() => project.remove(), 300_000);
 
 /** Runs a server, if there is one, and then a script. Prints the script's output and the digest. */

@@ -1,14 +1,14 @@
 /** The workloads of the tutorial and of the README, on the published packages that they name. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { NPM_INSTALL, Project } from "./project.ts";
 
 const tutorial = readPage("docs/start/tutorial-package.md");
 const [faulty, fixed] = [...tutorial.matchAll(/^npm install (.*)$/gm)].map(([, packages]) => packages);
 const project = Project.create();
 
 beforeAll(async () => {
-  await project.expect(`${NPM_INSTALL} --ignore-scripts ${tarball()} ${faulty} redis-semaphore@5.3.0 ioredis@5.11.1`);
+  await project.addSeedbed(`--ignore-scripts ${faulty} redis-semaphore@5.3.0 ioredis@5.11.1`);
   for (const { info, text } of [...blocksOf(tutorial), ...blocksOf(readPage("README.md"))])
     if (info.startsWith("js ")) project.write({ [info.slice(3)]: text });
 }, 600_000);

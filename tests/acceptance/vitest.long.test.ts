@@ -8,7 +8,7 @@ import { blocksOf, readPage } from "../docs/pages.ts";
 import { nodeOf } from "../majors/nodes.ts";
 import { plainEnv } from "../package/pack.ts";
 import { certificatesFor } from "../setup/certificates.ts";
-import { Project, tarball } from "./project.ts";
+import { Project } from "./project.ts";
 import { sweep } from "../sweep.ts";
 
 const POOLS = ["forks", "threads", "vmThreads"];
@@ -88,7 +88,8 @@ describe.each([
 
   beforeAll(async () => {
     for (const [name, text] of Object.entries(FILES)) write(name, text);
-    const packages = `${tarball()} vitest@${version} @vitest/coverage-${provider}@${version}`;
+    await project.addSeedbed();
+    const packages = `vitest@${version} @vitest/coverage-${provider}@${version}`;
     expect(await shell(`npm install --prefer-offline --no-audit --no-fund ${packages} && npx seedbed init`)).toContain(
       "exit 0",
     );
