@@ -1,6 +1,6 @@
 /** A failing run, as the shrinker sees it: its whole input, and when its operations really were called. */
 import { chaosEndUs } from "../../run/timeline.ts";
-import { type WholeInput } from "../../run/resolve.ts";
+import type { WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import type { SettingValue } from "../../run/settings.ts";
 import { violationUs } from "../../run/verdict/violation-time.ts";

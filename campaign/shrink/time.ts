@@ -1,6 +1,6 @@
 /** Passes that take time out of a run: at its end, at its beginning, or all but the moments before its failure. */
 import { chaosEndUs } from "../../run/timeline.ts";
-import { type WholeInput } from "../../run/resolve.ts";
+import type { WholeInput } from "../../run/resolve.ts";
 import { violationUs } from "../../run/verdict/violation-time.ts";
 import { type Pass, replacing } from "./attempts.ts";
 import { calledIn, type Failing, failedUs, withFaults, withSettings, workloadOf } from "./failing.ts";
