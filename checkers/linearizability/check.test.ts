@@ -15,7 +15,7 @@ fc.configureGlobal({ seed: 20_260_101 });
 /** More cases on demand: 100,000 for each algorithm were run once. */
 const GIVEN = Number(process.env["SEEDBED_CASES"] || 0);
 const RUNS = GIVEN || sweep(150, 500);
-const RUNS_SPECIAL = GIVEN || sweep(150, 2000);
+const RUNS_SPECIAL = GIVEN || sweep(300, 2000);
 
 /** A history as it is judged, and how often each answer came: a test that sees one answer only proves little. */
 function tally(): { valid: number; invalid: number } {
