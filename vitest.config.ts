@@ -9,7 +9,7 @@ import { SlowestFirst } from "./tests/setup/sequencer.ts";
 const HEAP_MB = 4_096;
 
 const folders = `{${SOURCE_FOLDERS.join(",")},tests}`;
-/** `npm run test:long`: what takes many seconds and seldom guards a change. Everything else is `npm test`. */
+/** `npm run test:long`: what takes many seconds and seldom guards a change. */
 const long = "**/*.long.test.ts";
 /** Packages bring tests of their own. */
 const foreign = "**/node_modules/**";
@@ -37,7 +37,10 @@ const isolated = [
   "tla/runner/*.test.ts",
 ];
 
-/** These share processes of their own: guests set promise hooks and engine flags, which slow down other code. */
+/**
+ * These share processes of their own: guests set promise hooks and engine flags, which slow down other code. They take a
+ * fifth of the quick tests' time and test no core system, so `npm run test:long` runs them.
+ */
 const hosting = [
   "{runtime,servers,services}/**/*.test.ts",
   "{campaign/{load-file,mutation/*},explain/story/service,scenarios/guests/*,tests/guests/*}.test.ts",

@@ -35,6 +35,7 @@ const SLOWEST: readonly string[] = [
   "tests/corpus",
   "tests/acceptance/suggestions",
   "tests/cli/campaign",
+  "tests/docs/guide",
   "tests/docs/workflows",
   "scenarios/sql/sql",
 ].map((name) => `${name}.long.test.ts`);
