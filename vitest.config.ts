@@ -38,13 +38,17 @@ const isolated = [
 ];
 
 /**
- * These share processes of their own: guests set promise hooks and engine flags, which slow down other code. They take a
- * fifth of the quick tests' time and test no core system, so `npm run test:long` runs them.
+ * These share processes of their own: guests set promise hooks and engine flags, which slow down other code. They test
+ * no core system, so `npm run test:long` runs them.
  */
 const hosting = [
   "{runtime,servers,services}/**/*.test.ts",
   "{campaign/{load-file,mutation/*},explain/story/service,scenarios/guests/*,tests/guests/*}.test.ts",
 ];
+/** The systems outside the core, and the TLA+ engine. `npm run test:long` runs their quick tests too. */
+const OTHER_SYSTEMS = "{blink,etcd,gateway,lsm,mysql,organizer,ranges,sql,storage,supervisor,transactions,txn}";
+const others = [`{systems,checkers,scenarios,tests}/${OTHER_SYSTEMS}/**/*.test.ts`, "tla/**/*.test.ts"];
+
 /** With the flags of a runner, a test that simulates in its own process takes a sixth less processor time. */
 const execArgv = [...engineFlags({ heapMbMax: HEAP_MB })];
 const sharing = { testTimeout: 120_000, isolate: false, execArgv };
@@ -77,13 +81,17 @@ const config: ViteUserConfig = defineConfig({
         test: {
           name: "shared",
           include: [`${folders}/**/*.test.ts`],
-          exclude: [foreign, long, ...isolated, ...hosting, ...guests],
+          exclude: [foreign, long, ...isolated, ...hosting, ...others, ...guests],
           ...sharing,
         },
       },
       {
         extends: true,
         test: { name: "hosting", include: hosting, exclude: [foreign, long, ...isolated, ...guests], ...sharing },
+      },
+      {
+        extends: true,
+        test: { name: "others", include: others, exclude: [foreign, long, ...isolated, ...guests], ...sharing },
       },
       {
         extends: true,
