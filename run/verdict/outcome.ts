@@ -13,19 +13,25 @@ import { type Judgement, judge } from "./judge.ts";
 import type { RunError } from "./run-error.ts";
 import { untestedIn } from "./untested.ts";
 
+/** Taken once, since a history with late answers is copied at each access. */
+type Ending = {
+  readonly stuck: readonly Stuck[];
+  readonly history: RunOutcome["history"];
+  readonly windows: ReturnType<Run["nemesis"]["windows"]>;
+};
+
 export function takeOutcome(run: Run): RunOutcome {
   const take = (): RunOutcome => {
     const { control, workload, nemesis, untilUs } = run;
-    const { history } = workload;
-    const stuck = run.stuck.judge(run.isOverdue);
-    const judged = judgeRun(run, stuck);
+    const ending = { stuck: run.stuck.judge(run.isOverdue), history: workload.history, windows: nemesis.windows() };
+    const judged = judgeRun(run, ending);
     return {
-      result: resultOf(run, judged, stuck),
-      history,
+      result: resultOf(run, judged, ending),
+      history: ending.history,
       prints: control.world.prints,
       trace: workload.late.amendedTrace(control.world.traceRecords),
       verdicts: judged.verdicts,
-      faultWindows: nemesis.windows(),
+      faultWindows: ending.windows,
       fates: control.world.fates.complete(),
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };
@@ -33,9 +39,8 @@ export function takeOutcome(run: Run): RunOutcome {
   return around(run, (extension) => extension.outcome, take);
 }
 
-function judgeRun(run: Run, stuck: readonly Stuck[]): Judgement {
+function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
   const { scenario, context, options, limits, control, workload } = run;
-  const { history } = workload;
   const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
   const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
   return judge({
@@ -47,7 +52,7 @@ function judgeRun(run: Run, stuck: readonly Stuck[]): Judgement {
     liveness: run.liveness,
     eventually: [...run.eventually.values()],
     bounds: run.isOutOfEvents ? [{ name: bounded.property, reason }] : [],
-    windows: run.nemesis.windows(),
+    windows,
     limits,
     validation: run.validation,
     isSpecificationAlone: options.isSpecificationAlone ?? false,
@@ -67,7 +72,7 @@ function judgeRun(run: Run, stuck: readonly Stuck[]): Judgement {
   });
 }
 
-function resultOf(run: Run, judged: Judgement, stuck: readonly Stuck[]): RunResult {
+function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Ending): RunResult {
   const { scenario, input, context, control, workload, nemesis, watch, topics, states, aiming, validation } = run;
   const { world } = control;
   const { verdict, verdicts } = judged;
@@ -91,10 +96,10 @@ function resultOf(run: Run, judged: Judgement, stuck: readonly Stuck[]): RunResu
     ...untestedIn(scenario, {
       isHeld: verdict === "held" && (run.options.soleProperty ?? null) === null,
       hasFaults: context.settings.hasFaults,
-      history: workload.history,
+      history,
       exits: control.exits,
       faults: nemesis.stats(),
-      windows: nemesis.windows(),
+      windows,
       verdicts,
       counts: judged.counts,
     }),
