@@ -1,20 +1,18 @@
 /** Applies one checker to a history. It knows no checker by name, so a scenario loads only those that it imports. */
-import { type Budget, DEFAULT_BUDGET } from "./budget.ts";
-import { CheckUsageError, type HistoryChecker } from "./checker.ts";
+import { DEFAULT_BUDGET } from "./budget.ts";
+import { type CheckOptions, CheckUsageError, type HistoryChecker } from "./checker.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
 import { type HistoryEvent, HistoryError, type PlainJson, requireSameOperation, show } from "./history.ts";
 import { plainSentence } from "./marked-values.ts";
 import { OptionError } from "./named-checker.ts";
 import type { Unknown, Verdict } from "./verdict.ts";
 
-type Request = {
-  readonly options?: Readonly<Record<string, PlainJson>>;
-  readonly budget?: Budget;
-  readonly isShrinking?: boolean;
-};
-
 /** Unlike `checkHistory`, it needs no successful write: a campaign asks that of all its runs together. */
-export function applyChecker(checker: HistoryChecker, history: RecordedHistory, request: Request): Verdict {
+export function applyChecker(
+  checker: HistoryChecker,
+  history: RecordedHistory,
+  request: Partial<CheckOptions>,
+): Verdict {
   const options = request.options ?? {};
   demandKnown(checker, options);
   demandInit(checker, history);
@@ -70,7 +68,7 @@ function forPeople(verdict: Verdict): Verdict {
   return { ...verdict, evidence: { ...verdict.evidence, lines: verdict.evidence.lines.map(plainSentence) } };
 }
 
-/** Failed operations did not happen: where all failed nothing was judged, unless the model is about failures. */
+/** Failed operations did not happen: if all failed, there is nothing to check, unless the model is about failures. */
 function hasCompletion(history: RecordedHistory, checker: HistoryChecker): boolean {
   if (history.operations !== undefined) return history.operations.some((operation) => !operation.isPending);
   const judgesFailures = checker.judgesFailures === true;

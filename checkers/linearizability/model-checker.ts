@@ -35,7 +35,7 @@ export function linearizable<S>(
       const effective = fromFile ? { ...given.options, init: history.init } : given.options;
       const { model: ofOne, special, weaker } = prepare(effective, operations);
       demandShape(operations, ofOne);
-      // Without a key of its own a model judges one object, and the keys of the history name several.
+      // A model without keys describes one object, so each key of the history is checked separately.
       const model = ofOne.keyOf === undefined ? { ...ofOne, keyOf: keyOfOperation } : ofOne;
       const check = (budget: Budget): Verdict =>
         checkLinearizability(operations, model, {

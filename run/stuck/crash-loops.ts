@@ -1,9 +1,4 @@
-/**
- * Programs that crash again and again until the end of a run. Other nodes may hide that from the clients.
- *
- * Healing resets the delay of a guest's restart, and limits it to a tenth of the deadline. Meanwhile clients retry only
- * after a hundredth of it.
- */
+/** Programs that crash again and again until the end of a run. Other nodes may hide that from the clients. */
 import type { Control } from "../../sim/control.ts";
 import { RESTART_US_MAX } from "../../sim/crashes.ts";
 import type { Machine } from "../../sim/machine.ts";
