@@ -3,10 +3,9 @@ import { expect, test } from "vitest";
 import { selectScenarios } from "../campaign/catalog.ts";
 import { run } from "../run/execute.ts";
 import { testNeutrality } from "./neutrality.ts";
-import { sweep } from "./sweep.ts";
 
 const selected = await selectScenarios({ arguments: [] });
-testNeutrality(sweep([], selected).map(({ scenario }) => [scenario.name, "neutral/2"]));
+testNeutrality(selected.map(({ scenario }) => [scenario.name, "neutral/2"]));
 
 test.each(selected)(
   "$ref.name has one digest with every kind of observation at once, and with none",

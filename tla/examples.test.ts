@@ -1,49 +1,19 @@
 /**
  * Conformance with TLC: the published state counts and verdicts of tlaplus/Examples, from the public test data.
  *
- * `npm test` checks the models that take under a second each. `npm run test:tla` checks all of them, which takes
- * minutes, and the repository's own specifications at their larger bounds (tla/specs/expected.json).
+ * This file has the models that take under a second each.
  */
 import { describe, expect, it } from "vitest";
 import { hasPublicData } from "../tests/public-data.ts";
 import { agree, publishedModels, publishedSource } from "./examples.fixture.ts";
 import { checkSpecification } from "./index.ts";
-import { checkEntry, expectations } from "./specs/specs.fixture.ts";
-
-const isFullRun = process.env["npm_lifecycle_event"] === "test:tla";
 
 describe.runIf(hasPublicData)("published models", () => {
-  let microseconds = 0;
   it("are all in the data", () => {
     expect(publishedModels("all").length).toBeGreaterThanOrEqual(92);
   });
 
-  it.each(publishedModels(isFullRun ? "all" : "quick"))(
-    "$cfg gives the published counts and verdict",
-    { timeout: 600_000 },
-    (entry) => {
-      const before = process.cpuUsage();
-      const result = checkSpecification(publishedSource(entry));
-      const { user, system } = process.cpuUsage(before);
-      if (entry.result === "success") microseconds += user + system;
-      agree(result, entry);
-    },
-  );
-
-  it.runIf(isFullRun)("that hold take less than five minutes of one processor together", () => {
-    const seconds = microseconds / 1_000_000;
-    process.stdout.write(`published models: ${seconds.toFixed(0)} s of processor time\n`);
-    expect(seconds).toBeLessThan(300);
+  it.each(publishedModels("quick"))("$cfg gives the published counts and verdict", (entry) => {
+    agree(checkSpecification(publishedSource(entry)), entry);
   });
 });
-
-if (isFullRun) {
-  const larger = expectations.filter(({ size }) => size !== "tiny");
-  describe("specifications of the repository at larger bounds", () => {
-    it.each(larger)("$spec with $config has the counts on record", { timeout: 1_800_000 }, (entry) => {
-      const { verdict, distinct, total, depth, notChecked } = checkEntry(entry);
-      expect({ ...entry, verdict, distinct, total, depth }).toEqual(entry);
-      expect(notChecked).toEqual([]);
-    });
-  });
-}

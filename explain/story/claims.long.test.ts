@@ -68,24 +68,15 @@ async function sortsOfClaims(subject: Scenario): Promise<string[]> {
   return [...new Set(sorts.flat())];
 }
 
-test.each(
-  sweep(
-    ["lesson-early-ack-log"],
-    ["lesson-stale-read", "lesson-early-ack-log", "lesson-wall-clock-lock", "lesson-unfenced-lock"],
-  ),
-)("the claims about %s are true", async (name) => {
-  const sorts = await sortsOfClaims((await selectScenarios({ arguments: [name] }))[0]!.scenario);
-  expect(sorts).toEqual(expect.arrayContaining(["time", "host", "delivery", "attribution"]));
-});
+test.each(["lesson-stale-read", "lesson-early-ack-log", "lesson-wall-clock-lock", "lesson-unfenced-lock"])(
+  "the claims about %s are true",
+  async (name) => {
+    const sorts = await sortsOfClaims((await selectScenarios({ arguments: [name] }))[0]!.scenario);
+    expect(sorts).toEqual(expect.arrayContaining(["time", "host", "delivery", "attribution"]));
+  },
+);
 
-const CHEAP = ["claims exactly once", "ignores the condition of cas"];
-
-test.each(
-  sweep(
-    FAULTY.filter(([, bug]) => CHEAP.includes(bug)),
-    FAULTY,
-  ),
-)("the claims about a toy for %s that %s are true", async (workload, _, edit) => {
+test.each(FAULTY)("the claims about a toy for %s that %s are true", async (workload, _, edit) => {
   expect(await sortsOfClaims(await toy(workload, edit))).toEqual(expect.arrayContaining(["time", "host", "message"]));
 });
 

@@ -61,7 +61,7 @@ test.each([...new Set(REGRESSIONS.map(([name]) => name))])("guest-%s holds on th
 });
 
 test("packages that only these scenarios use have one digest under all barrier policies", () => {
-  const names = sweep(["guest-bullmq"], ["guest-automerge", "guest-bullmq", "guest-postgres"]);
+  const names = ["guest-automerge", "guest-bullmq", "guest-postgres"];
   const args = ["runtime/boot.mjs", "tests/guests/policies.mjs", ...names];
   const lines = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).trim().split("\n");
   expect(lines).toEqual(Array(names.length).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
@@ -78,7 +78,7 @@ const MISTAKES = [
   ["socket-io", "hasBufferBug", "86..400"],
 ];
 
-test.each(MISTAKES.slice(0, sweep(3, undefined)))("guest-%s fails with %s", (name, mistake, seeds) => {
+test.each(MISTAKES)("guest-%s fails with %s", (name, mistake, seeds) => {
   const flags = ["--seeds", seeds, "--set", `${mistake}=true`, "--workers", "1", "--bail", SAME_PLANS];
   const { said } = campaign(`guest-${name}`, ...flags);
   expect(said).toMatch(/FAIL .*\n +(?:delivery|bank)[;\n]/);

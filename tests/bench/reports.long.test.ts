@@ -4,9 +4,8 @@ import * as path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Project, tarball } from "../acceptance/project.ts";
 import { benchReports, type ReportFlags } from "./reports.ts";
-import { sweep } from "../sweep.ts";
 
-test.runIf(sweep(false, true) && process.platform === "linux")(
+test.runIf(process.platform === "linux")(
   "two reported bugs are shown, and later commands add to the results",
   async () => {
     const project = Project.create();

@@ -119,21 +119,19 @@ async function rig(fields: string = ""): Promise<Rig> {
   return { cwd, port, redis: await redisAt(port, cwd), campaign, work: ["work", ...flags] };
 }
 
-test
-  .runIf(sweep(false, true))
-  .concurrent("a seed that kills its workers is singled out, and never executed by the coordinator", async () => {
-    // Of the seeds 2 and 3 only one has this number of clients. So would the run that learns the timing.
-    const { cwd, campaign, work } = await rig(
-      "faults: { kinds: base.faults.kinds }, node: (name, context) => { if (context.clients.length === 4) killWorker(); return base.node(name, context); }",
-    );
-    const ended = seedbed([...campaign, "--seeds", "2..3", "--json"], { cwd });
-    let deaths = 0;
-    while ((await seedbed(work, { cwd, env: ARMED })).code === null) deaths++;
-    expect(deaths).toBe(6);
-    expect(JSON.parse((await ended).stdout).scenarios).toMatchObject([
-      { held: 1, unknowns: [{ seed: "3", reason: expect.stringContaining("with its worker") }] },
-    ]);
-  });
+test.concurrent("a seed that kills its workers is singled out, and never executed by the coordinator", async () => {
+  // Of the seeds 2 and 3 only one has this number of clients. So would the run that learns the timing.
+  const { cwd, campaign, work } = await rig(
+    "faults: { kinds: base.faults.kinds }, node: (name, context) => { if (context.clients.length === 4) killWorker(); return base.node(name, context); }",
+  );
+  const ended = seedbed([...campaign, "--seeds", "2..3", "--json"], { cwd });
+  let deaths = 0;
+  while ((await seedbed(work, { cwd, env: ARMED })).code === null) deaths++;
+  expect(deaths).toBe(6);
+  expect(JSON.parse((await ended).stdout).scenarios).toMatchObject([
+    { held: 1, unknowns: [{ seed: "3", reason: expect.stringContaining("with its worker") }] },
+  ]);
+});
 
 test.concurrent("what a killed worker had found is compared with the next one", async () => {
   const { cwd, campaign, work } = await rig(`operations: (random, context) => {
@@ -152,7 +150,7 @@ test.concurrent("a run that fails on a worker and holds on the coordinator is no
   expect((await seedbed([...campaign, "--seed", "1"], { cwd })).code).toBe(3);
 });
 
-test.runIf(sweep(false, true)).concurrent("a result that is too large stays out of Redis", async () => {
+test.concurrent("a result that is too large stays out of Redis", async () => {
   const { cwd, campaign, work } = await rig(`watch: () => ({ counts: () => ({ ["x".repeat(70000)]: 1 }) })`);
   void seedbed(work, { cwd });
   expect((await seedbed([...campaign, "--seed", "1"], { cwd })).code).toBe(0);

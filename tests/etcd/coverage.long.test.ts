@@ -3,27 +3,22 @@ import { expect, test } from "vitest";
 import { loadScenario } from "../../campaign/catalog.ts";
 import { Reachability } from "../../campaign/summary/reachability.ts";
 import { run } from "../../run/execute.ts";
-import { sweep } from "../sweep.ts";
 
 const SCENARIOS = ["kv-etcd", "kv-watch", "kv-lease", "kv-txn", "kv-operator", "kv-repair"] as const;
 const RUNS_MAX = 2_000;
 
 // Rare refusals take many seeds. tests/corpus.long.test.ts runs a few of these workloads.
-test.runIf(sweep(false, true))(
-  "the workloads reach every method, option and refusal, at rest and near a fault",
-  async () => {
-    const scenarios = await Promise.all(SCENARIOS.map((name) => loadScenario({ name, file: null })));
-    const reachability = new Reachability();
-    let runs = 0;
-    do {
-      const scenario = scenarios[runs % scenarios.length]!; // below the length
-      reachability.add(
-        await run(scenario, { seed: `coverage/${runs++}`, settings: { hasCoverage: true, isOnDisk: false } }),
-      );
-    } while (runs < RUNS_MAX && reachability.missed().length > 0);
-    expect(reachability.missed().map(({ name }) => name)).toEqual([]);
-    // No single run has it all.
-    expect(runs).toBeGreaterThan(SCENARIOS.length);
-  },
-  1_800_000,
-);
+test("the workloads reach every method, option and refusal, at rest and near a fault", async () => {
+  const scenarios = await Promise.all(SCENARIOS.map((name) => loadScenario({ name, file: null })));
+  const reachability = new Reachability();
+  let runs = 0;
+  do {
+    const scenario = scenarios[runs % scenarios.length]!; // below the length
+    reachability.add(
+      await run(scenario, { seed: `coverage/${runs++}`, settings: { hasCoverage: true, isOnDisk: false } }),
+    );
+  } while (runs < RUNS_MAX && reachability.missed().length > 0);
+  expect(reachability.missed().map(({ name }) => name)).toEqual([]);
+  // No single run has it all.
+  expect(runs).toBeGreaterThan(SCENARIOS.length);
+}, 1_800_000);

@@ -7,7 +7,6 @@ import { expect, test } from "vitest";
 import { seedbed } from "../cli/seedbed.ts";
 import { clientOf, serversOf } from "./served.ts";
 import { until } from "./servers.ts";
-import { sweep } from "../sweep.ts";
 
 const KILLS = Number(process.env["KILLS"] ?? 8);
 const WORKERS = 9;
@@ -16,7 +15,7 @@ const WRITES_MIN = 30;
 /** Writes with an unknown outcome stay open forever, so the registers change to keep the search small. */
 const EVENTS_PER_REGISTER = 300;
 
-test.runIf(sweep(false, true))(
+test(
   `no acknowledged write is lost in ${KILLS} kills, and the history is linearizable`,
   async () => {
     const servers = serversOf();

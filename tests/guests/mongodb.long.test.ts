@@ -10,7 +10,6 @@ import { readPage, repository } from "../docs/pages.ts";
 import { plainEnv } from "../package/pack.ts";
 import { install } from "./install.fixture.ts";
 import { has } from "../setup/programs.ts";
-import { sweep } from "../sweep.ts";
 
 const FOLDER = "tests/guests/mongodb";
 const SIGNUP = /```js signup\/server.js\n(.*?)```/s.exec(readPage("docs/servers/mongodb.md"))![1]!;
@@ -63,7 +62,7 @@ test("without mongod, try says how to install it", () => {
 });
 
 describe.runIf(has("mongodb"))("with mongod", () => {
-  test.runIf(sweep(false, true))("try finds the duplicate users of the example, and none with a unique index", () => {
+  test("try finds the duplicate users of the example, and none with a unique index", () => {
     const { code, output } = seedbed(projectWith({ "server.js": SIGNUP }), "try --base a --seeds 1 -j 1");
     expect(output).toMatch(
       /duplicate rows in users.* server\.js:10 find users \{email: .* -> no documents.*unique index/,

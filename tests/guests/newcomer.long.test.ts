@@ -5,7 +5,6 @@ import { afterEach, expect, test } from "vitest";
 import { EXIT } from "../../runtime/errors.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { campaign } from "./campaign.fixture.ts";
-import { sweep } from "../sweep.ts";
 
 const files = new Map(
   blocksOf(readPage("docs/services/guests.md"))
@@ -27,14 +26,10 @@ function campaignWith(server: string): number | null {
   return campaign(path.join(folder, "notes.scenario.mjs"), "--seeds", "1..20", "--bail").exitCode;
 }
 
-test.runIf(sweep(false, true))(
-  "the service of guests.md forgets a note at some power loss, and with the save of the page it never does",
-  () => {
-    const server = files.get("server.js")!; // the page has it
-    expect(campaignWith(server)).toBe(EXIT.failed);
-    const mended = server.replace(/function save[\s\S]*?\n\}\n/, files.get("save.js")!);
-    expect(mended).not.toBe(server);
-    expect(campaignWith(mended)).toBe(EXIT.held);
-  },
-  600_000,
-);
+test("the service of guests.md forgets a note at some power loss, and with the save of the page it never does", () => {
+  const server = files.get("server.js")!; // the page has it
+  expect(campaignWith(server)).toBe(EXIT.failed);
+  const mended = server.replace(/function save[\s\S]*?\n\}\n/, files.get("save.js")!);
+  expect(mended).not.toBe(server);
+  expect(campaignWith(mended)).toBe(EXIT.held);
+}, 600_000);

@@ -17,15 +17,11 @@ test("every package of the list runs under faults, and another process comes to 
   expect(exitCode).toBe(0);
 }, 600_000);
 
-test.runIf(sweep(false, true))(
-  "every package outlives a partition, a kill and a power loss, with one digest under all barrier policies",
-  () => {
-    const args = ["runtime/boot.mjs", "tests/guests/policies.mjs"];
-    const lines = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).trim().split("\n");
-    expect(lines).toEqual(Array(12).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
-  },
-  600_000,
-);
+test("every package outlives a partition, a kill and a power loss, with one digest under all barrier policies", () => {
+  const args = ["runtime/boot.mjs", "tests/guests/policies.mjs"];
+  const lines = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).trim().split("\n");
+  expect(lines).toEqual(Array(12).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
+}, 600_000);
 
 const guide = new Map(
   blocksOf(readPage("docs/servers/guests-redis.md")).map(({ info, text }) => [info.split(" ")[1]!, text]),
@@ -39,7 +35,7 @@ const inTypeScript = new Map([
 test.each([
   ["visits.scenario.ts", inTypeScript],
   // The bug is also found from these files in tests/acceptance/guides.long.test.ts.
-  ...sweep([], [["visits.scenario.mjs", guide]]),
+  ["visits.scenario.mjs", guide],
 ])(
   "%s of guests-redis.md counts a visit twice, and with the option of the page it does not",
   (file, files) => {

@@ -8,7 +8,6 @@ import { application } from "../../services/application.ts";
 import { folderWith } from "../../services/project/project.fixture.ts";
 import { readPage, repository } from "../docs/pages.ts";
 import { install } from "./install.fixture.ts";
-import { sweep } from "../sweep.ts";
 
 const PARTS = "attempts,funds,quota,seats,owners,cycle,machine";
 
@@ -37,17 +36,15 @@ async function searched(key, env = {}, flows = path.resolve("club.flows.json")) 
   return result;
 }
 
-test.each(
-  [
-    ["POST /auth/login", "a stale check in users", "-> 401"],
-    ["POST /purchases", "a stale check in users", '"amount":313'],
-    ["POST /teams", "write skew in members, teams", "2 more of POST /teams"],
-    ["POST /teams/:id/join", "write skew in members", '"seats":2'],
-    ["POST /teams/:id/leave", "write skew in members", '"role":"owner"'],
-    ["POST /teams/:id/move", "write skew in teams", "(as bob) POST /teams"],
-    ["POST /teams/:id/approve", "two winners in teams", "POST /teams"],
-  ].slice(0, sweep(3, undefined)),
-)(
+test.each([
+  ["POST /auth/login", "a stale check in users", "-> 401"],
+  ["POST /purchases", "a stale check in users", '"amount":313'],
+  ["POST /teams", "write skew in members, teams", "2 more of POST /teams"],
+  ["POST /teams/:id/join", "write skew in members", '"seats":2'],
+  ["POST /teams/:id/leave", "write skew in members", '"role":"owner"'],
+  ["POST /teams/:id/move", "write skew in teams", "(as bob) POST /teams"],
+  ["POST /teams/:id/approve", "two winners in teams", "POST /teams"],
+])(
   "the search finds the state in which %s has %s",
   async (route, anomaly, request) => {
     const [{ title, before }] = (await searched(route)).episodes.findings;

@@ -4,7 +4,6 @@ import { expect, test } from "vitest";
 import { EXIT } from "../../runtime/errors.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { sweep } from "../sweep.ts";
 
 const notes = blocksOf(readPage("docs/services/guests.md")).find(({ info }) => info === "js server.js")!.text;
 
@@ -64,7 +63,7 @@ test("a program that does not start is an error that shows what it printed and w
 /** No framework lists its routes, so the verdict is at best unknown. */
 const PLAIN = `require("http").createServer((_, response) => response.end()).listen(80)`;
 
-test.runIf(sweep(false, true))("the name of the file need not be that of a variable", async () => {
+test("the name of the file need not be that of a variable", async () => {
   const cwd = temporaryFolder();
   fs.writeFileSync(path.join(cwd, "2fa.js"), PLAIN);
   expect((await seedbed(["try", "2fa.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd })).stdout).toContain(
@@ -156,13 +155,13 @@ test("a GET that keeps memory is named; caches, expiries and logs do not count",
   expect(code).toBe(EXIT.unknown);
 }, 600_000);
 
-test.runIf(sweep(false, true))("a crash that only the many requests of the measurement reach is named", async () => {
+test("a crash that only the many requests of the measurement reach is named", async () => {
   const cwd = folderWith(`let n = 0; ${PLAIN}.on("request", () => { if (++n === 450) throw new Error("too many"); })`);
   const { stdout } = await seedbed(["try", "server.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd });
   expect(stdout).toContain("the service crashed without any fault (Error: too many)\n");
 });
 
-test.runIf(sweep(false, true))("try recognizes Redis behind TLS on any port", async () => {
+test("try recognizes Redis behind TLS on any port", async () => {
   const cwd = folderWith(`
     const redis = require("tls").connect(25061, "cache.example").on("error", () => process.exit(1));
     require("http").createServer((_, response) => {

@@ -4,7 +4,6 @@ import * as path from "node:path";
 import { describe, type TestContext, test } from "vitest";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { canIsolate } from "./live.fixture.ts";
-import { sweep } from "../sweep.ts";
 
 const ISOLATION = { kind: "partition", shape: "isolate", atUs: 1_000_000, forUs: 8_000_000 };
 /** Leaves time for a failover and for writes after it, even on a loaded machine. */
@@ -55,15 +54,12 @@ describe.runIf(canIsolate()).concurrent("built-in targets", { timeout: TIMEOUT_M
     ["serve-etcd", "lock"],
     ["serve-etcd", "txn"],
   ] as const;
-  test.for(WORKLOADS.slice(sweep(2, 0), sweep(4, undefined)))(
-    "%s holds under the %s workload",
-    async ([target, workload], context) => {
-      const { verdict, output } = await live(context, target, workload, ETCD_FAULTS);
-      context.expect(verdict, output).toBe("held");
-    },
-  );
+  test.for(WORKLOADS)("%s holds under the %s workload", async ([target, workload], context) => {
+    const { verdict, output } = await live(context, target, workload, ETCD_FAULTS);
+    context.expect(verdict, output).toBe("held");
+  });
 
-  test.for(sweep(["etcd"], ["etcd", "serve-etcd"]))(
+  test.for(["etcd", "serve-etcd"])(
     "an isolated member of %s serves stale serializable reads",
     async (target, context) => {
       const { unmet, output } = await live(context, target, "serializable-reads", [
@@ -74,7 +70,7 @@ describe.runIf(canIsolate()).concurrent("built-in targets", { timeout: TIMEOUT_M
     },
   );
 
-  test.for(sweep(["serve-etcd"], ["etcd", "serve-etcd"]))(
+  test.for(["etcd", "serve-etcd"])(
     "a stalled holder of a lock of %s overwrites later updates",
     async (target, context) => {
       const { unmet, output } = await live(context, target, "unfenced-lock", []);

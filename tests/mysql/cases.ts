@@ -17,8 +17,6 @@ export type Bench = {
 export type Case = {
   readonly name: string;
   readonly servers: number;
-  /** It runs on every flavour of server, also without SEEDBED_TEST_MYSQL_ALL. */
-  readonly isSelected?: true;
   run(bench: Bench, ...servers: string[]): Promise<void>;
 };
 
@@ -152,7 +150,6 @@ export const CASES: readonly Case[] = [
   },
   {
     name: "closing disconnects the commits that wait, and keeps them in the log",
-    isSelected: true,
     servers: 2,
     async run(bench, a, b) {
       const { driver } = bench;

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { expect, onTestFinished } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { Driver } from "../../systems/mysql/driver.ts";
 import { type MariadbOptions, mariadbDriver } from "../../systems/mysql/node/index.ts";
 import { until } from "../etcd/servers.ts";
@@ -74,9 +74,9 @@ const VALUES = {
   "BINARY(2) DEFAULT x'ff80'": ["DEFAULT", "''"],
 };
 
-onEachFlavour(({ servers, kind, test, selected }) => {
-  for (const { name, servers: count, run, isSelected } of CASES)
-    (isSelected ? selected : test)(name, async () => {
+onEachFlavour(({ servers, kind }) => {
+  for (const { name, servers: count, run } of CASES)
+    test(name, async () => {
       const started = new Map((await servers.start(count)).map((server) => [server.name, server]));
       const bench = {
         driver: await open(),
@@ -91,17 +91,13 @@ onEachFlavour(({ servers, kind, test, selected }) => {
       await run(bench, ...started.keys());
     });
 
-  selected(
-    "a copy is exact for every type and name, in chunks of bounded size, and fails for a row that is too large",
-    async () => {
-      const types = Object.entries(VALUES).filter(([type]) => kind === "mariadb" || !["UUID", "INET6"].includes(type));
-      const [a, b] = await servers.start(2);
-      const columns = types.map((_, i) => `\`c'${i}\``);
-      const rows = [0, 1, 2].map((id) => `(${id}, ${types.map(([, values]) => values[id] ?? "NULL")})`);
-      await b.query(
-        "SET GLOBAL time_zone = '+05:00', GLOBAL sql_mode = 'NO_BACKSLASH_ESCAPES,ANSI_QUOTES,TRADITIONAL'",
-      );
-      await a.query(`USE app; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES';
+  test("a copy is exact for every type and name, in chunks of bounded size, and fails for a row that is too large", async () => {
+    const types = Object.entries(VALUES).filter(([type]) => kind === "mariadb" || !["UUID", "INET6"].includes(type));
+    const [a, b] = await servers.start(2);
+    const columns = types.map((_, i) => `\`c'${i}\``);
+    const rows = [0, 1, 2].map((id) => `(${id}, ${types.map(([, values]) => values[id] ?? "NULL")})`);
+    await b.query("SET GLOBAL time_zone = '+05:00', GLOBAL sql_mode = 'NO_BACKSLASH_ESCAPES,ANSI_QUOTES,TRADITIONAL'");
+    await a.query(`USE app; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES';
     ALTER DATABASE COLLATE utf8mb4_bin;
     CREATE TABLE ${ODD_TABLE} (\`k\`\`ey\` INT AUTO_INCREMENT PRIMARY KEY, same INT AS (\`c'0\` + 1) VIRTUAL,
       ${types.map(([type], i) => `${columns[i]} ${type}`)});
@@ -109,29 +105,28 @@ onEachFlavour(({ servers, kind, test, selected }) => {
     CREATE TABLE wide (n INT PRIMARY KEY, id BIGINT, data LONGBLOB, FOREIGN KEY (id) REFERENCES items (id));
     INSERT INTO items VALUES (-1, 0, NULL), (5, 0, NULL);
     INSERT INTO wide SELECT seq, NULL, REPEAT('x', 100000) FROM ${a.sequence(1, 50)}`);
-      const driver = await open({ shardKeys: { "o'dd `?; -- é": "k`ey" } });
-      expect(await copy(driver, a, b)).toBe(1 + 3 + 10);
-      await b.query("SET GLOBAL time_zone = DEFAULT, GLOBAL sql_mode = DEFAULT");
-      // A row of defaults.
-      for (const server of [a, b]) await server.query(`INSERT INTO app.${ODD_TABLE} (\`k\`\`ey\`) VALUES (-2)`);
-      const contents = (server: Server) =>
-        server.query(`USE app; SHOW CREATE DATABASE app; SHOW CREATE TABLE ${ODD_TABLE};
+    const driver = await open({ shardKeys: { "o'dd `?; -- é": "k`ey" } });
+    expect(await copy(driver, a, b)).toBe(1 + 3 + 10);
+    await b.query("SET GLOBAL time_zone = DEFAULT, GLOBAL sql_mode = DEFAULT");
+    // A row of defaults.
+    for (const server of [a, b]) await server.query(`INSERT INTO app.${ODD_TABLE} (\`k\`\`ey\`) VALUES (-2)`);
+    const contents = (server: Server) =>
+      server.query(`USE app; SHOW CREATE DATABASE app; SHOW CREATE TABLE ${ODD_TABLE};
       SELECT ${columns.map((column) => `SHA2(${column}, 256)`)} FROM ${ODD_TABLE}; CHECKSUM TABLE ${ODD_TABLE}, wide, items`);
-      // MySQL names a column's character set if its collation was named when it was created.
-      const textOf = async (server: Server) =>
-        JSON.stringify(await contents(server)).replaceAll("CHARACTER SET utf8mb4 COLLATE", "COLLATE");
-      expect(await textOf(b)).toEqual(await textOf(a));
-      for (const server of [a, b]) await server.query(`DELETE FROM app.${ODD_TABLE} WHERE \`k\`\`ey\` = -2`);
+    // MySQL names a column's character set if its collation was named when it was created.
+    const textOf = async (server: Server) =>
+      JSON.stringify(await contents(server)).replaceAll("CHARACTER SET utf8mb4 COLLATE", "COLLATE");
+    expect(await textOf(b)).toEqual(await textOf(a));
+    for (const server of [a, b]) await server.query(`DELETE FROM app.${ODD_TABLE} WHERE \`k\`\`ey\` = -2`);
 
-      // Rows without a valid id stay with the first shard, and only there.
-      expect(await driver.prune(on(a), { min: 0, max: 2 }, 100)).toBe(1);
-      expect(await driver.prune(on(b), { min: 3, max: null }, 100)).toBe(54);
-      expect(await driver.countRows(a.name, { min: 0, max: 2 })).toBe(54);
+    // Rows without a valid id stay with the first shard, and only there.
+    expect(await driver.prune(on(a), { min: 0, max: 2 }, 100)).toBe(1);
+    expect(await driver.prune(on(b), { min: 3, max: null }, 100)).toBe(54);
+    expect(await driver.countRows(a.name, { min: 0, max: 2 })).toBe(54);
 
-      await a.query("UPDATE app.wide SET data = REPEAT('x', 9000000) WHERE n = 50");
-      await expect(copy(driver, a, b)).rejects.toThrow("a row of wide is larger than half of max_allowed_packet");
-    },
-  );
+    await a.query("UPDATE app.wide SET data = REPEAT('x', 9000000) WHERE n = 50");
+    await expect(copy(driver, a, b)).rejects.toThrow("a row of wide is larger than half of max_allowed_packet");
+  });
 
   test("a server or a database that the manager cannot handle is refused by name", async () => {
     const [a] = await servers.start(1);
@@ -260,7 +255,7 @@ onEachFlavour(({ servers, kind, test, selected }) => {
 
   const other = FLAVOURS.find((flavour) => flavour.kind === "mariadb");
   if (kind === "mysql" && other !== undefined)
-    selected("a MariaDB server next to it and a long replication password are refused", async () => {
+    test("a MariaDB server next to it and a long replication password are refused", async () => {
       const others = new Servers(other);
       onTestFinished(() => others.remove(), 120_000);
       const [[a], [b]] = await Promise.all([servers.start(1), others.start(1)]);

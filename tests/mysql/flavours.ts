@@ -31,8 +31,3 @@ export const FLAVOURS: readonly Flavour[] = [
   ...[...foldersOf("PATH"), "/usr/sbin"].flatMap(flavoursIn),
   ...foldersOf("SEEDBED_TEST_MYSQL").flatMap(named),
 ].filter((flavour, index, all) => all.findIndex(({ name }) => name === flavour.name) === index);
-
-/** The first flavour runs every test, and the others a selection. */
-export function runsEverything(flavour: Flavour): boolean {
-  return flavour === FLAVOURS[0] || process.env["SEEDBED_TEST_MYSQL_ALL"] === "1";
-}

@@ -1,11 +1,10 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { expect, inject, onTestFinished } from "vitest";
+import { expect, inject, onTestFinished, test } from "vitest";
 import { until } from "../etcd/servers.ts";
 import { Application, Operator } from "./application.ts";
 import type { Server } from "./servers.ts";
 import { onEachFlavour } from "./suite.ts";
-import { sweep } from "../sweep.ts";
 
 const ROWS = 100_000;
 const WRITERS = 4;
@@ -20,71 +19,67 @@ function idOf(writer: number, turn: number): number {
   return slots[turn % 4] * WRITERS + writer;
 }
 
-onEachFlavour(({ servers, test }) => {
+onEachFlavour(({ servers }) => {
   const operatorOf = (pool: Server[], spares: Server[]) =>
     new Operator(servers.folder, [inject("compiledMain")!], pool, spares);
 
-  test.runIf(sweep(false, true))(
-    "a split under writes with a killed manager, and then a killed primary, lose and misplace no row",
-    async () => {
-      const all = await servers.start(7);
-      const named = (name: string) => all.find((server) => server.name === name)!;
-      for (const server of all.slice(0, 2)) await server.fill(10_000, 10_000 + ROWS - 1);
-      const operator = operatorOf(all.slice(0, 2), all.slice(2));
-      await operator.run("init layout.json");
-      const application = new Application(operator, all, WRITERS, idOf);
-      onTestFinished(() => application.stop());
-      const writesGoOn = async (): Promise<void> => {
-        const goal = application.acknowledged + 20;
-        await until("writes are acknowledged", () => application.acknowledged >= goal);
-      };
+  test("a split under writes with a killed manager, and then a killed primary, lose and misplace no row", async () => {
+    const all = await servers.start(7);
+    const named = (name: string) => all.find((server) => server.name === name)!;
+    for (const server of all.slice(0, 2)) await server.fill(10_000, 10_000 + ROWS - 1);
+    const operator = operatorOf(all.slice(0, 2), all.slice(2));
+    await operator.run("init layout.json");
+    const application = new Application(operator, all, WRITERS, idOf);
+    onTestFinished(() => application.stop());
+    const writesGoOn = async (): Promise<void> => {
+      const goal = application.acknowledged + 20;
+      await until("writes are acknowledged", () => application.acknowledged >= goal);
+    };
 
-      const split = operator.start("split all low=0 high=60000");
-      await until("the first copy has begun", async () => split.child.exitCode !== null || (await countOf(all[2])) > 0);
-      split.child.kill("SIGKILL");
-      expect(await split.ended).toMatchObject({ code: null });
-      expect(await operator.run("show", 1)).toContain("split all low high is unfinished");
-      expect(await operator.run("split-reads all", 64)).toContain("is unfinished");
-      for (const line of ["resume", "split-reads all", "split-writes all", "split-cleanup all"]) {
-        await operator.run(line);
-        await writesGoOn();
-      }
-
-      const dead = named(operator.routing().shards[1].writer);
-      await dead.kill();
-      const { reports } = JSON.parse(await operator.run("failover high --json"));
-      expect(reports).toMatchObject([
-        { primary: operator.routing().shards[1].writer, loss: null, notAttached: [dead.name] },
-      ]);
-      await operator.run("clone high");
+    const split = operator.start("split all low=0 high=60000");
+    await until("the first copy has begun", async () => split.child.exitCode !== null || (await countOf(all[2])) > 0);
+    split.child.kill("SIGKILL");
+    expect(await split.ended).toMatchObject({ code: null });
+    expect(await operator.run("show", 1)).toContain("split all low high is unfinished");
+    expect(await operator.run("split-reads all", 64)).toContain("is unfinished");
+    for (const line of ["resume", "split-reads all", "split-writes all", "split-cleanup all"]) {
+      await operator.run(line);
       await writesGoOn();
-      await dead.start();
-      await operator.run(`rejoin high ${dead.name}`);
-      await writesGoOn();
-      await application.stop();
+    }
 
-      const { topology } = JSON.parse(await operator.run("show --json"));
-      expect(topology.pools).toMatchObject([
-        { name: "low", range: { min: 0, max: 59_999 }, replicas: [{}] },
-        { name: "high", range: { min: 60_000, max: null }, replicas: [{}, {}] },
-      ]);
-      const values = new Map<number, number>();
-      for (const { range, primary, replicas } of topology.pools) {
-        const rows = await named(primary).query<{ id: number; value: number }>("SELECT id, value FROM app.items");
-        expect(rows.filter(({ id }) => id < range.min || id > (range.max ?? id))).toEqual([]);
-        for (const { id, value } of rows) values.set(id, value);
-        const checksumOf = async (name: string) => JSON.stringify(await named(name).query("CHECKSUM TABLE app.items"));
-        const checksum = await checksumOf(primary);
-        for (const { server } of replicas)
-          await until(`${server} equals ${primary}`, async () => (await checksumOf(server)) === checksum);
-      }
-      const ids = [...Array.from({ length: ROWS }, (_, i) => 10_000 + i), ...application.allowed.keys()];
-      const isOld = (id: number) => id >= 10_000 && id < 10_000 + ROWS;
-      const storedAt = (id: number) => values.get(id) ?? (isOld(id) ? -1 : 0);
-      expect(ids.filter((id) => !(application.allowed.get(id) ?? [0]).includes(storedAt(id)))).toEqual([]);
-    },
-    900_000,
-  );
+    const dead = named(operator.routing().shards[1].writer);
+    await dead.kill();
+    const { reports } = JSON.parse(await operator.run("failover high --json"));
+    expect(reports).toMatchObject([
+      { primary: operator.routing().shards[1].writer, loss: null, notAttached: [dead.name] },
+    ]);
+    await operator.run("clone high");
+    await writesGoOn();
+    await dead.start();
+    await operator.run(`rejoin high ${dead.name}`);
+    await writesGoOn();
+    await application.stop();
+
+    const { topology } = JSON.parse(await operator.run("show --json"));
+    expect(topology.pools).toMatchObject([
+      { name: "low", range: { min: 0, max: 59_999 }, replicas: [{}] },
+      { name: "high", range: { min: 60_000, max: null }, replicas: [{}, {}] },
+    ]);
+    const values = new Map<number, number>();
+    for (const { range, primary, replicas } of topology.pools) {
+      const rows = await named(primary).query<{ id: number; value: number }>("SELECT id, value FROM app.items");
+      expect(rows.filter(({ id }) => id < range.min || id > (range.max ?? id))).toEqual([]);
+      for (const { id, value } of rows) values.set(id, value);
+      const checksumOf = async (name: string) => JSON.stringify(await named(name).query("CHECKSUM TABLE app.items"));
+      const checksum = await checksumOf(primary);
+      for (const { server } of replicas)
+        await until(`${server} equals ${primary}`, async () => (await checksumOf(server)) === checksum);
+    }
+    const ids = [...Array.from({ length: ROWS }, (_, i) => 10_000 + i), ...application.allowed.keys()];
+    const isOld = (id: number) => id >= 10_000 && id < 10_000 + ROWS;
+    const storedAt = (id: number) => values.get(id) ?? (isOld(id) ? -1 : 0);
+    expect(ids.filter((id) => !(application.allowed.get(id) ?? [0]).includes(storedAt(id)))).toEqual([]);
+  }, 900_000);
 
   test("the other commands, and how each kind of failure ends", async () => {
     const [a, b, c, d] = await servers.start(4);

@@ -7,7 +7,6 @@ import * as path from "node:path";
 import { describe, expect, test } from "vitest";
 import { main, seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { exampleFiles } from "../docs/pages.ts";
-import { sweep } from "../sweep.ts";
 
 const LINES_MAX = { pass: 8, block: 15, replay: 30 };
 
@@ -135,7 +134,7 @@ describe.each(Object.entries(SUBJECTS))("%s", (name, { files, correct, faulty })
     expectPass(known);
   });
 
-  test.runIf(sweep(name === "workload", true))("a merge prints the blocks of its shards, with paths", async () => {
+  test("a merge prints the blocks of its shards, with paths", async () => {
     const other = project(files);
     const shard = (number) =>
       seedbed(`campaign ${faulty} ${flags} --shard ${number}/2 --out part-${number}`.split(" "), { cwd: other.cwd });

@@ -8,7 +8,6 @@ import { Random } from "../../sim/random.ts";
 import { connect, PREFIXES, RangesError, wholeKey } from "../../systems/ranges/node/index.ts";
 import { Bank } from "./bank.fixture.ts";
 import { Node, namesOf, runServe, SOON, stablePort, temporaryFolder } from "./servers.fixture.ts";
-import { sweep } from "../sweep.ts";
 
 const KILLS = Number(process.env["SEEDBED_RANGES_KILLS"] ?? 8);
 
@@ -33,66 +32,62 @@ const ignoreRangesError = (error: unknown): void => {
   if (!(error instanceof RangesError)) throw error;
 };
 
-test.runIf(sweep(false, true))(
-  `a bank on five nodes keeps its total through ${KILLS} kills, while ranges split and move`,
-  {
-    timeout: 200_000 + 20_000 * KILLS,
-  },
-  async () => {
-    const { nodes, store } = await startCluster(5, ["--split-bytes=16384"]);
-    const bank = await Bank.open(store.transactions);
-    const random = new Random("bank", "operator");
-    const seen = { ranges: new Map<number, string>(), moves: 0 };
-    let isRunning = true;
-    const operate = async (): Promise<void> => {
-      const key = wholeKey(PREFIXES.transactions, random.pick(bank.accounts));
-      const ranges = await store.admin.ranges();
-      for (const range of ranges.filter(isReplicated)) {
-        const place = range.members
-          .map(({ node }) => node)
-          .sort()
-          .join();
-        if ((seen.ranges.get(range.id) ?? place) !== place) seen.moves++;
-        seen.ranges.set(range.id, place);
-      }
-      const holders = ranges.findLast(({ start }) => start <= key)!.members.map(({ node }) => node);
-      const others = namesOf(nodes).filter((name) => !holders.includes(name));
-      if (others.length === 0 || random.chance(400_000)) await store.admin.split(key);
-      else await store.admin.move(key, random.pick(holders), random.pick(others));
-    };
-    const operator = (async () => {
-      for (; isRunning; await sleep(500)) await operate().catch(ignoreRangesError);
-    })();
-    const clients = [0, 1, 2, 3].map((client) => bank.work(client, () => isRunning));
-    const working = Promise.all([operator, ...clients]);
-    working.catch(() => {});
-    try {
-      const victims = new Random("bank", "victims");
-      for (let kill = 0; kill < KILLS; kill++) {
-        // Transfers commit between any two kills.
-        const before = bank.transferCount;
-        await Promise.race([working, expect.poll(() => bank.transferCount, SOON).toBeGreaterThan(before + 5)]);
-        const node = victims.pick(nodes);
-        await node.stop("SIGKILL");
-        await sleep(victims.below(1_000));
-        await node.start();
-      }
-    } finally {
-      isRunning = false;
+test(`a bank on five nodes keeps its total through ${KILLS} kills, while ranges split and move`, {
+  timeout: 200_000 + 20_000 * KILLS,
+}, async () => {
+  const { nodes, store } = await startCluster(5, ["--split-bytes=16384"]);
+  const bank = await Bank.open(store.transactions);
+  const random = new Random("bank", "operator");
+  const seen = { ranges: new Map<number, string>(), moves: 0 };
+  let isRunning = true;
+  const operate = async (): Promise<void> => {
+    const key = wholeKey(PREFIXES.transactions, random.pick(bank.accounts));
+    const ranges = await store.admin.ranges();
+    for (const range of ranges.filter(isReplicated)) {
+      const place = range.members
+        .map(({ node }) => node)
+        .sort()
+        .join();
+      if ((seen.ranges.get(range.id) ?? place) !== place) seen.moves++;
+      seen.ranges.set(range.id, place);
     }
-    await working;
-    await bank.verify();
-    for (const { running } of nodes) expect(running.child.exitCode, running.stderr()).toBe(null);
-    expect(seen.ranges.size).toBeGreaterThan(4);
-    expect(seen.moves).toBeGreaterThan(0);
+    const holders = ranges.findLast(({ start }) => start <= key)!.members.map(({ node }) => node);
+    const others = namesOf(nodes).filter((name) => !holders.includes(name));
+    if (others.length === 0 || random.chance(400_000)) await store.admin.split(key);
+    else await store.admin.move(key, random.pick(holders), random.pick(others));
+  };
+  const operator = (async () => {
+    for (; isRunning; await sleep(500)) await operate().catch(ignoreRangesError);
+  })();
+  const clients = [0, 1, 2, 3].map((client) => bank.work(client, () => isRunning));
+  const working = Promise.all([operator, ...clients]);
+  working.catch(() => {});
+  try {
+    const victims = new Random("bank", "victims");
+    for (let kill = 0; kill < KILLS; kill++) {
+      // Transfers commit between any two kills.
+      const before = bank.transferCount;
+      await Promise.race([working, expect.poll(() => bank.transferCount, SOON).toBeGreaterThan(before + 5)]);
+      const node = victims.pick(nodes);
+      await node.stop("SIGKILL");
+      await sleep(victims.below(1_000));
+      await node.start();
+    }
+  } finally {
+    isRunning = false;
+  }
+  await working;
+  await bank.verify();
+  for (const { running } of nodes) expect(running.child.exitCode, running.stderr()).toBe(null);
+  expect(seen.ranges.size).toBeGreaterThan(4);
+  expect(seen.moves).toBeGreaterThan(0);
 
-    const file = path.join(temporaryFolder(), "history.jsonl");
-    fs.writeFileSync(file, bank.history.map((event) => `${JSON.stringify(event)}\n`).join(""));
-    const words = ["check", file, "--model", "bank", "--option", `total-amount=${bank.total}`];
-    const verdict = execFileSync(process.execPath, [inject("compiledMain")!, ...words], { encoding: "utf8" });
-    console.log(`${bank.transferCount} transfers, ${seen.ranges.size} ranges, ${seen.moves} moves\n${verdict}`);
-  },
-);
+  const file = path.join(temporaryFolder(), "history.jsonl");
+  fs.writeFileSync(file, bank.history.map((event) => `${JSON.stringify(event)}\n`).join(""));
+  const words = ["check", file, "--model", "bank", "--option", `total-amount=${bank.total}`];
+  const verdict = execFileSync(process.execPath, [inject("compiledMain")!, ...words], { encoding: "utf8" });
+  console.log(`${bank.transferCount} transfers, ${seen.ranges.size} ranges, ${seen.moves} moves\n${verdict}`);
+});
 
 test("the founder can leave, and a node that has lost its directory joins again", async () => {
   const { nodes, store } = await startCluster(4, []);

@@ -25,9 +25,9 @@ test("an absent program is skipped with one notice, unless a list of those that 
   }
 });
 
-/** Besides `has`, these are about the data, the size of the run and the machine, and none is about a program. */
+/** Besides `has`, these are about the data and the machine, and none is about a program. */
 const REASONS =
-  /^!?(has\(|hasPublicData|sweep\(|isFullRun|runsEverything\(|isTested|process\.(platform|versions)|IS_ROOT|canIsolate\(|isCaseSensitive|fs\.existsSync\("\/dev\/)/;
+  /^!?(has\(|hasPublicData|isTested|process\.(platform|versions)|IS_ROOT|canIsolate\(|isCaseSensitive|fs\.existsSync\("\/dev\/)/;
 
 test("a test that is skipped for want of a program asks `has`, so that CI notices", () => {
   const files = globSync([`{${SOURCE_FOLDERS}}/**/*.{test,fixture}.ts`, "tests/**/*.ts"], {

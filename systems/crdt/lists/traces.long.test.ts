@@ -12,7 +12,6 @@ import { describe, expect, it } from "vitest";
 import { hasPublicData, publicData } from "../../../tests/public-data.ts";
 import { copyState, decodeState, encodeState, equalStates } from "../crdt.ts";
 import { fugueText, identifierText, type ListType, rgaText } from "./lists.ts";
-import { sweep } from "../../../tests/sweep.ts";
 
 type Patch = readonly [position: number, deleted: number, inserted: string];
 type Sequential = { readonly endContent: string; readonly txns: readonly { readonly patches: readonly Patch[] }[] };
@@ -125,8 +124,8 @@ function followConcurrent<S, O>(type: ListType<S, O, string>, trace: Concurrent,
   return type.read(replicas[0]!);
 }
 
-const SEQUENTIAL = ["sveltecomponent", ...sweep([], ["seph-blog1"])];
-const CONCURRENT = ["friendsforever", ...sweep([], ["clownschool"])];
+const SEQUENTIAL = ["sveltecomponent", "seph-blog1"];
+const CONCURRENT = ["friendsforever", "clownschool"];
 /** These take seconds; on a busy machine many. */
 const SLOW = { timeout: 180_000 };
 const ROADS: readonly Road[] = ["operations", "deltas", "states"];
