@@ -1,7 +1,7 @@
 /** A feature without a usable version of its package prints an install command, and works once that has been run. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { addFixtures, DASHBOARD, FEATURES } from "./features.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { installArguments, NPM_INSTALL, Project, tarball } from "./project.ts";
 
 const OWN_VERSIONS = {
   "@electric-sql/pglite": "0.3.16",
@@ -13,10 +13,17 @@ const OWN_VERSIONS = {
 
 const project = Project.create({ dependencies: OWN_VERSIONS });
 beforeAll(async () => {
-  await project.expect(`${NPM_INSTALL} ${tarball()}`);
+  await project.expect(`${NPM_INSTALL} --ignore-scripts ${tarball()}`);
   addFixtures(project);
 }, 600_000);
 afterAll(() => project.remove(), 120_000);
+
+/** Runs the install command of a message without a lock file: its ranges must work with their newest versions. */
+function follow(message: string): Promise<string> {
+  return project.expect(
+    `npm install ${installArguments(message)} --ignore-scripts --prefer-offline --no-audit --no-fund`,
+  );
+}
 
 test("a built-in guest scenario without its packages is one usage error, and no run is counted", async () => {
   for (const command of ["campaign guest-socket-io", "run guest-socket-io --seed 1"])
@@ -30,7 +37,7 @@ test("a built-in guest scenario without its packages is one usage error, and no 
 });
 
 test("mutate names the packages that it needs", async () => {
-  await project.follow(await project.expect("seedbed mutate register.scenario.mjs --files register.scenario.mjs", 64));
+  await follow(await project.expect("seedbed mutate register.scenario.mjs --files register.scenario.mjs", 64));
   await FEATURES.mutate(project);
 });
 
@@ -38,14 +45,14 @@ test("postgres() uses a second PGlite under an alias", async () => {
   project.write({ "start.mjs": 'import { postgres } from "seedbed/guests"; postgres();' });
   const message = await project.expect("node start.mjs", 1);
   expect(message).toContain("(found 0.3.16)");
-  await project.follow(message);
+  await follow(message);
   await FEATURES.postgres(project);
 });
 
 test("the queue uses a second ioredis from a separate directory, and so do built-in guests", async () => {
   const message = await project.expect("seedbed work --queue redis://127.0.0.1:1", 64);
   expect(message).toMatch(/bullmq \(not installed\), ioredis .* \(found 4\.28\.5\)/);
-  await project.follow(message);
+  await follow(message);
   await FEATURES.queue(project);
   await FEATURES.builtInGuest(project);
 });
@@ -53,12 +60,12 @@ test("the queue uses a second ioredis from a separate directory, and so do built
 test("the dashboard uses a second React from that directory", async () => {
   const message = await project.expect(DASHBOARD, 64);
   expect(message).toContain("(found 17.0.2)");
-  await project.follow(message);
+  await follow(message);
   await FEATURES.dashboard(project);
 });
 
 test("--coverage names all its packages in one command", async () => {
-  await project.follow(await project.expect("seedbed campaign kv --coverage", 64));
+  await follow(await project.expect("seedbed campaign kv --coverage", 64));
   await FEATURES.coverage(project);
 });
 

@@ -3,20 +3,15 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { Project } from "./project.ts";
-
-/** Checks every package of the table, not only two. */
-const IS_FULL = process.env["SEEDBED_CRASH_PACKAGES"] === "all";
-const PACKAGES =
-  "write-file-atomic@7.0.1 atomically@2.1.1 fast-write-atomic@0.4.0 lowdb@7.0.1 steno@4.0.2 conf@15.1.0 @seald-io/nedb@4.1.2";
+import { lazyProject, Project } from "./project.ts";
 
 const project = Project.create();
+const withPackages = lazyProject("crash-check");
 const blocks = blocksOf(readPage("docs/services/crash-check.md"));
 
 beforeAll(async () => {
-  await project.addSeedbed(PACKAGES);
+  await project.addSeedbed();
   for (const { info, text } of blocks) if (info.startsWith("js ")) project.write({ [info.slice(3)]: text });
-  fs.cpSync(path.join(import.meta.dirname, "crash-packages"), project.at("packages").folder, { recursive: true });
   const synced = project.read("save.js").replace("  console.log", '  fs.fsyncSync(fs.openSync(".", "r"));\n$&');
   project.write({ "synced.js": synced, "unflushed.js": synced.replace("flush: true", "flush: false") });
 }, 600_000);
@@ -88,7 +83,7 @@ const ROWS = [
   ["lowdb", {}, "kills", /SyntaxError.*write \/app\/\.data\.json\.tmp.*kept +rename/s],
   ["@seald-io/nedb", {}, "kills", /refusing to start.*PARTIAL write \/app\/data\.db,/s],
   ["@seald-io/nedb", { corruptAlertThreshold: 1 }, "durable", null],
-].filter(([name]) => IS_FULL || name === "write-file-atomic" || name === "lowdb");
+];
 
 describe.each(ROWS)("%s %o", (name, options, strongest, failure) => {
   const levels = {
@@ -97,13 +92,15 @@ describe.each(ROWS)("%s %o", (name, options, strongest, failure) => {
     durable: "--env PROMISE=durable",
   };
   const names = Object.keys(levels);
-  const run = (level: string, exitCode: number) =>
-    check(
-      `packages/save.mjs --verify packages/verify.mjs --env PACKAGE=${name} --env 'OPTIONS=${JSON.stringify(options)}' ${levels[level]} --recovery-checks 20000`,
-      exitCode,
-    );
 
   test(`holds up to "${strongest}"`, async () => {
+    const own = await withPackages();
+    fs.cpSync(path.join(import.meta.dirname, "crash-packages"), own.at("packages").folder, { recursive: true });
+    const run = (level: string, exitCode: number) =>
+      own.expect(
+        `seedbed crash-check packages/save.mjs --verify packages/verify.mjs --env PACKAGE=${name} --env 'OPTIONS=${JSON.stringify(options)}' ${levels[level]} --recovery-checks 20000`,
+        exitCode,
+      );
     expect(await run(strongest, 0)).toMatch(/^held: \d+ distinct disk states, exhaustive/);
     if (failure !== null) expect(await run(names[names.indexOf(strongest) + 1], 1)).toMatch(failure);
   });

@@ -1,22 +1,14 @@
 /** Plain `try` finds a bug of each kind without an invariant, and the fixed twins hold. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { readPage } from "../docs/pages.ts";
-import { sweep } from "../sweep.ts";
-import { Project } from "./project.ts";
+import { lazyProject } from "./project.ts";
 
-const PACKAGES = [
-  ...["express@5.3.0", "pg@8.23.1", "drizzle-orm@0.45.2", "bullmq@6.1.2", "ioredis@5.11.1"],
-  ...["express-session@1.19.0", "connect-redis@8.1.0", "redis@4.7.1", "better-sqlite3@12.6.2", "stripe@23.4.0"],
-];
 const TRY = "seedbed try --seeds 1 --base episodes --workers 1";
 
-const project = Project.create();
-beforeAll(async () => {
-  await project.addSeedbed(`--ignore-scripts --legacy-peer-deps ${PACKAGES.join(" ")}`);
-}, 600_000);
-afterAll(() => project.remove(), 120_000);
+const withServices = lazyProject("services");
+const withLibraries = lazyProject("episodes");
 
-function service(name, hasSchema = false) {
+function service(project, name, hasSchema = false) {
   const folder = project.at(name);
   folder.write({
     "package.json": JSON.stringify({ name, main: `${name}.cjs` }),
@@ -34,7 +26,7 @@ function edit(folder, file, text, replacement) {
 }
 
 test("each check finds its bug behind the login, once, and none in the twin", async () => {
-  const folder = service("shop", true);
+  const folder = service(await withServices(), "shop", true);
   const output = await folder.expect(`${TRY} --env FIXED=0`, 1);
   expect(acceptedBy(output)).toEqual([
     "acknowledged-survives: POST /reviews in reviews",
@@ -69,47 +61,39 @@ test("each check finds its bug behind the login, once, and none in the twin", as
 }, 900_000);
 
 test("a limit that only requests with different values exceed is found", async () => {
-  const output = await service("quota", true).expect(TRY, 1);
+  const output = await service(await withServices(), "quota", true).expect(TRY, 1);
   expect(acceptedBy(output)).toEqual(["as-if-serial: duplicate rows in tags"]);
 }, 600_000);
 
-test.runIf(sweep(false, true))(
-  "files are data too, and findings can be accepted",
-  async () => {
-    const folder = service("notes");
-    const found = acceptedBy(await folder.expect(`${TRY} --env FIXED=0`, 1));
-    expect(found).toEqual([
-      "all-or-nothing: POST /notes",
-      "as-if-serial: a lost update of POST /notes in files in /app/notes/",
-      "no-new-errors: errors of GET /notes",
-      "no-new-errors: errors of POST /notes",
-    ]);
-    const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
-    edit(folder, "notes.scenario.mjs", "episodes: true,", `episodes: true, accept: ${JSON.stringify(found)},`);
-    expect(await folder.expect(campaign)).toContain("warning: accepted: all-or-nothing: POST /notes");
-    edit(folder, "notes.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
-    expect(await folder.expect(campaign)).not.toContain("accepted");
-  },
-  600_000,
-);
+test("files are data too, and findings can be accepted", async () => {
+  const folder = service(await withServices(), "notes");
+  const found = acceptedBy(await folder.expect(`${TRY} --env FIXED=0`, 1));
+  expect(found).toEqual([
+    "all-or-nothing: POST /notes",
+    "as-if-serial: a lost update of POST /notes in files in /app/notes/",
+    "no-new-errors: errors of GET /notes",
+    "no-new-errors: errors of POST /notes",
+  ]);
+  const campaign = "seedbed campaign notes.scenario.mjs --episodes only --workers 1 --verbose";
+  edit(folder, "notes.scenario.mjs", "episodes: true,", `episodes: true, accept: ${JSON.stringify(found)},`);
+  expect(await folder.expect(campaign)).toContain("warning: accepted: all-or-nothing: POST /notes");
+  edit(folder, "notes.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
+  expect(await folder.expect(campaign)).not.toContain("accepted");
+}, 600_000);
 
-test.runIf(sweep(false, true))(
-  "a double charge through stripe and a half-done transfer in SQLite are found, and not in the twin",
-  async () => {
-    const folder = service("pay");
-    folder.write({ "schema.sql": readPage("tests/acceptance/episodes/pay.sql") });
-    const output = await folder.expect(`${TRY} --env FIXED=0`, 1);
-    expect(acceptedBy(output)).toEqual([
-      "all-or-nothing: POST /transfers",
-      "all-or-nothing: PUT /orders/:id/payment",
-      "as-if-serial: a second call of POST api.stripe.com/v1/charges",
-      "safe-to-retry: a lost reply to POST api.stripe.com/v1/charges in PUT /orders/:id/payment",
-    ]);
-    edit(folder, "pay.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
-    await folder.expect("seedbed campaign pay.scenario.mjs --episodes only --workers 1");
-  },
-  600_000,
-);
+test("a double charge through stripe and a half-done transfer in SQLite are found, and not in the twin", async () => {
+  const folder = service(await withLibraries(), "pay");
+  folder.write({ "schema.sql": readPage("tests/acceptance/episodes/pay.sql") });
+  const output = await folder.expect(`${TRY} --env FIXED=0`, 1);
+  expect(acceptedBy(output)).toEqual([
+    "all-or-nothing: POST /transfers",
+    "all-or-nothing: PUT /orders/:id/payment",
+    "as-if-serial: a second call of POST api.stripe.com/v1/charges",
+    "safe-to-retry: a lost reply to POST api.stripe.com/v1/charges in PUT /orders/:id/payment",
+  ]);
+  edit(folder, "pay.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
+  await folder.expect("seedbed campaign pay.scenario.mjs --episodes only --workers 1");
+}, 600_000);
 
 const REPORTED = [
   [
@@ -120,10 +104,10 @@ const REPORTED = [
   ["mail", ["recovers: an outage of redis"]],
 ] as const;
 
-test.each(REPORTED.slice(sweep(-1, 0)))(
+test.each(REPORTED)(
   "the reported bug of the package in %s is found",
   async (name, findings) => {
-    expect(acceptedBy(await service(name, name === "ledger").expect(TRY, 1))).toEqual(findings);
+    expect(acceptedBy(await service(await withLibraries(), name, name === "ledger").expect(TRY, 1))).toEqual(findings);
   },
   600_000,
 );

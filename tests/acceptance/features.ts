@@ -204,7 +204,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     );
     try {
       await until("it is healthy", async () => (await fetch(`${client}/health`)).ok);
-      const script = `export ETCDCTL_ENDPOINTS=${client} ETCDCTL_DIAL_TIMEOUT=60s; ${commands.join(" && ")}`;
+      const script = `export ETCDCTL_ENDPOINTS=${client} ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s; ${commands.join(" && ")}`;
       expect(await project.expect(script)).toBe("OK\ngreeting\nhello\n");
     } finally {
       await project.run("kill $(cat pid)");
@@ -320,11 +320,11 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   record: recordExample,
   mutate: async (project) => {
     const command =
-      "seedbed mutate register.scenario.mjs --files register.scenario.mjs --only register.scenario.mjs:12 --seeds 1 -j 1";
+      "seedbed mutate register.scenario.mjs --files register.scenario.mjs --only register.scenario.mjs:12 --seeds 1 --base a -j 1";
     expect(await project.expect(`${command} --min-score 50`)).toMatch(/killed by a check +[1-9]/);
   },
   dashboard: async (project) => {
-    await project.expect("seedbed campaign register.scenario.mjs --seeds 1 --workers 1");
+    await project.expect("seedbed campaign register.scenario.mjs --seeds 1 --base acceptance --workers 1");
     expect(await project.expect(DASHBOARD)).toMatch(/register.*q: quit/s);
   },
   queue: async (project) => {

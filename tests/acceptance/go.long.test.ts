@@ -4,7 +4,6 @@ import { installedGo } from "../../runtime/guests/go/toolchain.ts";
 import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
 import { has } from "../setup/programs.ts";
-import { sweep } from "../sweep.ts";
 
 const project = Project.create();
 afterAll(() => project.remove(), 120_000);
@@ -31,7 +30,7 @@ describe.runIf(has("go"))("the installed package", () => {
     await project.expect(campaign.replace("1..20", `${seed}..${Number(seed) + 1}`));
   });
 
-  test.each(sweep(["lock"], ["lock", "key-value", "queue"]))("writes a toy in Go that holds: %s", async (name) => {
+  test.each(["lock", "key-value", "queue"])("writes a toy in Go that holds: %s", async (name) => {
     const folder = project.at("toys");
     await folder.expect(`seedbed init --workload ${name} --go`);
     const output = await folder.expect(`seedbed campaign ${name}.scenario.mjs --seeds 2 --base toy --workers 1`);
@@ -48,7 +47,10 @@ describe.runIf(has("go"))("the installed package", () => {
     const { "quorum.scenario.mjs": scenario, "client.mjs": client } = exampleFiles("quorum");
     folder.write({ "s.mjs": scenario!, "client.mjs": client!, "go.mod": "module faulty\n" });
     folder.write({ "main.go": `package main\n${main}\n` });
-    const output = await folder.expect(`${env} seedbed campaign s.mjs --seeds 1 --workers 1 --run-timeout 2s`, code);
+    const output = await folder.expect(
+      `${env} seedbed campaign s.mjs --seeds 1 --base faulty --workers 1 --run-timeout 2s`,
+      code,
+    );
     expect(output).toMatch(message);
     expect(output).not.toMatch(/^\s+at /m);
   });

@@ -1,16 +1,10 @@
 /** The examples of the guides about guests and those in examples/, in a project that has their packages. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
-import { sweep } from "../sweep.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { Project } from "./project.ts";
 
-const { dependencies } = JSON.parse(readPage("scenarios/guests/programs/package.json"));
-const names = ["bullmq", "express", "ioredis", "pg"];
-const project = Project.create({ dependencies: Object.fromEntries(names.map((name) => [name, dependencies[name]])) });
-beforeAll(async () => {
-  project.write({ "package-lock.json": readPage("scenarios/guests/programs/package-lock.json") });
-  await project.expect(`${NPM_INSTALL} ${tarball()} @electric-sql/pglite@0.6.3 knex@3.3.0`);
-}, 600_000);
+const project = Project.create();
+beforeAll(() => project.addSeedbed("services", "pglite"), 600_000);
 afterAll(() => project.remove(), 120_000);
 
 /** A directory with each named block of a page as a file. */
@@ -42,8 +36,7 @@ const CAUSES = [
   ["invoices", /worker\.js:5\) to redis: RPUSH issued (\w+) .*<- fault.*RPUSH issued \1 .*<- wrong value written/],
 ] as const;
 
-// processes.long.test.ts also finds the bug of invoices.
-test.each(CAUSES.slice(0, sweep(1, 2)))(
+test.each(CAUSES)(
   "the bug of examples/%s is found and explained, and its fix holds",
   async (name, cause) => {
     const folder = filesOf("examples/README.md", "examples").at(name);

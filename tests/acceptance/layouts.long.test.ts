@@ -1,4 +1,7 @@
-/** Seedbed installed in each supported way, and next to other versions of the packages that its features use. */
+/**
+ * Seedbed installed in each supported way, and next to other versions of the packages that its features use. As for a new
+ * user, there is no lock file, and install scripts are not switched off.
+ */
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -7,7 +10,6 @@ import { nodeOf } from "../majors/nodes.ts";
 import { repository } from "../package/pack.ts";
 import { addFixtures, FEATURES, type FeatureName } from "./features.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
-import { sweep } from "../sweep.ts";
 
 type Layout = {
   readonly name: string;
@@ -100,7 +102,7 @@ const LAYOUTS: readonly Layout[] = [
       return root.at("packages/app");
     },
     features: [
-      ...sweep(["entries", "level", "vitest", "dashboard", "queue"], WITH_PACKAGES),
+      ...WITH_PACKAGES,
       "postgresFromWorkspaceRoot",
       "gateway",
       "gatewayScenarios",

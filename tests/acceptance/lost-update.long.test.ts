@@ -2,14 +2,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { exampleFiles } from "../docs/pages.ts";
 import { Project } from "./project.ts";
-import { sweep } from "../sweep.ts";
 
 const TRY = "seedbed try --base bank --workers 1";
 
 const project = Project.create();
-beforeAll(async () => {
-  await project.addSeedbed("express@5.3.0 knex@3.3.0 pg@8.23.1");
-}, 600_000);
+beforeAll(() => project.addSeedbed("services"), 600_000);
 afterAll(() => project.remove(), 120_000);
 
 /** A copy of examples/bank, with one change to its server. */
@@ -25,12 +22,12 @@ test("try finds a lost update without an invariant, and shows the statements of 
   const folder = bank("wrong");
   expect(await folder.expect(TRY, 1)).toMatch(/Postgres is Seedbed's SQL engine.*a lost update in accounts/s);
   const campaign =
-    "seedbed campaign bank.scenario.mjs --episodes skip --seeds 5 --strategy swarm --base bank --bail --shrink-budget 20s";
+    "seedbed campaign bank.scenario.mjs --episodes skip --seeds 5 --strategy swarm --base bank --bail --shrink-attempts 60";
   await folder.expect(`${campaign} --workers 1`, 1);
   const explain = "seedbed explain .seedbed/runs/latest/failures/*/shrunk.json --workers 1";
   const output = (await folder.expect(explain, 1)).replace(/\s+/g, " ");
   expect(output).toContain("no-lost-update fails: a committed change of accounts.balance was overwritten");
-  // The second wording is for a run that shrinking had no time for.
+  // The second wording is for a run that shrinking has not finished.
   expect(output).toMatch(/Fails without any injected fault|Needs no fault/);
   const steps = [
     String.raw`B: api \(\S*server\.js:8[^)]*\) to db: select .*?<- B reads the old value`,
@@ -48,24 +45,20 @@ test("with FOR UPDATE it holds", async () => {
   expect(await folder.expect(`${TRY} --seeds 3 --setup schema.sql`)).toContain("3 runs: none failed\n");
 }, 600_000);
 
-test.runIf(sweep(false, true))(
-  "a statement that the engine refuses in a run restarts try on PGlite, though the program ignores the error",
-  async () => {
-    // The probe sends fewer requests.
-    const late = `if ((globalThis.count = (globalThis.count ?? 0) + 1) === 12)
+test("a statement that the engine refuses in a run restarts try on PGlite, though the program ignores the error", async () => {
+  // The probe sends fewer requests.
+  const late = `if ((globalThis.count = (globalThis.count ?? 0) + 1) === 12)
     await db.raw("SELECT to_tsvector('a')").catch(() => {});`;
-    const folder = bank("late", "  await db.transaction", `  ${late}\n  await db.transaction`);
-    const command = `${TRY} --seeds 1 --setup schema.sql`;
-    const missing = await folder.expect(command, 64);
-    expect(missing).toMatch(
-      /does not support .*to_tsvector.*\nA real Postgres can serve it.*\nThe fallback to PGlite needs @electric-sql\/pglite/,
-    );
-    await project.follow(missing);
-    const output = await folder.expect(command);
-    expect(output).toMatch(
-      /starting again with PGlite\n.*Postgres is PGlite, because .*to_tsvector.*never overlap.*1 run: none failed\n/s,
-    );
-    expect(folder.read("bank.scenario.mjs")).not.toContain("engine");
-  },
-  600_000,
-);
+  const folder = bank("late", "  await db.transaction", `  ${late}\n  await db.transaction`);
+  const command = `${TRY} --seeds 1 --setup schema.sql`;
+  const missing = await folder.expect(command, 64);
+  expect(missing).toMatch(
+    /does not support .*to_tsvector.*\nA real Postgres can serve it.*\nThe fallback to PGlite needs @electric-sql\/pglite/,
+  );
+  await project.follow(missing, "pglite");
+  const output = await folder.expect(command);
+  expect(output).toMatch(
+    /starting again with PGlite\n.*Postgres is PGlite, because .*to_tsvector.*never overlap.*1 run: none failed\n/s,
+  );
+  expect(folder.read("bank.scenario.mjs")).not.toContain("engine");
+}, 600_000);

@@ -8,13 +8,17 @@ import { blocksOf, readPage } from "../docs/pages.ts";
 import { lastingPort } from "../etcd/servers.ts";
 import { plainEnv, repository } from "../package/pack.ts";
 import { FEATURES } from "./features.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { lazyProject, Project, tarball } from "./project.ts";
+import { seeded } from "./seeded.ts";
 
 const project = Project.create();
+const withVitest = lazyProject("vitest-4");
 let files: readonly string[];
 
 beforeAll(async () => {
-  await project.addSeedbed("@types/node@20");
+  await project.addSeedbed();
+  for (const name of ["node_modules/@types/node", "node_modules/undici-types"])
+    fs.cpSync(path.join(repository, name), path.join(project.folder, name), { recursive: true });
   files = (await project.run(`tar -tzf ${tarball()}`)).stdout
     .trim()
     .replace(/^package\//gm, "")
@@ -82,12 +86,20 @@ test("the package holds what runs, and no tests or sources", () => {
   );
 });
 
+test("the installation has exactly the runtime dependencies of the repository's lock file", () => {
+  const [locked, installed] = [readPage("package-lock.json"), project.read("package-lock.json")].map((text) =>
+    Object.entries(JSON.parse(text).packages).filter(([name]) => name !== "" && name !== "node_modules/seedbed"),
+  );
+  const versions = (entries) => new Set(entries.map(([name, { version }]) => `${name} ${version}`));
+  expect(versions(installed)).toEqual(versions(locked.filter(([, { dev }]) => !dev)));
+});
+
 test("the package validates runs against the specifications that it brings", () => {
   const { exitCode, said } = seedbed("campaign", "kv-calm", "--seeds", "1..1", "--validate=all", "--quiet", "--json");
   const { scenarios } = JSON.parse(said) as { scenarios: { specification: { runs: number; mismatches: number } }[] };
   expect(exitCode).toBe(0);
   expect(scenarios[0]!.specification).toMatchObject({ runs: 1, mismatches: 0 });
-}, 60_000);
+});
 
 test("every entry point has its types", () => {
   const { exports } = JSON.parse(fs.readFileSync(path.join(repository, "package.json"), "utf8")) as {
@@ -130,6 +142,8 @@ test("a cluster without clients reaches its hosts by name, and is unknown if its
   expect(await project.expect("seedbed run members.mjs#cache", 2)).toContain('note: "cache" did not resolve');
 });
 
+test("a plan can target the busiest host", () => FEATURES.busiest(project));
+
 test("start summarizes the core systems", () => FEATURES.start(project));
 
 test("lesson finds, shrinks and explains a failure, and writes its page", async () => {
@@ -140,7 +154,7 @@ test("lesson finds, shrinks and explains a failure, and writes its page", async 
 test("the guide's example compiles, and holds as written", () => {
   fs.writeFileSync(path.join(project.folder, "example.ts"), example());
   expect(compile("example.ts")).toBe("");
-  const { exitCode, said } = seedbed("campaign", "example.ts", "--seeds", "10", "--workers", "1");
+  const { exitCode, said } = seedbed("campaign", "example.ts", "--seeds", "10", "--base", "a", "--workers", "1");
   expect(exitCode, said).toBe(0);
 });
 
@@ -224,7 +238,7 @@ test("an example in plain JavaScript runs too", () => {
     .replace(/: (Program|Message|Address|PlannedOperation|void|string \| null)\b/g, "")
     .replace(/<Message>|nodes\[0\]!| as string \| null/g, (found) => (found.startsWith("nodes") ? "nodes[0]" : ""));
   fs.writeFileSync(path.join(project.folder, "plain.mjs"), plain);
-  const { exitCode, said } = seedbed("campaign", "plain.mjs", "--seeds", "4", "--workers", "1");
+  const { exitCode, said } = seedbed("campaign", "plain.mjs", "--seeds", "4", "--base", "a", "--workers", "1");
   expect(exitCode, said).toBe(0);
 });
 
@@ -234,15 +248,25 @@ test("init writes a starter that compiles and holds", () => {
   expect(compile("register.ts", "register.scenario.ts")).toBe("");
   const compiler = path.join(repository, "node_modules", ".bin", "tsc");
   expect(run(compiler, "-p", "tsconfig.json").stdout).toBe("");
-  const { exitCode, said } = seedbed("campaign", "register.scenario.ts", "--seeds", "20", "--workers", "1");
+  const { exitCode, said } = seedbed(
+    "campaign",
+    "register.scenario.ts",
+    "--seeds",
+    "20",
+    "--base",
+    "a",
+    "--workers",
+    "1",
+  );
   expect(exitCode, said).toBe(0);
 });
 
 test("the starter compiles with the settings of tsc --init, as a module", () => {
   const starter = path.join(project.folder, "module");
   fs.mkdirSync(starter);
+  expect(seedbed("init", "written").exitCode).toBe(0);
   for (const name of ["register.ts", "register.scenario.ts"])
-    fs.copyFileSync(path.join(project.folder, name), path.join(starter, name));
+    fs.copyFileSync(path.join(project.folder, "written", name), path.join(starter, name));
   fs.writeFileSync(path.join(starter, "package.json"), '{ "type": "module" }');
   const compiler = path.join(repository, "node_modules", ".bin", "tsc");
   expect(run("sh", "-c", `cd module && ${compiler} --init > made && ${compiler} --noEmit`).stdout).toBe("");
@@ -282,29 +306,20 @@ test("a little world can be driven from the package alone, and is the same each 
   expect(second!.stdout).toBe(first!.stdout);
 });
 
-// Last, because it adds packages to the project.
 test("the starter's scenario is a test of vitest, which fails with a small failure once the register does not sync", async () => {
-  await project.expect(`${NPM_INSTALL} vitest@4.1.11 fast-check@4.10.2`);
-  const folder = path.join(project.folder, "tested");
-  expect(seedbed("init", "tested").exitCode).toBe(0);
-  const examples = blocksOf(readPage("docs/campaigns/testing.md")).filter(({ info }) => info.startsWith("ts "));
-  for (const { info, text } of examples) fs.writeFileSync(path.join(folder, info.slice("ts ".length)), text);
-  const vitest = path.join(project.folder, "node_modules", "vitest", "vitest.mjs");
-  const tested = (...files: string[]): string => {
-    const command = `cd tested && ${process.execPath} ${vitest} run ${files.join(" ")}`;
-    const { exitCode, stdout, stderr } = run("sh", "-c", command);
-    return `exit ${exitCode}\n${stdout}${stderr}`;
-  };
-  expect(tested()).toMatch(/^exit 0\n(.*\n)*.*3 passed/);
-  const register = path.join(folder, "register.ts");
-  fs.writeFileSync(register, fs.readFileSync(register, "utf8").replace("await file.sync();", ""));
-  const said = tested("register.test.ts");
-  expect(said).toMatch(/^exit 1\n/);
+  const root = await withVitest();
+  await root.expect("npm pkg set type=module && seedbed init tested");
+  const folder = root.at("tested");
+  for (const { info, text } of blocksOf(readPage("docs/campaigns/testing.md")))
+    if (info.startsWith("ts ")) folder.write({ [info.slice("ts ".length)]: seeded(text) });
+  expect(await folder.expect("vitest run")).toContain("3 passed");
+  folder.write({ "register.ts": folder.read("register.ts").replace("await file.sync();", "") });
+  const said = await folder.expect("vitest run register.test.ts", 1);
   expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail\n/);
   expect(said).toMatch(/Needs the power-loss on n\d/);
   const [, file] = /replay: npx seedbed replay (\S+)/.exec(said)!;
   expect(said).toContain("register.test.ts:4:1");
-  expect(seedbed("replay", path.join("tested", file!)).exitCode).toBe(1);
+  await root.expect(`seedbed replay ${path.join("tested", file!)}`, 1);
   // An explanation has up to 15 lines, by the seed; the rest is always the same.
-  expect(said.split("\n").length).toBeLessThanOrEqual(30 + 15);
-}, 180_000);
+  expect(said.split("\n").length).toBeLessThanOrEqual(29 + 15);
+}, 600_000);

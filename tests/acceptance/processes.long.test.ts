@@ -4,16 +4,14 @@ import * as fs from "node:fs";
 import * as net from "node:net";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { exampleFiles, readPage } from "../docs/pages.ts";
-import { sweep } from "../sweep.ts";
 import { Project } from "./project.ts";
 
-const PACKAGES = "express@5.3.0 knex@3.3.0 pg@8.23.1 bullmq@6.7.12 ioredis@6.2.0 mysql2@3.27.0";
 const START = "--server redis --start 'node counter.cjs'";
 const CAMPAIGN = `SEEDBED_POSTGRES_BIN=${process.env["SEEDBED_POSTGRES_BIN"] ?? ""} seedbed campaign app.scenario.mjs -j 1`;
 const PATIENT = { timeout: 200_000, interval: 200 };
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed(PACKAGES), 600_000);
+beforeAll(() => project.addSeedbed("services"), 600_000);
 afterAll(() => project.remove(), 120_000);
 
 /** The budget is large, so that a busy machine covers the same. */
@@ -35,7 +33,7 @@ function counter(name, mode, fields = {}) {
     name,
     files,
     { request: "POST /hits" },
-    { start: ["node counter.cjs"], servers: ["redis"], budget: "15s", ...fields },
+    { start: ["node counter.cjs"], servers: ["redis"], ...fields },
   );
 }
 
@@ -71,9 +69,7 @@ const EXAMPLES = {
 };
 
 describe.concurrent("real processes", { timeout: 900_000 }, () => {
-  const cases = Object.keys(EXAMPLES).flatMap((name) =>
-    (sweep(name === "bank", true) ? [false, true] : [false]).map((isFixed) => ({ name, isFixed })),
-  );
+  const cases = Object.keys(EXAMPLES).flatMap((name) => [false, true].map((isFixed) => ({ name, isFixed })));
   test.each(cases)("$name has the findings of its simulation (corrected: $isFixed)", async ({ name, isFixed }) => {
     const { step, fields, check, fix } = EXAMPLES[name];
     const folder = application(`${name}-${isFixed}`, exampleFiles(name), step, fields);
@@ -89,7 +85,7 @@ describe.concurrent("real processes", { timeout: 900_000 }, () => {
     const folder = counter("with spaces", "racy");
     const request = `curl -sf --noproxy "*" -d kennwort=geheim4711 "$BASE_URL/hits"`;
     await folder.expect(`rm app.*; seedbed record ${START} -- sh -c '${request}'`);
-    const output = await folder.expect(`seedbed try ${START} --env KEY=geheim0815 --budget 5s --workers 1`, 1);
+    const output = await folder.expect(`seedbed try ${START} --env KEY=geheim0815 --budget 5m --workers 1`, 1);
     await folder.expect("grep geheim *.mjs *.json", 1);
     const [, repro] = /as-if-serial: .*?seedbed replay (\S+)/s.exec(output);
     const { code, stdout } = await folder.run(`seedbed replay ${repro} --times 2 --json`);
@@ -105,7 +101,7 @@ describe.concurrent("real processes", { timeout: 900_000 }, () => {
   });
 
   test("a handler that computes for 500 ms still races", async () => {
-    expect(await counter("slow", "slow", { budget: "5s" }).expect(CAMPAIGN, 1)).toContain("POST /hits twice at once");
+    expect(await counter("slow", "slow").expect(CAMPAIGN, 1)).toContain("POST /hits twice at once");
   });
 
   test("a server that handles one request at a time does not pass", async () => {

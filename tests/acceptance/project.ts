@@ -3,13 +3,16 @@ import { execFileSync, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { expect, inject } from "vitest";
+import { afterAll, expect, inject } from "vitest";
 import "../cli/compiled.ts";
-import { plainEnv } from "../package/pack.ts";
+import { readPage } from "../docs/pages.ts";
+import { install } from "../guests/install.fixture.ts";
+import { plainEnv, repository } from "../package/pack.ts";
 import { certificatesFor } from "../setup/certificates.ts";
 
 export type Result = { readonly code: number | null; readonly stdout: string; readonly output: string };
 
+/** Without a lock file, this takes the newest versions. Only the tests that are about those may use it that way. */
 export const NPM_INSTALL = "npm install --save-dev --prefer-offline --no-audit --no-fund";
 
 /** The tarball of the package that the global setup has built. The first test file to ask for it packs it. */
@@ -23,6 +26,25 @@ export function tarball(): string {
     fs.renameSync(path.join(own, fs.readdirSync(own)[0]!), file);
   }
   return file;
+}
+
+/** A project with Seedbed and these locked packages, which is made only if a test of the calling file asks for it. */
+export function lazyProject(...locked: readonly string[]): () => Promise<Project> {
+  let project: Project | undefined;
+  let installed: Promise<void> | undefined;
+  afterAll(() => project?.remove(), 300_000);
+  return async () => {
+    project ??= Project.create();
+    await (installed ??= project.addSeedbed(...locked));
+    return project;
+  };
+}
+
+/** The arguments of the first `npm install` in a message or a page. */
+export function installArguments(text: string): string {
+  const words = /(?:^|Run: )npm install (.*)/m.exec(text)?.[1];
+  expect(words, text).toBeDefined();
+  return words!.trim();
 }
 
 /** Node looks for packages in every parent directory, so one there would pass for a dependency of the project. */
@@ -60,15 +82,39 @@ export class Project {
     return project;
   }
 
-  /** Copies the one installation of the tarball that test files share, with its package.json, and adds `packages`. */
-  async addSeedbed(packages?: string): Promise<void> {
+  /** Copies the one installation of the tarball that test files share, with its package.json, and adds packages. */
+  async addSeedbed(...locked: readonly string[]): Promise<void> {
     const shared = path.join(path.dirname(tarball()), "installed");
     fs.mkdirSync(shared, { recursive: true });
-    // The tarball is copied too, so that the lock file's relative path to it holds in every project.
-    const install = `cp ${tarball()} . && echo {} > package.json && ${NPM_INSTALL} ./seedbed.tgz && touch ../complete`;
-    await this.expect(`cd ${shared} && flock . sh -c '[ -e ../complete ] || { ${install}; }'`);
+    const steps = [
+      // The tarball is copied too, so that the lock file's relative path to it holds in every project. Of the
+      // repository's lock file, npm keeps the entries that the tarball needs, and drops the rest.
+      `cp ${tarball()} "${repository}/package-lock.json" .`,
+      "echo {} > package.json",
+      `${NPM_INSTALL} --ignore-scripts ./seedbed.tgz`,
+      "touch ../complete",
+    ];
+    await this.expect(`cd ${shared} && flock . sh -c '[ -e ../complete ] || { ${steps.join(" && ")}; }'`);
     await this.expect(`cp -a ${shared}/. .`);
-    if (packages !== undefined) await this.expect(`${NPM_INSTALL} ${packages}`);
+    for (const name of locked) await this.#addPackages(name);
+  }
+
+  /** Copies the installation of a folder in packages/. Its packages replace those of the same name. */
+  async #addPackages(locked: string): Promise<void> {
+    const [source, modules] = [`tests/acceptance/packages/${locked}`, path.join(this.folder, "node_modules")];
+    install(source);
+    // Two lock files can disagree about a version, so Seedbed's dependencies move to where npm puts them in a conflict.
+    if (!this.has("node_modules/seedbed/node_modules")) {
+      const nested = this.at("node_modules/seedbed/node_modules").folder;
+      for (const name of fs.readdirSync(modules).filter((each) => each !== "seedbed" && !each.startsWith(".")))
+        fs.renameSync(path.join(modules, name), path.join(nested, name));
+    }
+    const { "": root, ...packages } = JSON.parse(readPage(`${source}/package-lock.json`)).packages;
+    for (const name of Object.keys(packages)) fs.rmSync(path.join(this.folder, name), { recursive: true, force: true });
+    await this.expect(`cp -a "${repository}/${source}/node_modules" .`);
+    const manifest = JSON.parse(this.read("package.json"));
+    Object.assign(manifest.devDependencies, root.dependencies);
+    this.write({ "package.json": JSON.stringify(manifest) });
   }
 
   /** A directory inside this project. */
@@ -116,11 +162,14 @@ export class Project {
     return result.output;
   }
 
-  /** Runs the install command with which a message ends. */
-  async follow(message: string): Promise<void> {
-    const command = /Run: (npm install .*)/.exec(message)?.[1];
-    expect(command, message).toBeDefined();
-    await this.expect(`${command!.trim()} --prefer-offline --no-audit --no-fund`);
+  /** Adds locked packages in place of the install command in `text`, and asserts that they are what it asks for. */
+  async follow(text: string, locked: string): Promise<void> {
+    await this.#addPackages(locked);
+    for (const spec of installArguments(text).replace("--save-dev ", "").split(" ")) {
+      const [name, range] = spec.split(/(?<=.)@/);
+      const { version } = JSON.parse(this.read(`node_modules/${name}/package.json`));
+      expect(`${version}.`.startsWith(`${range}.`), `${locked} has ${version} for ${spec}`).toBe(true);
+    }
   }
 
   remove(): void {

@@ -1,15 +1,9 @@
 /** Applications and packages that others have published run unchanged under the installed package. */
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { Project } from "./project.ts";
+import { expect, test } from "vitest";
+import { lazyProject } from "./project.ts";
 
-const PACKAGES = [
-  ...["s3rver@3.7.1", "turborepo-remote-cache@2.12.0", "verdaccio@6.8.0"],
-  ...["argon2@0.44.0", "bcrypt@6.0.0", "pino@10.4.0", "pino-pretty@13.2.0", "prom-client@15.1.3"],
-];
-
-const project = Project.create();
-beforeAll(() => project.addSeedbed(`--ignore-scripts ${PACKAGES.join(" ")}`), 600_000);
-afterAll(() => project.remove(), 300_000);
+const withServers = lazyProject("published-servers");
+const withLibraries = lazyProject("published-libraries");
 
 /** Runs a server, if there is one, and then a script. Prints the script's output and the digest. */
 const SIMULATE = `import { guest } from "seedbed/guests";
@@ -29,7 +23,7 @@ const SIMULATE = `import { guest } from "seedbed/guests";
   const lines = world.prints.filter(({ host }) => host === "c1").map(({ text }) => text);
   console.log(JSON.stringify({ lines, uncaught: world.properties.uncaught, digest: world.digest.hex() }));`;
 
-async function simulate(script, ...server) {
+async function simulate(project, script, ...server) {
   project.write({ "simulate.mjs": SIMULATE, "script.mjs": script });
   const command = `node simulate.mjs '${JSON.stringify(["./script.mjs", ...server])}'`;
   // The second process finds the compiled code in the cache.
@@ -70,7 +64,9 @@ test.each([
     expected: [/^200/, /^200 "stored"/],
   },
 ])("$name boots and keeps what it is sent", async ({ server, requests, expected }) => {
-  expect(await simulate(requests.join("\n"), ...server)).toEqual(expected.map((each) => expect.stringMatching(each)));
+  expect(await simulate(await withServers(), requests.join("\n"), ...server)).toEqual(
+    expected.map((each) => expect.stringMatching(each)),
+  );
 });
 
 test("bcrypt and argon2 give the hashes of their native add-ons", async () => {
@@ -84,16 +80,17 @@ test("bcrypt and argon2 give the hashes of their native add-ons", async () => {
     for (const type of [0, 1, 2]) console.log(await argon2.hash("secret", { ...options, type }));
     const other = await argon2.hash("secret");
     console.log(await argon2.verify(other, "secret"), await argon2.verify(other, "other"));`;
-  const lines = await simulate(script);
+  const project = await withLibraries();
+  const lines = await simulate(project, script);
   expect(lines).toEqual((await project.expect("node script.mjs")).trim().split("\n"));
 });
 
 test("pino logs without its transport, and prom-client collects its default metrics", async () => {
-  const lines = await simulate(`import pino from "pino"; import client from "prom-client";
+  const script = `import pino from "pino"; import client from "prom-client";
     pino({ base: null, timestamp: false, transport: { target: "pino-pretty" } }).info("up");
     client.collectDefaultMetrics();
-    console.log((await client.register.metrics()).match(/^nodejs_(?:eventloop_lag_max|heap_size_used).*/gm).join());`);
-  expect(lines).toEqual([
+    console.log((await client.register.metrics()).match(/^nodejs_(?:eventloop_lag_max|heap_size_used).*/gm).join());`;
+  expect(await simulate(await withLibraries(), script)).toEqual([
     '{"level":30,"msg":"up"}',
     "nodejs_eventloop_lag_max_seconds 0,nodejs_heap_size_used_bytes 10000000",
   ]);

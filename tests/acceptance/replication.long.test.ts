@@ -1,10 +1,10 @@
 /** The examples of replication.md and production.md, from the installed package. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { freePort } from "../ports.ts";
+import { freePorts } from "../supervisor/supervised.fixture.ts";
 import { Project } from "./project.ts";
 
 const project = Project.create();
@@ -42,15 +42,6 @@ async function ask(port: number, line: string): Promise<string> {
   return (await socket.toArray()).join("").trim();
 }
 
-/** The first of six free ports in a row. */
-async function freePorts(): Promise<number> {
-  const first = await freePort();
-  const servers = [0, 1, 2, 3, 4, 5].map((i) => createServer().listen(Math.min(first + i, 65_535), "127.0.0.1"));
-  const results = await Promise.allSettled(servers.map((server) => once(server, "listening")));
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return results.every(({ status }) => status === "fulfilled") ? first : freePorts();
-}
-
 test("the counter has fewer than 60 lines, passes its campaign, and fails with its total outside the state", async () => {
   const folder = filesOf("docs/simulation/replication.md", "campaign");
   const source = folder.read("counter.mjs");
@@ -64,7 +55,7 @@ test("the counter has fewer than 60 lines, passes its campaign, and fails with i
 
 test("the counter runs as three processes, and survives kills", async () => {
   const folder = filesOf("docs/simulation/replication.md", "processes");
-  const base = await freePorts();
+  const base = await freePorts(6);
   folder.write({
     "counter.mjs": folder.read("counter.mjs").replace(/= 700([01]);/g, (_, i) => `= ${base + Number(i)};`),
   });
@@ -116,6 +107,8 @@ test.each([
   ["stop(host, () => host.timers.after(1000, () => host.exit('done')))", 0, "stopped"],
   ["stop(host, () => {})", 1, "exited"],
 ])("a program that does %s exits with %i", async (body, code, message) => {
+  // Only the program that never finishes may reach this limit.
+  const stopTimeoutUs = code === 0 ? 60_000_000 : 500_000;
   const folder = project.at(`exits-${body.length}`);
   folder.write({
     "main.mjs": `import { runProgram } from "seedbed/host";
@@ -124,7 +117,7 @@ test.each([
         host.onStop(() => (finish(), true));
         process.kill(process.pid, "SIGTERM");
       }
-      await runProgram((host) => ${body}, { directory: "state", stopTimeoutUs: 500_000 });`,
+      await runProgram((host) => ${body}, { directory: "state", stopTimeoutUs: ${stopTimeoutUs} });`,
   });
   const started = start(folder, "main.mjs");
   expect([await started.exit, recordsOf(started).at(-1)?.message]).toEqual([code, message]);

@@ -24,7 +24,9 @@ test("the campaign of upgrades.md finds the change of format, holds after the fi
   expect(await seedbed(campaign, 64)).toContain('There is no revision "v1"');
 
   const commit = (await project.expect("git tag v1 && git rev-parse v1")).trim();
-  expect(await seedbed(`${campaign} --bail`, 1)).toMatch(/\(shrunk\).*\n {2}faults: upgrade \(n1\) at \d+ ms\n/s);
+  expect(await seedbed(`${campaign} --bail --shrink-attempts 2000`, 1)).toMatch(
+    /\(shrunk\).*\n {2}faults: upgrade \(n1\) at \d+ ms\n/s,
+  );
   await project.expect("cp .seedbed/runs/latest/failures/*/shrunk.json repro.json");
   expect(await seedbed("explain repro.json --workers 1", 1)).toContain(/`(Needs [^`]*)`/.exec(page)![1]);
   expect(JSON.parse(project.read("repro.json")).shrunk.after).toMatchObject({ faults: 1, operations: 1 });

@@ -8,7 +8,9 @@ import { plainEnv } from "../package/pack.ts";
 export function install(folder: string): void {
   const options = { cwd: path.join(repository, folder), env: plainEnv(), stdio: "pipe" } as const;
   // Not `npm ci`, which would remove the cache of compiled modules with the packages.
-  const npm = "npm install --no-save --ignore-scripts --prefer-offline --no-audit --no-fund";
+  const online = "npm install --no-save --ignore-scripts --no-audit --no-fund";
+  // The cached list of a package's versions may be older than the lock file.
+  const npm = `{ ${online} --prefer-offline || ${online}; }`;
   const [wanted, stamp] = ["cat package*.json", "node_modules/.installed"];
   execFileSync(
     "flock",
