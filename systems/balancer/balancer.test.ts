@@ -224,3 +224,27 @@ test.each([
     expect([...new Set(servers)].sort()).toEqual(flap.servers);
   });
 });
+
+test.each([
+  ["backend", "n2"],
+  ["balancer", "n1"],
+])("a late copy of an open does not continue a connection whose %s has restarted", async (_, restarted) => {
+  await inWorld(2, async ({ control, balancers, burst, command }) => {
+    await command("n1", "web9001", { action: "end", state: "TASK_KILLED" });
+    await control.run(control.nowUs + 200 * MS);
+    // With an address instead of a name, the open is the client's first packet.
+    const vip = `tcp/${balancers.get("n1")!.resolve("web.shop")}:80`;
+    const delay = (delayUs: number) =>
+      control.network.addRule({
+        pairs: [["c1", "n1"]],
+        props: { delay: { shape: "constant", minUs: delayUs, meanUs: delayUs } },
+        fault: null,
+      });
+    // The first open is slow, so its retransmission makes the connection. It arrives after the restart, and just
+    // before the request that was next.
+    control.after(5 * MS, delay(150 * MS));
+    control.after(50 * MS, () => control.after(110 * MS, delay(110 * MS)));
+    control.after(60 * MS, () => control.restart(restarted));
+    expect(serversOf(await burst(vip, { threads: 1, requests: 40 }))).toEqual(["failed: reset"]);
+  });
+});

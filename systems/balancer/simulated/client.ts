@@ -143,8 +143,7 @@ export class BalancerClient {
       if (isConfused === true) this.#confuse(home, accepted);
     }
     for (let request = 1; request <= requests; request += 1) {
-      const hasStalled = request === requests && stallUs !== undefined;
-      if (hasStalled) await this.#host.timers.sleep(stallUs);
+      if (request === requests && stallUs !== undefined) await this.#host.timers.sleep(stallUs);
       const payload = `${this.#host.name}/${source}/${request}`;
       const answer = await this.#ask(
         home,
@@ -153,8 +152,7 @@ export class BalancerClient {
       );
       if (answer?.type !== "reply") return failed(answer);
       this.#isOwn(payload, answer.payload);
-      // The connection expired, and a late copy of the open made another: TCP's sequence numbers would not match.
-      if (hasStalled && accepted !== null && answer.via !== accepted)
+      if (accepted !== null && isFromLaterHandshake(answer, accepted, answers[0]))
         return failed({ type: "refuse", source, reason: "reset" });
       answers.push({ server: answer.server, via: answer.via });
     }
@@ -163,8 +161,8 @@ export class BalancerClient {
   }
 
   #confuse(home: Address, via: string): void {
-    const [, boot, connection] = via.split("/").map(Number);
-    this.#socket.send(home, { type: "reset", boot: boot!, connection: connection! });
+    const { boot, connection } = partsOf(via);
+    this.#socket.send(home, { type: "reset", boot, connection });
     this.#socket.send(home, { type: "done", source: 0, task: "", action: "", result: "" });
   }
 
@@ -207,4 +205,22 @@ export class BalancerClient {
     const wait = this.#waiting.get(packet.source);
     if (wait !== undefined && (packet.type === "refuse" || wait.expected(packet))) wait.settle(packet);
   }
+}
+
+/**
+ * After a balancer or a backend has lost a connection, a late copy of the open starts another handshake. In TCP that
+ * one has a new initial sequence number, so the old connection gets a reset. These packets have
+ * no sequence numbers, so the client recognizes a later connection of its balancer, or a new task on its backend's node.
+ * No late open explains any other change, which is left for the checks to find.
+ */
+function isFromLaterHandshake({ server, via }: Answer, accepted: string, first: Answer | undefined): boolean {
+  if (via === accepted)
+    return first !== undefined && server !== first.server && server.split("@")[1] === first.server.split("@")[1];
+  const [now, before] = [partsOf(via), partsOf(accepted)];
+  return now.node === before.node && (now.boot - before.boot || now.connection - before.connection) > 0;
+}
+
+function partsOf(via: string): { readonly node: string; readonly boot: number; readonly connection: number } {
+  const [node = "", boot, connection] = via.split("/");
+  return { node, boot: Number(boot), connection: Number(connection) };
 }
