@@ -104,7 +104,12 @@ export type RunResult = {
   /** How often each host exited or crashed by itself; absent if none did. */
   readonly restarts?: { readonly [host: string]: number };
   /** Why a run that held tested little. `isStrict` is the scenario's `floors.mustTest`. */
-  readonly untested?: { readonly reasons: readonly string[]; readonly isStrict: boolean };
+  readonly untested?: {
+    readonly reasons: readonly string[];
+    readonly isStrict: boolean;
+    /** The last error of each reason that is a crash loop. */
+    readonly errors?: { readonly [reason: string]: string };
+  };
   /** Only for a run that held without a successful write: how many writes it invoked. */
   readonly failedWrites?: number;
   readonly happened?: Happened;

@@ -49,7 +49,13 @@ export type HostSpec = {
 
 export const EPOCH_US = 1_700_000_000_000_000;
 
-export type Exit = { readonly host: string; readonly timeUs: number; readonly reason?: string };
+export type Exit = {
+  readonly host: string;
+  readonly timeUs: number;
+  readonly reason?: string;
+  /** The first line of the uncaught error, if there was one. */
+  readonly error?: string;
+};
 
 const EXITS_MAX = 10_000;
 
@@ -263,7 +269,9 @@ export class Control {
   /** The program has ended: the supervisor boots it again. */
   #exited(machine: Machine, reason: string, isAsked: boolean, uncaught?: string): void {
     if (!isAsked) machine.crashes.exited(reason, uncaught, machine.output);
-    if (!isAsked && this.exits.length < EXITS_MAX) this.exits.push({ host: machine.name, timeUs: this.nowUs, reason });
+    const error = uncaught === undefined ? {} : { error: uncaught.split("\n", 1)[0]! };
+    if (!isAsked && this.exits.length < EXITS_MAX)
+      this.exits.push({ host: machine.name, timeUs: this.nowUs, reason, ...error });
     const delayUs = this.#options.supervisorDelayUs ?? null;
     if (delayUs === null || !this.#isSupervising || !this.#supervised.has(machine)) return;
     const incarnation = machine.incarnationNumber;

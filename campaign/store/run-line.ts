@@ -119,7 +119,13 @@ const lineSchema = z.looseObject({
   sometimes: z.record(z.string(), z.boolean()),
   distances: counts.optional(),
   restarts: counts.optional(),
-  untested: z.looseObject({ reasons: z.array(z.string()), isStrict: z.boolean() }).optional(),
+  untested: z
+    .looseObject({
+      reasons: z.array(z.string()),
+      isStrict: z.boolean(),
+      errors: z.record(z.string(), z.string()).optional(),
+    })
+    .optional(),
   failedWrites: count.optional(),
   happened: z
     .looseObject({

@@ -20,19 +20,67 @@ const crashing = (mustTest) =>
 async function reportOf(mustTest, soundRuns) {
   const result = await run(crashing(mustTest), { seed: "1", settings: { hasFaults: true, healing: "all" } });
   const sum = new Untested();
-  for (const isCorpus of [false, false, true]) sum.add({ ...result, isCorpus });
+  for (const isCorpus of [false, false, true]) sum.add({ ...result, seed: "1", isCorpus });
   return { name: "crashing", runs: 2 + soundRuns, ...sum.report() };
 }
 
 test("a crash loop, faults without effect and a check without data are reported for every scenario", async () => {
   const report = await reportOf(false, 0);
   expect(untestedLines([report])).toEqual([
-    "tested little: in 2 runs, db crashed in a loop",
+    'tested little: in 2 runs, db crashed in a loop (seed "1": no reason)',
     "tested little: in 2 runs, no fault had an effect",
     'tested little: in 2 runs, the check "blind" saw no data',
   ]);
   expect(Object.keys(report.restarts)).toEqual(["db"]);
   expect(mostlyUntested(report)).toEqual([]);
+});
+
+/** Returns the lines about db, which throws from `fromUs` until 4 s, and whose disk is wiped at `wipeUs`. */
+async function loopLines({ fromUs, wipeUs, runs, isVerbose = false }) {
+  let isBroken = false;
+  const crash = () => {
+    if (isBroken) throw new TypeError("no such table");
+  };
+  const result = await run(
+    {
+      ...crashing(false),
+      uncaughtIsFailure: false,
+      node: (name) => async (host) => {
+        if (name === "db") host.timers.after(300_000, crash);
+        // Wiping an empty disk would damage nothing.
+        await host.disk.open("/data", { create: true });
+        await host.disk.syncDir("/");
+      },
+      watch: (control) => {
+        control.after(fromUs, () => (isBroken = true));
+        control.after(4_000_000, () => (isBroken = false));
+        control.after(wipeUs, () => {
+          control.wipe("db");
+          control.boot("db");
+        });
+        return {};
+      },
+    },
+    { seed: "1", settings: { hasFaults: false, healing: "all", chaosUs: 5_000_000 } },
+  );
+  const sum = new Untested();
+  for (const seed of ["a/aimed/0", "b/10", "b/9"]) sum.add({ ...result, seed, isCorpus: false });
+  return untestedLines([{ name: "crashing", runs, ...sum.report() }], isVerbose).filter((line) => line.includes("db"));
+}
+
+test("a loop after lasting damage names it, and is a gap only in most runs", async () => {
+  const times = { fromUs: 1_000_000, wipeUs: 1_000_000 };
+  const line =
+    'tested little: in 3 runs, db kept restarting after lasting damage to its disk by wipe (seed "b/9": TypeError: no such table)';
+  expect(await loopLines({ ...times, runs: 6 })).toEqual([]);
+  expect(await loopLines({ ...times, runs: 6, isVerbose: true })).toEqual([line]);
+  expect(await loopLines({ ...times, runs: 5 })).toEqual([line]);
+});
+
+test("a loop that began before the damage is always reported, with its error and its first plain seed", async () => {
+  expect(await loopLines({ fromUs: 0, wipeUs: 3_000_000, runs: 100 })).toEqual([
+    'tested little: in 3 runs, db crashed in a loop (seed "b/9": TypeError: no such table)',
+  ]);
 });
 
 test("with mustTest, they make a campaign unknown if they are most of its runs", async () => {

@@ -1,5 +1,9 @@
 /** Adds up the restarts of a scenario's hosts, and the runs that passed although they tested little. */
+import { compareSeeds } from "../runs/seed-order.ts";
+import { isAimedRun } from "../search/strategy.ts";
 import type { RunLine } from "../store/run-line.ts";
+
+type LoopExample = { readonly seed: string; readonly error: string };
 
 export type UntestedReport = {
   /** How many runs have at least one of the reasons. */
@@ -8,6 +12,8 @@ export type UntestedReport = {
   readonly reasons: { readonly [reason: string]: number };
   /** The campaign is unknown if these are most of its runs. */
   readonly isStrict: boolean;
+  /** One run for each reason that is a crash loop. */
+  readonly examples?: { readonly [reason: string]: LoopExample };
 };
 
 export type UntestedPart = {
@@ -21,12 +27,13 @@ export type UntestedPart = {
 export class Untested {
   readonly #reasons: Map<string, number> = new Map();
   readonly #restarts: Map<string, number> = new Map();
+  readonly #examples: Map<string, LoopExample> = new Map();
   #runs = 0;
   #isStrict = false;
   /** Null once a run has written, or has not held. */
   #failedWrites: number | null = 0;
 
-  add({ untested, failedWrites, restarts = {}, isCorpus }: RunLine): void {
+  add({ seed, untested, failedWrites, restarts = {}, isCorpus }: RunLine): void {
     for (const [host, count] of Object.entries(restarts))
       this.#restarts.set(host, (this.#restarts.get(host) ?? 0) + count);
     // A repro of the corpus is shrunk to what one failure needed.
@@ -37,10 +44,16 @@ export class Untested {
     this.#runs++;
     this.#isStrict ||= untested.isStrict;
     for (const reason of untested.reasons) this.#reasons.set(reason, (this.#reasons.get(reason) ?? 0) + 1);
+    for (const [reason, error] of Object.entries(untested.errors ?? {})) {
+      const before = this.#examples.get(reason);
+      if (before === undefined || isBetterExample(seed, before.seed)) this.#examples.set(reason, { seed, error });
+    }
   }
 
   report(): UntestedPart {
-    const untested = { runs: this.#runs, reasons: mostFirst(this.#reasons), isStrict: this.#isStrict };
+    const sorted = [...this.#examples].sort(([a], [b]) => (a < b ? -1 : 1));
+    const examples = sorted.length === 0 ? {} : { examples: Object.fromEntries(sorted) };
+    const untested = { runs: this.#runs, reasons: mostFirst(this.#reasons), isStrict: this.#isStrict, ...examples };
     return {
       ...(this.#runs === 0 ? {} : { untested }),
       ...(this.#failedWrites ? { failedWrites: this.#failedWrites } : {}),
@@ -57,6 +70,11 @@ export function mostlyUntested(scenario: UntestedPart & { readonly name: string;
       `${untested.runs} of ${runs} runs of ${name} tested too little: ${Object.keys(untested.reasons).join("; ")}`,
     ];
   return failedWrites === undefined ? [] : [`no write succeeded in any run of ${name} (${failedWrites} invoked)`];
+}
+
+/** The choice does not depend on the order in which runs finish. Aimed runs come last, as `--seed` refuses them. */
+function isBetterExample(seed: string, other: string): boolean {
+  return (Number(isAimedRun(seed)) - Number(isAimedRun(other)) || compareSeeds(seed, other)) < 0;
 }
 
 function mostFirst(counts: ReadonlyMap<string, number>): { [name: string]: number } {

@@ -1,20 +1,23 @@
 /** The lines of a campaign's summary about restarts, and about runs that passed although they tested little. */
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import { neverSentences } from "../../campaign/summary/unexercised.ts";
-import { NO_EFFECT } from "../../run/verdict/untested.ts";
+import { isExpectedInSomeRuns } from "../../run/verdict/untested.ts";
 import { counted, grouped } from "./style.ts";
 
 const REASONS_MAX = 4;
 const HOSTS_MAX = 8;
 
-/** Some seeds draw no fault on purpose, so only most runs without one are a gap. `hasAll`: report those few as well. */
+/** A reason that is expected in some runs is a gap only if most runs have it. With `hasAll`, it is always reported. */
 export function untestedLines(scenarios: readonly ScenarioReport[], hasAll = false): string[] {
   const byReason = new Map<string, { runs: number; names: string[] }>();
   for (const { name, untested, runs: all } of scenarios)
     for (const [reason, runs] of Object.entries(untested?.reasons ?? {})) {
-      if (reason === NO_EFFECT && runs * 2 <= all && !hasAll) continue;
-      const before = byReason.get(reason) ?? { runs: 0, names: [] };
-      byReason.set(reason, { runs: before.runs + runs, names: [...before.names, name] });
+      if (isExpectedInSomeRuns(reason) && runs * 2 <= all && !hasAll) continue;
+      const example = untested?.examples?.[reason];
+      const text =
+        example === undefined ? reason : `${reason} (seed ${JSON.stringify(example.seed)}: ${example.error})`;
+      const before = byReason.get(text) ?? { runs: 0, names: [] };
+      byReason.set(text, { runs: before.runs + runs, names: [...before.names, name] });
     }
   const lines = [...byReason]
     .sort(([, x], [, y]) => y.runs - x.runs)

@@ -98,6 +98,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
       hasFaults: context.settings.hasFaults,
       history,
       exits: control.exits,
+      damageOf: (host) => control.host(host).disk.lastingHarm,
       faults: nemesis.stats(),
       windows,
       verdicts,

@@ -4,6 +4,7 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { writesOf } from "../../checkers/writes.ts";
 import type { Exit } from "../../sim/control.ts";
+import type { LastingHarm } from "../../sim/disk/fault-ledger.ts";
 import type { FaultCounts, FaultWindow, RunResult } from "../result.ts";
 import type { Scenario } from "../scenario.ts";
 
@@ -12,6 +13,7 @@ export type RunFacts = {
   readonly hasFaults: boolean;
   readonly history: readonly HistoryEvent[];
   readonly exits: readonly Exit[];
+  readonly damageOf: (host: string) => readonly LastingHarm[];
   readonly faults: FaultCounts;
   readonly windows: readonly FaultWindow[];
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
@@ -23,9 +25,11 @@ export const SETUP_DONE = "a setup step has finished";
 /** The same for a program that an episode ends between two synchronous statements. */
 export const EPISODE_KILL = "an episode kills it";
 
-export const NO_EFFECT = "no fault had an effect";
+const NO_EFFECT = "no fault had an effect";
+const DAMAGED = "kept restarting after lasting damage to its disk";
 
 const LOOP_EXITS = 3;
+const ERROR_LENGTH_MAX = 160;
 /** An exit this soon after a fault may still be its consequence. */
 const AFTERMATH_US = 2_000_000;
 
@@ -35,20 +39,42 @@ export function untestedIn(
 ): Pick<RunResult, "restarts" | "untested" | "failedWrites"> {
   const exits = facts.exits.filter(({ reason }) => reason !== SETUP_DONE && reason !== EPISODE_KILL);
   const restarts = countByHost(exits);
-  const reasons = facts.isHeld ? reasonsOf(scenario, { ...facts, exits }) : [];
+  const loops = crashLoops({ ...facts, exits });
+  const reasons = facts.isHeld ? reasonsOf(scenario, facts, [...loops.keys()]) : [];
+  const errors = loops.size === 0 ? {} : { errors: Object.fromEntries(loops) };
   const writes = facts.isHeld ? writesOf(facts.history, scenario.floors?.writes) : null;
   return {
     ...(writes === null || writes.hasSucceeded ? {} : { failedWrites: writes.invoked }),
     ...(restarts.size === 0 ? {} : { restarts: Object.fromEntries(restarts) }),
-    ...(reasons.length === 0 ? {} : { untested: { reasons, isStrict: scenario.floors?.mustTest === true } }),
+    ...(reasons.length === 0 ? {} : { untested: { reasons, isStrict: scenario.floors?.mustTest === true, ...errors } }),
   };
 }
 
-function reasonsOf(scenario: Scenario, facts: RunFacts): string[] {
-  const { hasFaults, history, exits, faults, windows, verdicts, counts } = facts;
-  const isUnprovoked = ({ timeUs }: Exit): boolean =>
-    !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US);
-  const looping = [...countByHost(exits.filter(isUnprovoked))].filter(([, count]) => count >= LOOP_EXITS);
+/** Some seeds draw no fault on purpose, and others damage a disk so that its node is right not to start. */
+export function isExpectedInSomeRuns(reason: string): boolean {
+  return reason === NO_EFFECT || reason.includes(DAMAGED);
+}
+
+/** Returns a reason for each host that exited repeatedly while no fault was active, with its last error. */
+function crashLoops({ exits, windows, damageOf }: RunFacts): Map<string, string> {
+  const unprovoked = exits.filter(
+    ({ timeUs }) => !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US),
+  );
+  const loops = new Map<string, string>();
+  for (const [host, count] of countByHost(unprovoked)) {
+    if (count < LOOP_EXITS) continue;
+    const own = unprovoked.filter((exit) => exit.host === host);
+    // Damage does not explain a loop that had begun before it.
+    const damage = damageOf(host).findLast(({ atUs }) => atUs <= own[LOOP_EXITS - 1]!.timeUs);
+    const { error, reason = "exit" } = own.at(-1)!;
+    const what = damage === undefined ? "crashed in a loop" : `${DAMAGED} by ${damage.kind}`;
+    loops.set(`${host} ${what}`, (error ?? reason).slice(0, ERROR_LENGTH_MAX));
+  }
+  return loops;
+}
+
+function reasonsOf(scenario: Scenario, facts: RunFacts, loops: readonly string[]): string[] {
+  const { hasFaults, history, faults, windows, verdicts, counts } = facts;
   const wantsFaults = allKindsOf(scenario.faults).length > 0 && (hasFaults || scenario.floors?.mustTest !== true);
   const isCalm = wantsFaults && Object.values(faults).every(({ effective }) => effective === 0);
   const blind = verdicts.filter(
@@ -61,7 +87,7 @@ function reasonsOf(scenario: Scenario, facts: RunFacts): string[] {
   return [
     ...(gap === null ? [] : [gap]),
     ...(isEarly ? ["no operation completed before the first upgrade"] : []),
-    ...looping.map(([host]) => `${host} crashed in a loop`),
+    ...loops,
     ...(isCalm ? [NO_EFFECT] : []),
     ...blind.map(({ name }) => `the check ${JSON.stringify(name)} saw no data`),
   ];
