@@ -4,8 +4,8 @@ import { CORE_SYSTEMS, coreReporter } from "../report/core-summary.ts";
 import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
 
-/** For each scenario. This range has no run without faults, and every feature of `kv`, `membership` and `balancer`. */
-const SEEDS = { range: "306..313", count: "8" };
+/** Each scenario gets these seeds. */
+const SEEDS = { range: "1..8", count: "8" };
 const BASE = "seedbed";
 
 /** Takes the flags of `campaign`, and differs only in its defaults. */
@@ -35,6 +35,6 @@ export async function startCommand(given: CampaignArguments): Promise<number> {
   ];
   const isPlain = isCore && !args.json && !args.verbose && !args.coverage && special.every((it) => it === undefined);
   if (!isPlain) return campaignCommand(args);
-  const reporter = coreReporter(makeTerminal(args), args.out);
+  const reporter = coreReporter(makeTerminal(args), args.out, hasSeeds);
   return (await campaignWithShrinking(args, [reporter])).exitCode;
 }

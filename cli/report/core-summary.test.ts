@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { coreReporter } from "./core-summary.ts";
 import { line, reportOf } from "./report.fixture.ts";
 
-function printed(lines, verdict: string): string {
+function printed(lines, verdict: string, hasOwnSeeds = false): string {
   let text = "";
   const terminal = {
     out: (more: string) => {
@@ -14,9 +14,10 @@ function printed(lines, verdict: string): string {
     command: (words: string) => `seedbed ${words}`,
     replayCommand: (_repro, scenario: string, seed: string) => `seedbed replay ${scenario} --seed ${seed}`,
   };
-  const reporter = coreReporter(terminal, undefined);
+  const reporter = coreReporter(terminal, undefined, hasOwnSeeds);
   for (const each of lines) reporter.onEvent({ type: "run", line: each, properties: [{ name: "linearizable" }] });
-  reporter.onSummary({ ...reportOf(lines), verdict }, terminal);
+  const corpus = { entries: 0, known: 0, nearRuns: 0, refused: [], skipped: { entries: 2, by: "--seeds 1..8" } };
+  reporter.onSummary({ ...reportOf(lines), verdict, base: null, aimedSkipped: ["kv"], corpus }, terminal);
   return text;
 }
 
@@ -31,4 +32,12 @@ test("a system's row adds up its scenarios, and names only what was checked", ()
 
 test("a failure gets the summary by scenario", () => {
   expect(printed([line("kv", "3", "failed")], "failed")).toContain("tested kv: 1 run, 1 failed");
+});
+
+test("only seeds that the user chose get remarks about the corpus and aimed runs", () => {
+  const lines = [line("kv", "1", "held")];
+  expect(printed(lines, "held")).not.toMatch(/aimed|corpus/);
+  expect(printed(lines, "held", true)).toMatch(
+    /2 entries skipped because of --seeds.*\na range of seeds has no aimed runs/,
+  );
 });

@@ -35,8 +35,11 @@ const LEGEND = [
   "operations: those that succeeded; faults: those that had an effect",
 ];
 
-/** A campaign that does not pass gets the usual summary, which names each scenario. `folder` is that of --out. */
-export function coreReporter(terminal: Terminal, folder: string | undefined): Reporter {
+/**
+ * A campaign that does not pass gets the usual summary, which names each scenario. `folder` is that of --out. Only a
+ * user who has chosen the seeds needs the remarks that exact seeds leave out the corpus and aimed runs.
+ */
+export function coreReporter(terminal: Terminal, folder: string | undefined, hasOwnSeeds = false): Reporter {
   const progress = progressReporter(terminal);
   const checked = new Map(CORE_SYSTEMS.map((system) => [system, new Set<string>()]));
   let sample: RunLine | undefined;
@@ -50,7 +53,8 @@ export function coreReporter(terminal: Terminal, folder: string | undefined): Re
       if (isSample(line) && (sample === undefined || compareSeeds(line.seed, sample.seed) < 0)) sample = line;
     },
     onEnd: progress.onEnd,
-    onSummary: (report, wish) => {
+    onSummary: (whole, wish) => {
+      const report = hasOwnSeeds ? whole : { ...whole, aimedSkipped: [] };
       const { style } = terminal;
       const hasPassed = report.verdict === "held" && report.determinism.differed === 0 && report.interrupted !== true;
       const lines = hasPassed
@@ -60,7 +64,7 @@ export function coreReporter(terminal: Terminal, folder: string | undefined): Re
             ...LEGEND.map((line) => style.dim(line)),
             "",
             ...executedAgain(report),
-            ...(report.base === null ? ["fixed seeds, without the corpus and aimed runs"] : corpusLine(report)),
+            ...(hasOwnSeeds || report.base !== null ? corpusLine(report) : []),
             ...gapLines(report, wish).map((line) => style.yellow(line)),
             `${style.green.bold("held")}: ${countsLine(report)}`,
             "",
