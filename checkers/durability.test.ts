@@ -8,7 +8,6 @@ import { CASES } from "./linearizability/random-cases.fixture.ts";
 import { randomHistory } from "./linearizability/random-history.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
-fc.configureGlobal({ seed: 20_260_101 });
 
 type Given = { f: string; value: PlainJson; call: number; end?: number; output?: PlainJson };
 

@@ -13,7 +13,6 @@ import { detectFormat, readHistory } from "./read-history.ts";
 import { SAMPLES } from "./samples.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
-fc.configureGlobal({ seed: 20_260_101 });
 
 const ETCD = SAMPLES.find(({ model }) => model === "cas-register")!.text(2);
 const KV = SAMPLES.find(({ model }) => model === "kv-append")!.text(2);

@@ -10,7 +10,6 @@ import { randomHistory } from "./random-history.fixture.ts";
 import { sweep } from "../../tests/sweep.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
-fc.configureGlobal({ seed: 20_260_101 });
 
 /** More cases on demand: 100,000 for each algorithm were run once. */
 const GIVEN = Number(process.env["SEEDBED_CASES"] || 0);

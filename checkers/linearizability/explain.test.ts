@@ -10,7 +10,6 @@ import { CASES } from "./random-cases.fixture.ts";
 import { randomHistory } from "./random-history.fixture.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
-fc.configureGlobal({ seed: 20_260_101 });
 
 function write(id: number, input: number, call: number, end: number): Operation {
   return {

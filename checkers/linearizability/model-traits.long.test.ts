@@ -8,7 +8,6 @@ import { randomHistory } from "./random-history.fixture.ts";
 import { sweep } from "../../tests/sweep.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
-fc.configureGlobal({ seed: 20_260_101 });
 
 type AnyModel = Case["model"];
 

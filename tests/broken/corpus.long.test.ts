@@ -211,7 +211,7 @@ test(
       fs.rmSync("corpus", { recursive: true, force: true });
       fs.mkdirSync("corpus");
       fs.writeFileSync(`corpus/${name}`, bytes);
-      const words = ["campaign", "own.scenario.mjs", "--seeds", "1", "-j", "1", "--quiet", "--json"];
+      const words = ["campaign", "own.scenario.mjs", "--seeds", "1", "--base", "b", "-j", "1", "--quiet", "--json"];
       const { code, stderr } = await seedbed(words, { cwd: process.cwd() });
       expect([0, 1, 2, 64], `${bytes.toString("utf8").slice(0, 300)}\n${stderr}`).toContain(code);
       if (code === 64) expect(stderr).toContain(`corpus/${name}`);

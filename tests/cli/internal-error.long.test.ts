@@ -11,6 +11,6 @@ test("an internal error ends the command, although a timer is left", async () =>
     setInterval(() => {}, 1000);
     Date.now = () => { throw new Error("broken"); };`;
   fs.writeFileSync(path.join(cwd, "a.scenario.mjs"), broken);
-  const { code, stderr } = await seedbed(["campaign", "a.scenario.mjs", "--seeds", "1"], { cwd });
+  const { code, stderr } = await seedbed(["campaign", "a.scenario.mjs", "--seeds", "1", "--base", "b"], { cwd });
   expect([code, stderr]).toEqual([EXIT.internal, expect.stringContaining("this is a bug in the tool")]);
 });

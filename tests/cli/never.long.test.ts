@@ -42,7 +42,7 @@ test("one run in which they judged is enough, and the summary names the faults t
 });
 
 test("a scenario with the same error in every run is given up, and the others go on", async () => {
-  const { code, stdout } = await campaign("broken mild", "--seeds 60 --out broken");
+  const { code, stdout } = await campaign("broken mild", "--seeds 60 --base b --out broken");
   const [broken, mild] = reportIn("broken").scenarios;
   expect(code).toBe(1);
   expect(broken).toMatchObject({ hasRepeatedError: true, failed: broken!.runs });

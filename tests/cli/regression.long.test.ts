@@ -109,7 +109,7 @@ test("a known kind neither stops --bail nor sets the exit code, in shards, range
 
 test("a campaign whose runs nearly all end in a known failure is unknown", async () => {
   await keep("always", " --known open", { BUGS: "always" });
-  const { code, vacuous } = await report("--seeds 10", { BUGS: "always" });
+  const { code, vacuous } = await report("--seeds 10 --base b", { BUGS: "always" });
   expect([code, vacuous]).toEqual([2, [expect.stringContaining("10 of 10 runs of two ended in a known failure")]]);
 });
 
@@ -139,10 +139,10 @@ test("a failure that needs a name to be lost after a sync names the disk option,
 test("an entry that cannot run gives exit code 64 and the command that removes it, and the rest runs", async () => {
   await keep("often");
   const env = { BUGS: "none", FAULTS: "power-loss" };
-  const { code, stdout } = await campaign("--seeds 5 --time-limit 10m", env);
+  const { code, stdout } = await campaign("--seeds 5 --base b --time-limit 10m", env);
   expect([code, stdout]).toEqual([64, expect.stringMatching(/^tested two: 6 runs, 1 unknown/m)]);
   expect((await tool(/corpus remove \w+/.exec(stdout)[0])).code).toBe(0);
-  const after = await campaign("--time-limit 10m", env);
+  const after = await campaign("--base b --time-limit 10m", env);
   expect([after.code, after.stdout]).toEqual([
     0,
     expect.stringContaining("the default of 60 seeds ended the campaign"),
@@ -161,15 +161,15 @@ test("entries follow a scenario that moves, and one that is renamed passes only 
   edit("two.mjs", '"two"', '"other"', "other.mjs");
   shell("touch package.json; mkdir sim; mv two.mjs sim/moved.mjs");
   const other = () =>
-    seedbed(["campaign", "other.mjs", "--seeds", "2", "-j", "1", "--json"], { cwd, env: { BUGS: "" } });
+    seedbed(["campaign", "other.mjs", "--seeds", "2", "--base", "b", "-j", "1", "--json"], { cwd, env: { BUGS: "" } });
   expect((await other()).code).toBe(0);
-  const moved = ["campaign", "moved.mjs", "--seeds", "1", "-j", "1", "--no-shrink", "--json"];
+  const moved = ["campaign", "moved.mjs", "--seeds", "1", "--base", "b", "-j", "1", "--no-shrink", "--json"];
   const corpus = async () => JSON.parse((await seedbed(moved, { cwd: path.join(cwd, "sim") })).stdout).corpus;
   expect((await corpus()).failed).toHaveLength(1);
 
   edit("sim/moved.mjs", '"two"', '"three"');
   fs.rmSync(path.join(cwd, "other.mjs"));
-  const { code, stdout } = await tool("campaign sim/moved.mjs --seeds 2 -j 1 --json", { BUGS: "" });
+  const { code, stdout } = await tool("campaign sim/moved.mjs --seeds 2 --base b -j 1 --json", { BUGS: "" });
   const [, command] = /: (mv corpus.two.jsonl corpus.three.jsonl)$/.exec(JSON.parse(stdout).vacuous[0]);
   expect(code).toBe(2);
   shell(`${command}; mv corpus sim`);
@@ -180,12 +180,13 @@ test("entries follow a scenario that moves, and one that is renamed passes only 
 test("a corpus that a scenario left behind still counts, unless another scenario of that name is next to it", async () => {
   await keep("often");
   shell("touch package.json; mkdir old new; cp two.mjs new; mv corpus two.mjs old");
-  const run = async () => JSON.parse((await tool("campaign new/two.mjs --seeds 1 -j 1 --no-shrink --json")).stdout);
+  const run = async () =>
+    JSON.parse((await tool("campaign new/two.mjs --seeds 1 --base b -j 1 --no-shrink --json")).stdout);
   expect((await run()).corpus.entries).toBe(0);
   shell("rm old/two.mjs");
   expect((await run()).corpus.failed).toHaveLength(1);
   shell("mkdir .git; touch new/package.json; mv old/corpus .");
-  const inPackage = await seedbed("campaign two.mjs --seeds 1 -j 1 --no-shrink --json".split(" "), {
+  const inPackage = await seedbed("campaign two.mjs --seeds 1 --base b -j 1 --no-shrink --json".split(" "), {
     cwd: `${cwd}/new`,
   });
   expect(JSON.parse(inPackage.stdout).corpus.failed).toHaveLength(1);
@@ -202,7 +203,7 @@ test("an entry whose check was renamed is not excused by a known failure of its 
     (await tool(`keep ${scenarios[0].failures.find(({ kinds }) => `${kinds}` === "sane: often").repro} --known bug`))
       .code,
   ).toBe(0);
-  expect(await report("--seeds 1", { BUGS: "often" })).toMatchObject({
+  expect(await report("--seeds 1 --base b", { BUGS: "often" })).toMatchObject({
     code: 1,
     corpus: { failed: [{ isNear: false }] },
   });
@@ -218,7 +219,7 @@ test.each([
   edit("two.mjs", 'f: "write", value: random.below(20)', operation);
   edit("two.mjs", "checks:", 'livenessOperations: (process) => [{ process, afterUs: 1, f: "put", value: 9 }], checks:');
   edit("two.mjs", '({ value }) => ({ type: "ok", value })', `({ f }) => ({ type: f === "put" ? "ok" : "${type}" })`);
-  expect(await report("--seeds 1 --corpus-runs 0", { BUGS: "" })).toMatchObject({
+  expect(await report("--seeds 1 --base b --corpus-runs 0", { BUGS: "" })).toMatchObject({
     code: 64,
     corpus: { refused: [{ reason: expect.stringMatching(reason) }] },
   });
@@ -256,15 +257,21 @@ test("a known entry that needs faults excuses no failure that needs none, and mu
   const digests = ({ scenarios }) => scenarios[0].failures.map(({ digest }) => digest);
   expect(one.failureKinds).toMatchObject([{ knownWithFaults: "open" }, { known: "open" }]);
   expect([digests(one).length > 1, digests(three)]).toEqual([true, digests(one)]);
-  const { code, vacuous } = await report("--seeds 2", { BUGS: "" });
+  const { code, vacuous } = await report("--seeds 2 --base b", { BUGS: "" });
   expect([code, vacuous]).toEqual([2, [expect.stringMatching(/corpus fixed \w{8}$/)]]);
 });
 
 test("a time limit cuts the search without changing the exit code, and leaves time to shrink", async () => {
   await keep("often");
-  const cut = await report("--seeds unlimited --time-limit 6s --corpus-runs 1000000", { BUGS: "none" });
+  const clock = { NODE_OPTIONS: `--import=${new URL("counted-clock.mjs", import.meta.url)}` };
+  const cut = await report("--seeds unlimited --base night --time-limit 6s --corpus-runs 1000000", {
+    ...clock,
+    BUGS: "none",
+  });
   expect(cut).toMatchObject({ code: 0, stopped: "time", corpus: { entries: 1, cut: 1 } });
-  expect((await tool("campaign two.mjs -j 1 --seeds unlimited --time-limit 4s --out night")).code).toBe(1);
+  expect(
+    (await tool("campaign two.mjs -j 1 --seeds unlimited --base night --time-limit 4s --out night", clock)).code,
+  ).toBe(1);
   expect(fs.readdirSync(path.join(cwd, "night"), { recursive: true }).join()).toContain("shrunk.json");
   expect((await campaign("--seeds unlimited")).code).toBe(64);
 });

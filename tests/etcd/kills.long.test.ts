@@ -1,9 +1,9 @@
 /** Three members under load, killed at random. `KILLS=100` runs the full length. */
-import { randomInt } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { Random } from "../../sim/random.ts";
 import { seedbed } from "../cli/seedbed.ts";
 import { clientOf, serversOf } from "./served.ts";
 import { until } from "./servers.ts";
@@ -23,11 +23,13 @@ test(
     const clients = members.map(({ url }) => clientOf(url));
     const history: object[] = [];
     const acknowledged: string[] = [];
+    const random = new Random("kills", "victims");
     let isOver = false;
 
     const work = async (worker: number): Promise<void> => {
+      const random = new Random("kills", `worker ${worker}`);
       const client = clients[worker % clients.length]!;
-      for (let turn = 0, process = worker; !isOver; turn++, await sleep(randomInt(30))) {
+      for (let turn = 0, process = worker; !isOver; turn++, await sleep(random.below(30))) {
         // A member that is down would fill the history with writes that were never sent.
         if (!(await client.call("maintenance/status").then(Boolean, () => sleep(100)))) continue;
         const value = `${worker}.${turn}`;
@@ -35,7 +37,7 @@ test(
           .call("kv/put", { key: `own/${value}`, value })
           .then(() => acknowledged.push(`own/${value}`), String);
         const key = `register/${Math.floor(history.length / EVENTS_PER_REGISTER)}`;
-        const f = randomInt(2) === 0 ? "put" : "get";
+        const f = random.below(2) === 0 ? "put" : "get";
         const record = (type: string, shown: string | null): number =>
           history.push({
             index: history.length,
@@ -63,16 +65,16 @@ test(
         const wanted = acknowledged.length + WRITES_MIN;
         await until("the cluster takes writes", () => acknowledged.length >= wanted);
         // Mostly one member, also while it restarts; sometimes a majority or all.
-        const first = randomInt(3);
-        const count = Math.min(KILLS - kills, [1, 1, 1, 1, 1, 2, 3][randomInt(7)]!);
+        const first = random.below(3);
+        const count = Math.min(KILLS - kills, [1, 1, 1, 1, 1, 2, 3][random.below(7)]!);
         const victims = Array.from({ length: count }, (_, i) => members[(first + i) % 3]!);
         // A code would mean that it had ended by itself.
         for (const code of await Promise.all(victims.map((victim) => victim.kill())))
           expect(code, members.map(({ log }) => log).join("")).toBeNull();
         kills += count;
-        await sleep(randomInt(300));
+        await sleep(random.below(300));
         for (const victim of victims) victim.start();
-        if (randomInt(3) > 0) for (const member of members) await member.healthy();
+        if (random.below(3) > 0) for (const member of members) await member.healthy();
       }
       for (const member of members) await member.healthy();
     } finally {

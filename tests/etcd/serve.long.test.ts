@@ -68,18 +68,32 @@ test("etcd3 and the Lock and Election services work at a follower, also when the
   await raw.call("election/resign", { leader: post });
   await expect(second.call("election/leader", { name: "e" })).rejects.toThrow("election: no leader");
 
-  const [renewed, released] = [client.lease(6), client.lease(6)];
+  // The first lease outlasts the test, so a late renewal cannot lose it.
+  const [renewed, released] = [client.lease(600), client.lease(6)];
   const lost: Error[] = [];
   renewed.on("lost", (error) => lost.push(error));
   await renewed.put("renewed").value("x");
   await released.put("released").value("x");
   released.release();
+  const [ID, renewals] = [await renewed.grant(), await client.leaseClient.leaseKeepAlive()];
+  const renew = () => {
+    renewals.write({ ID });
+    return once(renewals, "data");
+  };
+  await renew();
   expect(await leader.kill("SIGTERM")).toBe(0);
   // It has handed over: without that, the next election would be 2 s away.
   expect((await metricsOf(follower.url)) + (await metricsOf(other.url))).toContain("\netcd_server_is_leader 1\n");
   await until("the released lease expires", async () => (await client.get("released")) === null);
-  await sleep(1_000);
+  const secondsLeft = async (): Promise<number> => Number((await client.leaseClient.leaseTimeToLive({ ID })).TTL);
+  await until("a renewal on the same stream extends the lease", async () => {
+    const before = await secondsLeft();
+    if (before > 597) return false;
+    await renew();
+    return (await secondsLeft()) > before;
+  });
   expect([await client.get("renewed").string(), lost]).toEqual(["x", []]);
+  renewals.end();
   await renewed.revoke();
   expect([await client.get("renewed"), seen]).toEqual([null, ["1", "2", "3"]]);
 

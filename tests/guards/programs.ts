@@ -11,23 +11,37 @@ const loose = globalThis as unknown as { [name: string]: (...args: unknown[]) =>
 const wait = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const shape = (value: unknown): string => (Number.isFinite(value) ? "finite" : String(value));
 
-/** Whether a timer of this delay fires before one of 15 ms. */
-async function isAtOnce(delay: unknown): Promise<boolean> {
-  let fired = false;
-  const timer = loose["setTimeout"]!(() => {
-    fired = true;
-  }, delay) as NodeJS.Timeout;
-  await wait(15);
-  clearTimeout(timer);
-  return fired;
+/**
+ * Whether a timer of this delay fires before one of 15 ms. Node reads the clock for each timer, so one that is started
+ * first can only become earlier by a stall. A delay that should be waited for is therefore started second.
+ */
+async function isAtOnce(delay: unknown, order: "first" | "second"): Promise<boolean> {
+  const fired = await orderOf((say) => {
+    const starts = [() => loose["setTimeout"]!(say("given"), delay), () => setTimeout(say("fixed"), 15)];
+    for (const start of order === "first" ? starts : starts.reverse()) start();
+  });
+  return fired === "given fixed";
 }
 
-async function orderOf(schedule: (say: (name: string) => () => void) => void): Promise<string> {
+/** One at a time: Node runs all due timers of one delay together, also before an earlier one of another delay. */
+async function areAtOnce(delays: readonly unknown[], order: "first" | "second"): Promise<boolean[]> {
+  const results = [];
+  for (const delay of delays) results.push(await isAtOnce(delay, order));
+  return results;
+}
+
+/** Resolves when every callback that `schedule` has made was called. */
+function orderOf(schedule: (say: (name: string) => () => void) => void): Promise<string> {
   const order: string[] = [];
-  // From a callback: in a continuation of a promise the microtasks come before the ticks.
-  setTimeout(() => schedule((name) => () => void order.push(name)), 1);
-  await wait(40);
-  return order.join(" ");
+  let expected = 0;
+  return new Promise((resolve) => {
+    const say = (name: string) => {
+      expected++;
+      return () => order.push(name) === expected && resolve(order.join(" "));
+    };
+    // From a callback: in a continuation of a promise the microtasks come before the ticks.
+    setTimeout(() => schedule(say), 1);
+  });
 }
 
 /** What an asynchronous context holds in a callback that `register` hands over. */
@@ -83,9 +97,9 @@ export const PROGRAMS: { readonly [claim: string]: () => unknown } = {
   },
   "delays that Node does not take are 1 ms": async () => {
     const delays = [2 ** 31, 1e12, Infinity, -Infinity, Number.NaN, -10, 0, null, undefined, "x", [], {}, true, "3"];
-    return Promise.all(delays.map(isAtOnce));
+    return areAtOnce(delays, "first");
   },
-  "delays that Node takes are waited for": () => Promise.all(["40", 40.9, [40]].map(isAtOnce)),
+  "delays that Node takes are waited for": () => areAtOnce(["40", 40.9, [40]], "second"),
   "delays that throw": () => outcomeOf(() => loose["setTimeout"]!(() => {}, Symbol("d"))),
   "callbacks that are not functions": async () =>
     Promise.all(
@@ -161,12 +175,14 @@ export const PROGRAMS: { readonly [claim: string]: () => unknown } = {
   },
   "the order of jobs and timers": () =>
     orderOf((say) => {
-      setTimeout(say("late"), 12);
+      const late = setTimeout(say("late"), 12);
       queueMicrotask(say("micro"));
       void Promise.resolve().then(say("then"));
       process.nextTick(say("tick"));
       setTimeout(say("first"), 3);
       setTimeout(say("second"), 3);
+      // A stall since its start would otherwise make it due first.
+      late.refresh();
     }),
   "timers/promises give values": async () => [
     await timersPromises.setTimeout(2, "a"),

@@ -212,11 +212,23 @@ onEachFlavour(({ servers, kind }) => {
     const connections = await Promise.all([0, 1, 2, 3].map(() => a.connect("application")));
     for (const [id, one] of connections.entries())
       await one.query(`BEGIN; INSERT INTO app.items VALUES (${id}, 0, NULL)`);
-    const commits = connections.map((one, i) => sleep(250 * i).then(() => one.query("COMMIT")));
-    const outcomes = Promise.allSettled(commits);
+    const commit = (i: number) => Promise.allSettled([connections[i].query("COMMIT")]);
+    // Two commits come before the closing, one while it waits for them, and one as it ends them.
+    const commits = [commit(0)];
     await until("a commit waits", async () => (await driver.status(a.name)).applied.length > 0);
-    await driver.closeForWrites(on(a));
-    expect((await outcomes).map(({ status }) => status)).not.toContain("fulfilled");
+    commits.push(commit(1));
+    let isClosed = false;
+    const closing = driver.closeForWrites(on(a)).finally(() => {
+      isClosed = true;
+    });
+    const closers = "SELECT ID FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SET GLOBAL read_only%'";
+    await until("the closing has begun", async () => isClosed || (await a.query(closers)).length > 0);
+    commits.push(
+      commit(2),
+      commits[0].then(() => commit(3)),
+    );
+    await closing;
+    expect((await Promise.all(commits)).flat().map(({ status }) => status)).not.toContain("fulfilled");
     expect(await driver.status(a.name)).toMatchObject({ isReadOnly: true, isSemiSync: true });
     for (const one of connections) one.destroy();
   });

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Pool, type PoolResult } from "../../campaign/workers/pool.ts";
 import { RunClock } from "../../campaign/workers/run-clock.ts";
 import { runCampaign } from "../../campaign/run-campaign.ts";
@@ -55,6 +55,16 @@ test("a run that is killed after the time limit is not tried again", async () =>
   const scenarios = await selectScenarios({ arguments: [`${FILE}#sync-loop`] });
   const runs = [{ entry: scenarios[0]!, input: { seed: "bad", settings: { isArmed: true } }, isCorpus: false }];
   const limits = { workers: 1, runMsMax: 1_000, timeLimitMs: 500 };
+  // The campaign's time passes only when the run is being killed, however long its worker took to start.
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const killing = vi.spyOn(RunClock.prototype, "advice").mockImplementation(() => {
+    vi.advanceTimersByTime(limits.timeLimitMs);
+    return [];
+  });
+  onTestFinished(() => {
+    killing.mockRestore();
+    vi.useRealTimers();
+  });
   const { report } = await runCampaign({ scenarios, runs, base: null, seedsText: "bad", store: null, ...limits });
   expect(report.scenarios[0]?.unknowns[0]?.reason).toMatch(/^killed: time, with no time to try again/);
 });

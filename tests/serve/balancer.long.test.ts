@@ -135,8 +135,7 @@ test("registrations survive a kill, and neither draining nor SIGTERM cuts an ope
   const { node, backend, port, target } = await startOne();
   await node.stop("SIGKILL");
   await node.start();
-  await sleep(500);
-  expect(await echo(port)).toBe(backend.port);
+  await expect.poll(() => echo(port), SOON).toBe(backend.port);
   const { socket } = await hold(port);
   expect(await node.ask("PUT", target, { weight: -1 })).toMatchObject({ status: 400 });
   await node.ask("PUT", target, { weight: 0 });

@@ -10,8 +10,6 @@ import { dequeByValues } from "./deque.ts";
 import { findMisplaced, type SearchRest } from "./special.ts";
 import { sweep } from "../../../tests/sweep.ts";
 
-fc.configureGlobal({ seed: 20_260_101 });
-
 /** More cases on demand: 25,000 of each mix were run once. */
 const RUNS = Number(process.env["SEEDBED_CASES"] || 0) || sweep(250, 1000);
 

@@ -4,7 +4,6 @@ import type { Operation, PlainJson } from "../../history.ts";
 import { checkLease } from "./lease.ts";
 
 // The cases are the same in every run: a test that fails only now and then tells nobody anything.
-fc.configureGlobal({ seed: 20_260_101 });
 
 type Drawn = { process: number; call: number; took: number; lasts: number; releaseAfter: number; releaseTook: number };
 
