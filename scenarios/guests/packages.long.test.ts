@@ -7,7 +7,7 @@ import { repository } from "../../tests/docs/pages.ts";
 import { campaign } from "../../tests/guests/campaign.fixture.ts";
 import { install } from "../../tests/guests/install.fixture.ts";
 import { sendEach } from "../../tests/guests/raw.fixture.ts";
-import { freePort } from "../../tests/ports.ts";
+import { stablePort } from "../../tests/ports.ts";
 import { expectRestartAfterFailures } from "../../tests/guests/pg-failures.fixture.ts";
 import { expectSeparateSessions } from "../../tests/guests/pg-sessions.fixture.ts";
 import { sweep } from "../../tests/sweep.ts";
@@ -94,7 +94,7 @@ test.each([
   const options = {
     cwd: repository,
     encoding: "utf8",
-    env: { PORT: String(await freePort()) },
+    env: { PORT: String(await stablePort()) },
     timeout: 60_000,
   } as const;
   const confirm = (...flags: string[]): string =>

@@ -10,14 +10,14 @@ import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/proje
 import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { debug } from "../cli/debugger.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { lastingPort, until } from "../etcd/servers.ts";
+import { until } from "../etcd/servers.ts";
 import { canIsolate } from "../live/live.fixture.ts";
-import { freePort } from "../ports.ts";
 import { gatewayExample } from "./gateway.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
 import { recordExample } from "./record.ts";
 import { libraryExamples, serveExample, serveRangesExample, serveSqlExample, supervisorExample } from "./servers.ts";
+import { stablePort } from "../ports.ts";
 
 export type Feature = (project: Project) => Promise<void>;
 
@@ -38,7 +38,7 @@ export const DASHBOARD: string = [
 
 /** Starts redis-server for the current test, and returns its URL. */
 export async function startRedis(project: Project): Promise<string> {
-  const port = await freePort();
+  const port = await stablePort();
   const words = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", ""];
   const server = spawn("redis-server", words, { cwd: project.folder, stdio: ["ignore", "pipe", "ignore"] });
   onTestFinished(() => void server.kill("SIGKILL"));
@@ -195,7 +195,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   // The example of serve-etcd.md, on ports that no other etcd has.
   serveEtcd: async (project) => {
-    const [client, peer] = [await lastingPort(), await lastingPort()].map((port) => `http://127.0.0.1:${port}`);
+    const [client, peer] = [await stablePort(), await stablePort()].map((port) => `http://127.0.0.1:${port}`);
     const { text } = blocksOf(readPage("docs/systems/serve-etcd.md"))[0]!;
     const [start, ...commands] = text.trimEnd().split("\n");
     const server = start!.replace(/^npx | &.*/g, "");
@@ -222,14 +222,14 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   ranges: async (project) => {
     const { text } = blocksOf(readPage("docs/systems/ranges.md")).find(({ info }) => info === "js store.mjs")!;
     const own = project.at("ranges");
-    own.write({ "store.mjs": text.replace("7400", `${await lastingPort()}`) });
+    own.write({ "store.mjs": text.replace("7400", `${await stablePort()}`) });
     expect(await own.expect("node store.mjs")).toBe("true 100000 0 uploaded\n");
     expect(await own.expect("node store.mjs")).toBe("false 100000 1 uploaded\n");
   },
   transactions: async (project) => {
     const { text } = blocksOf(readPage("docs/systems/transactions.md")).find(({ info }) => info === "js transfer.mjs")!;
     const own = project.at("transactions");
-    own.write({ "transfer.mjs": text.replace("7400", `${await lastingPort()}`) });
+    own.write({ "transfer.mjs": text.replace("7400", `${await stablePort()}`) });
     expect(await own.expect("node transfer.mjs")).toBe("account/ann 90\naccount/bob 10\n");
     expect(await own.expect("node transfer.mjs")).toBe("account/ann 80\naccount/bob 20\n");
     const locking = blocksOf(readPage("docs/systems/locks.md")).find(({ info }) => info === "js withdraw.mjs")!;

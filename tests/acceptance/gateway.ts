@@ -3,8 +3,9 @@ import { once } from "node:events";
 import * as net from "node:net";
 import { expect, onTestFinished } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { ETCD, lastingPort, Servers, until } from "../etcd/servers.ts";
+import { ETCD, Servers, until } from "../etcd/servers.ts";
 import type { Project } from "./project.ts";
+import { stablePort } from "../ports.ts";
 
 const LIBRARY_PROGRAM = `import { startGateway } from "seedbed/gateway";
 const any = { host: "127.0.0.1", port: 0 };
@@ -18,7 +19,7 @@ export async function gatewayExample(project: Project): Promise<void> {
   const servers = new Servers(ETCD);
   onTestFinished(() => servers.remove());
   const [etcd] = await servers.found(1);
-  const ports = { 2379: etcd.port, 4000: await lastingPort(), 4001: await lastingPort(), 8000: await lastingPort() };
+  const ports = { 2379: etcd.port, 4000: await stablePort(), 4001: await stablePort(), 8000: await stablePort() };
   const blockOf = (info: string): string =>
     blocksOf(readPage("docs/systems/gateway.md"))
       .find((block) => block.info === info)!

@@ -5,8 +5,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { readMarkdown, writeMarkdown } from "../../systems/organizer/node/markdown.ts";
 import { OUTLINES } from "../../systems/organizer/node/outlines.fixture.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { lastingPort } from "../etcd/servers.ts";
 import { Project } from "./project.ts";
+import { stablePort } from "../ports.ts";
 
 const TIMEOUT_MS = 300_000;
 const WAIT = { timeout: 60_000, interval: 50 };
@@ -105,7 +105,7 @@ test("a copied directory and a new one edit offline, connect and converge", { ti
   project.write({ "plan.md": "- buy milk today\n- x\n- y\n- old\n", key, other });
   await organize("import plan.md -d desk");
   await project.expect("cp -r desk lap");
-  const port = await lastingPort();
+  const port = await stablePort();
   const peer = `--peer ${port} --cluster-key-file key`;
   const lap = await start("lap", `lap ${peer}`);
   await lap.press(

@@ -5,11 +5,11 @@ import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { collectParts } from "../../cli/report/collect-parts.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { lastingPort } from "../etcd/servers.ts";
 import { plainEnv, repository } from "../package/pack.ts";
 import { FEATURES } from "./features.ts";
 import { lazyProject, Project, tarball } from "./project.ts";
 import { seeded } from "./seeded.ts";
+import { stablePort } from "../ports.ts";
 
 const project = Project.create();
 const withVitest = lazyProject("vitest-4");
@@ -196,7 +196,7 @@ test("the examples of the library page pass against the package", () => {
 
 test("seedbed/etcd runs the example of etcd.md, and serve etcd names the package that it lacks", async () => {
   const { text } = blocksOf(readPage("docs/systems/etcd.md")).find(({ info }) => info === "js etcd.mjs")!;
-  const [peer, client] = [`${await lastingPort()}`, `${await lastingPort()}`];
+  const [peer, client] = [`${await stablePort()}`, `${await stablePort()}`];
   project.write({ "etcd.mjs": text.replaceAll("23800", peer).replaceAll("23790", client) });
   expect(await project.run("node etcd.mjs")).toMatchObject({ code: 0, stdout: "hello\n" });
   expect(await project.expect("seedbed serve etcd", 64)).toContain("npm install --save-dev @grpc/grpc-js@1");

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { freePorts } from "../supervisor/supervised.fixture.ts";
 import { Project } from "./project.ts";
+import { stablePort } from "../ports.ts";
 
 const project = Project.create();
 beforeAll(() => project.addSeedbed(), 600_000);
@@ -55,7 +55,7 @@ test("the counter has fewer than 60 lines, passes its campaign, and fails with i
 
 test("the counter runs as three processes, and survives kills", async () => {
   const folder = filesOf("docs/simulation/replication.md", "processes");
-  const base = await freePorts(6);
+  const base = await stablePort(6);
   folder.write({
     "counter.mjs": folder.read("counter.mjs").replace(/= 700([01]);/g, (_, i) => `= ${base + Number(i)};`),
   });

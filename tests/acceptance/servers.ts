@@ -1,9 +1,10 @@
 /** The examples of the pages about the servers, with free ports in place of theirs. */
 import { expect } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { runNode, serving, stablePort } from "../serve/servers.fixture.ts";
-import { freePorts, memberPids } from "../supervisor/supervised.fixture.ts";
+import { runNode, serving } from "../serve/servers.fixture.ts";
+import { memberPids } from "../supervisor/supervised.fixture.ts";
 import type { Project } from "./project.ts";
+import { stablePort } from "../ports.ts";
 
 function blockOf(page: string, info: string): string {
   return blocksOf(readPage(page)).find((block) => block.info === info)!.text;
@@ -43,7 +44,7 @@ async function runExample(project: Project, name: string, program?: string): Pro
 
 /** The example of serve-supervisor.md. */
 export async function supervisorExample(project: Project): Promise<void> {
-  const http = await freePorts(5);
+  const http = await stablePort(5);
   const script = blockOf("docs/systems/serve-supervisor.md", "sh long").replace(/\b(7580|24\d\d)\b/g, (port) =>
     String(port === "7580" ? http : http + Number(port) - 2_478),
   );

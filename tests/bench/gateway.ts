@@ -6,9 +6,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as http from "node:http";
 import * as path from "node:path";
-import { lastingPort, Servers, until } from "../etcd/servers.ts";
+import { Servers, until } from "../etcd/servers.ts";
 import { builtMain } from "./built.ts";
 import { headline, median, row } from "./measure.ts";
+import { stablePort } from "../ports.ts";
 
 const STREAMS = 32;
 const ROUNDS = 5;
@@ -120,10 +121,10 @@ export async function benchGateway(): Promise<void> {
   try {
     const [member] = await etcd.found(1);
     const [events, config, proxy, port] = [
-      await lastingPort(),
-      await lastingPort(),
-      await lastingPort(),
-      await lastingPort(),
+      await stablePort(),
+      await stablePort(),
+      await stablePort(),
+      await stablePort(),
     ];
     await once(target.listen(port, "127.0.0.1"), "listening");
     const flags = [

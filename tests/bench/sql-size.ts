@@ -6,7 +6,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { builtMain } from "./built.ts";
-import { freePort } from "../ports.ts";
+import { stablePort } from "../ports.ts";
 import { type SqlProcess, startSql } from "../sql/server.fixture.ts";
 import { headline, type row } from "./measure.ts";
 import { processorUs, psql } from "./sql/tpcb.ts";
@@ -62,14 +62,14 @@ export async function measureCatchUp(main: string, megabytes: number, print: typ
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-ranges-"));
   const started: Process[] = [];
   try {
-    const [peer, http] = [await freePort(), await freePort()];
+    const [peer, http] = [await stablePort(), await stablePort()];
     const first = await startNode(started, main, `${directory}/a`, [`--listen-peer=${peer}`, `--listen-http=${http}`]);
     const server = await startSql({ main, directory, flags: ["--join", `${peer}`] });
     started.push(server);
     const rows = await load(server, megabytes);
     await longestPause(first);
     const startMs = performance.now();
-    const flags = [`--listen-peer=${await freePort()}`, `--listen-http=${await freePort()}`, `--join=${peer}`];
+    const flags = [`--listen-peer=${await stablePort()}`, `--listen-http=${await stablePort()}`, `--join=${peer}`];
     const second = await startNode(started, main, `${directory}/b`, flags);
     await longestPause(second);
     let ranges: { voters: string[] | null }[] = [];

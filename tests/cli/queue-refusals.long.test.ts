@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { expect, test } from "vitest";
-import { freePort } from "../ports.ts";
+import { stablePort } from "../ports.ts";
 import { redisAt } from "./redis-server.ts";
 import { type Options, type ProcessResult, seedbed, temporaryFolder } from "./seedbed.ts";
 
@@ -18,7 +18,7 @@ const ENCODED = encodeURIComponent(SECRET);
 type Server = { readonly port: number; readonly url: string; readonly cli: (...words: string[]) => string };
 
 async function server(...flags: string[]): Promise<Server> {
-  const port = await freePort();
+  const port = await stablePort();
   await redisAt(port, temporaryFolder(), ["--appendonly", "no", ...flags]);
   const cli = (...words: string[]): string =>
     execFileSync("redis-cli", ["-p", `${port}`, ...words], { encoding: "utf8" }).trim();
@@ -76,7 +76,7 @@ test.concurrent("a refused login or database is reported without the password", 
 });
 
 test.concurrent("Redis Cluster is refused", async () => {
-  const { url } = await server("--cluster-enabled", "yes", "--cluster-port", `${await freePort()}`);
+  const { url } = await server("--cluster-enabled", "yes", "--cluster-port", `${await stablePort()}`);
   await expectRefusal(withQueue(WORK, url), "is a Redis Cluster");
   await expectRefusal(withQueue(CAMPAIGN, `${url}/1`), "is a Redis Cluster");
 });

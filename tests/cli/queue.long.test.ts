@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { freePort } from "../ports.ts";
+import { stablePort } from "../ports.ts";
 import { redisAt, start } from "./redis-server.ts";
 import { main, seedbed, temporaryFolder } from "./seedbed.ts";
 import { failuresIn, linesIn, reportIn } from "./stored.ts";
@@ -42,7 +42,7 @@ test("three workers equal the campaign in one piece, though they, Redis and the 
 async function campaignUnderKills(cwd: string, before: number): Promise<number> {
   const data = path.join(cwd, "redis");
   fs.mkdirSync(data);
-  const port = await freePort();
+  const port = await stablePort();
   const queue = ["--queue", `redis://127.0.0.1:${port}`];
   const tool = (...words: string[]): ChildProcess => start(process.execPath, [...main(), ...words, ...queue], cwd);
   let redis = await redisAt(port, data);
@@ -113,7 +113,7 @@ async function rig(fields: string = ""): Promise<Rig> {
     let runs = 0;
     export const odd = scenario({ ...base, ${fields} });`;
   fs.writeFileSync(path.join(cwd, "odd.ts"), source);
-  const port = await freePort();
+  const port = await stablePort();
   const flags = ["--queue", `redis://127.0.0.1:${port}`, "--workers", "1"];
   const campaign = ["campaign", "odd.ts", "--no-shrink", "--out", "out", ...flags];
   return { cwd, port, redis: await redisAt(port, cwd), campaign, work: ["work", ...flags] };
@@ -169,7 +169,7 @@ test("a worker that starts while Redis restarts waits for it", async () => {
 });
 
 test.concurrent("an address where nobody answers is given up, or left by Ctrl-C", async () => {
-  const work = ["work", "--queue", `redis://127.0.0.1:${await freePort()}`];
+  const work = ["work", "--queue", `redis://127.0.0.1:${await stablePort()}`];
   expect(await seedbed(work, { cwd: folder, onErr: (_text, kill) => kill("SIGINT") })).toMatchObject({ code: 130 });
   expect(await seedbed(work, { cwd: folder })).toMatchObject({
     code: 64,

@@ -12,7 +12,7 @@ import { createManager } from "../../systems/mysql/index.ts";
 import { fileStore } from "../../systems/mysql/node/index.ts";
 import { startReplica } from "../../systems/raft/index.ts";
 import { until } from "../etcd/servers.ts";
-import { freePort } from "../ports.ts";
+import { stablePort } from "../ports.ts";
 import { BLINK_OPTIONS, LSM_OPTIONS, readBlink, readLsm } from "./engine-samples.ts";
 
 const SAMPLES = path.join(import.meta.dirname, "fixtures/27e29984");
@@ -49,7 +49,7 @@ test("a replicated state machine has its snapshot and its log", async () => {
   const opened = await openHost({ directory: copyOf("replica"), name: "n1", address: "127.0.0.1" });
   try {
     const machine = { initial: (): number[] => [], apply: (state: number[], item: number) => state.push(item) };
-    const replica = await startReplica(opened.host, { members: ["n1"], port: await freePort(), ...machine });
+    const replica = await startReplica(opened.host, { members: ["n1"], port: await stablePort(), ...machine });
     expect(await until("it leads", () => replica.read((state) => [...state]))).toEqual(EXPECTED.replica);
   } finally {
     await opened.close();

@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { CALM, clientOf, type Etcdctl, etcdctl, serversOf } from "./served.ts";
-import { ETCD, lastingPort, type Member, type Servers, until } from "./servers.ts";
+import { ETCD, type Member, type Servers, until } from "./servers.ts";
+import { stablePort } from "../ports.ts";
 
 class Session {
   /** Each command and its output, with names in place of ids and ports. */
@@ -220,7 +221,7 @@ async function members(session: Session): Promise<void> {
   await session.run(`member update ${id} --peer-urls ${session.leader.peerUrl}`);
   await session.run(`member update 99 --peer-urls http://127.0.0.1:1`);
   await added.kill();
-  added.peerPort = await lastingPort();
+  added.peerPort = await stablePort();
   session.meet(added, "added");
   session.name(`127.0.0.1:${added.peerPort}`, "moved:peer");
   await session.run(`member update ${id} --peer-urls ${added.peerUrl}`);

@@ -15,7 +15,8 @@ import { decodeBytes, encodeBytes } from "../../systems/etcd/protobuf.ts";
 import { grpcFrame, replyOf } from "../../cli/targets/etcd/grpc-client.ts";
 import { statusOf } from "../http-status.ts";
 import { CALM, clientOf, etcdctl, serversOf } from "./served.ts";
-import { type Flags, lastingPort, listOf, type Member, until } from "./servers.ts";
+import { type Flags, listOf, type Member, until } from "./servers.ts";
+import { stablePort } from "../ports.ts";
 
 const RANGE = "/etcdserverpb.KV/Range";
 const rangeOf = (key: string): Buffer => grpcFrame(encodeBytes("RangeRequest", make("RangeRequest", { key })));
@@ -158,7 +159,7 @@ test("a start that fails gives one message, and changes nothing on disk", async 
 
 test("bad requests are refused and slow clients are cut off, while another client is served", async () => {
   const servers = serversOf();
-  const metricsUrl = `http://127.0.0.1:${await lastingPort()}`;
+  const metricsUrl = `http://127.0.0.1:${await stablePort()}`;
   const [member] = (await servers.found(1, { "grpc-keepalive-timeout": "3s", "listen-metrics-urls": metricsUrl })) as [
     Member,
   ];

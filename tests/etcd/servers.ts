@@ -1,12 +1,11 @@
 /** Members of `seedbed serve etcd` or of etcd itself, as processes on loopback. Both take the same flags. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import * as net from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { stablePort } from "../ports.ts";
 
 export type Flags = { readonly [name: string]: string | number };
 
@@ -28,20 +27,6 @@ export async function until<T>(
     }
   }
   throw new Error(`Gave up waiting until ${what}.`, { cause });
-}
-
-const taken = new Set<number>();
-
-/** Below the range of outgoing connections, one of which could take the port while its member restarts. */
-export async function lastingPort(): Promise<number> {
-  for (;;) {
-    const port = randomInt(12_000, 22_000);
-    if (taken.has(port)) continue;
-    taken.add(port);
-    const server = net.createServer().listen(port, "127.0.0.1");
-    const isFree = await once(server, "listening").then(Boolean, () => false);
-    if (isFree) return await new Promise((resolve) => server.close(() => resolve(port)));
-  }
 }
 
 export class Member {
@@ -124,7 +109,7 @@ export class Servers {
   /** It is not started. */
   async add(): Promise<Member> {
     const directory = path.join(this.folder, `n${this.members.length + 1}`);
-    const member = new Member(this.#command, directory, await lastingPort(), await lastingPort());
+    const member = new Member(this.#command, directory, await stablePort(), await stablePort());
     this.members.push(member);
     return member;
   }

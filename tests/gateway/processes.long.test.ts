@@ -8,12 +8,13 @@ import { CloudEvent, emitterFor, HTTP, httpTransport, Mode } from "cloudevents";
 import { expect, onTestFinished, test } from "vitest";
 import { main, seedbed } from "../cli/seedbed.ts";
 import { CALM, serversOf } from "../etcd/served.ts";
-import { ETCD, lastingPort } from "../etcd/servers.ts";
+import { ETCD } from "../etcd/servers.ts";
 import { runNode, SOON, serving, temporaryFolder } from "../serve/servers.fixture.ts";
 import { Client, Functions, idsOf } from "./clients.ts";
+import { stablePort } from "../ports.ts";
 
 async function startProcess(etcd: string) {
-  const [events, config] = [await lastingPort(), await lastingPort()];
+  const [events, config] = [await stablePort(), await stablePort()];
   const flags = {
     etcd,
     "listen-events": events,
@@ -127,7 +128,7 @@ test("both ports serve HTTPS, and a function may have an https URL", async () =>
   const subject = "-subj /CN=test -addext subjectAltName=IP:127.0.0.1";
   await run("openssl", `req -x509 -newkey ed25519 -nodes -days 1 ${subject} -out ${cert} -keyout ${key}`);
   const [member] = await serversOf(ETCD).found(1);
-  const [events, config, port] = [await lastingPort(), await lastingPort(), await lastingPort()];
+  const [events, config, port] = [await stablePort(), await stablePort(), await stablePort()];
   const pem = { cert: fs.readFileSync(cert), key: fs.readFileSync(key) };
   const server = https.createServer(pem, (_request, response) => response.end("secure")).listen(port, "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
@@ -155,7 +156,7 @@ test("a malformed flag exits with 64, and a port in use with 69", async () => {
     "--etcd",
     taken.url,
     "--listen-events",
-    `${await lastingPort()}`,
+    `${await stablePort()}`,
     "--listen-config",
     new URL(taken.url).port,
   ];

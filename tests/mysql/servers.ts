@@ -7,8 +7,9 @@ import * as path from "node:path";
 import { type Connection, createConnection } from "mysql2/promise";
 import type { MariadbOptions } from "../../systems/mysql/node/index.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
-import { lastingPort, until } from "../etcd/servers.ts";
+import { until } from "../etcd/servers.ts";
 import { FLAVOURS, type Flavour } from "./flavours.ts";
+import { stablePort } from "../ports.ts";
 
 export const OPTIONS: MariadbOptions = {
   database: "app",
@@ -142,7 +143,7 @@ export class Servers {
     if (!fs.existsSync(this.#template)) this.#install();
     const servers: Server[] = [];
     while (servers.length < count) {
-      const port = await lastingPort();
+      const port = await stablePort();
       const directory = path.join(this.folder, `server-${port}`);
       fs.cpSync(this.#template, directory, { recursive: true });
       // Each MySQL server makes its own UUID.

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import * as net from "node:net";
 import { encode } from "../../servers/redis/emulator/reply.ts";
 import { repository } from "../docs/pages.ts";
-import { freePort } from "../ports.ts";
+import { stablePort } from "../ports.ts";
 
 /** A reply with the mark of its type in front: "$text", ":1", ["*", …items]. */
 export type Answer = string | Answer[];
@@ -17,7 +17,7 @@ const PROGRAMS = {
 };
 
 export async function startServer(kind: "redis" | "emulator", ...flags: string[]): Promise<Server> {
-  const port = await freePort();
+  const port = await stablePort();
   const [program, ...args] = [...PROGRAMS[kind], "--port", String(port), ...flags];
   const child = spawn(program!, args, { cwd: repository, stdio: ["ignore", "pipe", "inherit"] });
   const closed = once(child, "close");

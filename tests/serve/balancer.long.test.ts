@@ -5,7 +5,8 @@ import * as net from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { Node, namesOf, runNode, SOON, stablePort } from "./servers.fixture.ts";
+import { Node, namesOf, runNode, SOON } from "./servers.fixture.ts";
+import { stablePort } from "../ports.ts";
 
 /** Sends its port, then echoes. */
 async function startBackend() {

@@ -11,7 +11,8 @@ import { CALM, clientOf, serversOf } from "../etcd/served.ts";
 import { listOf } from "../etcd/servers.ts";
 import { startSql } from "../sql/server.fixture.ts";
 import { Supervised } from "../supervisor/supervised.fixture.ts";
-import { Node, namesOf, runServe, SOON, stablePort, temporaryFolder } from "./servers.fixture.ts";
+import { Node, namesOf, runServe, SOON, temporaryFolder } from "./servers.fixture.ts";
+import { stablePort } from "../ports.ts";
 
 const REFUSED = "do not have the same cluster key";
 

@@ -6,7 +6,8 @@ import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../systems/ranges/node/index.ts";
 import * as wire from "../../systems/sql/wire/client.fixture.ts";
-import { Node, type Running, runServe, SOON, serving, stablePort, temporaryFolder } from "./servers.fixture.ts";
+import { Node, type Running, runServe, SOON, serving, temporaryFolder } from "./servers.fixture.ts";
+import { stablePort } from "../ports.ts";
 
 /** A server with this environment believes that its disk is full while `fill` is in effect. */
 function fillableDisk() {

@@ -7,7 +7,8 @@ import { expect, inject, onTestFinished, test } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { connect, PREFIXES, RangesError, wholeKey } from "../../systems/ranges/node/index.ts";
 import { Bank } from "./bank.fixture.ts";
-import { Node, namesOf, runServe, SOON, stablePort, temporaryFolder } from "./servers.fixture.ts";
+import { Node, namesOf, runServe, SOON, temporaryFolder } from "./servers.fixture.ts";
+import { stablePort } from "../ports.ts";
 
 const KILLS = Number(process.env["SEEDBED_RANGES_KILLS"] ?? 8);
 

@@ -8,7 +8,8 @@ import * as path from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 import { statusOf } from "../http-status.ts";
-import { Node, runServe, stablePort, temporaryFolder } from "./servers.fixture.ts";
+import { Node, runServe, temporaryFolder } from "./servers.fixture.ts";
+import { stablePort } from "../ports.ts";
 
 /** Every name, modification time and content below a folder. */
 function imageOf(folder: string): string[] {

@@ -2,31 +2,14 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import * as net from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, inject, onTestFinished } from "vitest";
 import "../cli/compiled.ts";
+import { stablePort } from "../ports.ts";
 
 /** For `expect.poll`. Generous, because the machine may be loaded. */
 export const SOON = { timeout: 60_000, interval: 100 };
-
-let nextPort = 11_000 + (process.pid % 200) * 100;
-
-/** Below the ephemeral range, so that no outgoing connection takes it while its server is down. */
-export async function stablePort(): Promise<number> {
-  for (;;) {
-    const port = nextPort++;
-    const server = net.createServer().listen(port, "127.0.0.1");
-    const isFree = await once(server, "listening").then(
-      () => true,
-      () => false,
-    );
-    if (!isFree) continue;
-    await new Promise((resolve) => server.close(resolve));
-    return port;
-  }
-}
 
 export function temporaryFolder(): string {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-serve-"));

@@ -5,9 +5,10 @@ import * as path from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { install } from "../guests/install.fixture.ts";
-import { Node, runServe, stablePort, temporaryFolder } from "../serve/servers.fixture.ts";
+import { Node, runServe, temporaryFolder } from "../serve/servers.fixture.ts";
 import { postgresProgram } from "./postgres.fixture.ts";
 import { type SqlProcess, type SqlProcessOptions, startSql } from "./server.fixture.ts";
+import { stablePort } from "../ports.ts";
 
 const run = promisify(execFile);
 /** SASLprep changes it, and not every client applies that. */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { freePort } from "../ports.ts";
+import { stablePort } from "../ports.ts";
 
 export type Postgres = {
   readonly port: number;
@@ -41,7 +41,7 @@ export async function startPostgres(settings: { readonly [name: string]: string 
   const flags = ["--locale=C", "--encoding=UTF8", "--auth=trust", "--username=postgres", "--no-sync"];
   execFileSync(postgresProgram("initdb"), ["-D", directory, ...flags], { ...options, stdio: "pipe" });
 
-  const port = await freePort();
+  const port = await stablePort();
   const all = { listen_addresses: "127.0.0.1", unix_socket_directories: "", port, fsync: "off", ...settings };
   const given = Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
   const server = spawn(postgresProgram("postgres"), ["-D", directory, ...given], {

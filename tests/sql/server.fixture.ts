@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { ownProgram } from "../../runtime/spawn.ts";
-import { freePort } from "../ports.ts";
+import { stablePort } from "../ports.ts";
 
 export type SqlProcess = {
   readonly port: number;
@@ -29,7 +29,7 @@ export type SqlProcessOptions = {
 
 export async function startSql(options: SqlProcessOptions = {}): Promise<SqlProcess> {
   const { main, flags = [], directory = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-sql-")) } = options;
-  const port = await freePort();
+  const port = await stablePort();
   const program = main === undefined ? ownProgram("../../cli/main", import.meta.url) : [main];
   const words = ["serve", "sql", `--listen=${port}`, ...(flags.includes("--join") ? [] : [`--data-dir=${directory}`])];
   const env = { ...process.env, SEEDBED_SQL_PASSWORD: undefined, ...options.env };

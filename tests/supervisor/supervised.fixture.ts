@@ -4,9 +4,9 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { onTestFinished } from "vitest";
-import { requireFree } from "../../systems/supervisor/node/addresses.ts";
 import { main, temporaryFolder } from "../cli/seedbed.ts";
-import { lastingPort, until } from "../etcd/servers.ts";
+import { until } from "../etcd/servers.ts";
+import { stablePort } from "../ports.ts";
 
 export type StatusMember = { name: string; url: string; pid: number; directory: string };
 export type Status = {
@@ -16,14 +16,6 @@ export type Status = {
   members: StatusMember[];
   endpoints: string[];
 };
-
-export function freePorts(count: number): Promise<number> {
-  return until("ports are free", async () => {
-    const first = await lastingPort();
-    await requireFree(Array.from({ length: count }, (_, i) => ({ host: "127.0.0.1", port: first + i })));
-    return first;
-  });
-}
 
 /** The members whose data is below this folder. */
 export function memberPids(folder: string): number[] {
@@ -54,7 +46,7 @@ export class Supervised {
   }
 
   static async create(...flags: string[]): Promise<Supervised> {
-    const supervised = new Supervised((await freePorts(5)) + 1, flags);
+    const supervised = new Supervised((await stablePort(5)) + 1, flags);
     onTestFinished(async () => {
       await supervised.kill();
       for (const pid of memberPids(supervised.folder)) process.kill(pid, "SIGKILL");
