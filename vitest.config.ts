@@ -4,12 +4,14 @@ import { runsGuests } from "./runtime/guests/majors.ts";
 import { SOURCE_FOLDERS } from "./runtime/layers.ts";
 import { engineFlags } from "./runtime/spawn.ts";
 import { DECLARATIONS } from "./systems/declarations.ts";
-import { SlowestFirst } from "./tests/setup/sequencer.ts";
+import { Audit } from "./tests/schedule/audit.ts";
+import { CostRecorder } from "./tests/schedule/costs.ts";
+import { SlowestFirst } from "./tests/schedule/sequencer.ts";
 
 const HEAP_MB = 4_096;
 
 const folders = `{${SOURCE_FOLDERS.join(",")},tests}`;
-/** `npm run test:long`: what takes many seconds and seldom guards a change. */
+/** `npm run test:long`: what takes many seconds. tests/schedule/schedule.tsv has when CI runs each file. */
 const long = "**/*.long.test.ts";
 /** Packages bring tests of their own. */
 const foreign = "**/node_modules/**";
@@ -62,7 +64,7 @@ const source = String.raw`.*(?<!\.test|\.fixture)\.(ts|mjs)$`;
  * and turns each use of an imported name into the call of a getter.
  */
 const native = {
-  setupFiles: ["tests/setup/native.ts"],
+  setupFiles: ["tests/setup/native.ts", "tests/setup/seed.ts"],
   server: {
     deps: { external: [new RegExp(`^${root}/(${SOURCE_FOLDERS.join("|")})/${source}`), /\/strip-types\.mjs$/] },
   },
@@ -72,6 +74,7 @@ const config: ViteUserConfig = defineConfig({
   test: {
     ...native,
     pool: "forks",
+    reporters: ["default", new Audit(), ...(process.env["SEEDBED_TEST_RECORD"] === "1" ? [new CostRecorder()] : [])],
     maxWorkers: "100%",
     sequence: { sequencer: SlowestFirst },
     globalSetup: ["tests/public-data.ts", "tests/setup/certificates.ts"],

@@ -1,9 +1,16 @@
-# Sourced by .ci/run: runs steps under time limits, and prints their times when the script ends, however it ends.
+# Sourced by .ci/run: runs steps under time limits. However the script ends, it prints their times and what was left out.
 steps_report=
 steps_name=
 steps_pid=
-# The whole run should take less. A slow machine only gets a warning.
-steps_budget_minutes=55
+# If it is set, the whole run should take less. A slow machine only gets a warning.
+steps_budget_minutes=
+# The tests add lines to this file too (tests/schedule/audit.ts).
+SEEDBED_TEST_LEFT_OUT=$(mktemp)
+export SEEDBED_TEST_LEFT_OUT
+
+left_out() {
+  echo "$1" >>"$SEEDBED_TEST_LEFT_OUT"
+}
 
 # step NAME LIMIT COMMAND...: LIMIT is a duration of `timeout`, such as 10m. A failed step ends the script.
 step() {
@@ -44,7 +51,11 @@ steps_end() {
   fi
   printf '\n%s' "$steps_report"
   steps_line "$SECONDS" "in all"
-  [ "$SECONDS" -le $((steps_budget_minutes * 60)) ] || echo "Warning: the run should take less than $steps_budget_minutes minutes."
+  if [ -n "$steps_budget_minutes" ] && [ "$SECONDS" -gt $((steps_budget_minutes * 60)) ]; then
+    echo "Warning: the run should take less than $steps_budget_minutes minutes."
+  fi
+  fmt --split-only --width 120 "$SEEDBED_TEST_LEFT_OUT"
+  rm "$SEEDBED_TEST_LEFT_OUT"
 }
 
 trap steps_end EXIT

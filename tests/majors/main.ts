@@ -39,7 +39,7 @@ function scenarioNames(): string[] {
 
 function passes(node: NodeBinary, suite: Suite): boolean {
   const vitest = path.join(repository, "node_modules", "vitest", "vitest.mjs");
-  const { status, stdout, stderr } = spawnSync(node.execPath, [vitest, "run", ...FILTERS[suite], "--reporter", "dot"], {
+  const { status, stdout, stderr } = spawnSync(node.execPath, [vitest, "run", ...FILTERS[suite]], {
     cwd: repository,
     encoding: "utf8",
     env: { ...process.env, CI: "1", NO_COLOR: "1" },

@@ -15,6 +15,10 @@ describe.runIf(process.platform === "linux")("the table of times", () => {
     expect(run("step one 1m true; step two 1m true")).toEqual([0, "T  one\nT  two\nT  in all\n"]);
   });
 
+  test("is followed by what was left out", () => {
+    expect(run("left_out 'Deferred: two'; step one 1m true")).toEqual([0, "T  one\nT  in all\nDeferred: two\n"]);
+  });
+
   test("ends with a step that fails", () => {
     expect(run("step one 1m sh -c 'exit 3'; step two 1m true")).toEqual([
       3,
@@ -28,4 +32,9 @@ describe.runIf(process.platform === "linux")("the table of times", () => {
       "T  one exceeded its limit of 0.2s, and was stopped\nT  in all\n",
     ]);
   });
+});
+
+test.each(["--every", "--shard", "--shard 2/2", "--shard 0/0", "--shard=1"])(".ci/run refuses %s", (flags) => {
+  const { status, stderr } = spawnSync("bash", [".ci/run", ...flags.split(" ")], { cwd: repository, encoding: "utf8" });
+  expect([status, stderr]).toEqual([64, expect.stringMatching(/^Usage: /)]);
 });

@@ -1,0 +1,33 @@
+name: ci
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+    inputs:
+      all:
+        description: Run every test, with sweeps at their full size.
+        type: boolean
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    # The tests compare Seedbed with Debian's servers, and create namespaces. --init reaps the processes that they kill.
+    container: { image: "node:20-bookworm", options: --privileged --init }
+    timeout-minutes: ${{ inputs.all && 360 || 40 }}
+    strategy:
+      fail-fast: false
+      matrix: { shard: [0, 1, 2, 3, 4] }
+    steps:
+      # The upgrade tests build the previous release from the history.
+      - uses: actions/checkout@v7
+        with: { fetch-depth: 0 }
+      - run: git config --global --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run ${{ inputs.all && '--all' || '' }} --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+        env:
+          SEEDBED_SOAK: ${{ inputs.all && '1' || '0' }}
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with: { name: "campaigns-${{ matrix.shard }}", path: .seedbed, include-hidden-files: true, if-no-files-found: ignore }
