@@ -5,7 +5,9 @@ import { compareText } from "./values.ts";
 export type Difference = {
   /** The object, spelled as the scenario's sentences spell it: "entry 119", `key "k0"`. */
   readonly about: string;
+  /** The value that was found. */
   readonly actual: unknown;
+  /** The value that it should equal. */
   readonly expected: unknown;
   /** Where each value is from, the actual one first: ["on disk", "in memory"], ["at n1", "at n2"]. */
   readonly sides?: readonly [actual: string, expected: string];
@@ -15,6 +17,7 @@ export type Difference = {
 export type Mismatch = {
   /** Objects besides those of `differences`. An explanation shows the last changes of each. */
   readonly about?: readonly string[];
+  /** Actual and expected values. The report prints only the fields that differ. */
   readonly differences?: readonly Difference[];
   /** The anomalies, each in a few fixed words without hosts, values, times or counts. Campaigns group by them. */
   readonly kinds?: readonly string[];

@@ -21,7 +21,9 @@ export type HistoryEvent = {
   readonly index: number;
   /** Virtual time in microseconds; -1 if the format has none. */
   readonly timeUs: number;
+  /** The client process. It has at most one open operation. */
   readonly process: number;
+  /** An invocation, or a completion that took effect (`ok`), had none (`fail`), or may have one (`info`). */
   readonly type: EventType;
   /** The function: get, put, cas, read, write, enq, … */
   readonly f: string;
@@ -31,6 +33,7 @@ export type HistoryEvent = {
   readonly value: PlainJson;
   /** What the call returned where that is not `value`: true or false of a compare-and-set, null for no result. */
   readonly result?: PlainJson;
+  /** Why it ended in `fail` or `info`. */
   readonly error?: PlainJson;
 };
 
@@ -38,18 +41,23 @@ export type HistoryEvent = {
 export type Operation = {
   /** Position in the list of operations, in order of invocation. */
   readonly id: number;
+  /** The client process that invoked it. */
   readonly process: number;
+  /** The name of the operation, such as "read". */
   readonly f: string;
+  /** The key, for models that are partitioned. */
   readonly key: string | undefined;
   /** The argument. */
   readonly input: PlainJson;
   /** The completion's `result`, or else its `value`. Null while pending. */
   readonly output: PlainJson;
+  /** True if it ended in `info` or never completed, so that it may take effect at any later time. */
   readonly isPending: boolean;
   /** Index of the invocation. */
   readonly call: number;
   /** Index of the completion; Infinity when pending. */
   readonly return: number;
+  /** The time of the invocation, in microseconds. */
   readonly callUs: number;
   /** -1 when pending, or where the format has no time. */
   readonly returnUs: number;

@@ -11,8 +11,9 @@ import type { Mismatch } from "./differences.ts";
 export type Moment = {
   /** Virtual time in microseconds, unaffected by clock faults. */
   readonly timeUs: number;
-  /** The host that the record is from, and its boot. */
+  /** The host that published the record. */
   readonly host: string;
+  /** The boot of that host, from 1. */
   readonly incarnation: number;
   /** True if the host's disk lost data that peers rely on. Its messages then reach no peer. */
   readonly isQuarantined: boolean;
@@ -25,7 +26,10 @@ export type Listeners<Records> = {
   readonly [Kind in keyof Records]?: (record: Records[Kind], moment: Moment) => void;
 };
 
-/** Host lifecycle records, which every monitor can listen to. Each record is the host's name. */
+/**
+ * Host lifecycle records, which every monitor can listen to. Each record is the host's name. "host.up" is not sent for
+ * first boots.
+ */
 export type HostRecords = {
   readonly "host.up": string;
   readonly "host.down": string;
@@ -38,6 +42,7 @@ export type Violation = Mismatch & {
   readonly message: string;
   /** The violated rule, if the monitor has several. It becomes the name of the verdict's property. */
   readonly property?: string;
+  /** The host at which it happened. */
   readonly host?: string;
   /** When the violation was found. */
   readonly timeUs?: number;
@@ -45,11 +50,13 @@ export type Violation = Mismatch & {
   readonly evidence?: { readonly [name: string]: string | number };
 };
 
+/** Checks observations while the run goes on. `Records` maps each kind of observation to its type. */
 export type Monitor<Records> = {
   /** The name of the property that the monitor checks. */
   readonly name: string;
+  /** A listener for each kind of observation. Its second argument says which host published the record, and when. */
   readonly listens: Listeners<Records & HostRecords>;
-  /** In the order in which they were found. */
+  /** The monitor adds each violation to this list when it finds it. */
   readonly violations: readonly Violation[];
   /** The host's disk was wiped or damaged in or before this boot, so it may have lost durable data. */
   forgive?(host: string, incarnation: number, timeUs: number): void;

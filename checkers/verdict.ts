@@ -7,9 +7,11 @@
 import { type Comparison, compare, type FieldDifference, type Mismatch } from "./differences.ts";
 import type { Operation, PlainJson } from "./history.ts";
 
+/** The result of a check: valid, invalid with evidence, or unknown with a reason. */
 export type Verdict = Valid | Invalid | Unknown;
 
 export type Valid = {
+  /** No violation was found. */
   readonly kind: "valid";
   /** The algorithm that decided: "frontier", "zones", "list-append", … */
   readonly checker: string;
@@ -20,6 +22,7 @@ export type Valid = {
    * used. Keys are independent, so any merge of their orders that respects real time is an order of the whole.
    */
   readonly linearization?: readonly number[];
+  /** Further results of the checker, as structured data. */
   readonly details?: PlainJson;
 };
 

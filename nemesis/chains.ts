@@ -17,7 +17,7 @@ export type FaultChains = {
   readonly transfers?: readonly string[];
   /** Cuts the leader off from its peers, but not from clients, for longer than this. */
   readonly deposedUs?: number;
-  /** Stalls the stream readers of a host for longer than this. */
+  /** A `reader-stall` stalls the stream readers of a host for longer than this. */
   readonly stalledUs?: number;
   /**
    * How long the system needs to carry on without a silent node. Adds chains of faults around failovers, which need no
@@ -26,7 +26,9 @@ export type FaultChains = {
   readonly failoverUs?: number;
   /** A node's disk suffers one of these again and again, and each time the node boots before it has replaced the files. */
   readonly damage?: readonly ("disk-rot" | "wipe")[];
-  /** For a while, clients' datagrams arrive twice, and one copy is up to this late. Comes in addition to a chain. */
+  /**
+   * For a while, a client's requests arrive again after their responses, up to this late. Comes in addition to a chain.
+   */
   readonly lateCopiesUs?: number;
   /** The share of plans with a failover chain, and of the other plans with another chain. Default: 400,000. */
   readonly perMillion?: number;

@@ -4,6 +4,7 @@ import type { DrawContext } from "./kinds/record.ts";
 import type { FaultKind } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
 
+/** The time scale of the programs, as a scenario declares it instead of `timing: "auto"`. */
 export type Timing = {
   /** Timeouts and expiry times of the programs. Those that fit into the chaos phase are outlasted. */
   readonly timeoutsUs: readonly number[];
@@ -13,7 +14,10 @@ export type Timing = {
   readonly startUs?: number;
   /** Adds brief kills while one of `hosts` is at work, and late replies of another node. For mostly idle programs. */
   readonly interruptsWork?: boolean;
-  /** Adds to most plans a crash or stop that outlasts a timeout: of a node outside `hosts`, if there is one. */
+  /**
+   * Most plans get a `kill`, `stop` or `power-loss` that outlasts one of `timeoutsUs`, on a node outside `hosts` if
+   * there is one.
+   */
   readonly hasLongOutages?: boolean;
 };
 

@@ -32,8 +32,9 @@ export type PlannedOperation = {
   readonly process: number;
   /** How long the client waits before invoking this operation, in microseconds. */
   readonly afterUs: number;
-  /** The name of the operation, such as "read" or "write". */
+  /** The name of the operation (Jepsen's "function"), such as "read" or "write". */
   readonly f: string;
+  /** The key that it works on, if the system has keys. */
   readonly key?: string;
   /** The argument; null if there is none. */
   readonly value: PlainJson;
@@ -67,6 +68,7 @@ export type Client = { invoke(operation: PlannedOperation): Promise<Outcome> };
 
 /** The settings and host names of a run. `S` is the scenario's declaration of its settings. */
 export type ScenarioContext<S extends SettingsSpec = SettingsSpec> = {
+  /** The values of the scenario's own settings, and of the common ones (docs/simulation/scenarios.md#settings). */
   readonly settings: Settings<S>;
   /** Names of the nodes: n1, n2, …, or the scenario's `nodeNames`. */
   readonly nodes: readonly string[];
@@ -76,6 +78,7 @@ export type ScenarioContext<S extends SettingsSpec = SettingsSpec> = {
 
 /** The input of a check. */
 export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> & {
+  /** The invocations and completions of all clients, in order. */
   readonly history: readonly HistoryEvent[];
   /** This check's share of `limits.checkerStepsMax`. */
   readonly stepsMax: number;
@@ -88,7 +91,9 @@ export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> 
 
 /** Verifies the history after a run. `check` must be synchronous. */
 export type Check<S extends SettingsSpec = SettingsSpec> = {
+  /** The name of the property in reports. */
   readonly name: string;
+  /** Returns `validVerdict`, `invalidVerdict` or `unknownVerdict`. */
   readonly check: (run: RunData<S>) => Verdict;
   /** Whether it is unknown in a run that fails before its final operations complete. Default: `checksNeedFinal`. */
   readonly needsFinal?: boolean;
@@ -96,6 +101,7 @@ export type Check<S extends SettingsSpec = SettingsSpec> = {
 
 /** A condition that must become true after healing, such as "all replicas agree". */
 export type Eventually = {
+  /** The name of the property in reports. */
   readonly name: string;
   /** The deadline, in microseconds of true time since healing. */
   readonly withinUs: number;
@@ -113,6 +119,7 @@ export type Eventually = {
 
 /** The data passed to monitors at the end of a run. */
 export type RunEnd = {
+  /** The invocations and completions of all clients, in order. */
   readonly history: readonly HistoryEvent[];
   /** When faults were active, in true time. */
   readonly faultWindows: readonly { readonly startUs: number; readonly endUs: number }[];
@@ -169,6 +176,7 @@ export type Specification<S extends SettingsSpec = SettingsSpec> = {
   readonly module: string;
   /** Returns the text of the model configuration for a run. */
   readonly config: (context: ScenarioContext<S>) => string;
+  /** Maps observations to the actions and variables of the module. */
   readonly mapping: TraceMapping;
   /**
    * Subscribes to a run's observations and passes them to `tell` for the mapping, the initial state first. Those with
@@ -202,16 +210,21 @@ export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
 
 /** A test definition; create one with `scenario()`. `S` types the settings that its functions read. */
 export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
+  /** Lower-case words joined by `-`. */
   readonly name: string;
   /** One line for `list`. */
   readonly title: string;
   /** If false, a built-in scenario runs only by its exact name or with `--all`. */
   readonly default?: boolean;
+  /** The parameters that the seed draws, unless `--set` fixes them. Functions read them from `context.settings`. */
   readonly settings?: S;
-  /** The names of the nodes, instead of n1, n2, …. They fix the setting `nodes`. */
+  /**
+   * The names of the nodes, such as `db`, instead of n1, n2, …. Guests can resolve them. They fix the setting `nodes`.
+   */
   readonly nodeNames?: readonly string[];
   /** Returns the program that a node runs at every boot. */
   readonly node: (name: string, context: ScenarioContext<S>) => Program;
+  /** Makes it an upgrade test, in which nodes begin on an old version. */
   readonly upgrade?: Upgrade<S>;
   /** Creates a client. Called whenever a client's host boots. */
   readonly client: (host: Host, context: ScenarioContext<S>) => Client;
@@ -223,10 +236,13 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly livenessOperations?: (process: number, context: ScenarioContext<S>) => readonly PlannedOperation[];
   /** Final reads, which show the checks what data survived. */
   readonly finalOperations?: (context: ScenarioContext<S>) => readonly PlannedOperation[];
+  /** The faults that the system must survive. */
   readonly faults: FaultPolicy<S>;
   /** Names of the symbolic targets that `watch` provides, so that plans can be checked before the run. */
   readonly targets?: readonly string[];
+  /** Sets up the monitors, conditions and fault targets of a run. */
   readonly watch?: (control: Control, context: ScenarioContext<S>, options: WatchOptions) => Watch;
+  /** The checks that verify the history after the run. */
   readonly checks: readonly Check<S>[];
   /** The `needsFinal` of the checks that have none. Default: true. */
   readonly checksNeedFinal?: boolean;
@@ -237,6 +253,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
    * monitor of that name has checked something. A campaign's summary lists what no run has tested.
    */
   readonly leftOut?: readonly { readonly what: string; readonly unless?: string }[];
+  /** A TLA+ specification that the system's steps must follow (docs/simulation/tla.md#validation). */
   readonly specification?: Specification<S>;
   /** Returns the system's wording of its observations. Called once for each explanation, never in other runs. */
   readonly sentences?: () => Sentences | Promise<Sentences>;
@@ -244,10 +261,13 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
   /** Set by `application` and `processes`. */
   readonly service?: Service;
+  /** The work that a run must do to pass. Default: one successful operation. */
   readonly floors?: Floors;
+  /** Deadlines, and limits on the work of a run (docs/reference/limits.md#limits-on-work). */
   readonly limits?: Partial<Limits>;
-  /** Options of the simulated network and disks; default: latency from the setting latencyUs. */
+  /** Options of the network (docs/simulation/network.md). By default, its latency is the setting `latencyUs`. */
   readonly network?: (context: ScenarioContext<S>) => NetworkOptions;
+  /** Options of the disks (docs/simulation/disk.md#options). */
   readonly disk?: (context: ScenarioContext<S>) => HostDiskOptions;
   /** Declares a bound on the difference between any two wall clocks (docs/simulation/clocks.md). Default: none. */
   readonly clocks?: (context: ScenarioContext<S>) => { readonly offsetUsMax: number };

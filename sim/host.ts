@@ -22,12 +22,19 @@ export type Program = (host: Host) => void | Promise<void>;
 
 /** A program's access to its simulated machine during one boot. See docs/simulation/host.md. */
 export type Host = {
+  /** The name under which other hosts reach this one, such as "n1". */
   readonly name: string;
+  /** Identifies this boot of the machine. */
   readonly boot: Boot;
+  /** The wall clock and the monotonic clock. */
   readonly clock: Clock;
+  /** Timeouts and sleeps. */
   readonly timers: Timers;
+  /** Random numbers that the seed determines. */
   readonly random: HostRandom;
+  /** Datagram sockets and TCP-like connections. */
   readonly net: Net;
+  /** Files and directories, which survive a restart. */
   readonly disk: Disk;
 
   /** Starts an async task. A rejection crashes the host, like an uncaught error. */
@@ -50,18 +57,24 @@ export type Host = {
   log(message: string, details?: () => PlainData): void;
   /** Publishes an atomic protocol step to monitors. It never changes the run. */
   observe(kind: string, data: () => unknown): void;
-  /** Like `observe`, but cheaper for observations that occur in almost every event. */
+  /**
+   * Like `observe`, but cheaper for observations that occur in almost every event. Keep the channel, and call `publish`
+   * if it `hasSubscribers`.
+   */
   channel<Data>(kind: string): Channel<Data>;
   /** Counts a visit to a rare branch. Tests can require a mark, and a mark can trigger a fault. */
   mark(name: string): void;
-  /** Asserts a safety property: a false condition fails the run with the property `name`. */
+  /**
+   * Asserts a safety property: a false condition fails the run with the property `name`. If `details()` returns
+   * `actual` and `expected`, and optionally `about`, the failure shows where they differ.
+   */
   always(condition: boolean, name: string, details?: () => PlainData): void;
   /**
    * Declares a reachability property: the condition should be true in at least one run of a campaign. `distance` is how
-   * far it is from true, in any unit. If no run reaches it, the campaign reports the closest one.
+   * far it is from true, in any unit. If no run reaches it, `campaign --verbose` lists `name` with the closest run.
    */
   sometimes(condition: boolean, name: string, distance?: number): void;
-  /** Same as `sometimes(true, name)`. */
+  /** Same as `sometimes(true, name)`. Call `sometimes(false, name)` at boot to declare it. */
   reachable(name: string): void;
   /**
    * Occasionally returns true, so that the program can force a rare code path. Requires the setting `isBuggified`; one
@@ -74,9 +87,11 @@ export type Host = {
 export type Channel<Data> = {
   /** Use this only to skip building data for `publish`. No other behavior may depend on it. */
   readonly hasSubscribers: boolean;
+  /** Passes the data to the monitors that listen to this kind. */
   publish(data: Data): void;
 };
 
+/** One run of a program, from the start of its process to a kill, a power loss or an exit. */
 export type Boot = {
   /** 1 for the first boot of this machine, then 2, 3, …  Wiping the disk does not reset it. */
   readonly incarnation: number;
@@ -84,6 +99,7 @@ export type Boot = {
   readonly isClusterFirst: boolean;
 };
 
+/** The two clocks of a host. See docs/simulation/clocks.md. */
 export type Clock = {
   /** The wall clock, in microseconds since 1970. It may jump, freeze or run backwards: do not use it for timeouts. */
   wallUs(): number;
@@ -98,21 +114,26 @@ export type Clock = {
   readonly offsetUsMax?: number;
 };
 
+/** The options of `timers.after`. */
 export type TimerOptions = {
   /** Declares that the callback queues no microtasks, so the simulator can skip the barrier after it. */
   readonly sync?: boolean;
 };
 
+/** A pending callback of `timers.after`. */
 export type Timer = { cancel(): void };
 
+/** The timers of one boot. They end with it. */
 export type Timers = {
   /** Calls back after `delayUs` of this host's monotonic clock; 0 means the next event. */
   after(delayUs: number, callback: () => void | Promise<void>, options?: TimerOptions): Timer;
+  /** Resolves after `delayUs` of this host's monotonic clock. */
   sleep(delayUs: number): Promise<void>;
 };
 
 /** A seeded random stream, separate for each host and boot. */
 export type HostRandom = {
+  /** An integer from 0 to 2^32 - 1. */
   uint32(): number;
   /** An integer from 0 to bound - 1. */
   below(bound: number): number;
@@ -120,9 +141,11 @@ export type HostRandom = {
   between(min: number, max: number): number;
   /** True with a probability in parts per million: 500_000 is one half. */
   chance(perMillion: number): boolean;
+  /** One of the items, each equally likely. The list must not be empty. */
   pick<T>(items: readonly T[]): T;
 };
 
+/** A port on a host, which is given by its name. */
 export type Address = { readonly host: string; readonly port: number };
 
 /**
@@ -139,6 +162,7 @@ export type Codec<M> = {
   describe?(message: M): { readonly text: string; readonly name?: string | undefined };
   /** Returns exactly `encode(message).length`, without encoding. If absent, `encode` is called. */
   sizeOf?(message: M): number;
+  /** Returns the bytes of a message. */
   encode(message: M): Uint8Array;
   /** Throws if the bytes are not a valid message. The datagram is then dropped. */
   decode(bytes: Uint8Array): M;
@@ -147,9 +171,13 @@ export type Codec<M> = {
 /** The largest payload of a UDP datagram. The production host drops a larger message. */
 export const DATAGRAM_BYTES_MAX = 65_507;
 
+/** The options of `net.open`. */
 export type DatagramOptions<M> = {
+  /** The port to bind, or 0 for a free one. */
   readonly port: number;
+  /** Converts the messages. `jsonCodec()` suits most protocols. */
   readonly codec: Codec<M>;
+  /** Called for each message that arrives, with its sender. */
   readonly onMessage: (message: M, from: Address) => void | Promise<void>;
   /** onMessage is synchronous; see TimerOptions.sync. */
   readonly sync?: boolean;
@@ -157,12 +185,15 @@ export type DatagramOptions<M> = {
 
 /** An unreliable datagram socket: messages may be lost, duplicated, reordered, delayed or corrupted. */
 export type DatagramSocket<M> = {
+  /** The address that it is bound to. */
   readonly address: Address;
   /** Sends a message, which neither side may modify afterwards. An unreachable destination is not an error. */
   send(to: Address, message: M): void;
+  /** Stops receiving, and frees the port. */
   close(): void;
 };
 
+/** The codes of network errors, which mean the same as in Node. */
 export type NetErrorCode =
   | "ECONNREFUSED"
   | "ECONNRESET"
@@ -172,7 +203,9 @@ export type NetErrorCode =
   | "EHOSTUNREACH"
   | "ECONNABORTED";
 
+/** The error of a socket or a connection. */
 export class NetError extends Error {
+  /** The cause, as Node names it. */
   readonly code: NetErrorCode;
   constructor(code: NetErrorCode, message: string) {
     // Such errors are answers, not accidents: a protocol meets thousands of them, and a stack costs more than all else.
@@ -185,7 +218,9 @@ export class NetError extends Error {
   }
 }
 
+/** Receives the events of one connection. */
 export type ConnectionHandlers = {
+  /** Called with the next bytes of the stream. */
   onData(bytes: Uint8Array): void | Promise<void>;
   /** The send buffer fell below the high-water mark again after write returned false. */
   onDrain?(): void | Promise<void>;
@@ -202,7 +237,9 @@ export type KeepAliveOptions = { readonly idleUs: number; readonly intervalUs: n
 
 /** An ordered byte stream, like TCP. Chunk boundaries are not preserved. */
 export type Connection = {
+  /** The address of this end. */
   readonly local: Address;
+  /** The address of the peer. */
   readonly remote: Address;
   /**
    * Queues bytes. Returns false if the caller should wait for `onDrain`. After `end` or a close, it discards the bytes
@@ -215,6 +252,7 @@ export type Connection = {
   reset(): void;
   /** Stops delivering the peer's data and events until `resume`. The peer blocks once the receive buffer is full. */
   pause(): void;
+  /** Continues the delivery after `pause`. */
   resume(): void;
   /**
    * Enables keep-alive probes, or disables them with null (the default). The connection fails with ECONNRESET if the
@@ -229,16 +267,20 @@ export type Connection = {
   close(): void;
 };
 
+/** A port that accepts connections until it is closed. */
 export type Listener = { readonly address: Address; close(): void };
 
+/** The options of `net.connect`. */
 export type ConnectOptions = {
+  /** The attempt fails with ETIMEDOUT after this time. In simulation, the default is `stream.connectTimeoutUs`. */
   readonly timeoutUs?: number;
   /** Called immediately with a function that cancels the attempt. After cancelling, the promise never settles. */
   readonly onStart?: (cancel: () => void) => void;
 };
 
+/** The sockets of a host. See docs/simulation/network.md. */
 export type Net = {
-  /** Throws NetError EADDRINUSE when the port is taken. Port 0 chooses a free one. */
+  /** Opens a datagram socket. Throws NetError EADDRINUSE when the port is taken. Port 0 chooses a free one. */
   open<M>(options: DatagramOptions<M>): DatagramSocket<M>;
   /**
    * Throws NetError EADDRINUSE if the port is taken. `accept` returns the handlers for each new connection.
@@ -250,7 +292,7 @@ export type Net = {
     accept: (connection: Connection) => ConnectionHandlers,
     options?: { readonly backlogMax?: number },
   ): Listener;
-  /** Rejects with NetError ECONNREFUSED, ETIMEDOUT or EHOSTUNREACH. */
+  /** Opens a connection. Rejects with NetError ECONNREFUSED, ETIMEDOUT or EHOSTUNREACH. */
   connect(
     to: Address,
     handlers: (connection: Connection) => ConnectionHandlers,
@@ -258,6 +300,7 @@ export type Net = {
   ): Promise<Connection>;
 };
 
+/** The codes of disk errors, which mean the same as in Node. */
 export type DiskErrorCode =
   | "ENOENT"
   | "EEXIST"
@@ -269,7 +312,9 @@ export type DiskErrorCode =
   | "EBADF"
   | "EINVAL";
 
+/** The error of a call on a disk or a file. */
 export class DiskError extends Error {
+  /** The cause, as Node names it. */
   readonly code: DiskErrorCode;
   constructor(code: DiskErrorCode, message: string) {
     // Such errors are answers, not accidents: a protocol meets thousands of them, and a stack costs more than all else.
@@ -291,8 +336,11 @@ export type Disk = {
   open(path: string, options?: { readonly create?: boolean; readonly exclusive?: boolean }): Promise<File>;
   /** Replaces `to` if it is a file. Atomic, and durable only after the directories are synced. */
   rename(from: string, to: string): Promise<void>;
+  /** Removes a file. */
   unlink(path: string): Promise<void>;
+  /** Creates a directory. Its parent must exist. */
   mkdir(path: string): Promise<void>;
+  /** Removes an empty directory. */
   rmdir(path: string): Promise<void>;
   /** Names in a directory, in code point order. */
   list(path: string): Promise<readonly string[]>;
@@ -307,7 +355,9 @@ export type Disk = {
   readonly freeBytes?: () => number;
 };
 
+/** An open file. It has no position: reads and writes name their offset. */
 export type File = {
+  /** The path with which it was opened. */
   readonly path: string;
   /** May return fewer bytes than requested, at the end of the file or under `disk-short-read`. Read in a loop. */
   read(range: { readonly offset: number; readonly length: number }): Promise<Uint8Array>;
@@ -323,9 +373,12 @@ export type File = {
   writeAndSync(offset: number, bytes: Uint8Array): Promise<void>;
   /** Writes at the end of the file, as of when the write executes. Returns the offset of the first byte. */
   append(bytes: Uint8Array): Promise<number>;
+  /** Sets the length of the file, in bytes. */
   truncate(length: number): Promise<void>;
   /** Makes the contents and length durable. After a rejection, the state of unsynced data is unknown. */
   sync(): Promise<void>;
+  /** Returns the length in bytes, including unsynced writes. */
   size(): Promise<number>;
+  /** Closes the file without syncing it. */
   close(): Promise<void>;
 };

@@ -19,6 +19,7 @@ export function shuffled<T>(items: readonly T[], below: (bound: number) => numbe
   return result;
 }
 
+/** A named stream of random numbers, which the seed determines. */
 export class Random implements HostRandom {
   #seed: string;
   #name: string;
@@ -44,6 +45,7 @@ export class Random implements HostRandom {
     return new Random(this.#seed, `${this.#name}/${name}`);
   }
 
+  /** Returns an integer from 0 to 2^32 - 1. */
   uint32(): number {
     const slice = this.#sliceNow?.() ?? 0;
     if (this.#generator === null || slice !== this.#slice) {
@@ -53,6 +55,7 @@ export class Random implements HostRandom {
     return this.#generator.int32() >>> 0;
   }
 
+  /** Returns an integer from 0 to bound - 1. */
   below(bound: number): number {
     if (!(bound >= 1 && bound <= Number.MAX_SAFE_INTEGER)) {
       throw new RangeError(`random.below(${bound}): the bound must be an integer from 1 on`);
@@ -62,15 +65,18 @@ export class Random implements HostRandom {
     return Math.floor(((high * 4294967296 + this.uint32()) / 9007199254740992) * bound);
   }
 
+  /** Returns an integer from min to max, both included. */
   between(min: number, max: number): number {
     if (!(max >= min)) throw new RangeError(`random.between(${min}, ${max}): max is below min`);
     return min + this.below(max - min + 1);
   }
 
+  /** Returns true with a probability in parts per million. */
   chance(perMillion: number): boolean {
     return this.below(1_000_000) < perMillion;
   }
 
+  /** Returns one of the items. Throws RangeError if there is none. */
   pick<T>(items: readonly T[]): T {
     if (items.length === 0) throw new RangeError("random.pick: the list is empty");
     return items[this.below(items.length)] as T;

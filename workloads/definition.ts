@@ -21,6 +21,7 @@ export type GuestFile = string | URL | ({ readonly file: string | URL } & GuestO
 export type Neighbors = {
   /** For a participant the other participants, and for a server the other servers. */
   readonly peers: readonly string[];
+  /** The names of all servers. */
   readonly servers: readonly string[];
 };
 
@@ -29,15 +30,25 @@ export type Server = GuestFile | ((host: Host, neighbors: Neighbors) => void | P
 
 /** What every participant may have besides the functions of its workload. */
 export type Startable = {
-  /** Called once at each boot. No other function is called before it has finished. If it throws, the host restarts. */
+  /**
+   * Asynchronous set-up, called once at each boot. No other function is called before it has finished. If it throws,
+   * the process restarts after 1 s.
+   */
   readonly start?: () => unknown;
-  /** Returns what is still wrong once all is quiet after healing, such as a leaked connection, or nothing. */
+  /**
+   * Returns what is still wrong once all is quiet after healing, such as a leaked connection, or nothing. An error that
+   * it throws counts as something wrong. It is called after the workload's own conditions have come true, and again
+   * until it returns nothing or `withinUs` has passed. For example: `() => pool.totalCount > pool.idleCount && "a
+   * connection is checked out"`.
+   */
   readonly atRest?: () => unknown;
 };
 
 /** The fault kinds that the system claims to survive. A list replaces the workload's default. */
 export type Survived = {
+  /** Exactly these kinds reach the servers. */
   readonly servers?: readonly FaultKind[];
+  /** Exactly these kinds reach the participants. */
   readonly participants?: readonly FaultKind[];
   /** More kinds, besides the default: `{ servers: ["kill"] }` for a server that keeps its data on disk. */
   readonly also?: Pick<Survived, "servers" | "participants">;
@@ -47,29 +58,39 @@ export type Survived = {
 
 const PASSED = ["name", "title", "settings", "limits", "network", "disk", "clocks", "uncaughtIsFailure"] as const;
 
-/** `Functions` are what a participant supplies. */
+/** The fields that every workload takes. `Functions` are what its participant supplies. */
 export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[number]>> & {
   /** The program of the servers n1, n2, …. Without any server, the participants are the cluster. */
   readonly server?: Server;
-  /** How many run `server` (default 1), or a program for each host name. */
+  /**
+   * How many run `server` (default 1). Or, without `server`, a program for each host name: `{ db: redisServer, api:
+   * "./api.js" }`.
+   */
   readonly servers?: number | { readonly [name: string]: Server };
   /** A module that exports the functions, a Go program, or a function of a `Host` that returns them. Each boot loads it again. */
   readonly participant: GuestFile | ((host: Host, neighbors: Neighbors) => Awaitable<Functions & Startable>);
-  /** How many participants there are. Default: 3. */
+  /** How many participants there are. Default: 3; for a `queue` with servers, 1 to 3. */
   readonly participants?: number;
+  /** What the system claims to survive. docs/simulation/workloads.md#faults has the defaults. */
   readonly faults?: Survived;
-  /** The latency of the network. Default: that of the setting `latencyUs`, or "internet" for `replicas`. */
+  /**
+   * The latency of the network (docs/simulation/timing.md#latency). Default: 0.2 to 4 ms from the setting `latencyUs`,
+   * or "internet" for `replicas`.
+   */
   readonly latency?: LatencyPreset;
-  /** A call that takes longer has an unknown outcome. Default: 2 s. */
+  /** After this time, the participant goes on with its next operation. A late answer is still checked. Default: 2 s. */
   readonly timeoutUs?: number;
   /** How long the system may need to recover after the faults have ended. Default: 120 s. */
   readonly withinUs?: number;
   /**
    * Some runs also have concurrent calls of one participant, thousands of items at once, and restarts of `postgres()`
-   * and `etcd()`. Default: false.
+   * and `etcd()`. Default: false. Set it for new tests.
    */
   readonly stress?: boolean;
-  /** In some runs, a TCP connection stays open and carries no more data, until one end closes it. Default: false. */
+  /**
+   * In some runs, a TCP connection stays open and carries no more data, until one end closes it. Default: false. Set it
+   * if your client has heartbeats.
+   */
   readonly hasSilentConnections?: boolean;
 };
 

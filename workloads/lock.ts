@@ -26,13 +26,19 @@ export type Token = number | bigint | string;
 
 /** `Grant` is what `acquire` returns, such as the library's lock object. */
 export type LockFunctions<Grant = unknown> = {
-  /** Waits for the lock, or returns false or null, or throws, without it. Call `lost` when this grant is lost. */
+  /**
+   * Waits for the lock, and returns a grant: anything but false or null. Without the lock, it returns one of those or
+   * throws, and is soon called again. Call `lost` when the library reports the loss of this grant.
+   */
   readonly acquire: (lost: () => void) => Awaitable<Grant | false | null>;
   /** Called once for each grant, also after its loss. */
   readonly release: (grant: Grant) => unknown;
-  /** For a library that has no notice of loss: whether the grant is still valid. It is polled. */
+  /**
+   * For a library that has no notice of loss: whether the grant is still valid, as in `Date.now() < lock.expiration`.
+   * It is polled, and must not be async.
+   */
   readonly holds?: (grant: Grant) => boolean;
-  /** The grant's fencing token, an integer. */
+  /** The grant's fencing token, an integer. Without it, a campaign names fencing tokens as untested. */
   readonly token?: (grant: Grant) => Awaitable<Token>;
 };
 

@@ -28,6 +28,7 @@ const floorsOf = (f: string): NonNullable<Scenario["floors"]> => ({
 export type KeyValueFunctions = {
   /** The value of a key, or null or undefined if it has none. */
   readonly read: (key: string) => Awaitable<string | Uint8Array | null | undefined>;
+  /** Stores the value under the key. */
   readonly write: (key: string, value: string) => unknown;
   /** Writes `to` if the value is `from`, and returns whether it did. It needs `hasCas`. */
   readonly cas?: (key: string, from: string, to: string) => Awaitable<boolean | Refused>;
@@ -101,6 +102,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
 }
 
 export type SetFunctions = {
+  /** Adds a new element. */
   readonly add: (element: string) => unknown;
   /** All elements, in any order. */
   readonly read: () => Awaitable<Iterable<string>>;
@@ -133,6 +135,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
 }
 
 export type CounterFunctions = {
+  /** Adds the amount to the total. */
   readonly add: (amount: number) => unknown;
   /** The total. Digits count as a number, and null as 0. */
   readonly read: () => Awaitable<number | string | null | undefined>;
@@ -167,11 +170,14 @@ export function counter(definition: Definition<CounterFunctions>): Scenario {
 export type IdFunctions = { readonly generate: () => Awaitable<number | bigint | string> };
 
 export type UniqueIdsDefinition = Definition<IdFunctions> & {
-  /** With "increasing", each id is an integer above all that were returned before its call. Default: "unique". */
+  /**
+   * With "increasing", ids are integers below 2^53, each above all that were returned before its call. Default:
+   * "unique".
+   */
   readonly guarantee?: "unique" | "increasing";
 };
 
-/** No id is returned twice. */
+/** No id is returned twice. If ids depend on the time, add the clock faults, which are off by default. */
 export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
   const isIncreasing = definition?.guarantee === "increasing";
   const generate: Step = { f: "generate", value: null };

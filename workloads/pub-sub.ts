@@ -19,11 +19,20 @@ const GUARANTEES = ["best-effort", "at-most-once", "at-least-once", "exactly-onc
 
 export type PubSubDefinition = Definition<PubSubFunctions> & {
   /**
-   * How often a subscriber hears a message. With "best-effort", the default, it may miss or repeat some.
-   * "offline-queue" is "at-least-once" for every message of a process that survives, acknowledged or not.
+   * How often a subscriber hears a message.
+   * - "best-effort" (default): Messages may be lost or repeated.
+   * - "at-most-once": No subscriber hears a message twice, unless it has restarted in between.
+   * - "at-least-once": Once a subscriber has heard a message since its last start, it hears every acknowledged one that
+   *   is published later, within `withinUs` after healing.
+   * - "exactly-once": Both.
+   * - "offline-queue": As "at-least-once", also for a message whose `publish` threw or never returned, unless its
+   *   process has crashed since. For clients that queue while they are offline.
    */
   readonly guarantee?: (typeof GUARANTEES)[number];
-  /** Whether a subscriber hears the messages of one publisher in their order. Default: false. */
+  /**
+   * If a participant published one message after another was acknowledged, no subscriber may first hear them in the
+   * opposite order. Default: false.
+   */
   readonly isOrdered?: boolean;
 };
 

@@ -19,7 +19,13 @@ export type QueueFunctions = {
 const GUARANTEES = ["at-least-once", "at-most-once", "exactly-once"] as const;
 
 export type QueueDefinition = Definition<QueueFunctions> & {
-  /** Default: "at-least-once". */
+  /**
+   * How often a job is handled.
+   * - "at-least-once" (default): After healing, every acknowledged job finishes, without a new job to wake the queue.
+   *   Duplicates are allowed.
+   * - "exactly-once": The same, and no job finishes twice. Participants are not killed by default.
+   * - "at-most-once": No job starts twice, and jobs are handled again after healing.
+   */
   readonly guarantee?: (typeof GUARANTEES)[number];
   /** The longest time that a job takes. Default: 1 s. */
   readonly jobUs?: number;

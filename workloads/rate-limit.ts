@@ -21,8 +21,16 @@ export type RateLimitFunctions = {
 export type RateLimitDefinition = Definition<RateLimitFunctions> & {
   /** How many calls of all participants together the limiter admits in `windowUs`. At most 1,000. */
   readonly limit: number;
+  /** The period to which `limit` applies. */
   readonly windowUs: number;
-  /** The limiter's algorithm. With "any", the default, the admitted calls must fit at least one of them. */
+  /**
+   * The limiter's algorithm, which decides how many calls it may admit.
+   * - "sliding-window": At most `limit` in any period of `windowUs`.
+   * - "fixed-window": At most `limit` in each window. Windows lie on a grid, or each begins with a call. Use this also
+   *   for a sliding window that is estimated from two counters.
+   * - "token-bucket": At most `limit` at once, plus `limit` for each `windowUs` that passes, rounded up.
+   * - "any" (default): The run must fit one of these. One call too many can pass, so name the algorithm if you know it.
+   */
   readonly guarantee?: RateRules["guarantee"];
 };
 

@@ -11,19 +11,25 @@ import { outcomeOf, type Participant, toJson, uniqueAttempts } from "./participa
 import { type Poll, polled } from "./polling.ts";
 
 export type ReplicaFunctions = {
-  /** Adds a new item, such as "e7". It is acknowledged when the function returns. */
+  /** Adds a new item, such as "e7". It is acknowledged when the function returns, which may be before it is sent. */
   readonly edit: (item: string) => unknown;
   /** The items that this replica has, in any order. */
   readonly read: () => Awaitable<Iterable<string>>;
   /** Removes an item that `read` has returned. */
   readonly remove?: (item: string) => unknown;
-  /** Overwrites one of the keys "k0" to "k2", which replicas edit concurrently. `state` must show the result. */
+  /**
+   * Overwrites one of the keys "k0" to "k2", which replicas edit concurrently. `state` must show the result. `read`
+   * must omit these keys.
+   */
   readonly update?: (key: string, value: string) => unknown;
   /** Anything else that must become equal on all replicas, as JSON: the order of a list, or whole documents. */
   readonly state?: () => unknown;
-  /** Whether the library says that this replica has nothing left to send or to receive. */
+  /**
+   * Whether the library says that this replica has nothing left to send or to receive. After healing, it must become
+   * true.
+   */
   readonly isSettled?: () => Awaitable<boolean>;
-  /** The items of the server's own copy, such as those that it has stored. */
+  /** The items of the server's own copy, for example from its database. They must become those of the replicas. */
   readonly readServer?: () => Awaitable<Iterable<string>>;
 };
 

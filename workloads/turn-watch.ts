@@ -9,9 +9,16 @@ import type { Control } from "../sim/control.ts";
 import { type Change, faultTimes, violated } from "./holder-watch.ts";
 
 export type TurnBounds = {
-  /** How long a holder that no fault affects keeps the lock at least, from its grant. Default: not checked. */
+  /**
+   * For this long after its grant, a holder is neither notified of a loss nor replaced, unless a fault has affected it
+   * or a node since it asked. The lock's TTL is a typical value. Default: not checked.
+   */
   readonly keptUs?: number;
-  /** How soon a free lock is granted to a waiting participant, without faults. Default: not checked. */
+  /**
+   * After a release, no `acquire` waits longer for the free lock, and no later one is rejected without a competitor.
+   * After a fault or an error the lock may have stayed behind, so the check resumes with the next grant. Return false
+   * instead of throwing if the lock is taken. The retry interval is a typical value. Default: not checked.
+   */
   readonly grantedWithinUs?: number;
 };
 

@@ -8,14 +8,22 @@ import type { Spared } from "../../nemesis/reach.ts";
 import type { Timing } from "../../nemesis/timing.ts";
 import type { Settings, SettingsSpec } from "../settings.ts";
 
+/** The field `faults` of a scenario, from which plans are generated. docs/simulation/faults.md lists the kinds. */
 export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   /** The fault kinds that the nodes must survive, in any combination. */
   readonly kinds: readonly FaultKind[];
-  /** The fault kinds that reach clients. `client` is called at each boot. Default: none. */
+  /**
+   * The fault kinds that reach clients. Set it if the client is part of the system, as with a lock library or a device
+   * that syncs. After a crash, `client` is called again with the same disk, and the open operation stays pending.
+   * Default: none.
+   */
   readonly clientKinds?: readonly FaultKind[];
-  /** Those of the scenario's `targets` that match only clients. Fitted plans aim half of the clients' faults at them. */
+  /**
+   * Those of the scenario's `targets` that match only clients, such as the holder of a lock. With `timing: "auto"`,
+   * half of the clients' faults go to them.
+   */
   readonly clientTargets?: readonly string[];
-  /** Hosts that faults never target, or for each host the kinds that do not: `{ db: ["kill"] }`. */
+  /** Nodes or clients that faults never target: `["db"]`, or for some kinds only, `{ db: ["kill", "power-loss"] }`. */
   readonly spared?: Spared;
   /** How many nodes may suffer permanent disk damage in a run. Default: 0. */
   readonly lastingHarmMax?: (settings: Settings<S>) => number;
@@ -24,9 +32,12 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    * with an empty disk. Seedbed does not quarantine the node for these.
    */
   readonly selfQuarantined?: readonly FaultKind[];
-  /** The disk operations, message types, marks and states that can trigger faults in generated plans. */
+  /**
+   * The disk operations, message types, marks and states that can trigger faults in generated plans. Default: common
+   * disk operations. See docs/simulation/plan.md#triggers.
+   */
   readonly points?: GenerateOptions["points"];
-  /** Whether generated plans that kill nodes also kill clients, for a moment. Default: false. */
+  /** Whether generated plans that kill nodes also kill clients, for up to 200 ms. Default: false. */
   readonly killsClients?: boolean;
   /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;

@@ -29,23 +29,31 @@ export type Floors = {
   readonly gap?: (history: readonly HistoryEvent[], counts?: { readonly [name: string]: number }) => string | null;
 };
 
+/** The deadlines of a run, and the limits on its work. A scenario may give any of them. */
 export type Limits = {
+  /** A run with more events fails the property `bounded`. Default: 4 million. */
   readonly eventsMax: number;
   /** If true, a run that reaches `eventsMax` is unknown. By default it fails. */
   readonly isEventsMaxUnknown?: boolean;
-  /** The deadline for the liveness operations, in microseconds of true time after healing. */
+  /** The deadline for the liveness operations, in microseconds of true time after healing. Default: 15 s. */
   readonly livenessUsMax: number;
   /** The time that the final operations may take, in microseconds, besides their `afterUs` pauses. Default: 10 s. */
   readonly finalUsMax?: number;
   /**
-   * How long a run goes on after a deadline has passed, to tell a late recovery from none. It fails in both cases.
-   * Default: 0, except in ready workloads.
+   * How long a run goes on after a deadline has passed, to tell a late recovery from none. It fails in both cases, and
+   * what monitors receive in that time changes no verdict. Default: 0, except in ready workloads.
    */
   readonly overtimeUs?: number;
   /** The real time after which a campaign kills a run, in milliseconds. `--run-timeout` overrides it. Default: 30 s. */
   readonly runMsMax?: number;
-  /** The steps that a guest may make without waiting. More are an endless loop. Default: 5 million. */
+  /**
+   * The steps that a guest may make without waiting. More are an endless loop. Default: 5 million.
+   * - In Node, a promise reaction, microtask or tick counts 1, a clock reading 5, a print or file call 40, and the
+   *   error of a file call 200 more. After 50,000 steps, a rejection counts about 40, and each promise that adds to the
+   *   pending ones 8.
+   * - In Go, a channel operation or lock counts 1, a system call or clock reading 10, and a print 20 more.
+   */
   readonly loopStepsMax?: number;
-  /** The total number of steps that the checks may take. */
+  /** The total number of steps that the checks may take. Default: 5 million. */
   readonly checkerStepsMax: number;
 };

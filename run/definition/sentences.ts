@@ -2,12 +2,16 @@
 
 /** What a host did, without the host's name: "splits range 3". */
 export type Sentence = {
+  /** What the host did. It follows the host's name. */
   readonly text: string;
-  /** Its objects, the main ones first, spelled as in the messages of violations: "range 3", an id, a quoted key. */
+  /**
+   * Its objects, the main ones first, spelled as in the messages of violations: "range 3", an id, a quoted key. `X of
+   * Y` belongs to `Y`. A name that ends with `/` is a folder, whose file operations are shown.
+   */
   readonly about: readonly string[];
   /** The host's values of objects after this step, in words: `{ "range 3": "keys a to f" }`. */
   readonly values?: { readonly [object: string]: string };
-  /** Earlier sentences, as they were returned, that are shown with this one. The most important come first. */
+  /** Earlier sentences, as they were returned, to show if this step is wrong. The most important come first. */
   readonly causes?: readonly Sentence[];
   /** The step is wrong, whether or not a check has noticed. The first such step and its causes are always shown. */
   readonly isWrong?: boolean;

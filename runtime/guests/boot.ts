@@ -26,7 +26,10 @@ export type GuestOptions = {
    * "./.env.test", or outside of its project.
    */
   readonly files?: readonly string[];
-  /** If false, the program can read only its packages and `files`, so data that a real run has left stays out. */
+  /**
+   * If false, the program can read only its packages and `files`, so data that a real run has left stays out. Modules
+   * load either way.
+   */
   readonly seesProject?: boolean;
   /**
    * The directory that the program sees as /app, relative to the calling file. Default: the nearest one that holds the
@@ -37,12 +40,13 @@ export type GuestOptions = {
   readonly preload?: readonly string[];
   /**
    * Modules to load in the place of others: `{ canvas: false, "./native.js": "./portable.js" }`. Each is a package or a
-   * path relative to the entry file, and `false` is an empty module.
+   * path relative to the entry file, and `false` is an empty module. See
+   * docs/services/guests-modules.md#replacing-a-module.
    */
   readonly replace?: { readonly [module: string]: string | false };
   /**
    * If true, the program has a browser's `localStorage` and IndexedDB on its disk, `WebSocket`, `window`, a visible
-   * `document`, and the online and offline events. It has no DOM.
+   * `document`, and the online and offline events. It has no DOM. See docs/services/guests-browser.md.
    */
   readonly isBrowser?: boolean;
   /** With `isBrowser`: the URL of the page, against which relative URLs resolve. Default: "http://localhost/". */
@@ -55,8 +59,8 @@ export type GuestOptions = {
   /** If true, the program may exit at any time, and does so when it has nothing left to wait for, as under Node. */
   readonly isScript?: boolean;
   /**
-   * If true, asynchronous file calls that are under way together take effect and complete in any order, as on Node's
-   * thread pool. By default they keep the order in which they were made.
+   * If true, concurrent asynchronous file calls take effect and complete in any order, as on Node's pool of
+   * `UV_THREADPOOL_SIZE` (4) threads. By default they keep their order. `application` sets it.
    */
   readonly reordersFileCalls?: boolean;
   /** Names of `node:diagnostics_channel` channels. Their messages reach monitors, as those of `host.observe` do. */

@@ -14,11 +14,13 @@ import { realRandom } from "./random.ts";
 import { realClock, realTimers } from "./timers.ts";
 
 export type OpenHost = {
+  /** The host of this boot. */
   readonly host: Host;
   /** Resolves when the boot has ended, for any reason, and its ports, files and lock are released. Never rejects. */
   readonly ended: Promise<Ending>;
   /** Adds or moves a peer; null removes it. Throws StartError for a malformed address. */
   setPeer(name: string, peer: Peer | null): void;
+  /** Writes a record to the host's log. */
   log(level: LogLevel, message: string, details?: PlainData): void;
   /** Ends the boot at once, like a kill: disk operations that have not started are dropped. Returns `ended`. */
   close(): Promise<Ending>;

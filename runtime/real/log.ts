@@ -6,9 +6,13 @@ export type LogLevel = "info" | "warn" | "error";
 export type LogRecord = {
   /** ISO 8601, in UTC. */
   readonly time: string;
+  /** The severity. */
   readonly level: LogLevel;
+  /** The name of the host. */
   readonly host: string;
+  /** What happened. */
   readonly message: string;
+  /** The data that was logged with the message. */
   readonly details?: PlainData;
 };
 

@@ -12,12 +12,16 @@ import { LOOPBACK, type Peer, type Place, placeOf } from "./names.ts";
 /** A port as the program names it. Its `address` replaces the host's. */
 export type Port = number | { readonly port: number; readonly address?: string };
 
+/** The options of `runProgram` and `openHost`. */
 export type HostOptions = {
   /** The data directory. It is created if it is missing. */
   readonly directory: string;
   /** `host.name`. A directory belongs to one name. Default: "local". */
   readonly name?: string;
-  /** Default: `{ name: "program", version: 1 }`. */
+  /**
+   * The format of the program's files. Raise the version to keep older releases out. Default: `{ name: "program",
+   * version: 1 }`.
+   */
   readonly format?: DataFormat;
   /** The address to listen on. Default: this host's entry in `peers`, or else 127.0.0.1. */
   readonly address?: string;
@@ -47,21 +51,30 @@ export type HostOptions = {
    */
   readonly verify?: (disk: Disk) => Promise<void>;
   /**
-   * False lets changes pass the sync of another file or of a directory, which the simulated disk never does. It is safe
-   * only for a program that awaits each operation that another one depends on. Default: true.
+   * False lets changes pass the sync of another file or of a directory. Campaigns do not test that order, so the
+   * program must await each operation that another one depends on. Default: true.
    */
   readonly isDiskOrdered?: boolean;
-  /** `host.clock.offsetUsMax`: the most by which the wall clocks of two hosts differ. The host cannot enforce it. */
+  /**
+   * `host.clock.offsetUsMax`: the most by which the wall clocks of two hosts differ, including their resolution of 1
+   * ms. Your clock synchronization must keep it, because the host cannot (docs/simulation/clocks.md#offset).
+   */
   readonly offsetUsMax?: number;
-  /** `host.clock.driftPpmMax`: the most by which the monotonic clock is fast or slow. Default: 100,000. */
+  /**
+   * `host.clock.driftPpmMax`: the most by which the monotonic clock is fast or slow. A time daemon slews that clock
+   * too. Default: 100,000, since chrony slews by up to 83,333 ppm. Lower it only together with chrony's `maxslewrate`.
+   */
   readonly driftPpmMax?: number;
-  /** Whether `host.disk` has `freeBytes`, with which the built-in stores keep a reserve. Default: false. */
+  /**
+   * Whether `host.disk` has `freeBytes`, with which Raft and the range store keep a reserve
+   * (docs/systems/serve.md#a-full-disk). Default: false.
+   */
   readonly hasFreeBytes?: boolean;
   /** Receives the records of `host.log` and of the host itself. */
   readonly onLog?: (record: LogRecord) => void;
   /** Receives what the program publishes with `host.observe` and `host.channel`. */
   readonly onObserve?: (kind: string, data: unknown) => void;
-  /** Receives each `host.mark`. */
+  /** Receives each `host.mark`, for example for metrics. */
   readonly onMark?: (name: string) => void;
 };
 

@@ -19,16 +19,27 @@ export type LatencyRange = {
 export type DiskOptions = {
   /** The unit of a device write: a power of two from 16 to 4096. Eight sectors make a cache page. */
   readonly sectorBytes: number;
+  /** Writes beyond this total fail with ENOSPC. Default: 256 MiB. */
   readonly capacityBytes: number;
+  /** The latency of a read. Default: mostly 20 to 200 µs. */
   readonly read: LatencyRange;
+  /** The latency of a write to the cache. Default: mostly 2 to 20 µs. */
   readonly write: LatencyRange;
+  /** The latency of a sync. Default: mostly 0.2 to 2 ms. */
   readonly sync: LatencyRange;
+  /** The latency of other calls, such as `open` and `rename`. Default: mostly 5 to 50 µs. */
   readonly metadata: LatencyRange;
   /** The transfer rate of reads and writes; 0 is unlimited. */
   readonly bytesPerUs: number;
-  /** The share of changed, unsynced sectors that a power loss tears even without a `disk-torn` fault. */
+  /**
+   * The share of changed, unsynced sectors that a power loss tears even without a `disk-torn` fault. With 0, sectors
+   * are otherwise written whole. Default: 100,000.
+   */
   readonly tearPerMillion: number;
-  /** Any sync also makes all earlier changes of names durable, as the journal of ext4 does. */
+  /**
+   * A successful `sync` or `syncDir` also makes earlier creations, renames and deletions durable, as the journal of
+   * ext4 does. Guests get less (docs/simulation/disk.md#guests). Default: false.
+   */
   readonly syncCommitsNames?: boolean;
 };
 

@@ -20,9 +20,9 @@ import { Topology } from "./topology.ts";
 import { Wire } from "./wire.ts";
 
 export type NetworkOptions = {
-  /** The properties of every link. Omitted ones come from LINK_DEFAULT. */
+  /** The properties of every link. Omitted ones keep their defaults. */
   readonly link?: Partial<LinkProperties>;
-  /** The buffers and timers of connections. Omitted ones come from STREAM_DEFAULT. */
+  /** The buffers and timers of connections. Omitted ones keep their defaults. */
   readonly stream?: Partial<StreamOptions>;
   /** A process accepts waiting connections oldest first, as on Linux. Default: false, so the seed decides. */
   readonly acceptsInOrder?: boolean;

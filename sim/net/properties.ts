@@ -25,10 +25,15 @@ export type Overflow = "tail" | "random";
 
 /** The properties of one direction of a link when no rule is on it. */
 export type LinkProperties = {
+  /** The travel time of a packet. In a scenario, the default follows the setting `latencyUs`. */
   readonly latency: Latency;
+  /** The share of packets that are lost. Default: 0. */
   readonly lossPerMillion: number;
+  /** The share of packets that arrive twice. Default: 0. */
   readonly duplicatePerMillion: number;
+  /** The share of packets with flipped bits. Default: 0. */
   readonly corruptPerMillion: number;
+  /** The share of packets that get an extra delay. Default: 0. */
   readonly reorderPerMillion: number;
   /** The extra delay of a reordered packet is uniform from 1 to this. */
   readonly reorderDelayUsMax: number;
@@ -36,6 +41,7 @@ export type LinkProperties = {
   readonly bytesPerSecond: number | null;
   /** How many packets may be in flight, queued ones included. */
   readonly capacityPackets: number;
+  /** Which packet a full link drops. Default: "tail". */
   readonly overflow: Overflow;
 };
 

@@ -37,9 +37,11 @@ export type StreamOptions = {
   readonly sendBufferBytes: number;
   /** What a receiver keeps for a process that does not read (it is paused); then its window closes. */
   readonly receiveBufferBytes: number;
+  /** The most bytes of a stream in one packet. Default: 8,192. */
   readonly segmentBytesMax: number;
-  /** Bounds of the retransmission timer. Linux: TCP_RTO_MIN 200 ms; its upper bound of 120 s is scaled down. */
+  /** The lower bound of the retransmission timer. Default: 200 ms, which is Linux's TCP_RTO_MIN. */
   readonly retryUsMin: number;
+  /** Its upper bound. Default: 1 s, scaled down from Linux's 120 s. */
   readonly retryUsMax: number;
   /**
    * Without any acknowledgement for this long a connection fails with ETIMEDOUT (RFC 5482; Linux by default: about 15

@@ -14,7 +14,9 @@ import { parseBackend } from "./vip.ts";
 /** A backend that a node offers for a service. The weight is an integer from 0 to 65,535. */
 export type Registration = Address & { readonly service: string; readonly weight: number };
 
+/** A backend as the directory lists it. It can be passed to the proxy. */
 export type PublishedBackend = Address & {
+  /** The weight with which it was registered. */
   readonly weight: number;
   /** The node that published it. */
   readonly node: string;
@@ -22,7 +24,9 @@ export type PublishedBackend = Address & {
   readonly isReachable: boolean;
 };
 
+/** The argument of `startDirectory`. */
 export type DirectoryParts = {
+  /** The result of `startMembership`, whose map replicates the registrations. */
   readonly membership: Pick<Membership, "kv" | "routes">;
   /** This node's backends. Polled every `pollUs`. */
   readonly own: () => readonly Registration[];
@@ -30,6 +34,7 @@ export type DirectoryParts = {
   readonly pollUs?: number;
 };
 
+/** This node's view of the backends that all nodes have published. */
 export type Directory = {
   /** The services that have backends, sorted. */
   services(): readonly string[];

@@ -7,6 +7,7 @@ import { costQ8At, type Ewma, observeLatency, scoreOf } from "./ewma.ts";
 import { BALANCER_DEFAULTS } from "./options.ts";
 import type { ProxyOptions } from "./proxy-options.ts";
 
+/** A server to which the proxy can forward connections. */
 export type ProxyBackend = Address & {
   /** Its relative share of the open connections, up to 65,535. With 0 it gets no new ones. Default: 1. */
   readonly weight?: number;
@@ -14,6 +15,7 @@ export type ProxyBackend = Address & {
   readonly isReachable?: boolean;
 };
 
+/** The open connections of a backend, and whether its circuit breaker keeps new ones away. */
 export type BackendStatus = { readonly connections: number; readonly isBreakerOpen: boolean };
 
 /** One use of a backend, from the attempt to connect until `release`. */

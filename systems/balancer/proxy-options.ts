@@ -1,5 +1,6 @@
 /** The parameters of the TCP proxy. */
 
+/** The limits and timeouts of the proxy. */
 export type ProxyOptions = {
   /** Client connections at the same time. Further ones are reset. */
   readonly connectionsMax: number;
@@ -9,8 +10,9 @@ export type ProxyOptions = {
   readonly connectTimeoutUs: number;
   /** A connection is reset when no bytes have moved in either direction for this long. */
   readonly idleUs: number;
-  /** Consecutive failures that open a backend's circuit breaker, and the time between probes after that. */
+  /** Consecutive failures that open a backend's circuit breaker. */
   readonly failuresMax: number;
+  /** The time between probes of a backend whose circuit breaker is open. */
   readonly backoffUs: number;
   /** The time constant of the latency average. */
   readonly decayUs: number;
@@ -18,6 +20,7 @@ export type ProxyOptions = {
 
 const SECOND = 1_000_000;
 
+/** The options that `startProxy` uses unless they are overridden. */
 export const PROXY_DEFAULTS: ProxyOptions = {
   connectionsMax: 1_024,
   attemptsMax: 4,

@@ -6,23 +6,32 @@ import { type BackendStatus, Pool, type ProxyBackend } from "./pool.ts";
 import { type ProxyOptions, proxyOptions } from "./proxy-options.ts";
 import { Relay, type RelayParts } from "./relay.ts";
 
+/** The argument of `startProxy`. */
 export type ProxyParts = {
+  /** The port on which clients connect. */
   readonly port: number;
   /** Called for each attempt to connect. A change does not affect open connections. */
   readonly backends: () => readonly ProxyBackend[];
+  /** Overrides `PROXY_DEFAULTS`. */
   readonly options?: Partial<ProxyOptions>;
 };
 
+/** A running proxy. */
 export type TcpProxy = {
+  /** The address on which it listens. */
   readonly address: Address;
   /** The number of client connections. */
   connections(): number;
+  /** Returns the current state of one backend. */
   statusOf(backend: Address): BackendStatus;
   /** Stops accepting, and resolves when the open connections have ended. Those left after `withinUs` are reset. */
   drain(withinUs: number): Promise<void>;
 };
 
-/** Throws NetError EADDRINUSE if the port is taken, and RangeError for an invalid option. */
+/**
+ * Forwards each connection on the port to a backend. Throws NetError EADDRINUSE if the port is taken, and RangeError
+ * for an invalid option.
+ */
 export function startProxy(host: Host, { port, backends, options: overrides = {} }: ProxyParts): TcpProxy {
   const options = proxyOptions(overrides);
   const pool = new Pool(host, options);

@@ -14,15 +14,21 @@
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { CrdtError, type Violation } from "./violation.ts";
 
+/** What all types have in common. `S` is the state, which is changed in place, and `O` an operation. */
 export type CrdtType<S, O> = {
+  /** The name of the type in messages. */
   readonly name: string;
   /** Bytes that identify this type, its value codecs and its nested types in the header of an encoding. */
   readonly signature: readonly number[];
+  /** Returns an empty state. */
   create(): S;
+  /** Returns why `other` cannot be merged, or null. It changes nothing. */
   validateMerge(state: S, other: S): Violation | null;
   /** Merges `other` into `state`. `other` is not modified. */
   merge(state: S, other: S): void;
+  /** Returns why the operation cannot be applied now, or null. It changes nothing. */
   validateOp(state: S, op: O): Violation | null;
+  /** Applies an operation without validating it. */
   apply(state: S, op: O): void;
   /**
    * Returns a delta that has the effect of `op` when merged. `state` is the state on which `op` was prepared, before it
@@ -34,9 +40,13 @@ export type CrdtType<S, O> = {
    * missing.
    */
   readonly isDeltaOp?: true;
+  /** Encodes a state, without the header that `encodeState` adds. */
   writeState(writer: ByteWriter, state: S): void;
+  /** Decodes what `writeState` wrote. */
   readState(reader: ByteReader): S;
+  /** Encodes an operation, without the header that `encodeOp` adds. */
   writeOp(writer: ByteWriter, op: O): void;
+  /** Decodes what `writeOp` wrote. */
   readOp(reader: ByteReader): O;
   /** Present only for types with history that can be discarded once all replicas have it. */
   readonly trimming?: Trimming<S>;

@@ -13,6 +13,7 @@ export type HistoryUpdate<O> = {
 };
 
 export type LawSubject<S, O> = {
+  /** The type under test. */
   readonly type: CrdtType<S, O>;
   /** Prepares an operation on the state, or returns null if none is possible. */
   propose(state: S, actor: Actor, draw: Draw): O | null;

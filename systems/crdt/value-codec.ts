@@ -11,7 +11,9 @@ import { CrdtError, type Violation, violation } from "./violation.ts";
 
 export type ValueKey = string | number;
 
+/** Encodes and orders the values that a set, register, map or list holds. */
 export type ValueCodec<T> = {
+  /** The name of the codec in messages. */
   readonly name: string;
   /** One byte that names the codec in the header of an encoding. */
   readonly tag: number;
@@ -20,7 +22,9 @@ export type ValueCodec<T> = {
    * it.
    */
   keyOf(value: T): ValueKey;
+  /** Encodes a value. */
   write(writer: ByteWriter, value: T): void;
+  /** Decodes what `write` wrote. */
   read(reader: ByteReader): T;
 };
 
@@ -84,6 +88,7 @@ export const numberCodec: ValueCodec<number> = {
   },
 };
 
+/** True and false. */
 export const booleanCodec: ValueCodec<boolean> = {
   name: "boolean",
   tag: 4,

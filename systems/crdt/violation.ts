@@ -33,7 +33,9 @@ export function violation(code: ViolationCode, message: string): Violation {
 
 /** Thrown when an operation cannot be prepared, and by `applyValidated` and `mergeValidated`. */
 export class CrdtError extends Error {
+  /** The kind of violation. */
   readonly code: ViolationCode;
+  /** The code with its message. */
   readonly violation: Violation;
   constructor(found: Violation) {
     super(`${found.code}: ${found.message}`);

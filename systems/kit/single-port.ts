@@ -14,6 +14,7 @@ export type SinglePortOptions = {
   readonly port: number;
   /** The address at which the other hosts reach that port. It becomes the host's name. */
   readonly name: string;
+  /** Datagrams with another cluster name are dropped. The name authenticates nothing. */
   readonly cluster: string;
 };
 
@@ -37,7 +38,10 @@ export function addressText({ host, port }: Address): string {
   return `${host}:${port}`;
 }
 
-/** Returns the host under its new name. Its connections, disk and clocks are unchanged. */
+/**
+ * Returns a host whose datagrams share one port, and whose name is its address, such as `10.0.0.1:7100`. Nodes then
+ * need no table of names. Its connections, disk and clocks are unchanged.
+ */
 export function onSinglePort(host: Host, { port, name, cluster }: SinglePortOptions): Host {
   const ports = new Map<number, DatagramOptions<unknown>>();
   const socket = host.net.open({

@@ -11,10 +11,11 @@ import { datagrams, type KvTransport } from "./transport.ts";
 /** What a server says of its group. */
 export type GroupView = Omit<KvAdminReply & { readonly kind: "group-reply" }, "kind" | "request">;
 
+/** An operator's client, which reads and changes the membership of the group. */
 export type KvAdmin = {
-  /** Null: no answer in time. */
+  /** Returns a server's view of its group, or null after a timeout. */
   group(server: Address): Promise<GroupView | null>;
-  /** "no-answer": it may have begun all the same. Null: it has. */
+  /** Requests a change, and returns null once it has begun. After "no-answer", it may have begun too. */
   change(server: Address, change: MembershipChange): Promise<ChangeRefusal | "no-answer" | null>;
 };
 

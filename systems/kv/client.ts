@@ -16,8 +16,11 @@ import { datagrams, type KvTransport } from "./transport.ts";
 /** Violated by a server that gives the result of one command as the answer to another. */
 export const ANSWER_PROPERTY = "kv.answer-names-its-command" as const;
 
+/** The options of `createKvClient`. */
 export type KvClientOptions = {
+  /** The members, each with the address of its port for clients. */
   readonly servers: readonly { readonly id: NodeId; readonly address: Address }[];
+  /** Start from `KV_CLIENT_DEFAULTS`. */
   readonly settings: KvClientSettings;
   /** Which server to ask first, and how long to pause; default: the stream of the host. */
   readonly random?: HostRandom;
@@ -25,18 +28,20 @@ export type KvClientOptions = {
   readonly transport?: KvTransport;
 };
 
+/** Finds the leader, and retries each operation until it succeeds or times out. */
 export type KvClient = {
-  /** Never rejects. Throws RangeError while another operation is going on. */
+  /** Performs one operation, and never rejects. Throws RangeError while another operation is in progress. */
   invoke(operation: KvOperation): Promise<Outcome>;
   /** Asks the leader to hand over to a member. Never rejects; throws as invoke does. */
   transferLeadership(to: NodeId): Promise<TransferOutcome>;
+  /** Closes the client's port. */
   close(): void;
 };
 
 /** `started`: the leader has begun to hand over. `leads-already`: the member is the leader. */
 export type TransferOutcome = "started" | "leads-already" | "no-answer";
 
-/** Opens a port of its own on the host. */
+/** Creates a client, which opens a port of its own on the host. */
 export function createKvClient(host: Host, options: KvClientOptions): KvClient {
   return new Client(host, options);
 }

@@ -2,14 +2,17 @@
 import { RAFT_DEFAULTS, type RaftOptions } from "../raft/options.ts";
 import type { SessionLimits } from "./sessions.ts";
 
+/** The limits and features of a server. */
 export type KvServerSettings = SessionLimits & {
+  /** The options of the protocol. */
   readonly raft: RaftOptions;
-  /** Commands that may wait for their commit at one leader; more are told to retry. */
+  /** Commands that may wait for their commit at one leader. The clients of further ones must retry. */
   readonly pendingMax: number;
   /** A follower serves linearizable reads too, by asking the leader for an index. */
   readonly hasFollowerReads: boolean;
 };
 
+/** The usual settings of a server. */
 export const KV_SERVER_DEFAULTS: KvServerSettings = {
   raft: RAFT_DEFAULTS,
   sessionTtlUs: 60_000_000,
@@ -19,11 +22,13 @@ export const KV_SERVER_DEFAULTS: KvServerSettings = {
   hasFollowerReads: false,
 };
 
+/** The timeouts and retries of a client. */
 export type KvClientSettings = {
   /** An attempt without an answer for this long is given up, and the next server is asked. */
   readonly attemptTimeoutUs: number;
   /** An operation without an answer for this long is over. */
   readonly operationTimeoutUs: number;
+  /** An operation ends after this many attempts. */
   readonly attemptsMax: number;
   /** The client stays with a server that does not answer until its attempts have timed out for this long in a row. */
   readonly patienceUs: number;
@@ -33,6 +38,7 @@ export type KvClientSettings = {
   readonly readsFromAnyServer: boolean;
 };
 
+/** The usual settings of a client. */
 export const KV_CLIENT_DEFAULTS: KvClientSettings = {
   attemptTimeoutUs: 300_000,
   operationTimeoutUs: 3_000_000,

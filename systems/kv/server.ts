@@ -31,6 +31,7 @@ import { type CommandResult, KvStore } from "./store.ts";
 import { datagrams, type KvTransport } from "./transport.ts";
 import { type Waiting, WaitingClients } from "./waiting.ts";
 
+/** A server of the store, with its ports for other members and for clients. */
 export type KvMember = {
   readonly id: NodeId;
   readonly host: string;
@@ -38,6 +39,7 @@ export type KvMember = {
   readonly clientPort: number;
 };
 
+/** The options of `kvServer`. */
 export type KvServerOptions = {
   /** All members. The program finds itself by the name of its host. */
   readonly members: readonly KvMember[];
@@ -46,6 +48,7 @@ export type KvServerOptions = {
    * (admin.ts). Ids are then places: 1, 2, … Default: the group stays as it is.
    */
   readonly founders?: number;
+  /** Start from `KV_SERVER_DEFAULTS`. */
   readonly settings: KvServerSettings;
   /** How clients are served. Default: by datagrams. */
   readonly transport?: KvTransport;

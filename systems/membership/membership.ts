@@ -10,6 +10,7 @@
 import type { Clock } from "../crdt/causal/clock.ts";
 import type { Overlay } from "./overlay/overlay.ts";
 
+/** The layers of one node, whose name is `self`. */
 export type Membership = {
   readonly self: string;
   readonly overlay: Overlay;
@@ -21,6 +22,7 @@ export type Membership = {
 
 /** How new a record of a node is: by epoch, then by clock. */
 export type RecordVersion = {
+  /** The node that the record describes. */
   readonly node: string;
   /** Grows at every boot of the node, by its disk; see gm/epoch.ts. */
   readonly epoch: number;
@@ -39,8 +41,11 @@ export type MemberRecord = RecordVersion & {
 /** `before` is null for a node that was not known; `after` is null when a record was trimmed. */
 export type RecordChange = { readonly before: MemberRecord | null; readonly after: MemberRecord | null };
 
+/** The neighbours of every node, as far as this node knows them. */
 export type GlobalMembership = {
+  /** The name of this node. */
   readonly self: string;
+  /** The number of records. */
   readonly size: number;
   /** The newest record of a node that this one has heard of. */
   record(node: string): MemberRecord | undefined;
@@ -55,16 +60,19 @@ export type ReachChange = { readonly added: readonly string[]; readonly removed:
 
 /** The part of a tree below a node. Immutable, and shared between messages. */
 export type Branch = {
+  /** The node at the top of the branch. */
   readonly node: string;
+  /** The branches of its children. */
   readonly children: readonly Branch[];
   /** The length of the branch's encoding: the node, then its children. */
   readonly sizeBytes: number;
 };
 
-/** Answers follow from the records known at this node now. Roots default to this node. */
+/** Reachability and paths, computed from the records that this node has now. Roots default to this node. */
 export type Routes = {
+  /** The name of this node. */
   readonly self: string;
-  /** True for this node itself. */
+  /** Whether there is a path to the node. True for this node itself. */
   reachable(node: string): boolean;
   /** The nodes that this one reaches, itself included, sorted. */
   reachableNodes(): readonly string[];
@@ -92,10 +100,13 @@ export type MulticastMessage = {
   readonly origin: string;
   /** Unique forever: origin, its boot, and a number. */
   readonly id: string;
+  /** The topic that was passed to `send`. */
   readonly topic: string;
+  /** The bytes that were passed to `send`. */
   readonly payload: Uint8Array;
 };
 
+/** Sends messages to all reachable nodes, by topic. */
 export type Multicast = {
   /**
    * Sends to every reachable node that has a subscriber of the topic; the origin's own subscribers are not called.
@@ -127,10 +138,13 @@ export type KvFieldKind = "set" | "register" | "flag" | "counter";
 
 /** A value as plain data; fields in the order of their names. */
 export type KvValue = {
+  /** Sets in which an add wins over a concurrent remove. */
   readonly sets: ReadonlyMap<string, readonly string[]>;
   /** More than one value when writes were concurrent, sorted. */
   readonly registers: ReadonlyMap<string, readonly string[]>;
+  /** Flags for which an enable wins over a concurrent disable. */
   readonly flags: ReadonlyMap<string, boolean>;
+  /** The sum of each counter's increments. */
   readonly counters: ReadonlyMap<string, number>;
 };
 
@@ -147,6 +161,7 @@ export type KvNotice =
   /** Keys that changed since the call before, each with its present value. */
   | { readonly kind: "changed"; readonly entries: readonly KvReading[] };
 
+/** An eventually consistent map, of which every node has a durable copy. */
 export type MembershipKv = {
   /** All keys with this prefix, sorted. */
   keys(prefix?: string): readonly string[];

@@ -11,9 +11,9 @@ import { startOverlay } from "./overlay/start.ts";
 import { startRoutes } from "./route/routes.ts";
 
 /**
- * Boots membership on this host; resolves when every layer runs. The cluster is joined after that, through the
- * contacts, the views on the disk, or whoever asks. A disk that fails ends the process. Throws RangeError for options
- * that no layer could run with.
+ * Starts all layers on the datagram ports 7100 to 7105, and resolves when they run. The node then joins the cluster
+ * through its contacts, the views on its disk, or a node that asks it. A disk that fails ends the process. Throws
+ * RangeError for invalid options.
  */
 export function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
   return orExit(host, () => startLayers(host, options));

@@ -7,6 +7,7 @@ import { MULTICAST_DEFAULTS, type MulticastOptions } from "./multicast/options.t
 import { OVERLAY_DEFAULTS, type OverlayOptions } from "./overlay/options.ts";
 import { ROUTE_DEFAULTS, type RouteOptions } from "./route/options.ts";
 
+/** The options of all layers. Get them from `productionOptions` or `membershipOptions`. */
 export type MembershipOptions = {
   readonly overlay: OverlayOptions;
   readonly detector: DetectorOptions;
@@ -23,6 +24,10 @@ export type MembershipOverrides = {
   readonly detector?: DetectorOptions;
 } & { readonly [layer in Exclude<keyof MembershipOptions, "detector">]?: Partial<MembershipOptions[layer]> };
 
+/**
+ * Returns lashup's defaults, with overrides by layer. Detection starts after 60 or 120 s, and one lost ping causes a
+ * false suspicion.
+ */
 export function membershipOptions(overrides: MembershipOverrides): MembershipOptions {
   const { contacts } = overrides;
   return {

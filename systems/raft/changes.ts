@@ -12,23 +12,25 @@
 import { type Configuration, changedConfiguration, isJoint, isQuorum, membersOf } from "./configuration.ts";
 import type { NodeId } from "./message.ts";
 
-/** All at once, or nothing of it. */
+/** A change of the group, which takes effect atomically. */
 export type MembershipChange = {
   /** Become learners. An id belongs to one disk: a node that lost its own comes back under another. */
   readonly add?: readonly NodeId[];
   /** Learners that become voters. */
   readonly promote?: readonly NodeId[];
+  /** Voters or learners that leave the group. */
   readonly remove?: readonly NodeId[];
 };
 
 /**
- * not-leader       this node does not lead, or is handing the lead over
- * under-way        the change before is not committed yet
- * young-term       no entry of this leader's term is committed: a change of an earlier term might still come back
- * no-such-member   a member to be promoted that is not a learner, or one to be removed that is not there
- * member-already   one to be added that is a member
- * learner-lags     one to be promoted that has not caught up
- * no-quorum        of the voters after the change too few are up
+ * Why a change of membership was refused.
+ * - "not-leader": This node does not lead, or is transferring its leadership.
+ * - "under-way": The previous change is not committed yet.
+ * - "young-term": No entry of this leader's term is committed, so a change of an earlier term might still come back.
+ * - "no-such-member": A member to be promoted is not a learner, or one to be removed does not exist.
+ * - "member-already": A node to be added is a member.
+ * - "learner-lags": A learner to be promoted has not caught up.
+ * - "no-quorum": Too few of the new voters are up.
  */
 export type ChangeRefusal =
   | "not-leader"

@@ -2,16 +2,17 @@
 import { DATAGRAM_BYTES_MAX } from "../../sim/host.ts";
 import { STREAM_FRAME_BYTES_MAX } from "../kit/frame.ts";
 
+/** The timers, limits and optional features of the protocol. "Thesis" is Ongaro's dissertation on Raft. */
 export type RaftOptions = {
-  /** Names the group in every message; members of another one are not heard. An integer below 2^32. */
+  /** Identifies the group in every message. Messages of other groups are ignored. An integer below 2^32. */
   readonly cluster: number;
   /**
-   * A follower waits between these two for a word of its leader; drawn again each time. Min also is the lease of
-   * CheckQuorum.
+   * The shortest time that a follower waits for its leader before it campaigns. It is also the lease of CheckQuorum.
    */
   readonly electionTimeoutUsMin: number;
+  /** The longest such time. Each timeout is drawn between the two. */
   readonly electionTimeoutUsMax: number;
-  /** Invariant: well below electionTimeoutUsMin. */
+  /** The time between a leader's heartbeats. It must be well below `electionTimeoutUsMin`. */
   readonly heartbeatUs: number;
   /**
    * Ask before raising the term (thesis, section 9.6). Without it the group is safe but less live: a node that can send
@@ -22,14 +23,15 @@ export type RaftOptions = {
   /** A leader that hears no quorum for electionTimeoutUsMax steps down; voters with a live leader ignore candidates. */
   readonly hasCheckQuorum: boolean;
   /**
-   * A leader answers reads without asking anybody, for as long as no voter that has answered it can help another one
-   * into office. Safe while clocks keep within `clockDriftPpmMax`, and only then. Needs hasCheckQuorum.
+   * A leader serves reads locally, for as long as no voter that has replied to it can vote for another candidate. This
+   * is safe only while clocks keep within `clockDriftPpmMax`. It needs `hasCheckQuorum`.
    */
   readonly hasLeaseReads: boolean;
   /** By how much a monotonic clock may be fast or slow, parts per million. A larger bound of the host replaces it. */
   readonly clockDriftPpmMax: number;
   /** Append messages that may be under way to one follower. */
   readonly inflightMax: number;
+  /** Entries in one append message. */
   readonly batchEntriesMax: number;
   /** Bytes of commands in one append message; a single larger entry travels alone. */
   readonly batchBytesMax: number;
@@ -66,6 +68,7 @@ export type RaftOptions = {
   readonly segmentBytes: number;
   /** Bytes of a snapshot in one message. */
   readonly chunkBytes: number;
+  /** How the members exchange messages. */
   readonly transport: "datagrams" | "connections";
 };
 

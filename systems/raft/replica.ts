@@ -11,6 +11,7 @@ import { type RaftNode, startRaftNode } from "./node.ts";
 import { commandBytesMax, RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
 import { jsonState, type StateCodec, toJson } from "./replica-json.ts";
 
+/** The options of `startReplica`. */
 export type ReplicaOptions<State, Command, Result> = {
   /** The host names of all members, in the same order on each. */
   readonly members: readonly string[];
@@ -18,21 +19,32 @@ export type ReplicaOptions<State, Command, Result> = {
   readonly port: number;
   /** Returns the first state: an object or array of JSON data, unless `stateCodec` is given. */
   readonly initial: () => State;
-  /** Changes the state in place. It must be synchronous and depend on nothing but its arguments. */
+  /**
+   * Changes the state in place, and returns a result. It must be synchronous and depend on nothing but its arguments:
+   * put times and random values in the command.
+   */
   readonly apply: (state: State, command: Command) => Result;
+  /**
+   * For a state that is not JSON data. A decoded state must behave like its original. The default codec also keeps
+   * objects that `apply` has put in several places, objects without a prototype, `undefined` and -0.
+   */
   readonly stateCodec?: StateCodec<State>;
   /** How long `submit` and `read` keep trying. Default: 5 s. */
   readonly timeoutUs?: number;
-  /** A folder right below the root of the host's disk. Default: "/raft". */
+  /**
+   * A folder right below the root of the host's disk. Default: "/raft". Two groups on one host need different folders
+   * and ports.
+   */
   readonly folder?: string;
   /** Overrides REPLICA_DEFAULTS. */
   readonly raft?: Partial<RaftOptions>;
 };
 
+/** One member of a replicated state machine. Any member accepts commands and reads. */
 export type Replica<State, Command, Result> = {
   /**
-   * Commits a command of JSON data, and resolves with a copy of what `apply` returned. Rejects with what `apply` threw,
-   * or with ReplicaError.
+   * Applies a command of JSON data at most once, and resolves with a copy of what `apply` returned. Rejects with what
+   * `apply` threw, or with ReplicaError.
    */
   submit(command: Command): Promise<Result>;
   /** A linearizable read. Resolves with a copy of what `query` returns; the query must not change the state. */
@@ -44,7 +56,9 @@ export type Replica<State, Command, Result> = {
 /** After "indeterminate" the command may or may not take effect. After the others it certainly does not. */
 export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate";
 
+/** A `submit` or `read` did not succeed. */
 export class ReplicaError extends Error {
+  /** The cause, which also says whether the command may still take effect. */
   readonly code: ReplicaErrorCode;
   constructor(code: ReplicaErrorCode, message: string) {
     super(message);
@@ -53,6 +67,7 @@ export class ReplicaError extends Error {
   }
 }
 
+/** The protocol options of `startReplica`. The transport "connections" is TCP. */
 export const REPLICA_DEFAULTS: RaftOptions = {
   ...RAFT_DEFAULTS,
   transport: "connections",

@@ -33,6 +33,7 @@ const LONG_FILES = [
   "sim/disk/host-disk.ts",
   // One contract that users read as a whole; one page cache with its invariants.
   "sim/host.ts",
+  "run/scenario.ts",
   "sim/disk/file-data.ts",
   // Many rules or sums over one copy of the observed state.
   "checkers/raft/monitor.ts",

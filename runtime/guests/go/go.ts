@@ -17,9 +17,12 @@ export type GoHost = { readonly name: string; readonly peers: readonly string[];
 export type GoOptions = {
   /** Command-line arguments, which follow the program's name in `os.Args`. */
   readonly argv?: readonly string[];
-  /** Environment variables, besides HOSTNAME and HOME. The real environment is not inherited. */
+  /**
+   * Environment variables, besides HOSTNAME and HOME. The real environment is not inherited. HOSTNAME is the host's
+   * name. A workload's server or participant also gets PEERS and SERVERS, separated by commas.
+   */
   readonly env?: { readonly [name: string]: string };
-  /** Build tags. */
+  /** Build tags, besides `purego` and `noasm`. */
   readonly tags?: readonly string[];
   /** If true, goroutines may also switch at function calls, outside of the standard library. */
   readonly preempt?: boolean;
@@ -29,7 +32,7 @@ export type GoOptions = {
   readonly isScript?: boolean;
 };
 
-/** The same, but `argv` and `env` may be functions of the host, which are called at every boot. */
+/** The options of `go`. `argv` and `env` may be functions of the host, which are called at every boot. */
 export type GoHostOptions = Omit<GoOptions, "argv" | "env"> & {
   readonly argv?: readonly string[] | ((host: GoHost) => readonly string[]);
   readonly env?: NonNullable<GoOptions["env"]> | ((host: GoHost) => NonNullable<GoOptions["env"]>);

@@ -10,7 +10,9 @@ import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { DotContext } from "./dot-context.ts";
 
+/** The name of a writer. No two replicas may write under the same name. */
 export type Actor = string;
+/** Identifies an update by its actor, and its number among that actor's updates. */
 export type Dot = { readonly actor: Actor; readonly counter: number };
 
 /** How two clocks relate: "before" means that the first is dominated by the second. */
@@ -28,12 +30,14 @@ export class Clock {
   // them.
   #dots: Dot[] = NO_DOTS;
 
+  /** Returns the smallest clock that contains these dots. */
   static of(dots: Iterable<Dot>): Clock {
     const clock = new Clock();
     for (const dot of dots) clock.raiseTo(dot);
     return clock;
   }
 
+  /** True if it has no actor. */
   get isEmpty(): boolean {
     return this.#dots.length === 0;
   }
@@ -59,6 +63,7 @@ export class Clock {
     return this.#dots;
   }
 
+  /** True if the actor's counter is at least `counter`. */
   has(actor: Actor, counter: number): boolean {
     return counter <= this.get(actor);
   }
@@ -142,6 +147,7 @@ export class Clock {
     return !other.some((actor, counter) => counter > this.get(actor));
   }
 
+  /** True if both have the same entries. */
   equals(other: Clock): boolean {
     const { length } = this.#dots;
     if (length !== other.#dots.length) return false;
@@ -159,6 +165,7 @@ export class Clock {
     return false;
   }
 
+  /** Returns the causal order of this clock and the other. */
   compare(other: Clock): ClockOrder {
     const isAfter = this.covers(other);
     const isBefore = other.covers(this);
@@ -185,6 +192,7 @@ export class Clock {
     return { actor, counter: this.get(actor) + 1 };
   }
 
+  /** Returns an independent copy. */
   copy(): Clock {
     const result = new Clock();
     if (this.#dots.length > 0) result.#dots = this.#dots.slice();
@@ -196,15 +204,18 @@ export class Clock {
     for (let i = 0; i < this.#dots.length; i++) visit(this.#dots[i]!.actor, this.#dots[i]!.counter);
   }
 
+  /** Returns the entries in a new array. */
   dots(): Dot[] {
     return this.#dots.slice();
   }
 
+  /** Encodes the clock. */
   write(writer: ByteWriter): void {
     writer.uint(this.#dots.length);
     for (let i = 0; i < this.#dots.length; i++) writeDot(writer, this.#dots[i]!);
   }
 
+  /** Decodes what `write` wrote. */
   static read(reader: ByteReader): Clock {
     const result = new Clock();
     const count = reader.count("the number of actors in a clock", 2);

@@ -17,10 +17,12 @@ export class DotContext {
   readonly #actors: Actor[] = [];
   readonly #ranges: number[][] = [];
 
+  /** True if it has no dot. */
   get isEmpty(): boolean {
     return this.#actors.length === 0;
   }
 
+  /** True if it contains this dot. */
   has(actor: Actor, counter: number): boolean {
     const ranges = this.#rangesOf(actor);
     if (ranges === null) return false;
@@ -167,6 +169,7 @@ export class DotContext {
     }
   }
 
+  /** Returns an independent copy. */
   copy(): DotContext {
     const result = new DotContext();
     for (let i = 0; i < this.#actors.length; i++) {
@@ -192,6 +195,7 @@ export class DotContext {
     }
   }
 
+  /** Decodes what `write` wrote. */
   static read(reader: ByteReader): DotContext {
     const result = new DotContext();
     const count = reader.count("the number of actors in a context", 4);

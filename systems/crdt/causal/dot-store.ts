@@ -46,6 +46,7 @@ export type DotStore<T, O> = {
   readOp(reader: ByteReader): O;
 };
 
+/** A store of values, with the dots of all updates that it has seen. Methods take the whole state or one part. */
 export type Causal<T> = { readonly seen: DotContext; readonly store: T };
 
 /** Makes a standalone CRDT type from a dot store by giving it its own causal context. */

@@ -12,12 +12,15 @@ import { CrdtError, violation } from "../violation.ts";
 export const WHOLE: unique symbol = Symbol("whole");
 export type Subject = string | number | typeof WHOLE;
 
+/** The result of a read, with what `removeAfter` and `putAfter` need to affect only what it saw. */
 export type ReadContext<V> = {
+  /** What was read. */
   readonly value: V;
   /** The updates that produced the value, which a remove of it must cover. */
   readonly removes: Clock;
   /** Everything seen at the time of the read. */
   readonly seen: Clock;
+  /** The key or member that was read, or `WHOLE`. */
   readonly subject: Subject;
 };
 

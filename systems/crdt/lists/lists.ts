@@ -25,7 +25,9 @@ export type ListType<S, O, C, I extends O = O> = CrdtType<S, O> & {
   insert(state: S, actor: Actor, position: number, content: C): I;
   /** Prepares the deletion of `range.count` elements. Throws CrdtError "out-of-range". */
   delete(state: S, range: { readonly position: number; readonly count: number }): O;
+  /** Returns the whole list or text. */
   read(state: S): C;
+  /** Returns the number of elements. */
   lengthOf(state: S): number;
 };
 

@@ -20,10 +20,11 @@ import { decodeRecord, encodeRecord, JOURNAL, type OperationRecord, raise, type 
 import { checkTrimmable, Trimmer, type TrimmingOptions } from "./trimmer.ts";
 
 export type ContentsOptions<S, O> = {
+  /** The type of the replicated object. */
   readonly type: CrdtType<S, O>;
   /** The journal is replaced by a snapshot when it is larger, and larger than the snapshot before. */
   readonly journalBytesMax: number;
-  /** Forget history that everybody has; only for types with `trimming`, else RangeError. Absent: never. */
+  /** Discards history that all replicas have. A type without `trimming` causes a RangeError. Default: never. */
   readonly trimming?: TrimmingOptions;
 };
 

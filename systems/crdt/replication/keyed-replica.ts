@@ -37,10 +37,13 @@ import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
 
 export type KeyedReplicaOptions<S, O> = {
+  /** The type of all objects. */
   readonly type: CrdtType<S, O>;
-  /** Host names of the other replicas. All replicas use the same port. */
+  /** The host names of the other replicas. */
   readonly peers: readonly string[];
+  /** The datagram port, the same at every replica. */
   readonly port: number;
+  /** The time between the rounds in which it sends to its peers. */
   readonly roundUs: number;
   /** Maximum bytes per peer and round; at least 1,000. A larger object is sent alone. */
   readonly roundBytesMax: number;
@@ -60,6 +63,7 @@ const COMPARING_SHARE = 4;
 
 /** A durable replica of many objects of one type, by key. It replicates whole objects. */
 export class KeyedReplica<S, O> {
+  /** The name under which this boot writes. */
   readonly actor: Actor;
   readonly #host: Host;
   readonly #options: KeyedReplicaOptions<S, O>;

@@ -28,11 +28,13 @@ import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { Inbox, Outbox } from "./transfer.ts";
 
-/** What both modes need. */
+/** The options that `Replica` and `OpReplica` share. */
 export type CommonOptions<S, O> = ContentsOptions<S, O> & {
-  /** Host names of the other replicas; the same port everywhere. */
+  /** The host names of the other replicas. */
   readonly peers: readonly string[];
+  /** The datagram port, the same at every replica. */
   readonly port: number;
+  /** The time between the rounds in which it sends to its peers. */
   readonly roundUs: number;
   /** Bytes of updates and states for each peer and round; a single larger update still goes, alone. */
   readonly roundBytesMax: number;
@@ -52,6 +54,7 @@ const STATE_BYTES_MAX = 1 << 30;
 
 /** A durable replica of one object that replicates deltas. */
 export class Replica<S, O> {
+  /** The name under which this boot writes. */
   readonly actor: Actor;
   readonly #host: Host;
   readonly #options: CommonOptions<S, O>;

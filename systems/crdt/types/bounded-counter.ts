@@ -88,6 +88,7 @@ export const boundedCounter: CrdtType<BoundedCounter, BoundedCounterOp> = {
   },
 };
 
+/** Returns the increments minus the decrements. */
 export function boundedCounterValue(state: BoundedCounter): number {
   let value = 0;
   for (const [actor, grants] of state.granted) value += grants.get(actor);

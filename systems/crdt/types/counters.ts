@@ -29,6 +29,7 @@ export const gCounter: CrdtType<Clock, GCounterOp> = {
   readOp: readTotal,
 };
 
+/** Returns the sum of all increments. */
 export function gCounterValue(state: Clock): number {
   let sum = 0;
   state.forEach((_actor, total) => {
@@ -78,6 +79,7 @@ export const pnCounter: CrdtType<PnCounter, PnCounterOp> = {
   },
 };
 
+/** Returns the increments minus the decrements. */
 export function pnCounterValue(state: PnCounter): number {
   return gCounterValue(state.increments) - gCounterValue(state.decrements);
 }

@@ -19,6 +19,7 @@ export type LwwOp<T> = { readonly timeUs: number; readonly actor: Actor; readonl
 export type LwwRegister<T> = { current: LwwOp<T> | null };
 
 export type LwwOptions<T> = {
+  /** Encodes the values. */
   readonly codec: ValueCodec<T>;
   /** The local wall clock. */
   readonly nowUs: () => number;
@@ -32,6 +33,7 @@ export type LwwRegisterType<T> = CrdtType<LwwRegister<T>, LwwOp<T>> & {
    * `aheadUsMax` ahead.
    */
   write(state: LwwRegister<T>, actor: Actor, value: T): LwwOp<T>;
+  /** Returns the value, or undefined before the first write. */
   read(state: LwwRegister<T>): T | undefined;
 };
 

@@ -31,6 +31,7 @@ export type MerkleRegister<T> = {
 };
 
 export type MerkleRegisterType<T> = CrdtType<MerkleRegister<T>, MerkleOp<T>> & {
+  /** Returns the hash that identifies a write. */
   hashOf(op: MerkleOp<T>): Hash;
   /**
    * Prepares a write that replaces the given nodes, by default all heads. Throws CrdtError "unknown-member" for an

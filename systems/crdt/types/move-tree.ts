@@ -21,8 +21,9 @@ import type { ValueCodec } from "../value-codec.ts";
 import { CrdtError, type Violation, violation } from "../violation.ts";
 
 export type NodeId = string;
-/** The reserved nodes: the root, and the trash that holds deleted nodes. Neither can be moved. */
+/** The root of every tree. It cannot be moved. */
 export const TREE_ROOT: NodeId = "root";
+/** The parent of deleted nodes. It cannot be moved. */
 export const TREE_TRASH: NodeId = "trash";
 
 export type MoveOp<M> = {
@@ -59,6 +60,7 @@ export type MoveTreeType<M> = CrdtType<MoveTree<M>, MoveOp<M>> & {
   remove(state: MoveTree<M>, actor: Actor, child: NodeId): MoveOp<M>;
   /** The parent of a node, undefined when it was never created. */
   parentOf(state: MoveTree<M>, node: NodeId): NodeId | undefined;
+  /** The data that the node's latest effective move gave it. */
   metaOf(state: MoveTree<M>, node: NodeId): M | undefined;
   /** The children of a node in the order of their ids. */
   childrenOf(state: MoveTree<M>, node: NodeId): NodeId[];

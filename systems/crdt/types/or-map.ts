@@ -43,9 +43,11 @@ export type MapOp<K, O> =
   | { readonly kind: "remove"; readonly clock: Clock; readonly keys: readonly K[] };
 
 export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
+  /** Pass this to `crdtMap` for a map of such maps. */
   readonly store: DotStore<MapStore<K, T>, MapOp<K, O>>;
   /** Prepares an update. `prepare` returns the operation on the key's value, which is empty if the key is absent. */
   update(map: MapStore<K, T>, key: K, prepare: (value: T) => O): MapOp<K, O>;
+  /** Prepares an update that makes the key present, without changing its value. */
   touch(seen: DotContext, actor: Actor, key: K): MapOp<K, O>;
   /** Prepares a remove of the key as this replica has seen it. Returns null if the key is absent. */
   remove(map: MapStore<K, T>, key: K): MapOp<K, O> | null;
@@ -55,7 +57,9 @@ export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
   get(map: MapStore<K, T>, key: K): T | undefined;
   /** The keys in order. */
   keys(map: MapStore<K, T>): K[];
+  /** Returns the key's value, with the context to remove it. */
   readKey(state: CrdtMap<K, T>, key: K): ReadContext<T | undefined>;
+  /** Returns all keys, with a context for `removeAfter`. */
   read(state: CrdtMap<K, T>): ReadContext<readonly K[]>;
 };
 

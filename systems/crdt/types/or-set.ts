@@ -41,6 +41,7 @@ export type OrSetOp<T> =
   | { readonly kind: "remove"; readonly clock: Clock; readonly values: readonly T[] };
 
 export type OrSetType<T> = CrdtType<OrSet<T>, OrSetOp<T>> & {
+  /** Pass this to `crdtMap` for a map of such sets. */
   readonly store: DotStore<OrSetStore<T>, OrSetOp<T>>;
   /** Prepares an add. Throws CrdtError "out-of-range". */
   add(seen: DotContext, actor: Actor, value: T): OrSetOp<T>;
@@ -48,6 +49,7 @@ export type OrSetType<T> = CrdtType<OrSet<T>, OrSetOp<T>> & {
   remove(store: OrSetStore<T>, value: T): OrSetOp<T> | null;
   /** Prepares a remove of the adds that were read in `context`. Throws CrdtError "foreign-context". */
   removeAfter(context: ReadContext<unknown>, value: T): OrSetOp<T>;
+  /** Whether the value is a member. */
   has(store: OrSetStore<T>, value: T): boolean;
   /** The members in the order of their keys. */
   values(store: OrSetStore<T>): T[];

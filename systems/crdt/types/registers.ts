@@ -14,6 +14,7 @@ import { booleanCodec, compareKeys, integerCodec, type ValueCodec } from "../val
 
 export type MvRegister<T> = Causal<MvStore<T>>;
 export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
+  /** Pass this to `crdtMap` for a map of such registers. */
   readonly store: DotStore<MvStore<T>, MvOp<T>>;
   /** Prepares a write that supersedes all values on this replica. Throws CrdtError "out-of-range". */
   put(state: MvRegister<T>, actor: Actor, value: T): MvOp<T>;
@@ -24,6 +25,7 @@ export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
   putAfter(state: MvRegister<T>, actor: Actor, context: ReadContext<unknown>, value: T): MvOp<T>;
   /** Returns the concurrent values without duplicates, sorted by their codec keys. */
   read(state: MvRegister<T>): ReadContext<readonly T[]>;
+  /** Returns the concurrent values of a store, such as one in a map. */
   valuesOf(store: MvStore<T>): readonly T[];
 };
 
@@ -65,8 +67,11 @@ export function putOver<T>(store: MvStore<T>, seen: DotContext, actor: Actor, va
 
 export type Flag = Causal<MvStore<boolean>>;
 export type FlagType = CrdtType<Flag, MvOp<boolean>> & {
+  /** Pass this to `crdtMap` for a map of such flags. */
   readonly store: DotStore<MvStore<boolean>, MvOp<boolean>>;
+  /** Prepares a write of the flag. */
   set(state: Flag, actor: Actor, isEnabled: boolean): MvOp<boolean>;
+  /** Reads the flag. */
   isEnabled(store: MvStore<boolean>): boolean;
 };
 
@@ -94,8 +99,11 @@ function flag(name: string, tag: number, isEnabled: (store: MvStore<boolean>) =>
 
 export type Counter = Causal<MvStore<number>>;
 export type CounterType = CrdtType<Counter, MvOp<number>> & {
+  /** Pass this to `crdtMap` for a map of counters. */
   readonly store: DotStore<MvStore<number>, MvOp<number>>;
+  /** Prepares a change by a whole amount. For a counter in a map, pass the map's context. */
   add(seen: DotContext, actor: Actor, amount: number): MvOp<number>;
+  /** Returns the sum of the changes. */
   valueOf(store: MvStore<number>): number;
 };
 

@@ -13,6 +13,7 @@ export type GSet<T> = Map<ValueKey, T>;
 export type GSetOp<T> = { readonly add: T };
 
 export type GSetType<T> = CrdtType<GSet<T>, GSetOp<T>> & {
+  /** Whether the value is a member. */
   has(state: GSet<T>, value: T): boolean;
   /** The members in the order of their keys. */
   values(state: GSet<T>): T[];
@@ -43,7 +44,9 @@ export type TwoPhaseSet<T> = { readonly live: Map<ValueKey, T>; readonly removed
 export type TwoPhaseSetOp<T> = { readonly kind: "add" | "remove"; readonly value: T };
 
 export type TwoPhaseSetType<T> = CrdtType<TwoPhaseSet<T>, TwoPhaseSetOp<T>> & {
+  /** Whether the value was added and not removed. */
   has(state: TwoPhaseSet<T>, value: T): boolean;
+  /** Returns the members. */
   values(state: TwoPhaseSet<T>): T[];
   /** Prepares an add. Throws CrdtError "inconsistent" if the value was ever removed. */
   add(state: TwoPhaseSet<T>, value: T): TwoPhaseSetOp<T>;

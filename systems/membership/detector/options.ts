@@ -4,15 +4,16 @@
  */
 import { PATIENCE_ONE, type PatienceStep } from "./patience.ts";
 
+/** The timers of a failure detector. Times marked with (*) are drawn each time, as once or twice the value. */
 export type RoundOptions = {
+  /** The datagram port, the same at every node. */
   readonly port: number;
   /** Time from the boot to the first round (*): neighbours that come and go while a cluster forms are not probed. */
   readonly startUs: number;
   /** Time between probes, each to the next neighbour (*). */
   readonly roundUs: number;
   /**
-   * A round that comes later than this tells that this host stood still: then silence proves nothing, and probes
-   * start over.
+   * A round that is later than this shows that the host was paused. Silence then proves nothing, so probes start over.
    */
   readonly lateUs: number;
 };
@@ -20,9 +21,9 @@ export type RoundOptions = {
 export type PingOptions = RoundOptions & { readonly patience: readonly PatienceStep[] };
 
 export type SwimOptions = RoundOptions & {
-  /** A ping without an answer for this long is asked for through others, */
+  /** If a ping has no reply for this long, other nodes are asked to ping its target. */
   readonly directUs: number;
-  /** and after this long since then its target is suspected. */
+  /** After this further time without a reply, the target is suspected. */
   readonly indirectUs: number;
   /** How many others are asked: k of the paper. */
   readonly helpersMax: number;

@@ -7,21 +7,21 @@ export type GmOptions = {
   readonly folder: string;
   /** A record is passed on at most this many times. */
   readonly ttl: number;
-  /** A node tells its record again at least this often, with a new clock. */
+  /** A node sends its record again at least this often, with a new clock. */
   readonly refreshUs: number;
   /** A record is forgotten when nothing newer came for this long; so is the memory of having forgotten it. */
   readonly trimAfterUs: number;
+  /** The time between searches for such records. */
   readonly trimEveryUs: number;
-  /**
-   * This many changes of the own view are told at once; after that one for each `updateUs`, with what changed meanwhile
-   * in one record.
-   */
+  /** This many changes of the node's own view are sent at once. */
   readonly updateBurst: number;
+  /** After that, one record is sent in this time, with all changes since the last one. */
   readonly updateUs: number;
   /** At most one round of flooding to the neighbours in this time: records that come meanwhile share the next one. */
   readonly floodUs: number;
-  /** Records in one message, and versions in one page of a sync. */
+  /** Records in one message. */
   readonly recordsPerMessageMax: number;
+  /** Versions in one page of a sync. */
   readonly versionsPerMessageMax: number;
   /**
    * From this to twice this, the summary of all records is compared with that of a random neighbour: repairs what

@@ -12,9 +12,11 @@ import type { GlobalMembership, Routes } from "../membership.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 
 export type ProbeOptions = {
+  /** The shortest time between two probes of unreachable nodes. */
   readonly probeUsMin: number;
+  /** All of them are probed once in this time, as far as `probeUsMin` allows. */
   readonly sweepUs: number;
-  /** Nodes that every node is told of from outside. */
+  /** The nodes that every node knows from its configuration. */
   readonly contacts: readonly string[];
 };
 

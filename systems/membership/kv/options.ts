@@ -3,26 +3,33 @@
  * it.
  */
 
+/** The options of the replicated map. The times of anti-entropy are drawn between the value and twice that. */
 export type KvOptions = {
   /** Datagram port of the anti-entropy, the same at every node. */
   readonly port: number;
   /** Topic of the multicast. */
   readonly topic: string;
+  /** Where the map is stored. */
   readonly folder: string;
-  /** Values larger than the first are marked, larger than the second refused. */
+  /** A larger value is counted with a mark. */
   readonly warnBytes: number;
+  /** A larger value is refused as "too-large". */
   readonly rejectBytes: number;
   /** Updates that wait for the disk, own and remote: above, operations fail and remote updates are dropped. */
   readonly pendingMax: number;
-  /** Anti-entropy with a neighbour begins so long after the link came up, and again so long after it ended. */
+  /** Anti-entropy with a neighbour begins this long after the link came up. */
   readonly entropyStartUs: number;
+  /** It begins again this long after it ended. */
   readonly entropyEveryUs: number;
-  /** Pause between two pages of keys, from the first to the second. */
+  /** The shortest pause between two pages of keys. */
   readonly pageUsMin: number;
+  /** The longest such pause. */
   readonly pageUsMax: number;
+  /** Keys in one page. */
   readonly pageKeysMax: number;
-  /** A page is sent again when no answer came, or when something was asked for, after this long; this many times. */
+  /** A page is sent again after this long if it got no reply, or if the peer requested something. */
   readonly pageAgainUs: number;
+  /** How often a page is tried. */
   readonly pageTriesMax: number;
   /** What anti-entropy brought goes on to the other neighbours after this long. */
   readonly passOnUs: number;

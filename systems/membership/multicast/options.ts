@@ -9,17 +9,17 @@ export type MulticastOptions = {
   readonly replication: number;
   /** False, as in lashup: a subscriber may see a message up to `replication` times. */
   readonly isDeduplicated: boolean;
-  /**
-   * What came is announced to the neighbours after this long, together with what else came meanwhile, and this many
-   * times.
-   */
+  /** A received packet is announced to the neighbours after this long, together with later ones. */
   readonly announceUs: number;
+  /** How often it is announced. */
   readonly announceTimes: number;
   /** What was announced and has not come is asked for after this long, then again, from the next that announced it. */
   readonly graftUs: number;
-  /** Packets are kept to answer such questions for so long, at most this many, of this many bytes in all. */
+  /** Packets are kept this long for such requests. */
   readonly keepUs: number;
+  /** The most packets that are kept. */
   readonly keepCountMax: number;
+  /** The most bytes that are kept. */
   readonly keepBytesMax: number;
   /** Announced packets that are waited for; further ones are not asked for until announced again. */
   readonly missingMax: number;

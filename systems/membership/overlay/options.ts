@@ -5,29 +5,37 @@
  * log10 = 4, c = 3, k = 6. Times marked with (*) are drawn again each time: once or twice the value, half and half.
  */
 
+/** Times marked with (*) are drawn each time, as once or twice the value. The paper is HyParView (DSN 2007). */
 export type OverlayOptions = {
+  /** The datagram port, the same at every node. */
   readonly port: number;
   /** Names of hosts to join through; the own name among them is passed over. */
   readonly contacts: readonly string[];
+  /** The most neighbours of a node. */
   readonly activeViewMax: number;
+  /** The most nodes that it keeps in reserve. */
   readonly passiveViewMax: number;
   /** Steps that a new node's forward-join walks at most: ARWL of the paper. */
   readonly activeWalkLength: number;
   /** With this many steps left it enters the passive view on the way: PRWL of the paper. */
   readonly passiveWalkLength: number;
-  /** Time to the first join (*), and between later ones (*). */
+  /** The time to the first join (*). */
   readonly firstJoinUs: number;
+  /** The time between later joins (*). */
   readonly joinUs: number;
   /** A join without an answer is given up after this. */
   readonly joinTimeoutUs: number;
-  /** Joins taken in a second: with a full view, where each one moves an old neighbour on, and otherwise. */
+  /** Joins accepted in a second with a full view, where each one displaces an old neighbour. */
   readonly joinsWhenFullMax: number;
+  /** Joins accepted in a second otherwise. */
   readonly joinsMax: number;
-  /** Time to the first look for neighbours (*), and between later ones when enough are there (*). */
+  /** The time to the first search for neighbours (*). */
   readonly firstNeighbourUs: number;
+  /** The time between later searches while there are enough neighbours (*). */
   readonly neighbourUs: number;
-  /** The same while some are missing (*), and while there is none (*). */
+  /** The same while some are missing (*). */
   readonly neighbourShortUs: number;
+  /** The same while there is none (*). */
   readonly neighbourAloneUs: number;
   /** Every n-th look of a short view also asks a node that global membership knows to be short. */
   readonly shortViewEvery: number;
@@ -35,17 +43,19 @@ export type OverlayOptions = {
   readonly silenceFactor: number;
   /** The interval of recommended requests. */
   readonly recommendUs: number;
-  /**
-   * Time to the first shuffle, and between later ones: usually, while the passive view is less than half full, while
-   * alone (*).
-   */
+  /** The time to the first shuffle (*). */
   readonly firstShuffleUs: number;
+  /** The usual time between later shuffles (*). */
   readonly shuffleUs: number;
+  /** The same while the passive view is less than half full (*). */
   readonly shuffleSparseUs: number;
+  /** The same while the node has no neighbour (*). */
   readonly shuffleAloneUs: number;
+  /** The most steps that a shuffle message walks. */
   readonly shuffleWalkLength: number;
-  /** Where the views are kept; a change is written at most once in this time. */
+  /** Where the views are stored. */
   readonly folder: string;
+  /** Changed views are written at most once in this time. */
   readonly saveUs: number;
 };
 

@@ -7,11 +7,13 @@
 
 export type NeighbourChange = { readonly kind: "up" | "down"; readonly peer: string };
 
+/** The few neighbours that this node talks to and monitors. */
 export type Overlay = {
+  /** The name of this node. */
   readonly self: string;
-  /** Sorted by code units; a new list after each change. */
+  /** The neighbours, sorted by code units. It is a new list after each change. */
   activeView(): readonly string[];
-  /** Sorted by code units; a new list after each change. */
+  /** The nodes in reserve, sorted by code units. It is a new list after each change. */
   passiveView(): readonly string[];
   /**
    * Called after each change of the active view, in the same event. Listeners are synchronous: they settle no

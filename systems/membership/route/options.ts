@@ -1,8 +1,9 @@
 /** What routes can be told; the defaults are lashup's. */
 
 export type RouteOptions = {
-  /** Changes of the reachable set are told at once this many times, then one for each `advertiseUs`. */
+  /** This many changes of the reachable set are reported at once. */
   readonly advertiseBurst: number;
+  /** After that, listeners are called once in this time. */
   readonly advertiseUs: number;
   /** Trees kept, by root. */
   readonly treesMax: number;
