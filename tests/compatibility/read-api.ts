@@ -30,12 +30,16 @@ export function entryPoints(root: string): ReadonlyMap<string, string> {
   return entries;
 }
 
-/** Compiles the entry points with the options of the tsconfig.json in `root` and describes their exports. */
+/** Describes the exports of the entry points. */
 export function readApi(root: string, entries: ReadonlyMap<string, string> = entryPoints(root)): Api {
+  return withProject(root, [...entries.values()], (project) => new ApiReader(project).read(entries));
+}
+
+/** Compiles the files with the options of the tsconfig.json in `root`. The project is valid only during `read`. */
+export function withProject<T>(root: string, files: readonly string[], read: (project: ts.Project) => T): T {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-api-"));
   const config = path.join(folder, "tsconfig.json");
   const compilerOptions = { typeRoots: [path.join(root, "node_modules", "@types")] };
-  const files = [...entries.values()];
   fs.writeFileSync(
     config,
     JSON.stringify({ extends: path.join(root, "tsconfig.json"), compilerOptions, files, include: [] }),
@@ -43,7 +47,7 @@ export function readApi(root: string, entries: ReadonlyMap<string, string> = ent
   const compiler = new ts.API({ cwd: root });
   try {
     const [project] = compiler.updateSnapshot({ openProjects: [config] }).getProjects();
-    return new ApiReader(project!).read(entries);
+    return read(project!);
   } finally {
     compiler.close();
     fs.rmSync(folder, { recursive: true });
@@ -57,7 +61,7 @@ export function readApi(root: string, entries: ReadonlyMap<string, string> = ent
 const HANDLES: ReadonlySet<string> = new Set(["Model", "Module", "Node", "Scoped", "Entity", "Machine", "Library"]);
 
 /** TypeFormatFlags, which the compiler does not export: NoTruncation, UseAliasDefinedOutsideCurrentScope, InTypeAlias. */
-const TEXT_FLAGS = 1 | (1 << 14) | (1 << 23);
+export const TEXT_FLAGS: number = 1 | (1 << 14) | (1 << 23);
 
 class ApiReader {
   readonly #project: ts.Project;

@@ -2,7 +2,9 @@
 import { expect, test } from "vitest";
 import { pageNames, readPage } from "./pages.ts";
 
-const pagesIn = (prefix: string): string[] => pageNames().filter((name) => name.startsWith(prefix));
+/** The API reference is for looking things up, and grows with the declarations that it is generated from. */
+const pagesIn = (prefix: string): string[] =>
+  pageNames().filter((name) => name.startsWith(prefix) && !name.startsWith("docs/api/"));
 
 /** As `wc -w` counts them, so code, output and the bars of tables count too. */
 const wordsIn = (page: string): number => readPage(page).match(/\S+/g)?.length ?? 0;

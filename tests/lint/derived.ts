@@ -33,4 +33,5 @@ function withField(text: string, field: string, lines: readonly string[]): strin
   return text.replace(inside, `    ${lines.join(",\n    ")}\n`);
 }
 
-updateIfMain(import.meta.url, DERIVED);
+// The API reference needs the compiler, which tests of the files above should not load.
+if (updateIfMain(import.meta.url, DERIVED)) (await import("../docs/api/reference.ts")).writeReference();

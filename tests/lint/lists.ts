@@ -35,13 +35,14 @@ function listing(pattern: string, binding: string, base: string): (text: string)
   return (text) => fs.readdirSync(path.join(ROOT, top)).sort().reduce(add, text);
 }
 
-/** Writes the files, if the module at `url` is the program that was started. */
-export function updateIfMain(url: string, updates: Updates): void {
-  if (process.argv[1] === undefined || url !== pathToFileURL(process.argv[1]).href) return;
+/** Writes the files, if the module at `url` is the program that was started. Returns whether it is. */
+export function updateIfMain(url: string, updates: Updates): boolean {
+  if (process.argv[1] === undefined || url !== pathToFileURL(process.argv[1]).href) return false;
   for (const [name, update] of Object.entries(updates)) {
     const file = path.join(ROOT, name);
     fs.writeFileSync(file, update(fs.readFileSync(file, "utf8")));
   }
+  return true;
 }
 
 updateIfMain(import.meta.url, LISTS);

@@ -1,0 +1,100 @@
+/** The pages of the API reference. A declaration that no page lists follows the first one that uses it. */
+
+export type Page = {
+  readonly title: string;
+  readonly intro: string;
+  /** The exports to describe, by source file. "*" stands for all remaining ones. */
+  readonly exports: { readonly [file: string]: string };
+};
+
+export const PAGES: { readonly [name: string]: Page } = {
+  host: {
+    title: "Host",
+    intro: "Import these from `seedbed`. docs/simulation/host.md explains how a program uses its host.",
+    exports: { "sim/host.ts": "Program Host Boot Clock Timers HostRandom Net Disk File *", "index.ts": "jsonCodec" },
+  },
+  scenarios: {
+    title: "Scenarios",
+    intro: "Import these from `seedbed`. docs/simulation/scenarios.md explains how they work together.",
+    exports: {
+      "index.ts":
+        "scenario ScenarioDefinition Scenario ScenarioContext Setting PlannedOperation Client Outcome FaultPolicy " +
+        "Floors Limits Check RunData linearizable satisfies validVerdict invalidVerdict unknownVerdict " +
+        "pairOperations Watch watchMonitors Monitor listenTo Random Sentences Specification Upgrade Verdict HistoryEvent Mismatch",
+    },
+  },
+  guests: {
+    title: "Guests",
+    intro: "Import these from `seedbed/guests`. See docs/services/guests.md and docs/simulation/go.md.",
+    exports: { "servers/index.ts": "guest guestClient go" },
+  },
+  workloads: {
+    title: "Workloads",
+    intro: "Import these from `seedbed/workloads`. docs/simulation/workloads.md describes their faults and checks.",
+    exports: {
+      "workloads/index.ts": `Definition Survived Startable keyValue replicas lock election queue pubSub rateLimit membership
+        set counter uniqueIds transactions`,
+    },
+  },
+  production: {
+    title: "The production host",
+    intro: "Import these from `seedbed/host`. See docs/systems/production.md.",
+    exports: { "runtime/real/index.ts": "runProgram openHost HostOptions" },
+  },
+  raft: {
+    title: "Raft",
+    intro: "Import these from `seedbed/raft`. docs/simulation/replication.md has a whole example.",
+    exports: { "systems/raft/index.ts": "startReplica ReplicaOptions Replica *" },
+  },
+  kv: {
+    title: "The KV store",
+    intro:
+      "The package does not export `systems/kv`, so this API may change. It is the store that the scenario `kv` tests " +
+      "(docs/guide/kv-store.md). For a store that you can import, see docs/systems/etcd.md.",
+    exports: {
+      "systems/kv/server.ts": "kvServer *",
+      "systems/kv/client.ts": "createKvClient KvClientOptions KvClient",
+      "systems/kv/admin.ts": "createKvAdmin KvAdmin",
+      "systems/kv/options.ts": "*",
+    },
+  },
+  crdt: {
+    title: "CRDTs",
+    intro:
+      "Import these from `seedbed/crdt`. docs/systems/crdt.md compares the types. The internals of states, and the " +
+      "helpers for implementing a type, are left out.",
+    exports: {
+      "systems/crdt/index.ts": `CrdtType applyValidated mergeValidated addToDelta encodeState decodeState encodeOp decodeOp
+        equalStates copyState gCounter gCounterIncrement gCounterValue pnCounter pnCounterAdd pnCounterValue
+        boundedCounter boundedCounterIncrement boundedCounterDecrement boundedCounterTransfer boundedCounterValue
+        rightsOf gSet twoPhaseSet orSet lwwRegister mvRegister putOver dvvSet maxRegister minRegister merkleRegister
+        enableWinsFlag disableWinsFlag crdtMap counter fugueList fugueText rgaList rgaText identifierList identifierText
+        growList moveTree TREE_ROOT TREE_TRASH versionVector causalContext Replica OpReplica KeyedReplica ValueCodec
+        textCodec integerCodec numberCodec booleanCodec bytesCodec Clock DotContext ReadContext CrdtError DecodeError
+        checkLaws`,
+    },
+  },
+  membership: {
+    title: "Membership",
+    intro: "Import these from `seedbed/membership`. docs/systems/membership.md has an example and the limits.",
+    exports: {
+      "systems/membership/index.ts":
+        "startMembership productionOptions membershipOptions onSinglePort Routes Multicast MembershipKv MembershipOptions",
+    },
+  },
+  balancer: {
+    title: "The balancer",
+    intro: "Import these from `seedbed/balancer`. docs/systems/balancer.md has an example and the limits.",
+    exports: {
+      "systems/balancer/index.ts": "startProxy ProxyParts TcpProxy ProxyOptions PROXY_DEFAULTS startDirectory *",
+    },
+  },
+};
+
+/** These types are internal, or have a page in the manual. A declaration that uses one does not bring it in. */
+export const OPAQUE: readonly string[] = `
+  Control Service ReleasedFields EpisodeReport TraceMapping Observation FaultKind GenerateOptions Profile GoParticipant
+  KvTransport ByteWriter ByteReader IdentifierRun OriginRun Level Column Path TreeNode ModeKind ModeParts Mode Contents
+  LoadedContents LogEntry MvEntry MapEntry OrSetEntry DeferredRemoves Trimmer RaftNode OriginList IdentifierList OriginOp
+  IdentifierOp ListInsert IdentifierInsert DotStore MoveTree MerkleRegister ValuesOf Optional Evidence Progress Invoke
+  RateRules`.split(/\s+/);
