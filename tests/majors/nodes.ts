@@ -27,7 +27,10 @@ export function nodeOf(major: number): NodeBinary {
 /** Null without micromamba, or where the channel has no such build. */
 function fromCondaForge(major: number): string | null {
   const folder = path.join(repository, ".majors", `conda-${major}`);
-  const execPath = path.join(folder, process.platform === "win32" ? "node.exe" : "bin/node");
+  const execPath = path.join(folder, "bin", "node");
   const args = ["create", "--yes", "--prefix", folder, "--override-channels", "-c", "conda-forge", `nodejs=${major}`];
-  return fs.existsSync(execPath) || spawnSync("micromamba", args, { stdio: "ignore" }).status === 0 ? execPath : null;
+  fs.mkdirSync(path.dirname(folder), { recursive: true });
+  // Test files run side by side, and none may see half of an installation.
+  const words = [path.dirname(folder), "sh", "-c", '[ -x "$0" ] || micromamba "$@"', execPath, ...args];
+  return spawnSync("flock", words, { stdio: "ignore" }).status === 0 ? execPath : null;
 }
