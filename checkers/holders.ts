@@ -88,7 +88,8 @@ function isAfter(later: Tenure, earlier: Tenure): boolean {
   return later.askedUs !== undefined && later.askedUs > earlier.startUs;
 }
 
-function without(whole: Interval, holes: readonly Interval[]): Interval[] {
+/** The parts of `whole` that lie in no hole. */
+export function without(whole: Interval, holes: readonly Interval[]): Interval[] {
   const parts: Interval[] = [];
   let { startUs } = whole;
   for (const hole of holes.toSorted((x, y) => x.startUs - y.startUs)) {

@@ -200,9 +200,11 @@ test("a job hangs only if the queue claims to survive that, and the summary name
   expect(await failure({ expires: true }, hanging)).toBeNull();
   expect(await failure({ expires: false })).toBeNull();
   const leftOut = async (options, settings) =>
-    (await run(jobs({}, options), { seed: "1", settings })).happened.leftOut.join();
+    (
+      await run(jobs({}, options), { seed: "1", settings: settings && { ...settings, hasTwoNames: true } })
+    ).happened.leftOut.join();
   expect(await leftOut({})).toMatch(/stress: true.*hasSilentConnections: true.*hasHangingJobs: true/);
-  const all = { stress: true, hasSilentConnections: true, ...hanging };
+  const all = { stress: true, hasSilentConnections: true, names: ["a", "b"], ...hanging };
   expect(await leftOut(all, { hasBursts: false })).toBe("concurrent calls (more seeds, or --set hasBursts=true)");
   expect(await leftOut(all, { hasBursts: true })).toBe("");
 });

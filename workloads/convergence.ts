@@ -5,12 +5,20 @@ import { canonicalText } from "../checkers/values.ts";
 import { type Problem, some } from "./polling.ts";
 
 export type Entry = { readonly host: string; readonly timeUs: number; isCertain: boolean };
-export type Ledger = { readonly add: Map<string, Entry[]>; readonly remove: Map<string, Entry[]> };
+export type Ledger = {
+  readonly add: Map<string, Entry[]>;
+  readonly remove: Map<string, Entry[]>;
+  /** For each item that may have been updated, the names of its fields before the first update. */
+  readonly updated: Map<string, readonly string[]>;
+};
 
-/** The last two are absent if the participant lacks their function. */
+export type Records = { readonly [item: string]: { readonly [field: string]: PlainJson } };
+
+/** The optional parts are absent if the participant lacks their function, or the run does not use it. */
 export type Report = {
   readonly items: readonly PlainJson[];
   readonly state: PlainJson;
+  readonly records?: Records;
   readonly isSettled?: boolean;
   readonly serverItems?: readonly PlainJson[];
 };
@@ -22,9 +30,8 @@ const STRAY = "an item was never added";
 /** The text is that of the first problem, and the kinds are those of all. */
 export function problemWith(ledger: Ledger, answers: ReadonlyMap<string, PlainJson>): Problem | null {
   const reports = [...answers].map(([host, report]) => ({ host, ...(report as Report) }));
-  const problems = [divergence(ledger, reports) ?? serverProblem(reports), unsettled(reports)].filter(
-    (each) => each !== null,
-  );
+  const ofData = divergence(ledger, reports) ?? recordProblem(ledger, reports) ?? serverProblem(reports);
+  const problems = [ofData, unsettled(reports)].filter((each) => each !== null);
   return problems[0] === undefined
     ? null
     : { ...problems[0], kinds: [...new Set(problems.flatMap(({ kinds }) => kinds))] };
@@ -34,6 +41,25 @@ function unsettled(reports: readonly Named[]): Problem | null {
   const hosts = reports.filter(({ isSettled }) => isSettled === false).map(({ host }) => host);
   const text = `isSettled() is still false on ${hosts.join(", ")}.`;
   return hosts.length === 0 ? null : { text, about: hosts, kinds: ["a replica does not settle"] };
+}
+
+/** Each item is either gone or whole, and has the same record everywhere. */
+function recordProblem({ add, updated }: Ledger, reports: readonly Named[]): Problem | null {
+  for (const { host, items, records } of reports) {
+    if (records === undefined) return null;
+    const listed = new Set(items);
+    for (const item of add.keys()) {
+      const record = records[item];
+      const lost = record && updated.get(item)?.find((field) => !Object.hasOwn(record, field));
+      if (lost === undefined && listed.has(item) === (record !== undefined)) continue;
+      const shown = record ? `its record is ${JSON.stringify(record).slice(0, 80)}` : "it has no record";
+      const why = lost ? `without the field "${lost}"` : `but read() ${record ? "omits" : "returns"} it`;
+      const text = `"${item}" is neither gone nor whole on ${host}: ${shown}, ${why}.`;
+      return { text, about: [`"${item}"`], kinds: ["an item is neither gone nor whole"] };
+    }
+  }
+  const differences = unequal(reports, "readRecords()", ({ records }) => records!);
+  return differences.length === 0 ? null : { text: "the replicas differ.", differences, kinds: ["the records differ"] };
 }
 
 /** For replicas that agree. */
@@ -60,7 +86,7 @@ function timesOf(items: readonly PlainJson[]): Map<PlainJson, number> {
   return times;
 }
 
-function divergence({ add, remove }: Ledger, reports: readonly Named[]): Problem | null {
+function divergence({ add, remove, updated }: Ledger, reports: readonly Named[]): Problem | null {
   const counted = reports.map(({ host, items }) => ({ host, times: timesOf(items) }));
   const hostsWith = (item: PlainJson, isWanted: (times: number) => boolean): string[] =>
     counted.filter(({ times }) => isWanted(times.get(item) ?? 0)).map(({ host }) => host);
@@ -68,7 +94,8 @@ function divergence({ add, remove }: Ledger, reports: readonly Named[]): Problem
   const at = ({ host, timeUs }: Entry): string => `${host} acknowledged at ${Math.round(timeUs / 1000)} ms`;
   const problems = [...add].flatMap(([item, [added]]) => {
     const removals = remove.get(item) ?? [];
-    const removed = removals.find(({ isCertain }) => isCertain);
+    // An update may win over a removal.
+    const removed = !updated.has(item) && removals.find(({ isCertain }) => isCertain);
     const [holders, others] = [hostsWith(item, (n) => n > 0), hostsWith(item, (n) => n === 0)];
     const [having, lacking, doubling] = [holders, others, hostsWith(item, (n) => n > 1)].map((all) => all.join(", "));
     const problem = (text: string, kind: string) => ({ item: `"${item}"`, text: `"${item}" ${text}.`, kind });

@@ -1,6 +1,13 @@
 /** Follows who holds a lock or leads, and checks it with the rules of checkers/holders.ts. */
 import { z } from "zod";
-import { firstBadToken, firstOverlap, type HolderViolation, type Interval, type Tenure } from "../checkers/holders.ts";
+import {
+  firstBadToken,
+  firstOf,
+  firstOverlap,
+  type HolderViolation,
+  type Interval,
+  type Tenure,
+} from "../checkers/holders.ts";
 import type { Moment } from "../checkers/monitor.ts";
 import { type Verdict, withMismatch } from "../checkers/verdict.ts";
 import { type InjectedFault, injectedFaults } from "../nemesis/injected.ts";
@@ -11,6 +18,7 @@ import type { ScenarioContext, Watch, WatchOptions } from "../run/scenario.ts";
 import type { Sentences } from "../run/definition/sentences.ts";
 import type { Control } from "../sim/control.ts";
 import { onLateToken } from "./lost-grants.ts";
+import { type Name, naming } from "./names.ts";
 import type { Participant } from "./participant.ts";
 
 export type HolderGuarantee = {
@@ -28,7 +36,8 @@ export const HOLDER_FIELDS: z.ZodRawShape = {
   guarantee: z.enum(["notice", "lease"]).optional(),
 };
 
-export type Change = { readonly state: "asks" | "holds" | "lost" | "released"; readonly token?: string };
+export type Change = { readonly state: "asks" | "holds" | "lost" | "released"; readonly token?: string } & OfLock;
+export type OfLock = { readonly lock?: Name };
 
 const WORDS = {
   asks: null,
@@ -38,9 +47,9 @@ const WORDS = {
 };
 
 export const HOLDER_SENTENCES: Sentences = {
-  holder: ({ state, token }: Change, host) =>
+  holder: ({ state, token, lock }: Change, host) =>
     WORDS[state] && {
-      text: token === undefined ? WORDS[state] : `${WORDS[state]}, with token ${token}`,
+      text: `${WORDS[state]}${naming("the lock", lock)}${token === undefined ? "" : `, with token ${token}`}`,
       about: [host],
     },
 };
@@ -67,22 +76,22 @@ export function watchHolders(
   context: ScenarioContext,
   rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
 ): Watch {
-  const tenures: Tenure[] = [];
+  const tenures: (Tenure & OfLock)[] = [];
   /** The tenures, and the grants that were lost before `acquire` returned. */
-  const grants: Tenure[] = [];
+  const grants: typeof tenures = [];
   const open = new Map<string, { endUs: number }>();
-  const askedUs = new Map<string, number>();
+  const asked = new Map<string, OfLock & { readonly askedUs: number }>();
   const end = (host: string, { timeUs }: Moment): void => {
     if (open.has(host)) open.get(host)!.endUs = timeUs;
     open.delete(host);
   };
-  const holder = ({ state, token }: Change, moment: Moment): void => {
+  const holder = ({ state, token, lock }: Change, moment: Moment): void => {
     const { host, timeUs } = moment;
     end(host, moment);
-    if (state === "asks") askedUs.set(host, timeUs);
+    if (state === "asks") asked.set(host, { askedUs: timeUs, lock });
     if (state !== "holds") return;
     const fence = token === undefined ? undefined : BigInt(token);
-    const tenure = { holder: host, startUs: timeUs, endUs: timeUs, askedUs: askedUs.get(host), token: fence };
+    const tenure = { holder: host, startUs: timeUs, endUs: timeUs, ...asked.get(host), token: fence };
     tenures.push(tenure);
     grants.push(tenure);
     open.set(host, tenure);
@@ -91,7 +100,7 @@ export function watchHolders(
   if (context.settings["checksLateAnswers"] === true)
     onLateToken(context, (host, token) => {
       const { nowUs } = control;
-      grants.push({ holder: host, startUs: nowUs, endUs: nowUs, askedUs: askedUs.get(host), token: BigInt(token) });
+      grants.push({ holder: host, startUs: nowUs, endUs: nowUs, ...asked.get(host), token: BigInt(token) });
     });
   const monitor = (name: string, find: () => HolderViolation | null): NonNullable<Watch["monitors"]>[number] => ({
     name,
@@ -105,12 +114,24 @@ export function watchHolders(
   });
   const blindTimesOf = (host: string): Interval[] => blindTimes(control, context, host, rules);
   const all = [
-    monitor(rules.name, () => firstOverlap(tenures, { ...rules, blindTimesOf })),
-    monitor("fencing-tokens", () => firstBadToken(grants)),
+    monitor(rules.name, () => inEachLock(tenures, (own) => firstOverlap(own, { ...rules, blindTimesOf }))),
+    monitor("fencing-tokens", () => inEachLock(grants, firstBadToken)),
   ];
   const holders = (): string[] => [...open.keys()].sort();
   const monitors = rules.hasMonitors ? all : [];
   return { monitors, targets: { holder: holders }, counts: () => ({ grants: tenures.length }) };
+}
+
+/** Checks each lock by itself, and returns the earliest violation. */
+export function inEachLock<T extends OfLock>(
+  all: readonly T[],
+  find: (own: readonly T[]) => HolderViolation | null,
+): HolderViolation | null {
+  const found = [...new Set(all.map(({ lock }) => lock))].flatMap((lock) => {
+    const violation = find(all.filter((each) => each.lock === lock));
+    return violation ? { ...violation, sentence: `${lock ? `Lock "${lock}": ` : ""}${violation.sentence}` } : [];
+  });
+  return firstOf(found.sort((x, y) => x.timeUs - y.timeUs));
 }
 
 export function violated(
@@ -138,15 +159,18 @@ function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, 
   });
 }
 
-/** When a fault or its aftermath may have affected one of these hosts, or any host. A wrong clock can affect all. */
+/** When a fault or its aftermath may have affected one of these hosts, or any host. */
 export function faultTimes(control: Control, affected?: readonly string[]): Interval[] {
-  const isInTheWay = ({ kind, hosts }: InjectedFault): boolean =>
-    hosts.length === 0 || familyOf(kind) === "clock" || hosts.some((host) => affected?.includes(host) ?? true);
-  return injectedFaults(control).filter(isInTheWay).map(withAftermath);
+  return injectedFaults(control).flatMap((fault) => (isInTheWay(fault, affected) ? withAftermath(fault) : []));
+}
+
+/** Whether a fault may affect one of these hosts, or any host. A wrong clock can affect all. */
+export function isInTheWay({ kind, hosts }: InjectedFault, affected?: readonly string[]): boolean {
+  return hosts.length === 0 || familyOf(kind) === "clock" || hosts.some((host) => affected?.includes(host) ?? true);
 }
 
 /** The connections of a blackhole stay dead until their client notices, which nothing here can observe. */
-function withAftermath(fault: InjectedFault): Interval {
+export function withAftermath(fault: InjectedFault): Interval {
   return fault.kind === "blackhole" ? { startUs: fault.startUs, endUs: Number.POSITIVE_INFINITY } : withGrace(fault);
 }
 

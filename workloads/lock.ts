@@ -15,6 +15,7 @@ import {
   watchHolders,
 } from "./holder-watch.ts";
 import { lostGrantsGap, noteGrant, noteLateToken, watchLostGrants } from "./lost-grants.ts";
+import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, withNames } from "./names.ts";
 import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 import { TURN_SENTENCES, type TurnBounds, type TurnStep, watchTurns } from "./turn-watch.ts";
@@ -26,8 +27,11 @@ export type Token = number | bigint | string;
 
 /** `Grant` is what `acquire` returns, such as the library's lock object. */
 export type LockFunctions<Grant = unknown> = {
-  /** Waits for the lock, or returns false or null, or throws, without it. Call `lost` when this grant is lost. */
-  readonly acquire: (lost: () => void) => Awaitable<Grant | false | null>;
+  /**
+   * Waits for the lock, or returns false or null, or throws, without it. Call `lost` when this grant is lost. `name`
+   * needs `names`.
+   */
+  readonly acquire: (lost: () => void, name?: string) => Awaitable<Grant | false | null>;
   /** Called once for each grant, also after its loss. */
   readonly release: (grant: Grant) => unknown;
   /** For a library that has no notice of loss: whether the grant is still valid. It is polled. */
@@ -38,6 +42,7 @@ export type LockFunctions<Grant = unknown> = {
 
 export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
   HolderGuarantee &
+  Names &
   TurnBounds & {
     /** The longest time for which a participant keeps the lock. Default: six times `overlapUs`, at least 100 ms. */
     readonly holdUs?: number;
@@ -57,12 +62,14 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
     refuse(`holdUs (${holdUs}) must be greater than overlapUs (${overlapUs})`, "every overlap is tolerated");
   if (participants <= permits)
     refuse(`participants (${participants}) must be greater than permits (${permits})`, "all may hold at once");
+  const pace = { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds };
   return assemble(
     { ...definition, participants },
     {
       workload: "lock",
       fields: {
         ...HOLDER_FIELDS,
+        ...NAME_FIELDS,
         holdUs: z.int().optional(),
         permits: positive,
         keptUs: positive,
@@ -71,9 +78,8 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
       killsParticipants: true,
       isSerial: true,
-      invoker: (participant, context) =>
-        turnTaker(participant, context, { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds }),
-      scenario: {
+      invoker: (participant, context) => turnTaker(participant, context, namesIn(definition, context), pace),
+      scenario: withNames("lock", definition, {
         title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
         settings: { ...chaosFor(holdUs / 3), checksLateAnswers: CHECKS_LATE_ANSWERS },
         limits: { livenessUsMax: withinUs + holdUs * participants },
@@ -86,7 +92,14 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
             return { process: i % clients.length, afterUs, f: "hold", value };
           });
         },
-        livenessOperations: (process) => [{ process, afterUs: 100_000, f: "hold", value: 10_000 }],
+        livenessOperations: (process, context) =>
+          namesIn(definition, context).map((name) => ({
+            process,
+            afterUs: 100_000,
+            f: "hold",
+            ...keyOf(name),
+            value: 10_000,
+          })),
         targets: ["holder"],
         optionalMonitors: ["fencing-tokens"],
         leftOut: [{ what: "fencing tokens (export token)", unless: "fencing-tokens" }],
@@ -101,22 +114,22 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
           return options.hasMonitors ? { ...watch, monitors: [...watch.monitors!, ...timely] } : watch;
         },
         sentences: () => ({ ...HOLDER_SENTENCES, ...TURN_SENTENCES }),
-      },
+      }),
     },
   );
 }
+
+type Pace = { readonly tickUs: number; readonly patienceUs: number; readonly hasBounds: boolean };
 
 /** An operation is one turn. A participant has one turn at a time: after a timeout, its next operation waits for it. */
 function turnTaker<Grant>(
   participant: Participant<LockFunctions<Grant>>,
   context: ScenarioContext,
-  {
-    tickUs,
-    patienceUs,
-    hasBounds,
-  }: { readonly tickUs: number; readonly patienceUs: number; readonly hasBounds: boolean },
+  names: readonly Name[],
+  { tickUs, patienceUs, hasBounds }: Pace,
 ): Client["invoke"] {
   let turn: Promise<boolean> | null = null;
+  let lock: Name;
   let step = "acquire";
   const note = (what: TurnStep): void => {
     if (hasBounds) participant.host.observe("turn", () => what);
@@ -135,8 +148,8 @@ function turnTaker<Grant>(
       return state !== "over";
     };
     step = "acquire";
-    report(participant, { state });
-    const grant = await functions.acquire(() => end("lost"));
+    report(participant, { state, ...(lock && { lock }) });
+    const grant = await functions.acquire(() => end("lost"), ...argumentOf(lock));
     if (grant === false || grant === null || grant === "refused") {
       note("rejected");
       return false;
@@ -151,7 +164,7 @@ function turnTaker<Grant>(
         return false;
       }
       state = "holds";
-      report(participant, { state, ...token });
+      report(participant, { state, ...token, ...(lock && { lock }) });
       // Counted in ticks, so that a holder continues its work after a pause.
       for (let leftUs = forUs; leftUs > 0 && holds(grant); leftUs -= tickUs)
         await participant.host.timers.sleep(Math.min(leftUs, tickUs));
@@ -176,14 +189,17 @@ function turnTaker<Grant>(
       throw error;
     }
   };
-  return async ({ value }) => {
+  return async ({ key, value }) => {
     const answer = await participant.call((functions) => {
+      if (turn === null) lock = nameOf(names, key);
       turn ??= takeSoon(functions, Number(value)).finally(() => (turn = null));
       return turn;
     }, Number(value) + patienceUs);
     if (answer.type === "info") return { type: "info", error: `${step}(): ${answer.error}` };
     if (answer.type !== "ok") return answer;
-    return answer.value ? { type: "ok" } : { type: "fail", error: "acquire() did not get the lock" };
+    return answer.value && lock === nameOf(names, key)
+      ? { type: "ok" }
+      : { type: "fail", error: "acquire() did not get the lock" };
   };
 }
 

@@ -1,37 +1,44 @@
-/** `pubSub`: each participant publishes to one topic, and subscribes to it. */
+/** `pubSub`: each participant publishes to one or two topics, and subscribes to them. */
 import { z } from "zod";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Outcome, Scenario } from "../run/scenario.ts";
 import { assemble, spread, stepsOf } from "./assemble.ts";
 import { type Definition, WITHIN_US } from "./definition.ts";
+import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 
 export type PubSubFunctions = {
-  /** Publishes a new message, such as "m7". It is acknowledged when the function returns. */
-  readonly publish: (message: string) => unknown;
-  /** Called once at each boot. The subscriber calls `hear` for each message that it gets. It need not return. */
-  readonly subscribe: (hear: (message: string | Uint8Array) => void) => unknown;
+  /** Publishes a new message, such as "m7". It is acknowledged when the function returns. `name` needs `names`. */
+  readonly publish: (message: string, name?: string) => unknown;
+  /** Called once for each boot and topic. The subscriber calls `hear` for each message. It need not return. */
+  readonly subscribe: (hear: (message: string | Uint8Array) => void, name?: string) => unknown;
 };
 
 const GUARANTEES = ["best-effort", "at-most-once", "at-least-once", "exactly-once", "offline-queue"] as const;
 
-export type PubSubDefinition = Definition<PubSubFunctions> & {
-  /**
-   * How often a subscriber hears a message. With "best-effort", the default, it may miss or repeat some.
-   * "offline-queue" is "at-least-once" for every message of a process that survives, acknowledged or not.
-   */
-  readonly guarantee?: (typeof GUARANTEES)[number];
-  /** Whether a subscriber hears the messages of one publisher in their order. Default: false. */
-  readonly isOrdered?: boolean;
-};
+export type PubSubDefinition = Definition<PubSubFunctions> &
+  Names & {
+    /**
+     * How often a subscriber hears a message. With "best-effort", the default, it may miss or repeat some.
+     * "offline-queue" is "at-least-once" for every message of a process that survives, acknowledged or not.
+     */
+    readonly guarantee?: (typeof GUARANTEES)[number];
+    /** Whether a subscriber hears the messages of one publisher in their order. Default: false. */
+    readonly isOrdered?: boolean;
+  };
 
-type Event = { readonly message: string; readonly stage: "offered" | "refused" | "published" | "heard" };
+type Event = {
+  readonly message: string;
+  readonly topic?: Name;
+  readonly stage: "offered" | "refused" | "published" | "heard";
+};
 
 /** `offered` and `acknowledged` are positions among all events, because several can have the same time. */
 type Message = {
   readonly name: string;
+  readonly topic: Name;
   readonly by: Moment;
   readonly offered: number;
   acknowledged?: number;
@@ -39,8 +46,10 @@ type Message = {
   isQueued: boolean;
 };
 
-/** One boot of a subscriber. */
+/** One boot of a subscriber, on one topic. */
 type Subscriber = {
+  readonly host: string;
+  readonly topic: Name;
   /** The position at which it first heard a message, and so was certainly subscribed. */
   readonly since: number;
   readonly heard: Set<Message>;
@@ -63,80 +72,96 @@ export function pubSub(definition: PubSubDefinition): Scenario {
   const isQueuing = guarantee === "offline-queue";
   return assemble(definition, {
     workload: "pubSub",
-    fields: { guarantee: z.enum(GUARANTEES).optional(), isOrdered: z.boolean().optional() },
+    fields: { ...NAME_FIELDS, guarantee: z.enum(GUARANTEES).optional(), isOrdered: z.boolean().optional() },
     signatures: { publish: "message", subscribe: "hear" },
     killsParticipants: mayLose,
     needsNoStorage: mayLose,
-    invoker: (participant) => invoker(participant, isQueuing),
-    scenario: {
+    invoker: (participant, context) => invoker(participant, namesIn(definition, context), isQueuing),
+    scenario: withNames("topic", definition, {
       title: `each subscriber hears again after healing, and delivery is ${guarantee}${isOrdered ? " and ordered" : ""}`,
       operations: spread(isQueuing ? 60 : 20, (_, id) => ({ f: "publish", value: `m${id}` })),
-      livenessOperations: (process) => stepsOf(process, { f: "publish", value: PROBE }),
+      livenessOperations: (process, context) =>
+        namesIn(definition, context).flatMap((name) =>
+          stepsOf(process, { f: "publish", ...keyOf(name), value: PROBE }),
+        ),
       watch: (control, context, options) => {
-        const topic = new Topic(guarantee, isOrdered);
-        const { monitors } = watchMonitors(control, context.clients, options, [topic]);
+        const topics = new Topics(guarantee, isOrdered);
+        const { monitors } = watchMonitors(control, context.clients, options, [topics]);
+        const [names, rounds] = [namesIn(definition, context), new Map<object, number>()];
         // A subscriber may still be reconnecting, and miss a message, so each round publishes new ones.
-        const ask: Poll<PubSubFunctions>["ask"] = (participant) =>
-          publish(participant, PROBE).then(() => ({ type: "ok", value: null }));
-        const poll = { name: "subscribers-hear", ask, problemWith: () => topic.deafness(context.clients) };
+        const ask: Poll<PubSubFunctions>["ask"] = (participant) => {
+          const round = rounds.get(participant) ?? 0;
+          rounds.set(participant, round + 1);
+          return publish(participant, PROBE, names[round % names.length]).then(() => ({ type: "ok", value: null }));
+        };
+        const problemWith = (): Problem | null =>
+          names.flatMap((name) => topics.deafness(context.clients, name) ?? [])[0] ?? null;
+        const poll = { name: "subscribers-hear", ask, problemWith };
         const eventually = [polled({ control, context, definition }, poll)];
         const allArrive = {
           name: "messages-arrive",
           withinUs,
-          pending: () => topic.loss()?.text ?? null,
-          mismatch: () => topic.loss() ?? {},
+          pending: () => topics.loss()?.text ?? null,
+          mismatch: () => topics.loss() ?? {},
         };
         return { monitors, eventually, silently: mayLose ? [] : [allArrive] };
       },
       sentences: () => ({
-        message: ({ message, stage }: Event, host) =>
-          WORDS[stage] && { text: `${WORDS[stage]} "${message}"`, about: [`"${message}"`, host] },
+        message: ({ message, stage, topic }: Event, host) =>
+          WORDS[stage] && { text: `${WORDS[stage]} "${message}"${naming("on", topic)}`, about: [`"${message}"`, host] },
       }),
-    },
+    }),
   });
 }
 
-function invoker(participant: Participant<PubSubFunctions>, isQueuing: boolean): Client["invoke"] {
-  const hear = (given: unknown): void => {
+function invoker(
+  participant: Participant<PubSubFunctions>,
+  names: readonly Name[],
+  isQueuing: boolean,
+): Client["invoke"] {
+  const hear = (topic: Name, given: unknown): void => {
     const json = toJson(given);
-    report(participant, typeof json === "string" ? json : JSON.stringify(json).slice(0, 80), "heard");
+    report(participant, typeof json === "string" ? json : JSON.stringify(json).slice(0, 80), "heard", topic);
   };
-  void participant.ready.then((functions) => participant.orRestart("subscribe", () => functions.subscribe(hear)));
+  for (const topic of names)
+    void participant.ready.then((functions) =>
+      participant.orRestart("subscribe", () => functions.subscribe(hear.bind(null, topic), ...argumentOf(topic))),
+    );
   const goOn = (): Promise<Outcome> =>
     participant.host.timers
       .sleep(QUEUED_US)
       .then(() => ({ type: "info", error: `no result within ${QUEUED_US / 1000} ms` }));
-  return ({ value }) =>
-    isQueuing && value !== PROBE
-      ? Promise.race([publish(participant, `${value}`), goOn()])
-      : publish(participant, `${value}`);
+  return ({ key, value }) => {
+    const outcome = publish(participant, `${value}`, nameOf(names, key));
+    return isQueuing && value !== PROBE ? Promise.race([outcome, goOn()]) : outcome;
+  };
 }
 
 const namers: WeakMap<object, ReturnType<typeof uniqueAttempts>> = new WeakMap();
 
-function publish(participant: Participant<PubSubFunctions>, value: string): Promise<Outcome> {
+function publish(participant: Participant<PubSubFunctions>, value: string, topic: Name): Promise<Outcome> {
   const { name, boot } = participant.host;
   if (!namers.has(participant)) namers.set(participant, uniqueAttempts());
   const message = namers.get(participant)!(value === PROBE ? `${PROBE}-${name}.${boot.incarnation}` : value);
   return participant.write(async (functions) => {
-    report(participant, message, "offered");
-    const isRefused = (await functions.publish(message)) === "refused";
-    report(participant, message, isRefused ? "refused" : "published");
+    report(participant, message, "offered", topic);
+    const isRefused = (await functions.publish(message, ...argumentOf(topic))) === "refused";
+    report(participant, message, isRefused ? "refused" : "published", topic);
     return isRefused ? "refused" : null;
   });
 }
 
-function report({ host }: Participant<PubSubFunctions>, message: string, stage: Event["stage"]): void {
-  host.observe("message", () => ({ message, stage }));
+function report({ host }: Participant<PubSubFunctions>, message: string, stage: Event["stage"], topic: Name): void {
+  host.observe("message", () => ({ message, stage, ...(topic && { topic }) }));
 }
 
-class Topic implements Monitor<{ message: Event }> {
+class Topics implements Monitor<{ message: Event }> {
   readonly name: string;
   readonly violations: Violation[] = [];
   readonly listens: Listeners<{ message: Event } & HostRecords> = {
     message: (event, moment) => this.#note(event, moment),
     "host.down": (host) => {
-      this.#subscribers.delete(host);
+      for (const [id, each] of this.#subscribers) if (each.host === host) this.#subscribers.delete(id);
       for (const message of this.#messages.values()) if (message.by.host === host) message.isQueued = false;
     },
   };
@@ -162,17 +187,18 @@ class Topic implements Monitor<{ message: Event }> {
   }
 
   /** Each subscriber must hear each other publisher after healing. Not every system echoes to the publisher. */
-  deafness(hosts: readonly string[]): Problem | null {
-    const probes = this.#acknowledged().filter(({ name }) => name.startsWith(PROBE));
-    if (probes.length === 0) return { text: "no publish() has succeeded.", kinds: ["no message is published"] };
+  deafness(hosts: readonly string[], topic: Name): Problem | null {
+    const probes = this.#acknowledged().filter((each) => each.name.startsWith(PROBE) && each.topic === topic);
+    if (probes.length === 0)
+      return { text: `no publish()${naming("on", topic)} has succeeded.`, kinds: ["no message is published"] };
     const problems = hosts.flatMap((host): Problem[] => {
       const owed = probes.filter(({ by }) => by.host !== host || hosts.length === 1);
-      const heard = owed.filter((probe) => this.#subscribers.get(host)?.heard.has(probe));
+      const heard = owed.filter((probe) => this.#subscribers.get(`${host} ${topic}`)?.heard.has(probe));
       const missed = owed.find(({ by }) => !heard.some((each) => each.by.host === by.host));
       if (missed === undefined) return [];
       const [what, kind] =
         heard.length === 0 ? ["nothing", "hears nothing"] : [`nothing from ${missed.by.host}`, "misses one publisher"];
-      const text = `${host} hears ${what} after healing: it did not get "${missed.name}", ${origin(missed)}, or any later message.`;
+      const text = `${host} hears ${what}${naming("on", topic)} after healing: it did not get "${missed.name}", ${origin(missed)}, or any later message.`;
       return [{ text, about: [host, `"${missed.name}"`], kinds: [`a subscriber ${kind}`] }];
     });
     return problems[0] === undefined ? null : { ...problems[0], kinds: problems.flatMap(({ kinds }) => kinds) };
@@ -180,11 +206,13 @@ class Topic implements Monitor<{ message: Event }> {
 
   loss(): Problem | null {
     const messages = [...this.#messages.values()].filter((each) => each.isQueued || each.acknowledged !== undefined);
-    for (const [host, { since, heard }] of this.#subscribers) {
+    for (const { host, topic, since, heard } of this.#subscribers.values()) {
       const isOwed = ({ by }: Message): boolean => by.host !== host || [...heard].some((each) => each.by.host === host);
-      const lost = messages.find((each) => each.offered > since && !heard.has(each) && isOwed(each));
+      const lost = messages.find(
+        (each) => each.topic === topic && each.offered > since && !heard.has(each) && isOwed(each),
+      );
       if (lost === undefined) continue;
-      const text = `${host} was subscribed, and has not heard "${lost.name}", ${origin(lost)}.`;
+      const text = `${host} was subscribed${naming("to", topic)}, and has not heard "${lost.name}", ${origin(lost)}.`;
       return { text, about: [`"${lost.name}"`, host], kinds: ["a subscriber missed a message"] };
     }
     return null;
@@ -194,16 +222,16 @@ class Topic implements Monitor<{ message: Event }> {
     return [...this.#messages.values()].filter(({ acknowledged }) => acknowledged !== undefined);
   }
 
-  #note({ message: name, stage }: Event, moment: Moment): void {
+  #note({ message: name, stage, topic }: Event, moment: Moment): void {
     const position = ++this.#position;
-    if (stage === "offered")
-      this.#messages.set(name, { name, by: moment, offered: position, isQueued: this.name === "offline-queue" });
+    const isQueued = this.name === "offline-queue";
+    if (stage === "offered") this.#messages.set(name, { name, topic, by: moment, offered: position, isQueued });
     if (stage === "refused") this.#messages.delete(name);
     if (stage === "published") this.#messages.get(name)!.acknowledged = position;
-    if (stage === "heard") this.#hear(name, moment);
+    if (stage === "heard") this.#hear(name, topic, moment);
   }
 
-  #hear(name: string, { host, timeUs }: Moment): void {
+  #hear(name: string, topic: Name, { host, timeUs }: Moment): void {
     const violate = (what: string, kind: string, ...others: string[]): void => {
       const about = [name, ...others].map((each) => `"${each}"`);
       this.violations.push({ message: `${host} heard "${name}"${what}.`, timeUs, about, kinds: [kind] });
@@ -214,8 +242,11 @@ class Topic implements Monitor<{ message: Event }> {
       violate(", which was never published", "a message was never published");
       return;
     }
-    const subscriber = this.#subscribers.get(host) ?? { since: this.#position, heard: new Set(), latest: new Map() };
-    this.#subscribers.set(host, subscriber);
+    if (message.topic !== topic)
+      violate(` on "${topic}", but it was published on "${message.topic}"`, "a message arrived on the wrong topic");
+    const [id, since] = [`${host} ${topic}`, this.#position];
+    const subscriber = this.#subscribers.get(id) ?? { host, topic, since, heard: new Set(), latest: new Map() };
+    this.#subscribers.set(id, subscriber);
     const publisher = `${message.by.host} ${message.by.incarnation}`;
     const latest: Message = subscriber.latest.get(publisher) ?? message;
     if (subscriber.heard.has(message)) {

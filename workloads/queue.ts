@@ -6,32 +6,35 @@ import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { assemble, spread, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
+import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { some } from "./polling.ts";
 
 export type QueueFunctions = {
-  /** Adds a new job, such as "j7". It is acknowledged when the function returns. */
-  readonly enqueue: (job: string) => unknown;
-  /** Starts this boot's worker, which awaits `handle(job)` for each job that it gets. It need not return. */
-  readonly work: (handle: (job: string) => Promise<void>) => unknown;
+  /** Adds a new job, such as "j7". It is acknowledged when the function returns. `name` needs `names`. */
+  readonly enqueue: (job: string, name?: string) => unknown;
+  /** Starts this boot's worker of one queue, which awaits `handle(job)` for each job that it gets. It need not return. */
+  readonly work: (handle: (job: string) => Promise<void>, name?: string) => unknown;
 };
 
 const GUARANTEES = ["at-least-once", "at-most-once", "exactly-once"] as const;
 
-export type QueueDefinition = Definition<QueueFunctions> & {
-  /** Default: "at-least-once". */
-  readonly guarantee?: (typeof GUARANTEES)[number];
-  /** The longest time that a job takes. Default: 1 s. */
-  readonly jobUs?: number;
-  /** In some runs, the handler of one job never returns from its first attempt. Default: false. */
-  readonly hasHangingJobs?: boolean;
-};
+export type QueueDefinition = Definition<QueueFunctions> &
+  Names & {
+    /** Default: "at-least-once". */
+    readonly guarantee?: (typeof GUARANTEES)[number];
+    /** The longest time that a job takes. Default: 1 s. */
+    readonly jobUs?: number;
+    /** In some runs, the handler of one job never returns from its first attempt. Default: false. */
+    readonly hasHangingJobs?: boolean;
+  };
 
 type Event = {
   readonly job: string;
+  readonly queue?: Name;
   readonly stage: "offered" | "refused" | "enqueued" | "started" | "hangs" | "finished";
 };
-type Stages = { [Stage in Event["stage"]]?: Moment };
+type Stages = { [Stage in Event["stage"]]?: Moment & { readonly queue: Name } };
 
 const WORKERS = { kind: "choice", of: [1, 2, 3], about: "number of participants" } as const;
 
@@ -56,6 +59,7 @@ export function queue(definition: QueueDefinition): Scenario {
   return assemble(definition, {
     workload: "queue",
     fields: {
+      ...NAME_FIELDS,
       guarantee: z.enum(GUARANTEES).optional(),
       jobUs: z.int().min(1).optional(),
       hasHangingJobs: z.boolean().optional(),
@@ -63,8 +67,8 @@ export function queue(definition: QueueDefinition): Scenario {
     signatures: { enqueue: "job", work: "handle" },
     // No queue can know whether a worker that died had finished its job.
     killsParticipants: guarantee !== "exactly-once",
-    invoker: (participant, context) => invoker(participant, context, jobUs),
-    scenario: {
+    invoker: (participant, context) => invoker(participant, context, namesIn(definition, context), jobUs),
+    scenario: withNames("queue", definition, {
       title: `each job is handled ${guarantee.replaceAll("-", " ")}`,
       // Healthy workers hide one that is stuck, so some runs have only one.
       ...(hasServers(definition ?? {}) && definition.participants === undefined && { settings: { clients: WORKERS } }),
@@ -74,8 +78,12 @@ export function queue(definition: QueueDefinition): Scenario {
         const hanging = hasHangingJobs && random.chance(HANGING_PER_MILLION) ? random.pick(planned) : null;
         return planned.map((each) => (each === hanging ? { ...each, value: HANGING } : each));
       },
-      livenessOperations: (process) =>
-        stepsOf(process, ...["a", "b", "c"].map((letter) => ({ f: "enqueue", value: `last${process + 1}${letter}` }))),
+      livenessOperations: (process, context) =>
+        namesIn(definition, context).flatMap((name, i) =>
+          [...(i === 0 ? "abc" : "def")].flatMap((letter) =>
+            stepsOf(process, { f: "enqueue", ...keyOf(name), value: `last${process + 1}${letter}` }),
+          ),
+        ),
       watch: (control, context, options) => {
         const jobs = new Jobs(guarantee);
         const { monitors } = watchMonitors(control, context.clients, options, [jobs]);
@@ -88,38 +96,49 @@ export function queue(definition: QueueDefinition): Scenario {
         const conditions = [{ ...allFinish, lateReason: () => jobs.unfinished("unfinished") }];
         if (guarantee !== "at-most-once") return { monitors, silently: conditions, eventually: conditions };
         const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
-        return { monitors, eventually: [{ ...allFinish, pending: () => jobs.standstill(), mismatch }] };
+        const pending = (): string | null => jobs.standstill(namesIn(definition, context));
+        return { monitors, eventually: [{ ...allFinish, pending, mismatch }] };
       },
       sentences: () => ({
-        job: ({ job, stage }: Event) => WORDS[stage] && { text: `${WORDS[stage]} "${job}"`, about: [`"${job}"`] },
+        job: ({ job, stage, queue }: Event) =>
+          WORDS[stage] && { text: `${WORDS[stage]} "${job}"${naming("on", queue)}`, about: [`"${job}"`] },
       }),
-    },
+    }),
   });
 }
 
-function invoker(participant: Participant<QueueFunctions>, context: ScenarioContext, jobUs: number): Client["invoke"] {
+function invoker(
+  participant: Participant<QueueFunctions>,
+  context: ScenarioContext,
+  names: readonly Name[],
+  jobUs: number,
+): Client["invoke"] {
   const { host } = participant;
-  const report = (job: string, stage: Event["stage"]): void => host.observe("job", () => ({ job, stage }));
-  const handle = async (given: unknown): Promise<void> => {
+  const report = (job: string, stage: Event["stage"], queue: Name): void =>
+    host.observe("job", () => ({ job, stage, ...(queue && { queue }) }));
+  const handle = async (queue: Name, given: unknown): Promise<void> => {
     const json = toJson(given);
     const job = typeof json === "string" ? json : JSON.stringify(json).slice(0, 80);
-    report(job, "started");
+    report(job, "started", queue);
     if (job === HANGING && !hung.has(context)) {
       hung.add(context);
-      report(job, "hangs");
+      report(job, "hangs", queue);
       await new Promise(() => {});
     }
     await host.timers.sleep(host.random.below(host.random.chance(250_000) ? jobUs : Math.ceil(jobUs / 20)));
-    report(job, "finished");
+    report(job, "finished", queue);
   };
-  void participant.ready.then((functions) => participant.orRestart("work", () => functions.work(handle)));
+  for (const queue of names)
+    void participant.ready.then((functions) =>
+      participant.orRestart("work", () => functions.work(handle.bind(null, queue), ...argumentOf(queue))),
+    );
   const unique = uniqueAttempts();
-  return ({ value }) =>
+  return ({ key, value }) =>
     participant.write(async (functions) => {
-      const job = unique(value);
-      report(job, "offered");
-      const result = await functions.enqueue(job);
-      report(job, result === "refused" ? "refused" : "enqueued");
+      const [job, queue] = [unique(value), nameOf(names, key)];
+      report(job, "offered", queue);
+      const result = await functions.enqueue(job, ...argumentOf(queue));
+      report(job, result === "refused" ? "refused" : "enqueued", queue);
       return result === "refused" ? result : null;
     });
 }
@@ -152,7 +171,7 @@ class Jobs implements Monitor<{ job: Event }> {
     const hang = hangs ? ` (its first attempt, on ${hangs.host}, hangs on purpose)` : "";
     const fate = started ? `${at(started, "started it")}${hang}, and no worker finished it` : "no worker got it";
     const others = rest.length === 0 ? "" : ` Also unfinished: ${some(rest.map(([name]) => `"${name}"`))}.`;
-    return `"${job}" is ${state}: ${at(enqueued!, "enqueued it")}, but ${fate}.${others}`;
+    return `"${job}" is ${state}: ${at(enqueued!, `enqueued it${naming("on", enqueued!.queue)}`)}, but ${fate}.${others}`;
   }
 
   stuck(): Mismatch {
@@ -168,28 +187,35 @@ class Jobs implements Monitor<{ job: Event }> {
   }
 
   /** A queue that may lose jobs must still deliver some after healing. */
-  standstill(): string | null {
-    const isMoving = [...this.#jobs].some(([job, { finished }]) => job.startsWith("last") && finished);
-    return isMoving ? null : "no job that was enqueued after healing has been handled.";
+  standstill(names: readonly Name[]): string | null {
+    const handled = [...this.#jobs].flatMap(([job, { finished }]) => (job.startsWith("last") && finished) || []);
+    const still = names.filter((name) => !handled.some(({ queue }) => queue === name));
+    if (still.length === 0) return null;
+    return `no job that was enqueued${naming("on", still[0])} after healing has been handled.`;
   }
 
   #open(): (readonly [job: string, stages: Stages])[] {
     return [...this.#jobs].filter(([, { enqueued, finished }]) => enqueued && !finished);
   }
 
-  #hear({ job, stage }: Event, moment: Moment): void {
+  #hear({ job, stage, queue }: Event, moment: Moment): void {
     const seen = this.#jobs.get(job) ?? {};
     const violate = (message: string, kind: string): number =>
       this.violations.push({ message, timeUs: moment.timeUs, about: [`"${job}"`], kinds: [kind] });
     if (stage === "started") this.#started++;
     if (stage === "started" && (!seen.offered || seen.refused))
       violate(`${moment.host} got the job "${job}", which was never enqueued.`, "a job was never enqueued");
+    else if (stage === "started" && seen.offered!.queue !== queue)
+      violate(
+        `${moment.host} got the job "${job}" from "${queue}", but ${at(seen.offered!, `enqueued it on "${seen.offered!.queue}"`)}.`,
+        "a job arrived on the wrong queue",
+      );
     if (stage === this.#once && seen[stage])
       violate(
         `"${job}" was handled twice: ${at(seen[stage], `${stage} it`)}, and ${at(moment, "did so again")}.`,
         "a job was handled twice",
       );
-    this.#jobs.set(job, { ...seen, [stage]: moment });
+    this.#jobs.set(job, { ...seen, [stage]: { ...moment, queue } });
   }
 }
 

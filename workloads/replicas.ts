@@ -3,12 +3,13 @@ import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import { LATENCIES } from "../run/definition/latencies.ts";
 import { listenTo } from "../run/monitors.ts";
-import type { Client, Scenario } from "../run/scenario.ts";
+import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { assemble, spread, stepsOf } from "./assemble.ts";
-import { type Entry, type Ledger, problemWith, type Report } from "./convergence.ts";
+import { type Entry, type Ledger, problemWith, type Records, type Report } from "./convergence.ts";
 import type { Awaitable, Definition } from "./definition.ts";
-import { outcomeOf, type Participant, toJson, uniqueAttempts } from "./participant.ts";
-import { type Poll, polled } from "./polling.ts";
+import { storedUntilUs } from "./loss-bound.ts";
+import { type Answer, outcomeOf, type Participant, toJson, uniqueAttempts } from "./participant.ts";
+import { polled } from "./polling.ts";
 
 export type ReplicaFunctions = {
   /** Adds a new item, such as "e7". It is acknowledged when the function returns. */
@@ -19,6 +20,10 @@ export type ReplicaFunctions = {
   readonly remove?: (item: string) => unknown;
   /** Overwrites one of the keys "k0" to "k2", which replicas edit concurrently. `state` must show the result. */
   readonly update?: (key: string, value: string) => unknown;
+  /** With `hasItemUpdates`: sets one field of an item's record, and keeps the others. Does nothing if it is gone. */
+  readonly updateItem?: (item: string, value: string) => unknown;
+  /** With `hasItemUpdates`: every record of this replica by its item, as an object or a Map, without local metadata. */
+  readonly readRecords?: () => Awaitable<{ readonly [item: string]: object } | ReadonlyMap<string, object>>;
   /** Anything else that must become equal on all replicas, as JSON: the order of a list, or whole documents. */
   readonly state?: () => unknown;
   /** Whether the library says that this replica has nothing left to send or to receive. */
@@ -30,38 +35,80 @@ export type ReplicaFunctions = {
 export type ReplicasDefinition = Definition<ReplicaFunctions> & {
   /** With "durable", an acknowledged edit survives a crash of its participant. Default: "convergent". */
   readonly guarantee?: "convergent" | "durable";
+  /**
+   * For a store that writes in the background: an edit survives a crash once this much time has passed without a fault
+   * that could delay the write. Participants are then killed by default. Default: a crash may lose edits of any age.
+   */
+  readonly durableAfterUs?: number;
+  /**
+   * In most runs, replicas also update items that others remove. Each item must end up gone or whole. It needs `remove`,
+   * `updateItem` and `readRecords`. Default: false.
+   */
+  readonly hasItemUpdates?: boolean;
 };
 
 type Edit = { readonly item: string; readonly action: "add" | "remove"; readonly stage: "begun" | "done" | "refused" };
 
 const KEYS = 3;
 
+const UPDATES_PER_MILLION = 300_000;
+/** Not in every run, because the removal of an updated item need not last. */
+const UPDATES_ITEMS = {
+  kind: "boolean",
+  truePerMillion: 750_000,
+  inOlderRepros: false,
+  about: "replicas update items that can be removed",
+} as const;
+
+const ledgers: WeakMap<ScenarioContext, Ledger> = new WeakMap();
+
+function ledgerOf(context: ScenarioContext): Ledger {
+  if (!ledgers.has(context)) ledgers.set(context, { add: new Map(), remove: new Map(), updated: new Map() });
+  return ledgers.get(context)!;
+}
+
 /** After healing, all replicas must agree without a further edit, and have each acknowledged edit once. */
 export function replicas(definition: ReplicasDefinition): Scenario {
-  const isDurable = definition?.guarantee === "durable";
+  const { guarantee, durableAfterUs, hasItemUpdates } = definition ?? {};
+  const isDurable = guarantee === "durable";
+  const survivesCrashes = isDurable || durableAfterUs !== undefined;
+  const noBound = z.custom(() => false, 'expected no bound, because guarantee "durable" allows no loss');
+  const toUpdate = hasItemUpdates ? "more seeds, or --set updatesItems=true" : "hasItemUpdates: true";
   return assemble(definition, {
     workload: "replicas",
-    fields: { guarantee: z.enum(["convergent", "durable"]).optional() },
+    fields: {
+      guarantee: z.enum(["convergent", "durable"]).optional(),
+      durableAfterUs: (isDurable ? noBound : z.int().min(1)).optional(),
+      hasItemUpdates: z.boolean().optional(),
+    },
     signatures: {
       edit: "item",
       read: "",
-      "remove?": "item",
+      ...(hasItemUpdates ? { remove: "item", updateItem: "item, value", readRecords: "" } : { "remove?": "item" }),
       "update?": "key, value",
       "state?": "",
       "isSettled??": "",
       "readServer??": "",
     },
     problemWith: ({ update, state }) => (update && !state ? "update() needs state(), which shows its result." : null),
-    killsParticipants: isDurable,
+    killsParticipants: survivesCrashes,
     bulks: ["add", "remove"].map((f) => (item) => ({ f, value: `b${item}` })),
-    invoker: (participant) => invoker(participant, definition.stress === true),
+    invoker: (participant, context) => invoker(participant, context, definition.stress === true),
     scenario: {
       title: "replicas converge, and no acknowledged edit is lost or doubled",
-      settings: { latencyUs: LATENCIES.internet },
-      operations: spread(12, (_, id) => ({ f: "edit", value: `e${id}` })),
+      settings: { latencyUs: LATENCIES.internet, ...(hasItemUpdates && { updatesItems: UPDATES_ITEMS }) },
+      leftOut: [
+        ...(survivesCrashes ? [] : [{ what: 'durability (durableAfterUs, or guarantee: "durable")' }]),
+        { what: `updates of removable items (${toUpdate})`, unless: "updatesItems" },
+      ],
+      operations: (random, context) =>
+        spread(12, (_, id) => {
+          const isUpdate = context.settings["updatesItems"] === true && random.chance(UPDATES_PER_MILLION);
+          return { f: isUpdate ? "update" : "edit", value: `e${id}` };
+        })(random, context),
       livenessOperations: (process) => stepsOf(process, { f: "edit", value: `last${process + 1}` }),
       watch: (control, context) => {
-        const ledger: Ledger = { add: new Map(), remove: new Map() };
+        const ledger = ledgerOf(context);
         const listeners = {
           "replica.edit": ({ item, action, stage }: Edit, { host, timeUs }: Omit<Entry, "isCertain">): void => {
             const entries = ledger[action].get(item) ?? [];
@@ -73,10 +120,12 @@ export function replicas(definition: ReplicasDefinition): Scenario {
           "host.down": (host: string): void => {
             if (isDurable) return;
             const entries = [...ledger.add.values(), ...ledger.remove.values()].flat();
-            for (const entry of entries) if (entry.host === host) entry.isCertain = false;
+            const untilUs = durableAfterUs === undefined ? -1 : storedUntilUs(control, context, host, durableAfterUs);
+            for (const entry of entries) if (entry.host === host && entry.timeUs > untilUs) entry.isCertain = false;
           },
         };
         listenTo(control, listeners, context.clients);
+        const ask = reportOf.bind(null, context.settings["updatesItems"] === true);
         const poll = { name: "replicas-converge", ask, problemWith: problemWith.bind(null, ledger) };
         const stage = { control, context, definition };
         return { silently: [polled(stage, poll)], eventually: [polled(stage, poll)] };
@@ -86,6 +135,10 @@ export function replicas(definition: ReplicasDefinition): Scenario {
           text: `sets ${key} to "${item}"`,
           about: [key, `"${item}"`],
         }),
+        "replica.update-item": ({ item, value }: { item: string; value: string }) => ({
+          text: `updates "${item}" with "${value}"`,
+          about: [`"${item}"`],
+        }),
         "replica.edit": ({ item, action, stage }: Edit) =>
           stage === "done" ? { text: `${action}s "${item}"`, about: [`"${item}"`] } : null,
       }),
@@ -94,10 +147,14 @@ export function replicas(definition: ReplicasDefinition): Scenario {
 }
 
 /**
- * The number of an "edit" decides which function it calls, among those that the participant has. The operations of a
- * bulk name their function, and one that has no item to remove adds one.
+ * The number of an "edit" decides which function it calls, among those that the participant has. The other operations
+ * name their function, and one that has no item to remove or update adds one.
  */
-function invoker(participant: Participant<ReplicaFunctions>, isStressed: boolean): Client["invoke"] {
+function invoker(
+  participant: Participant<ReplicaFunctions>,
+  context: ScenarioContext,
+  isStressed: boolean,
+): Client["invoke"] {
   const unique = uniqueAttempts();
   const recorded = async (action: Edit["action"], item: string, task: () => unknown): Promise<string> => {
     const report = (stage: Edit["stage"]): void =>
@@ -125,6 +182,13 @@ function invoker(participant: Participant<ReplicaFunctions>, isStressed: boolean
         participant.host.observe("replica.update", () => ({ key, item }));
         return `update ${key}`;
       }
+      if (f === "update" && context.settings["updatesItems"] === true) {
+        const target = chooseUpdate(ledgerOf(context), recordsOf(participant, await functions.readRecords!()), id);
+        if (target === undefined) return recorded("add", item, () => functions.edit(item));
+        if ((await functions.updateItem!(target, item)) === "refused") return "refused";
+        participant.host.observe("replica.update-item", () => ({ item: target, value: item }));
+        return `update ${target}`;
+      }
       const items = f === "edit" && functions.remove && id % 5 === 3 ? itemsOf(await functions.read()) : [];
       const isOfBulk = f === "remove" && functions.remove !== undefined;
       const old = isOfBulk ? await ofBulk(functions, value) : items.at(-1 - (id % Math.min(4, items.length)));
@@ -136,15 +200,38 @@ function invoker(participant: Participant<ReplicaFunctions>, isStressed: boolean
   };
 }
 
-const ask: Poll<ReplicaFunctions>["ask"] = (participant) =>
+/** Prefers an item whose removal has not arrived here, and else a recent one, as removals do. Notes its fields. */
+function chooseUpdate({ add, remove, updated }: Ledger, records: Records | "refused", id: number): string | undefined {
+  if (records === "refused") return undefined;
+  const items = [...add.keys()].filter((item) => Object.hasOwn(records, item));
+  const doomed = items.findLast((item) => remove.get(item)?.length && !updated.has(item));
+  const item = doomed ?? items.at(-1 - (id % Math.min(4, items.length)));
+  if (item !== undefined && !updated.has(item)) updated.set(item, Object.keys(records[item]!));
+  return item;
+}
+
+function recordsOf(participant: Participant<ReplicaFunctions>, found: unknown): Records | "refused" {
+  if (found === "refused") return found;
+  // The Map of a guest is of another realm, so instanceof would miss it.
+  const isMap = Object(found)[Symbol.toStringTag] === "Map";
+  const json = toJson(isMap ? Object.fromEntries(found as Map<string, unknown>) : found);
+  const isObject = (each: unknown): each is object => typeof each === "object" && each !== null && !Array.isArray(each);
+  if (isObject(json) && Object.values(json).every(isObject)) return json as Records;
+  const shown = JSON.stringify(json).slice(0, 80);
+  throw participant.mistake(`readRecords() must return objects by item, as in { e7: { … } }, and returned ${shown}.`);
+}
+
+const reportOf = (hasRecords: boolean, participant: Participant<ReplicaFunctions>): Promise<Answer<PlainJson>> =>
   participant.read(async (functions) => {
     const items = await functions.read();
     if (items === "refused") return items;
     const report: Report = { items: participant.listOf("read", items), state: toJson(await functions.state?.()) };
     const ofServer = typeof functions.readServer === "function" ? await functions.readServer() : null;
-    if (ofServer === "refused") return ofServer;
+    const records = hasRecords && recordsOf(participant, await functions.readRecords!());
+    if (ofServer === "refused" || records === "refused") return "refused";
     return {
       ...report,
+      ...(records && { records }),
       ...(typeof functions.isSettled === "function" && { isSettled: Boolean(await functions.isSettled()) }),
       ...(typeof functions.readServer === "function" && { serverItems: participant.listOf("readServer", ofServer) }),
     };

@@ -6,7 +6,7 @@ import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch } from "../run/scenario.ts";
 import type { Sentences } from "../run/definition/sentences.ts";
 import type { Control } from "../sim/control.ts";
-import { type Change, faultTimes, violated } from "./holder-watch.ts";
+import { type Change, faultTimes, inEachLock, type OfLock, violated } from "./holder-watch.ts";
 
 export type TurnBounds = {
   /** How long a holder that no fault affects keeps the lock at least, from its grant. Default: not checked. */
@@ -34,12 +34,12 @@ export function watchTurns(
   { clients, nodes }: ScenarioContext,
   { keptUs, grantedWithinUs, permits }: TurnBounds & { readonly permits: number },
 ): NonNullable<Watch["monitors"]> {
-  const turns: Turn[] = [];
+  const turns: (Turn & OfLock)[] = [];
   const open = new Map<string, Turn>();
-  const note = (step: TurnStep | Change["state"], { host, timeUs }: Moment): void => {
+  const note = (step: TurnStep | Change["state"], { host, timeUs }: Moment, lock?: string): void => {
     if (step === "asks") {
       const times = { askedUs: timeUs, answeredUs: NEVER, endUs: NEVER, freedUs: NEVER };
-      turns.push({ holder: host, ...times, isGranted: false, isLost: false, isInDoubt: false });
+      turns.push({ holder: host, lock, ...times, isGranted: false, isLost: false, isInDoubt: false });
       open.set(host, turns.at(-1)!);
     }
     const turn = open.get(host);
@@ -54,23 +54,28 @@ export function watchTurns(
     open.delete(host);
   };
   const listeners = {
-    holder: ({ state }: Change, moment: Moment): void => note(state, moment),
+    holder: ({ state, lock }: Change, moment: Moment): void => note(state, moment, lock),
     turn: (step: TurnStep, moment: Moment): void => note(step, moment),
     "host.down": (_: string, moment: Moment): void => note("threw", moment),
   };
   listenTo(control, listeners, clients);
-  const monitor = (name: string, boundUs: number | undefined, find: (boundUs: number) => Finding) => {
+  const monitor = (name: string, boundUs: number | undefined, find: (own: readonly Turn[], us: number) => Finding) => {
     const verdict = () => {
-      const { judged, violation } = find(boundUs!);
+      let judged = 0;
+      const violation = inEachLock(turns, (own) => {
+        const finding = find(own, boundUs!);
+        judged += finding.judged;
+        return finding.violation;
+      });
       return violation === null ? validVerdict(name, judged) : violated(name, judged, violation);
     };
     return boundUs === undefined ? [] : [{ name, verdict }];
   };
   const faultTimesOf = (host: string) => faultTimes(control, [host, ...nodes]);
   return [
-    ...monitor("lock-kept", keptUs, (keptUs) => earlyLoss(turns, { keptUs, permits, faultTimesOf })),
-    ...monitor("lock-granted", grantedWithinUs, (withinUs) =>
-      lateGrant(turns, { withinUs, faultTimes: faultTimes(control), nowUs: control.nowUs }),
+    ...monitor("lock-kept", keptUs, (own, keptUs) => earlyLoss(own, { keptUs, permits, faultTimesOf })),
+    ...monitor("lock-granted", grantedWithinUs, (own, withinUs) =>
+      lateGrant(own, { withinUs, faultTimes: faultTimes(control), nowUs: control.nowUs }),
     ),
   ];
 }

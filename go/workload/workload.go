@@ -75,7 +75,7 @@ func ServeLock[G any](p Lock[G]) {
 	var grants table[G]
 	s := newServer("lock", p, functions{
 		"acquire": func(c call) (any, error) {
-			grant, err := p.Acquire(context.Background(), func() { c.notify("") })
+			grant, err := p.Acquire(c.named(context.Background(), 0), func() { c.notify("") })
 			if err != nil {
 				return nil, err
 			}
@@ -132,8 +132,8 @@ type Queue interface {
 
 func ServeQueue(p Queue) {
 	newServer("queue", p, functions{
-		"enqueue": func(c call) (any, error) { return nil, p.Enqueue(c, c.text(0)) },
-		"work":    func(c call) (any, error) { return nil, p.Work(context.Background(), c.await) },
+		"enqueue": func(c call) (any, error) { return nil, p.Enqueue(c.named(c, 1), c.text(0)) },
+		"work":    func(c call) (any, error) { return nil, p.Work(c.named(context.Background(), 0), c.await) },
 	}).serve()
 }
 
@@ -147,8 +147,8 @@ type PubSub interface {
 
 func ServePubSub(p PubSub) {
 	newServer("pubSub", p, functions{
-		"publish":   func(c call) (any, error) { return nil, p.Publish(c, c.text(0)) },
-		"subscribe": func(c call) (any, error) { return nil, p.Subscribe(context.Background(), c.notify) },
+		"publish":   func(c call) (any, error) { return nil, p.Publish(c.named(c, 1), c.text(0)) },
+		"subscribe": func(c call) (any, error) { return nil, p.Subscribe(c.named(context.Background(), 0), c.notify) },
 	}).serve()
 }
 
@@ -219,6 +219,7 @@ func ServeReplicas(p Replica) {
 	optional(s, "readServer", p, methods(p).MethodByName("ReadServer"), func(p ServerReader, c call) (any, error) {
 		return list(p.ReadServer(c))
 	})
+	s.addItemUpdates(p)
 	s.serve()
 }
 

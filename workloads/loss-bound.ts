@@ -1,0 +1,40 @@
+/** `durableAfterUs` of `replicas`: which edits a participant has had the time to store. */
+import { type Interval, without } from "../checkers/holders.ts";
+import { type InjectedFault, injectedFaults } from "../nemesis/injected.ts";
+import { familyOf } from "../nemesis/kinds/registry.ts";
+import type { ScenarioContext } from "../run/scenario.ts";
+import type { Control } from "../sim/control.ts";
+import { DEFAULT_DISK_OPTIONS } from "../sim/disk/options.ts";
+import { isInTheWay, withAftermath } from "./holder-watch.ts";
+
+/** The edits that `host` acknowledged until the returned time were followed by `boundUs` without any hindrance. */
+export function storedUntilUs(control: Control, context: ScenarioContext, host: string, boundUs: number): number {
+  const calm = without({ startUs: 0, endUs: control.nowUs }, hindrances(control, context, host));
+  return (calm.findLast(({ startUs, endUs }) => endUs - startUs >= boundUs)?.endUs ?? 0) - boundUs;
+}
+
+/** A participant may store its edits on another host, unless there is none. */
+function hindrances(control: Control, { nodes }: ScenarioContext, host: string): Interval[] {
+  const isAlone = nodes.every((node) => node === host);
+  let chain: Interval = { startUs: 0, endUs: -1 };
+  const faults = injectedFaults(control).filter((fault) => isInTheWay(fault, [host, ...nodes]));
+  return faults.flatMap((fault) => {
+    const { kind } = fault;
+    if (isAlone && (familyOf(kind) === "network" || kind === "kill" || kind === "power-loss")) return [];
+    if (isAlone && kind === "pause") return fault;
+    // Backoffs and backlogs grow throughout a chain of faults, and the last slow operation outlasts its fault.
+    const startUs = fault.startUs <= chain.endUs ? chain.startUs : fault.startUs;
+    const endUs = fault.endUs + (kind === "disk-slow" ? slowestUs(faults, fault) : 0);
+    chain = { startUs, endUs: Math.max(chain.endUs, withAftermath({ ...fault, startUs, endUs }).endUs) };
+    return chain;
+  });
+}
+
+/** How long a disk operation can take that begins in this interval. Faults that overlap multiply. */
+function slowestUs(faults: readonly InjectedFault[], during: Interval): number {
+  let us = DEFAULT_DISK_OPTIONS.sync.tailMaxUs;
+  for (const { planned, startUs, endUs } of faults)
+    if (planned.kind === "disk-slow" && startUs <= during.endUs && endUs >= during.startUs)
+      us = Math.max(us * planned.factor, planned.minUs ?? 0);
+  return us;
+}
