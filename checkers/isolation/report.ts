@@ -5,6 +5,7 @@ import { BudgetSpent } from "../budget.ts";
 import { HistoryError, type PlainJson } from "../history.ts";
 import type { Verdict } from "../verdict.ts";
 import type { Analysis } from "./analysis.ts";
+import { lostAppendIn } from "./lost-append.ts";
 import { type CycleWords, tellCycle, tellCycleBriefly } from "./sentences.ts";
 import { eventIndex, operationOf, type TransactionRecords } from "./records.ts";
 import type { Cycle, Step } from "./types.ts";
@@ -22,8 +23,11 @@ export function toVerdict(checker: string, analysis: Analysis, words: CycleWords
   const types = analysis.anomalyTypes.filter((type) => !analysis.statuses.includes(type));
   const property = `${types.slice(0, 4).join(", ")}${types.length > 4 ? ", ..." : ""}`;
   const lines = tell(analysis, types, words);
-  const proof = proofRows(analysis, types).map((row) => operationOf(analysis.records, row));
-  return { kind: "invalid", checker, operations, evidence: { property, lines, kinds: types, proof, details } };
+  const rows = proofRows(analysis, types);
+  const proof = rows.map((row) => operationOf(analysis.records, row));
+  const lost = lostAppendIn(analysis.records, rows);
+  const told = lost === null ? { lines } : { lines: lines.with(0, `${lost} ${lines[0]}`), signatureLine: lines[0]! };
+  return { kind: "invalid", checker, operations, evidence: { property, ...told, kinds: types, proof, details } };
 }
 
 const REASONS: Readonly<Record<string, string>> = {

@@ -1,0 +1,33 @@
+/** Names the plainest cause of an anomaly of lists. It changes no verdict: many models allow a stale final read. */
+import { show } from "../history.ts";
+import { APPEND, describeKey, listOf, READ, scalarOf, type TransactionRecords, title } from "./records.ts";
+import { OK } from "./types.ts";
+
+/**
+ * The sentence about an acknowledged append that a transaction of the `proof` made or read, and that the final read of
+ * its key lacks, as do all reads that overlap that one. Null if there is none.
+ */
+export function lostAppendIn(records: TransactionRecords, proof: readonly number[]): string | null {
+  const { opKind, opKey, opRow, status, invokedAt, completedAt } = records;
+  const keys = new Set(proof.flatMap((row) => [...opKey.subarray(records.opsStart[row], records.opsEnd[row])]));
+  const byKey = new Map([...keys].map((key): [number, number[]] => [key, []]));
+  for (let op = 0; op < records.opCount; op++) if (status[opRow[op]!] === OK) byKey.get(opKey[op]!)?.push(op);
+  const elementsOf = (reads: readonly number[]): Set<unknown> => new Set(reads.flatMap((op) => listOf(records, op)));
+  const isInProof = (op: number): boolean => proof.includes(opRow[op]!);
+  for (const ops of byKey.values()) {
+    const [reads, appends] = [ops.filter((op) => opKind[op] === READ), ops.filter((op) => opKind[op] === APPEND)];
+    if (reads.length === 0 || appends.length === 0) continue;
+    const final = opRow[reads.reduce((x, y) => (invokedAt[opRow[y]!]! > invokedAt[opRow[x]!]! ? y : x))]!;
+    // A history that ends amid its writes has no final read.
+    if (opKind.subarray(records.opsStart[final], records.opsEnd[final]).includes(APPEND)) continue;
+    const isEarlier = (op: number): boolean => completedAt[opRow[op]!]! < invokedAt[final]!;
+    const [kept, seen] = [elementsOf(reads.filter((op) => !isEarlier(op))), elementsOf(reads.filter(isInProof))];
+    for (const op of appends.filter(isEarlier)) {
+      const element = scalarOf(records, op);
+      if (kept.has(element) || !(isInProof(op) || seen.has(element))) continue;
+      const append = `${title(records, opRow[op]!)} appended ${show(element)} to ${describeKey(records, op)}`;
+      return `lost append: ${append} and was acknowledged, but the final read (${title(records, final)}) lacks it.`;
+    }
+  }
+  return null;
+}
