@@ -106,6 +106,17 @@ test("a link to a moment selects it in a page that is open, and nothing is loade
   expect(problems).toEqual([]);
 });
 
+test("a run whose only fault is a lost message says so", async () => {
+  const input = fs.readFileSync(new URL("../../../tests/explanations/inputs/lesson-stale-read.json", import.meta.url));
+  const outcome = await execute(lessonStaleRead, JSON.parse(`${input}`), { isTracing: true });
+  const lost = path.join(folder, "lost.html");
+  fs.writeFileSync(lost, await formatPage(runPage(outcome, { replay: "seedbed replay 1" })));
+  const other = await browser.newPage();
+  await other.goto(pathToFileURL(lost).href);
+  expect(await other.locator("header > details > summary").textContent()).toMatch(/operations, 1 lost message, trace/);
+  await other.close();
+});
+
 test("markup and line separators in what a run holds are shown, and do nothing", async () => {
   const hostile = "</script><img src=x onerror=document.title='hit'>\u2028<!--";
   const { result, trace, ...rest } = await execute(lessonStaleRead, { seed: "13" }, { isTracing: true });

@@ -176,6 +176,8 @@ export type RunPage = {
   /** In order of invocation. */
   readonly operations: readonly PageOperation[];
   readonly faults: readonly PageFault[];
+  /** The faults of single messages, which no plan has: "1 lost message". */
+  readonly messageFaults: string | null;
   readonly roles: readonly PageRole[];
   /** When hosts were down or paused: "down" and "paused" stand for the role. */
   readonly away: readonly PageRole[];

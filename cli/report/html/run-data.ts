@@ -19,7 +19,7 @@ export type PageSource = Pick<RunOutcome, "history" | "trace" | "verdicts"> & {
   readonly result: Pick<
     RunResult,
     "scenario" | "seed" | "verdict" | "digest" | "events" | "virtualUs" | "properties"
-  > & { readonly input: Pick<RunResult["input"], "settings" | "plan"> };
+  > & { readonly input: Pick<RunResult["input"], "settings" | "plan"> & Partial<Pick<RunResult["input"], "choices">> };
 };
 
 export type PageOptions = {
@@ -83,6 +83,7 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
     window,
     operations,
     faults: faultsOf(trace, hosts, result.input.plan),
+    messageFaults: describeFates(result.input.choices ?? []),
     roles: rolesOf(trace, hosts, result.virtualUs),
     away: awayOf(trace, hosts, result.virtualUs),
   };

@@ -77,7 +77,8 @@ export function Summary({ model, onSelect, children }: Props & { readonly childr
             counted(page.events, "event"),
             `${(page.virtualUs / 1e6).toFixed(2)} ${page.isLive ? "s" : "virtual s"}`,
             counted(page.operations.length, "operation"),
-            counted(page.faults.length, "fault"),
+            ...(page.faults.length === 0 && page.messageFaults ? [] : [counted(page.faults.length, "fault")]),
+            ...(page.messageFaults ? [page.messageFaults] : []),
             ...(page.isLive ? [] : [`trace digest ${page.digest ?? "none"}`]),
           ].join(", ")}
         </summary>
