@@ -2,7 +2,9 @@
 import type { Explanation } from "../reruns/explain.ts";
 import type { Operation } from "../../checkers/history.ts";
 import type { RunOutcome } from "../../run/result.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
 import { type CausalTrace, type ChainLine, chainTo, recordsTo } from "../trace/chain.ts";
+import { messagesOf, operationsOf } from "../trace/messages.ts";
 import { contradictedBy, learnedBefore } from "../trace/state.ts";
 
 export type Leads = {
@@ -64,8 +66,10 @@ export function leadsTo(
     const numbers = [...new Set(records.map((at) => trace[at]!.event))].reverse();
     for (const [i, event] of numbers.entries()) events.set(event, Math.max(events.get(event) ?? 0, weight * 0.85 ** i));
   };
-  for (const operation of proof.slice(-OPERATIONS_MAX)) for (const at of servedAt(causal, operation)) add([at], 1.1);
-  for (const call of others) for (const at of servedAt(causal, call)) add([at], 1);
+  const callers = operationsOf(trace, messagesOf(trace));
+  for (const operation of proof.slice(-OPERATIONS_MAX))
+    for (const at of servedAt(causal, operation, callers)) add([at], 1.1);
+  for (const call of others) for (const at of servedAt(causal, call, callers)) add([at], 1);
   if (end === null) return { act: null, events, notes: new Map() };
   const records = recordsTo(causal, end);
   const isAnswer = clients.has(trace[end]!.host);
@@ -90,7 +94,11 @@ export function leadsTo(
 }
 
 /** Where the request of an operation first arrived, and where its first and last responses were sent. */
-function servedAt({ trace }: CausalTrace, { process, callUs, returnUs, isPending }: Call): readonly number[] {
+function servedAt(
+  { trace }: CausalTrace,
+  { process, callUs, returnUs, isPending }: Call,
+  callers: ReadonlyMap<number, TraceRecord>,
+): readonly number[] {
   const call = trace.findIndex(
     ({ action, timeUs, data }) => action === "client.invoke" && timeUs === callUs && data!["process"] === process,
   );
@@ -98,8 +106,12 @@ function servedAt({ trace }: CausalTrace, { process, callUs, returnUs, isPending
   const client = trace[call]!.host;
   const requests: number[] = [];
   const responses: number[] = [];
+  let eventOfOther = -1;
   for (let at = call; at < trace.length && (isPending || trace[at]!.timeUs <= returnUs); at++) {
-    const { action, data } = trace[at]!;
+    const { action, event, data } = trace[at]!;
+    // The client may have begun other calls together with this one.
+    if (callers.get(at)?.event === trace[call]!.event && callers.get(at) !== trace[call]) eventOfOther = event;
+    if (event === eventOfOther) continue;
     if ((action === "net.deliver" || action === "net.data") && (data!["from"] ?? data!["peer"]) === client)
       requests.push(at);
     if ((action === "net.send" || action === "net.write") && data!["to"] === client) responses.push(at);

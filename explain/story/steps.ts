@@ -2,6 +2,7 @@
 import type { Recording } from "../reruns/recording.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { counted } from "../../runtime/numbers.ts";
+import { concurrentSendsOf } from "../trace/concurrent-calls.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { type Message, messagesOf, operationsOf } from "../trace/messages.ts";
 import { unsyncedAt } from "../trace/unsynced.ts";
@@ -28,11 +29,15 @@ export type Step = {
     readonly from: string;
     readonly isCopy: boolean;
     readonly text?: string | undefined;
+    /** What is in the message, if it is from one of several concurrent calls. */
+    readonly content?: string | undefined;
   } | null;
   /** The `client.invoke` of the operation that caused what arrived. */
   request: TraceRecord | null;
   /** The record in which a client invokes or completes an operation. */
   operation: TraceRecord | null;
+  /** How many more such records follow it in this step. */
+  otherOperations: number;
   /** These are the first reports since the host restarted. */
   isAfterRestart: boolean;
   readonly facts: Fact[];
@@ -59,11 +64,22 @@ export function stepsOf(
     return texts;
   };
   const [written, read] = [textsBy(({ at }) => [at]), textsBy(({ arrivals }) => arrivals)];
+  const concurrent = concurrentSendsOf(trace);
+  const contents = new Map<number, string | undefined>();
+  for (const { at, arrivals } of messages.filter(({ at }) => concurrent.has(at)))
+    for (const arrival of arrivals) contents.set(arrival, trace[at]!.data!["content"] as string | undefined);
   const restarted = new Map<string, Set<string>>();
   const stepAt = ({ event, timeUs }: { event: number; timeUs: number }, host: string): Step => {
     for (let i = steps.length - 1; steps[i]?.event === event && steps[i]!.timeUs === timeUs; i--)
       if (steps[i]!.host === host) return steps[i]!;
-    const nothing = { cause: 0, received: null, request: null, operation: null, isAfterRestart: false };
+    const nothing = {
+      cause: 0,
+      received: null,
+      request: null,
+      operation: null,
+      otherOperations: 0,
+      isAfterRestart: false,
+    };
     steps.push({ event, timeUs, host, ...nothing, facts: [], sent: [] });
     return steps.at(-1)!;
   };
@@ -91,6 +107,7 @@ export function stepsOf(
         from,
         isCopy: data["isCopy"] === true,
         text: read.get(at),
+        content: contents.get(at),
       };
       step.cause = record.cause;
       step.request = requests.get(at) ?? null;
@@ -98,7 +115,9 @@ export function stepsOf(
       const sent = { type: String(data["type"] ?? "data"), to: String(data["to"]), text: written.get(at) };
       stepAt(record, host).sent.push({ ...sent, content: String(data["content"] ?? "") });
     } else if (action.startsWith("client.")) {
-      stepAt(record, host).operation = record;
+      const step = stepAt(record, host);
+      if (step.operation?.action === action) step.otherOperations++;
+      else step.operation = record;
     } else {
       const fact = noticeOf(trace, at);
       if (fact !== null) stepAt(record, host).facts.push({ record, at, ...fact });

@@ -59,12 +59,13 @@ export function stepText(step: Step, wording: Wording): { readonly text: string;
   return { text: cut(text, wording.lengthMax), origin: { named } };
 }
 
-function causeText({ received, request, operation, isAfterRestart }: Step): string {
-  if (operation !== null) return cut(unquoted(describeRecord(operation)), 2 * REQUEST_MAX);
+function causeText({ received, request, operation, otherOperations, isAfterRestart }: Step): string {
+  const others = otherOperations === 0 ? "" : ` and ${otherOperations} more`;
+  if (operation !== null) return cut(unquoted(describeRecord(operation)), 2 * REQUEST_MAX) + others;
   if (received === null) return isAfterRestart ? "after its restart" : "";
   const isWords = received.text !== undefined && !received.text.startsWith("<");
-  const what =
-    request !== null && !isWords ? requestText(request) : cut(received.text ?? received.type, 2 * REQUEST_MAX);
+  const message = received.text ?? received.type + contentText(received.content ?? "", received.type);
+  const what = request !== null && !isWords ? requestText(request) : cut(message, 2 * REQUEST_MAX);
   return `gets ${what}${received.isCopy ? " again" : ""} from ${received.from}`;
 }
 

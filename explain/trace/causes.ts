@@ -4,6 +4,7 @@
  * else that event's first. What a fault made different stands next to its record and causes nothing.
  */
 import type { TraceRecord } from "../../sim/trace.ts";
+import { concurrentSendsOf } from "./concurrent-calls.ts";
 
 /** By record: the index of the one that caused it; -1 when the scenario did. */
 export function causesOf(trace: readonly TraceRecord[]): Int32Array {
@@ -22,6 +23,8 @@ export function causesOf(trace: readonly TraceRecord[]): Int32Array {
     if (record.cause > 0) causes[i] = senderOf(trace, heads.get(record.cause) ?? -1, trace[head]!);
     inEvent = head;
   });
+  for (const [send, call] of concurrentSendsOf(trace))
+    if (call >= 0 && trace[causes[send]!]?.action === "client.invoke") causes[send] = call;
   return causes;
 }
 

@@ -3,6 +3,7 @@ import { PUSHED } from "../../servers/redis/decoder.ts";
 import { UNACKNOWLEDGED } from "../../servers/mongodb/decoder.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { causesOf } from "./causes.ts";
+import { concurrentSendsOf } from "./concurrent-calls.ts";
 
 export type Message = {
   /** The index of its `net.send` or `net.write`. */
@@ -83,7 +84,10 @@ export function operationsOf(
 ): ReadonlyMap<number, TraceRecord> {
   const causes = causesOf(trace);
   const sent = new Map(messages.flatMap(({ at, arrivals }) => arrivals.map((arrival) => [arrival, at] as const)));
-  const pending = new Map<string | null, number>();
+  const concurrent = concurrentSendsOf(trace);
+  /** By process, its invocation. */
+  const pending = new Map<unknown, number>();
+  const isPending = (call: number): boolean => call >= 0 && pending.get(trace[call]!.data!["process"]) === call;
   /** By record: the invocation that it descends from, and whether a timer lies between them. */
   const origins: ({ readonly at: number; readonly isTimed: boolean } | undefined)[] = [];
   const found = new Map<number, TraceRecord>();
@@ -93,11 +97,14 @@ export function operationsOf(
     const isSending = action === "net.send" || action === "net.write";
     const isOfProgram = isSending || !/^(net|disk|nemesis)\./.test(action);
     if (action === "client.invoke") {
-      pending.set(host, at);
+      pending.set(data!["process"], at);
       origins[at] = { at, isTimed: false };
-    } else if (action.startsWith("client.")) pending.delete(host);
+    } else if (action.startsWith("client.")) pending.delete(data!["process"]);
+    else if (concurrent.has(at) && isPending(concurrent.get(at)!))
+      origins[at] = { at: concurrent.get(at)!, isTimed: false };
+    else if (concurrent.has(at)) continue;
     // What a client sends after its operation has ended is its own business.
-    else if (origin !== undefined && !(isSending && host === trace[origin.at]!.host && pending.get(host) !== origin.at))
+    else if (origin !== undefined && !(isSending && host === trace[origin.at]!.host && !isPending(origin.at)))
       origins[at] = isOfProgram && trace[cause]!.timeUs < timeUs ? { ...origin, isTimed: true } : origin;
     const isRead = action === "net.data" && sent.has(at) && origin?.isTimed === false;
     if (origin === undefined || !(isRead || action === "net.deliver")) continue;

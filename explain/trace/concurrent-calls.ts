@@ -1,0 +1,41 @@
+/** Which of the calls that a client began together sent a message. They share their events, so causes cannot show it. */
+import type { TraceRecord } from "../../sim/trace.ts";
+
+/** `owners`: by word, the index of the only call whose key or value has it; -1 if several have it. */
+type Group = { readonly event: number; readonly owners: Map<string, number>; size: number };
+
+/**
+ * By the index of each send of such a client, the index of its `client.invoke`, or -1 if that is unknown. A call is known
+ * if it sent before the next one began, or if the message has its key and value and nothing peculiar to another call.
+ */
+export function concurrentSendsOf(trace: readonly TraceRecord[]): ReadonlyMap<number, number> {
+  const found = new Map<number, number>();
+  const groups = new Map<string | null, Group>();
+  const argumentsOf = (at: number): string[] => wordsOf([trace[at]!.data!["key"], trace[at]!.data!["value"]]);
+  let [latest, sends]: [number, number[]] = [-1, []];
+  for (const [at, { action, host, event, data }] of trace.entries()) {
+    if (action === "client.invoke") {
+      if (groups.get(host)?.event === event) for (const send of sends) found.set(send, latest);
+      else groups.set(host, { event, owners: new Map(), size: 0 });
+      const group = groups.get(host)!;
+      group.size++;
+      for (const word of argumentsOf(at)) group.owners.set(word, group.owners.has(word) ? -1 : at);
+      [latest, sends] = [at, []];
+    } else if (action === "net.send" || action === "net.write") {
+      sends.push(at);
+      const group = groups.get(host);
+      if (group === undefined || group.size === 1) continue;
+      const words = wordsOf([data!["content"], data!["messages"], data!["requests"]]);
+      // A bare number may as well be a counter of the protocol.
+      const owners = words.filter((word) => /\D/.test(word)).map((word) => group.owners.get(word) ?? -1);
+      const [call = -1, other] = new Set(owners.filter((owner) => owner >= 0));
+      const isCertain = call >= 0 && other === undefined && argumentsOf(call).every((word) => words.includes(word));
+      found.set(at, isCertain ? call : -1);
+    }
+  }
+  return found;
+}
+
+function wordsOf(parts: readonly unknown[]): string[] {
+  return [...new Set(JSON.stringify(parts).match(/\w+/g))].filter((word) => word !== "null");
+}
