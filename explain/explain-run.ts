@@ -12,6 +12,7 @@ import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { originIn } from "../runtime/event-hooks.ts";
 import { counted } from "../runtime/numbers.ts";
+import { isCrash } from "./story/file-steps.ts";
 import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
 import { type Contrast, failedIn, storyOf } from "./story/story.ts";
@@ -67,12 +68,15 @@ export async function explainIn(
   const { goesOnAfterMonitors: _, ...as } = recordedAs;
   const { scenario: __, ...how } = as;
   const { events, input } = outcome.result;
+  // The findings of a service say what a crash lost.
+  const crashes = scenario.service === undefined ? outcome.trace.filter(isCrash) : [];
   const recorded = (each: RunInput, more: RunOptions, sitesFrom?: number): Promise<Recording> =>
     record(
       (variant) => execute(variant, each, { ...how, isTracing: true, ...more }),
       scenario,
       kindsIn(outcome),
       sitesFrom,
+      new Set(sitesFrom === undefined ? [] : crashes.map(({ host }) => host)),
     );
   onProgress?.(`explaining: recording the state changes in ${counted(events, "event")}`);
   const recording = await recorded(

@@ -22,10 +22,12 @@ export type EventHooks = {
   atEnd?: () => void;
   /** The line of the guest's own code that is running. */
   callSite?: () => string | undefined;
-  /** The calls of its libraries that are running, the innermost first. */
-  libraryCalls?: () => readonly LibraryCall[];
+  /** The calls of its libraries that are running, the innermost first. `isDeep`: also of those that wait for them. */
+  libraryCalls?: (isDeep: boolean) => readonly LibraryCall[];
   /** Where a promise was created. Set together with `callSite`. */
   stackOf?: (promise: object) => string | undefined;
+  /** Keeps the present stack for work that goes on without it. Set together with `callSite`. */
+  holdStack?: () => HeldStack;
   /** Set before a guest boots, to have `callSite` without a trace. It works while this returns true. */
   followsCallSites?: () => boolean;
   /** Names the work that the present event begins, such as a request. `tag` returns that name in all that follows from it. */
@@ -38,6 +40,9 @@ export type EventHooks = {
   /** With deep checks, the marks for what has changed since the last comparison. */
   lastChanges?: () => readonly string[];
 };
+
+/** Within `resume`, `callSite` and `libraryCalls` go on into this stack. `key` is equal for the same calls. */
+export type HeldStack = { readonly key: string; resume<T>(task: () => T): T };
 
 /** A function that a guest's module put on a built-in object, and that other guests saw there too. */
 export type SharedFunction = { readonly name: string; readonly module: string };
@@ -98,8 +103,8 @@ export function guestCallSite(): EventHooks["callSite"] {
 }
 
 /** Empty unless the event that runs now is a guest's. */
-export function libraryCalls(): readonly LibraryCall[] {
-  return hooks.get(current())?.libraryCalls?.() ?? [];
+export function libraryCalls(isDeep = false): readonly LibraryCall[] {
+  return hooks.get(current())?.libraryCalls?.(isDeep) ?? [];
 }
 
 /** Marks the functions that guests have shared by accident, and returns why they make a failure unknown. */

@@ -9,6 +9,7 @@ import { libraryCalls } from "../../runtime/event-hooks.ts";
 import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/library-calls.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Fields, fieldsOf } from "./fields.ts";
+import { type FileChange, followFiles } from "./file-changes.ts";
 import { type Narrator, narratorOf } from "./sentences.ts";
 
 /** One call of `host.observe` or `host.mark`. */
@@ -42,6 +43,7 @@ export type Recording = {
   readonly sites?: readonly Site[];
   /** For guests. A record of the trace has its index, and a report its `at` minus 0.5. */
   readonly libraryCalls?: ReadonlyMap<number, readonly LibraryCall[]>;
+  readonly fileChanges?: readonly FileChange[];
   /** By host, its goroutines at the end of the run. */
   readonly waiting?: ReadonlyMap<string, readonly Waiting[]> | undefined;
 };
@@ -61,27 +63,31 @@ export function kindsIn({ trace }: RunOutcome): ReadonlySet<string> {
 /**
  * `kinds`: the observations to listen to. A run that turns out to make others is executed once more.
  * `sitesFrom`: the first event whose sites are collected, each of which costs a stack trace.
+ * `crashing`: the hosts whose changes of files are collected.
  */
 export async function record(
   execute: TracedExecute,
   scenario: Scenario,
   kinds: ReadonlySet<string>,
   sitesFrom: number = Number.POSITIVE_INFINITY,
+  crashing: ReadonlySet<string | null> = new Set(),
 ): Promise<Recording> {
   const reports: Report[] = [];
   const sites: Site[] = [];
   const calls = new Map<number, readonly LibraryCall[]>();
   let waiting: Recording["waiting"];
+  let fileChanges: readonly FileChange[] = [];
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
     if (Number.isFinite(sitesFrom)) waiting = followLibraries();
+    fileChanges = followFiles(control, crashing);
     listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls));
     return scenario.watch?.(control, context, options) ?? {};
   };
   const outcome = await execute({ ...scenario, watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
-  if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom);
-  return { outcome, reports, sites, libraryCalls: calls, waiting };
+  if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, crashing);
+  return { outcome, reports, sites, libraryCalls: calls, fileChanges, waiting };
 }
 
 function listen(

@@ -184,7 +184,8 @@ function effectsText(effects: readonly TraceRecord[]): string {
   if (effects.length === 0) return ", which had no observable effect before the failure";
   const count = (some: readonly unknown[], noun: string): string =>
     `${effects.length >= EFFECTS_TRACED_MAX ? "at least " : ""}${counted(some.length, noun)}`;
-  const texts = [...groupedBy(effects, ({ action }) => action)].flatMap(([action, all]) => {
+  const sortOf = ({ action }: TraceRecord): string => (/^(net\.(drop|reset)|disk\.|host\.)/.test(action) ? action : "");
+  const texts = [...groupedBy(effects, sortOf)].flatMap(([action, all]) => {
     const of = (field: string): string =>
       listed(
         all.flatMap(({ data }) => ((data?.[field] ?? null) === null ? [] : [String(data![field])])),

@@ -11,12 +11,13 @@ const CALLS_MAX = 4;
 /** `isService`: the code under test is the user's own, and not the driver that it calls. */
 export function withLibraryCalls(
   story: readonly TracedLine[],
-  { libraryCalls, outcome }: Recording,
+  { libraryCalls, fileChanges = [], outcome }: Recording,
   isService: boolean,
 ): TracedLine[] {
-  const choose = chooserFor([...(libraryCalls?.values() ?? [])]);
-  return story.map(({ at = -1, ...line }) => {
-    const all = libraryCalls?.get(at);
+  const ofRecords = chooserFor([...(libraryCalls?.values() ?? [])]);
+  const ofFiles = chooserFor([...new Set(fileChanges.map(({ stack = [] }) => stack))]);
+  return story.map(({ at = -1, stack, ...line }) => {
+    const [all, choose] = stack === undefined ? [libraryCalls?.get(at), ofRecords] : [stack, ofFiles];
     if (line.step === null || all === undefined) return line;
     const { action = "", data = {} } = outcome.trace[at] ?? {};
     const added = all.filter(({ library }) => library !== OWN);
@@ -36,8 +37,8 @@ export function withLibraryCalls(
 
 /**
  * Of a stack, the chooser keeps a few calls of the library under test, and one of the driver below it. That library is
- * the outermost that the user's code ever calls. Without one it is the outermost in Go, and the largest in Node,
- * where callbacks pass through small helpers.
+ * the outermost that the user's code ever calls. Without one it is the outermost in Go. In Node it is the one
+ * that stacks cross on the most paths, since a transport or a helper takes the same few whatever it carries.
  */
 function chooserFor(stacks: readonly Stack[]): (stack: Stack) => Stack {
   const distinct = [...new Map(stacks.map((stack) => [stack.map(({ key }) => key).join(), stack])).values()];
@@ -52,9 +53,11 @@ function chooserFor(stacks: readonly Stack[]): (stack: Stack) => Stack {
   // A call that most of a library's stacks have, such as the one that writes to its socket.
   const isPlumbing = ({ library, key }: LibraryCall): boolean =>
     countOf(key) > 2 && 2 * countOf(key) > countOf(library);
+  const pathsOf = (name: string): number => new Set(distinct.map((stack) => pathIn(stack, name)).filter(Boolean)).size;
   return (stack) => {
-    const names = stack.map(libraryOf);
-    const other = isGo(stack[0]!) ? names.at(-1)! : names.reduce((x, y) => (countOf(y) > countOf(x) ? y : x));
+    // A transport is at both ends of a stack when a message that it delivers is answered. Only the inner end counts.
+    const names = stack.map(libraryOf).filter((name, i, all) => i === 0 || name !== all[0]);
+    const other = isGo(stack[0]!) ? names.at(-1)! : names.reduce((x, y) => (pathsOf(y) >= pathsOf(x) ? y : x));
     const tested = names.findLast((name) => called.has(name)) ?? other;
     const tellingOf = (name: string): Stack => {
       // A stack goes on with the one that scheduled it, which often has the same functions again.
@@ -65,6 +68,12 @@ function chooserFor(stacks: readonly Stack[]): (stack: Stack) => Stack {
     };
     return [...(names[0] === tested ? [] : tellingOf(names[0]!).slice(0, 1)), ...tellingOf(tested)].slice(0, CALLS_MAX);
   };
+}
+
+/** The innermost consecutive calls of a library. */
+function pathIn(stack: Stack, name: string): string {
+  const end = stack.findIndex(({ library }, i) => library === name && stack[i + 1]?.library !== name);
+  return `${stack.slice(0, end + 1).flatMap(({ library, key }) => (library === name ? key : []))}`;
 }
 
 function isGo({ key }: LibraryCall): boolean {

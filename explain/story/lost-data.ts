@@ -16,12 +16,9 @@ export function lostDataLines(trace: readonly TraceRecord[], at: number): Line[]
   const changes = unsyncedBefore(trace, at);
   if (changes.length === 0) return [];
   const loss = `${host} loses data that no fsync had covered`;
-  const isServer = trace.some(
-    ({ action, data }) =>
-      action === "net.write" && data!["to"] === host && data!["requests"] && data!["protocol"] !== "http",
-  );
   const matter = (some: typeof changes): boolean => mayLoseData(some.map((change) => trace[change.at]!));
-  if (isServer) return matter(changes) ? [{ at, text: `${loss}${unsyncedAt(trace, at)}`, mark: "" }] : [];
+  if (isDatabaseServer(trace, host))
+    return matter(changes) ? [{ at, text: `${loss}${unsyncedAt(trace, at)}`, mark: "" }] : [];
   const lines = changes
     .filter((change) => matter([change]))
     .map(({ at: changeAt, needs, isOfName }) => {
@@ -31,6 +28,13 @@ export function lostDataLines(trace: readonly TraceRecord[], at: number): Line[]
       return { at: changeAt, text: `${change}, and no fsync of ${missing} follows`, mark: NOT_SYNCED };
     });
   return [...lines, { at, text: loss, mark: "" }];
+}
+
+export function isDatabaseServer(trace: readonly TraceRecord[], host: string | null): boolean {
+  return trace.some(
+    ({ action, data }) =>
+      action === "net.write" && data!["to"] === host && data!["requests"] && data!["protocol"] !== "http",
+  );
 }
 
 /** Postgres restores its tables from the log, and Seedbed's SQL engine acknowledges only what it has synced. */

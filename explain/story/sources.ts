@@ -1,6 +1,7 @@
 /** Gives each step of a story the line of the code under test that observed, sent or logged it. */
 import type { StoryLine } from "../reruns/explain.ts";
 import type { Recording, Report, Site } from "../reruns/recording.ts";
+import type { LibraryCall } from "../../runtime/library-calls.ts";
 import { groupedBy } from "./habits.ts";
 
 /** What a step shows of its event. If that is no report, the event's first site stands for it. */
@@ -14,7 +15,12 @@ export type Origin = {
 };
 
 /** A fault, a missed deadline and a message that names its sender's line have no origin. `at`: its place in the trace. */
-export type TracedLine = StoryLine & { readonly origin?: Origin | undefined; readonly at?: number };
+export type TracedLine = StoryLine & {
+  readonly origin?: Origin | undefined;
+  readonly at?: number;
+  /** For a file operation, which completes after its caller has returned. */
+  readonly stack?: readonly LibraryCall[];
+};
 
 export function withSources(story: readonly TracedLine[], { sites = [] }: Recording): readonly StoryLine[] {
   const byEvent = groupedBy(sites, ({ event }) => String(event));

@@ -18,8 +18,10 @@ import { allSteps } from "./all-steps.ts";
 import { Ranking } from "./choose.ts";
 import { firstDifference } from "./difference.ts";
 import { deedsOf, hasEffect, neededSentence, neededSentences, otherFaultsSentence, strikesOf } from "./faults.ts";
+import { withFileSteps } from "./file-steps.ts";
 import { habitsOf } from "./habits.ts";
 import { callsOf, leadsTo, wrongRecord } from "./leads.ts";
+import { lastLossIn } from "./lost-data.ts";
 import { lostUpdateSteps } from "./lost-update.ts";
 import { isNamedIn } from "./objects.ts";
 import { sentenceSteps } from "./sentences.ts";
@@ -30,6 +32,7 @@ import { isChange, type Step, stepsOf } from "./steps.ts";
 import { GO_PROGRAM, SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/undecided.ts";
 import { Terms } from "./terms.ts";
 import { isOfTraffic, trafficSteps } from "./traffic.ts";
+import { focusOf } from "./traffic-focus.ts";
 import { Timeline } from "./timeline.ts";
 import { DECISIVE, ms } from "./words.ts";
 
@@ -82,6 +85,11 @@ export function storyOf(
   if (hasAllSteps) return [...ofFaults, ...allSteps(recording, habits, end)];
   const ofLostUpdate = isOfService ? lostUpdateSteps(trace, evidence) : null;
   if (ofLostUpdate !== null) return [...ofFaults, ...ofLostUpdate];
+  const focus = focusOf(evidence, trace, end);
+  // A violation is often about a key, and only its text has the value that was lost.
+  const values = [...new Set([...focus.values, ...focusOf({ ...evidence, about: [] }, trace, end).values])];
+  const withFiles = (story: readonly TracedLine[]): readonly TracedLine[] =>
+    withFileSteps(story, recording, strikesBefore, { ...focus, values });
   const { clients: ownClients } = context;
   const findings =
     isOfService && serviceFindings({ trace, evidence, end, clients: ownClients, strikes: strikesBefore });
@@ -89,7 +97,8 @@ export function storyOf(
     const steps = trafficSteps({ recording, habits, evidence, end, suspects, ...(findings && { findings }) });
     const isGo = Object.keys(result.programs ?? {}).some((name) => name.startsWith(GO_PROGRAM));
     const advice = recording.reports.length === 0 && !isGo ? [ADVICE_FOR_GUESTS] : [];
-    return [...ofFaults, ...steps, ...sentences("note", findings ? [] : [...effortNotes(explanation), ...advice])];
+    if (findings) return [...ofFaults, ...steps];
+    return withFiles([...ofFaults, ...steps, ...sentences("note", [...effortNotes(explanation), ...advice])]);
   }
   const { steps, reader } = stepsOf(recording, habits, end ?? undefined);
   const causal = causalTrace(trace);
@@ -109,7 +118,13 @@ export function storyOf(
   const host = act?.host ?? null;
   const near = { before: end ?? trace.length, host, peers, events: new Set(leads.events.keys()) };
   const deeds = suspects.flatMap((suspect) => deedsOf(trace, suspect, near));
-  const decisive = decisiveIn(steps, explanation);
+  const measured = decisiveIn(steps, explanation);
+  // Reruns also fail through the call of another client, which then decided nothing about this violation.
+  const isOfOther =
+    measured?.operation?.action === "client.invoke" &&
+    focus.calls.some(({ from }) => trace[from]!.timeUs === measured.timeUs) &&
+    !focus.calls.some(({ from }) => stepAt(from) === measured);
+  const decisive = isOfOther ? undefined : measured;
   const worded = sentenceSteps(recording, {
     evidence,
     end,
@@ -126,7 +141,7 @@ export function storyOf(
       stall === null || !hasValues
         ? []
         : waitingLines(steps, stall, { nodes: context.nodes, named: new Set() }, () => []);
-    return [
+    const story = [
       ...ofFaults,
       ...worded.toSpliced(
         worded.findIndex(({ part }) => part === "note"),
@@ -135,6 +150,10 @@ export function storyOf(
       ),
       ...sentences("note", notesOf(explanation, shown, recording)),
     ];
+    // Sentences say what a host stored and loaded, but not what a power loss took from it.
+    return lastLossIn(trace.slice(0, focus.until)).some((each) => strikesBefore.includes(each))
+      ? withFiles(story)
+      : story;
   }
   const terms = new Terms(evidence, new Set([...context.nodes, ...context.clients]), act);
   const others = needed.map((each) => stepsOf(each.recording, habits).steps);
@@ -174,6 +193,8 @@ export function storyOf(
     return [sentence, `First difference in state, at ${ms(there.timeUs)}: only without it, ${timeline.brief(there)}`];
   });
   if (decisive !== undefined) timeline.add(decisive, DECISIVE);
+  for (const { from } of isOfOther ? focus.calls : [])
+    if (trace[from]!.timeUs === measured!.timeUs && from < focus.until) timeline.add(stepAt(from)!);
   timeline.fill();
 
   const waiting =
@@ -182,12 +203,12 @@ export function storyOf(
       : waitingLines(steps, stall, { nodes: context.nodes, named: terms.hosts }, (host) =>
           reader.stateOf(host).toSorted((x, y) => Number(terms.names(y)) - Number(terms.names(x))),
         );
-  return [
+  return withFiles([
     ...sentences("fault", rest === null ? faults : [...faults, rest]),
     ...timeline.lines(),
     ...sentences("end", waiting),
     ...sentences("note", notesOf(explanation, decisive, recording)),
-  ];
+  ]);
 }
 
 /** The same run without the fault decides where the reruns could not, or where the fault had no effect in this run. */

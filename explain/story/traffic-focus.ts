@@ -13,6 +13,8 @@ export type Focus = {
   /** Ids and values that messages may carry. */
   readonly values: readonly string[];
   readonly hosts: ReadonlySet<string>;
+  /** Hosts that a value should name and does not, such as the members that a view lacks. */
+  readonly missing: readonly string[];
   /** Two values differ only in the order of their parts. */
   readonly isOfOrder: boolean;
   /** The indexes of the records of the operations that prove it. */
@@ -69,8 +71,10 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
   const clients = calls.map(({ host }) => host);
   const named = [...wordsIn([...about, lines[0], ...differences.map(({ text }) => text)].join(" ")), ...clients];
   const after = timeUs === undefined ? -1 : trace.findIndex((record) => record.timeUs > timeUs);
+  const missing = [...expected!].filter((word) => names.has(word) && !actual!.has(word));
   return {
-    values: values.slice(0, VALUES_MAX),
+    values: (values.length > 0 ? values : missing).slice(0, VALUES_MAX),
+    missing,
     hosts: new Set(named.filter((word) => names.has(word))),
     isOfOrder: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)),
     proof: ofProof.flat(),

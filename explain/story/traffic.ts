@@ -83,6 +83,11 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   const pinned = new Set(
     findings ? [] : pinnedIn(lines, focus, places, faults.length === 0 ? started : Math.min(...places)),
   );
+  const announcements = focus.missing.flatMap(
+    (host) =>
+      lines.findLast((line) => line.sort === "message" && line.hosts[0] === host && carries(line, [host])) ?? [],
+  );
+  for (const line of announcements) pinned.add(line);
   const breaks = faults.flatMap(({ places }) => places);
   const series = seriesOf(lines, focus, pinned, breaks, (x, y) => x.reply === y.reply);
   const isWaiting = focus.until === trace.length;
@@ -121,10 +126,16 @@ export function trafficSteps(failure: TrafficFailure): readonly TracedLine[] {
   return [
     ...steps,
     ...(isWaiting ? stuckLines(recording, focus.hosts) : []),
+    ...announcements.filter(({ timeUs }) => isWaiting && timeUs < endUs / 2).map(silenceAfter),
     ...endLines(routines, { shown, endless }, focus, endUs, turn),
     ...scriptNotes(trace, shown),
     ...(left === 0 ? [] : [{ part: "note", text: note, step: null } as const]),
   ];
+}
+
+function silenceAfter({ hosts: [host], event, timeUs }: Line): StoryLine {
+  const text = `${host} last names itself in a message at ${ms(timeUs)} (#${event}), and never again`;
+  return { part: "end", text, step: null };
 }
 
 function textOf({ text, timeUs, repeats }: Series): string {

@@ -98,6 +98,7 @@ export async function boot(environment: Environment, task: Task, start: Start, d
     const replay = new Replay(files, start.image);
     for (const entry of start.entries) if (entry.verb !== "note") replay.apply(entry);
     if (start.entries.length > 0) files.recount(files.names.root);
+    files.isRebuilt = true;
     files.recorder = new ChangeRecorder(replay.nodes, add, detail === "sites" ? callSites() : null);
     task(host, context).then(
       () => end(null),

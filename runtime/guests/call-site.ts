@@ -6,6 +6,7 @@
 import { promiseHooks } from "node:v8";
 import { eventHooks, ORIGINS } from "../event-hooks.ts";
 import { type AnyFunction, current as currentHost, runAs } from "../guards/kit.ts";
+import { type LibraryCall, OWN } from "../library-calls.ts";
 import type { Internal } from "./internals.ts";
 import { packageCallsIn } from "./package-calls.ts";
 import { GUEST_ROOT } from "./project/project.ts";
@@ -15,11 +16,15 @@ type Origin = {
   readonly stack?: string;
   readonly earlier: Origin | null;
   readonly promised: Origin | null;
+  /** The tick, callback or promise in whose continuation it was made. */
+  readonly parent: Origin | null;
   readonly tag: string | undefined;
 };
 
 const FRAMES_MAX = 60;
 const HOPS_MAX = 4;
+/** A helper that moves a file first checks each folder above it. */
+const PARENTS_MAX = 32;
 /** A function that wraps the driver says less than its caller. */
 const PLACES_MAX = 2;
 const CALLS_MAX = 3;
@@ -46,16 +51,26 @@ function presentStack(): string {
 export function followCallSites(process: Internal, globals: Internal, isFollowing: () => boolean): void {
   let current: Origin | null = null;
   let promised: Origin | null = null;
+  // Node's shared modules and the file binding call back in a tick of their own, right after the job of a promise.
+  let latest: Origin | null = null;
   const ofBoot = eventHooks();
+  ofBoot.afterEvent.push(() => {
+    latest = null;
+  });
   const tag = (): string | undefined => (current ?? promised)?.tag ?? ofBoot.tagOfEvent?.();
   ofBoot.tag = tag;
   const here = (): Origin => {
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = FRAMES_MAX;
-    const origin = { earlier: current, promised: current?.promised ?? promised, tag: tag() };
+    const origin = {
+      earlier: current,
+      promised: current?.promised ?? promised,
+      parent: current ?? promised ?? latest,
+      tag: tag(),
+    };
     Error.captureStackTrace(origin);
     Error.stackTraceLimit = stackTraceLimit;
-    return origin;
+    return shortened(origin, PARENTS_MAX, "parent");
   };
   const remembering = (schedule: AnyFunction): AnyFunction =>
     new Proxy(schedule, {
@@ -87,6 +102,7 @@ export function followCallSites(process: Internal, globals: Internal, isFollowin
     },
     before: (promise: object) => {
       promised = origins.get(promise) ?? null;
+      latest = promised ?? latest;
     },
     after: () => {
       promised = null;
@@ -94,11 +110,29 @@ export function followCallSites(process: Internal, globals: Internal, isFollowin
   };
   eventHooks().afterBoot.push(runAs(null, () => promiseHooks.createHook(hooks)) as () => void);
   eventHooks().stackOf = (promise) => origins.get(promise)?.stack;
-  eventHooks().libraryCalls = () => {
+  eventHooks().holdStack = () => {
+    const held = shortened(here(), HOPS_MAX);
+    return {
+      get key(): string {
+        return `${held.stack?.match(FRAME)}`;
+      },
+      resume: (task) => {
+        const before = current;
+        // The tag stays that of the present work, as in a run without a trace.
+        current = { earlier: held, promised: held.promised, parent: held, tag: tag() };
+        try {
+          return task();
+        } finally {
+          current = before;
+        }
+      },
+    };
+  };
+  eventHooks().libraryCalls = (isDeep) => {
     const origin = here();
     const chain: Origin[] = [];
     for (let each: Origin | null = origin; each !== null; each = each.earlier) chain.push(each);
-    return packageCallsIn([...chain, origin.promised].map((each) => each?.stack ?? ""));
+    return isDeep ? callsBehind(origin) : packageCallsIn([...chain, origin.promised].map((each) => each?.stack ?? ""));
   };
   eventHooks().callSite = () => {
     const places = new Set<string>();
@@ -150,10 +184,23 @@ function callsIn(stack = ""): readonly string[] {
   );
 }
 
+/** Goes back to the user's code, and takes the calls of each library from the latest stack that has any. */
+function callsBehind(origin: Origin): LibraryCall[] {
+  const calls: LibraryCall[] = [];
+  for (let each: Origin | null = origin; each !== null; each = each.parent) {
+    const known = new Set(calls.map(({ library }) => library));
+    const found = packageCallsIn([each.stack ?? ""]);
+    // Without the calls between them, an earlier line of the user would pass for the caller of another library.
+    calls.push(...found.filter(({ library }) => !known.has(library) && (library !== OWN || each === origin)));
+    if (found.some(({ library }) => library === OWN)) break;
+  }
+  return calls;
+}
+
 /** A loop of immediates must not keep all of its stacks. */
-function shortened(origin: Origin, hops: number): Origin {
+function shortened(origin: Origin, hops: number, link: "earlier" | "parent" = "earlier"): Origin {
   let last: Origin | null = origin;
-  for (let i = 0; i < hops && last !== null; i++) last = last.earlier;
-  if (last !== null) Object.assign(last, { earlier: null });
+  for (let i = 0; i < hops && last !== null; i++) last = last[link];
+  if (last !== null) Object.assign(last, { [link]: null });
   return origin;
 }

@@ -41,8 +41,10 @@ export class PartialWriteError extends DiskError {
 export class FileSystem {
   readonly names: NameTree;
   readonly space: Space;
-  /** Set only by the crash checker. */
+  /** Set by the crash checker, and for a run that is explained. */
   recorder: ChangeRecorder | null = null;
+  /** Set by the crash checker, which rebuilds this file system from the recorded changes. */
+  isRebuilt = false;
   /** The paths that have been read. Set only by episodes. */
   readPaths: Set<string> | null = null;
   readonly #handles: Set<OpenFile> = new Set();

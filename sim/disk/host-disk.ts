@@ -11,6 +11,7 @@ import { avalanche } from "../hash.ts";
 import { type Disk, DiskError } from "../host.ts";
 import { type ActiveFault, type Consumer, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
 import { attachDisk, type Subject, type Submit } from "./attached-disk.ts";
+import type { ChangeRecorder } from "./changes.ts";
 import { type Judgement, judgeFile, type PowerLossReport } from "./durability.ts";
 import { type DurableFile, durableFiles, visibleFiles } from "./durable-files.ts";
 import { DiskEffects, type EffectsContext } from "./effects.ts";
@@ -123,6 +124,11 @@ export class HostDisk {
 
   get usedBytes(): number {
     return this.#files.space.usedPages * this.#files.space.pageBytes;
+  }
+
+  /** The recorder only listens, so it changes no digest. */
+  recordChanges(recorder: ChangeRecorder): void {
+    this.#files.recorder = recorder;
   }
 
   /** The Disk for one boot. Whatever an earlier incarnation left in the queue has not happened. */

@@ -118,6 +118,31 @@ export const CASES: { readonly [name: string]: Case } = {
     subject: lesson("lesson-stale-read"),
     cause: ["n1 loses its copy message to n2", "n1 sends written", "n2 gets read from c1"],
   },
+  "lesson-two-readers": {
+    subject: lesson("lesson-stale-read"),
+    cause: ["n1 loses its copy message to n2", "c2 invokes read", "n2 gets read from c2"],
+  },
+  "rename-not-synced": {
+    subject: subjects.journal,
+    cause: [
+      "renames /log.new to /log <- not synced",
+      /writes .*v1.* to \/log \(opened as/,
+      "syncs /log",
+      /loses power.*<- fault/,
+    ],
+  },
+  "kill-between-renames": {
+    subject: subjects.snapshot,
+    cause: [/writes .*v1.* to \/app\/data.new/, "renames /app/data to /app/data.old", /kill.*<- fault/],
+  },
+  "http2-write-ignored": {
+    subject: subjects.forgetful,
+    cause: [/c1 .*forgetful.cjs:12.* write/, /c1 .*forgetful.cjs:13.* read/],
+  },
+  "member-announced-once": {
+    subject: subjects.greeter,
+    cause: [/n2 .*member.*n2.* to n1/, /kill of n1.*<- fault/, /n2 last names itself .*never again/],
+  },
   "toy-counter-repeats": {
     subject: faultyToy("counter", "repeats requests"),
     cause: [/c1 sends .*add.*343/, /n1 .*343.* to c1 \(never arrives/, /c1 sends .*add.*343/, /n1 .*686/],

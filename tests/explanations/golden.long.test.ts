@@ -17,7 +17,10 @@ test.each(Object.keys(CASES))("the explanation of %s shows its cause, and is unc
   const outcome = await execute(scenario, input, { isTracing: true });
   const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
   const { signal } = new AbortController();
-  const explanation = (await explainIn(localLaboratory(execute, scenario), run, { signal }))!;
+  const digests: unknown[] = [];
+  const onTraced = ({ result }) => digests.push(result.digest);
+  const explanation = (await explainIn(localLaboratory(execute, scenario), run, { signal, onTraced }))!;
+  expect(digests[0]).toBe(outcome.result.digest);
   // Without line numbers, which any edit of a system would change.
   const story = explanation.story!.map(({ step, ...line }) => ({
     ...line,

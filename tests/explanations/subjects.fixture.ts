@@ -9,7 +9,7 @@ import { type Scenario, scenario } from "../../run/scenario.ts";
 import { toolRoot } from "../../runtime/version.ts";
 import { BUGS } from "../../scenarios/bugs.ts";
 import { redisServer } from "../../servers/index.ts";
-import { keyValue, lock, replicas, uniqueIds } from "../../workloads/index.ts";
+import { keyValue, lock, membership, replicas, uniqueIds } from "../../workloads/index.ts";
 import { maelstrom } from "../../workloads/maelstrom/index.ts";
 import { FAULTY, toy } from "../../workloads/toys.fixture.ts";
 import { importNatively } from "../setup/strip-types.mjs";
@@ -96,6 +96,20 @@ export const relay: Subject = unpatched(() =>
 
 export const primary: Subject = unpatched(() =>
   keyValue({ server: "./fixtures/primary.mjs", servers: 2, participant: "./fixtures/primary.mjs", participants: 1 }),
+);
+
+const embedded = { participants: 1, faults: { participants: ["kill", "power-loss"] } } as const;
+
+export const snapshot: Subject = unpatched(() => keyValue({ ...embedded, participant: "./fixtures/snapshot.cjs" }));
+export const journal: Subject = unpatched(async () => {
+  const { journal: participant } = await importNatively(new URL("fixtures/journal.mjs", import.meta.url).href);
+  return keyValue({ ...embedded, participant });
+});
+export const forgetful: Subject = unpatched(() =>
+  keyValue({ server: "./fixtures/forgetful.cjs", participant: "./fixtures/forgetful.cjs", participants: 1 }),
+);
+export const greeter: Subject = unpatched(() =>
+  membership({ participant: "./fixtures/greeter.cjs", participants: 2, withinUs: 2_000_000 }),
 );
 
 /** A user's check of the last reads. It is also false on a part of a history, in which they are not the last. */

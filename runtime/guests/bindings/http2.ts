@@ -8,6 +8,7 @@ import { eventHooks, resumeEvent } from "../../event-hooks.ts";
 import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
+import { asWriter, followWriters } from "./http2-callers.ts";
 import { hidden, remains } from "./http2-remains.ts";
 
 type Callback = (this: unknown, ...args: unknown[]) => unknown;
@@ -104,6 +105,7 @@ export function makeHttp2({ host, internals }: Boot): { readonly [name: string]:
 /** The exports of a module of the library, as HTTP/2 needs them. */
 export function adaptForHttp2(id: string, exports: Internal): object {
   if (id === "internal/js_stream_socket") return forSockets(exports as never);
+  if (id === "internal/http2/core") followWriters(exports["Http2Stream"].prototype);
   if (id !== "internal/stream_base_commons") return exports;
   // The writes of a destroyed stream are cancelled from a native immediate.
   const adapted =
@@ -147,7 +149,8 @@ function forSockets(Adapter: new (socket: Socket) => Socket & { doWrite(...args:
 
     /** A closing session may write while its socket shuts down. TCP answers EPIPE, where the adapter would assert. */
     override doWrite(...args: unknown[]): number {
-      return hidden(this, "kCurrentShutdownRequest") ? -constants.errno.EPIPE : super.doWrite(...args);
+      if (hidden(this, "kCurrentShutdownRequest")) return -constants.errno.EPIPE;
+      return asWriter(this, args[1] as Uint8Array[], () => super.doWrite(...args));
     }
   };
 }

@@ -113,7 +113,7 @@ export class Assets {
     this.copyParents(file);
     const status = this.status(file);
     // The crash checker rebuilds a disk from its recorded changes, and those have no installed files.
-    if (status === undefined || this.#disk.recorder !== null || !this.#nodeAt(parentOf(file))?.isDirectory) return;
+    if (status === undefined || this.#disk.isRebuilt || !this.#nodeAt(parentOf(file))?.isDirectory) return;
     if (status.isDirectory) this.#disk.install(file);
     else this.#disk.installFile(file, this.read(file)!);
     for (const name of this.list(file) ?? []) this.copy(`${file}/${name}`);

@@ -1,4 +1,4 @@
-/** For a run that is explained: the stack of each goroutine that sends, and of all that wait at the end of the run. */
+/** For a run that is explained: the stack of each goroutine that sends or changes a file, and of all that wait at the end. */
 import { eventHooks } from "../../event-hooks.ts";
 import { type LibraryCall, OWN, type Waiting, waitingGoroutines } from "../../library-calls.ts";
 import { GOROUTINE, userFrames } from "./crash.ts";

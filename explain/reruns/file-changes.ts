@@ -1,0 +1,40 @@
+/** What hosts did to their files, with what a trace leaves out: contents, offsets, new names and callers. */
+import { libraryCalls } from "../../runtime/event-hooks.ts";
+import type { LibraryCall } from "../../runtime/library-calls.ts";
+import type { Control } from "../../sim/control.ts";
+import { type Change, ChangeRecorder } from "../../sim/disk/changes.ts";
+
+/** `source`: the "file:line" of the user's code. */
+type Caller = { readonly source?: string | undefined; readonly stack?: readonly LibraryCall[] };
+
+/** It comes before the record at `at`. */
+export type FileChange = Change &
+  Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
+
+/** Bounds the memory. The latest changes are kept. */
+const BYTES_MAX = 64 * 1024 * 1024;
+
+/** The result grows while the run goes on. */
+export function followFiles({ world, hosts }: Control, names: ReadonlySet<string | null>): readonly FileChange[] {
+  const changes: FileChange[] = [];
+  const callers = new Map<string | undefined, Caller>();
+  const locate = (): string => {
+    const [code, stack] = [world.callSite(), libraryCalls(true)];
+    const site = `${code} ${stack.map(({ key }) => key)}`;
+    const source = code?.split(" < ").find((place) => !place.includes("node_modules/"));
+    if (!callers.has(site)) callers.set(site, { source: source?.replace(/^\/app\//, ""), stack });
+    return site;
+  };
+  const sizeOf = (change: Change): number => (change.verb === "write" ? change.bytes.length : 0);
+  let bytes = 0;
+  for (const { name: host, disk } of hosts.filter(({ name }) => names.has(name))) {
+    const add = (change: Change): void => {
+      if (change.verb === "touch" || change.verb === "install") return;
+      const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs, host };
+      changes.push({ ...change, ...place, ...callers.get(change.site) });
+      for (bytes += sizeOf(change); bytes > BYTES_MAX; ) bytes -= sizeOf(changes.shift()!);
+    };
+    disk.recordChanges(new ChangeRecorder([], add, locate));
+  }
+  return changes;
+}
