@@ -108,6 +108,7 @@ export const registerScenario = scenario({
     kinds: ["kill", "power-loss", "pause", "loss", "delay", "duplicate", "partition"],
     clientKinds: [], // ["kill", "pause"] if your clients are under test too
     timing: "auto",
+    storms: true, // most runs repeat one theme of faults throughout
   },
   aimsFaults: true,
   hasProductionLimits: true,

@@ -21,6 +21,8 @@ type Round = Stage & {
 /** A chain may return further kinds than those it needs. Those that the scenario lacks are left out. */
 type Chain = (round: Round) => readonly Fault[];
 
+/** A chain around failovers needs about this many times their length. */
+const FAILOVERS_IN_CHAIN = 8;
 const ROUNDS_MAX = 4;
 const TAKEOVERS_MAX = 4;
 /** A usual sync. A write takes a hundredth of that, and so still completes on a slow disk. */
@@ -45,6 +47,12 @@ export function drawFailovers(random: Random, failoverUs: number, stage: Stage):
     atUs = endUs + lasting(500, 1200);
   }
   return faults;
+}
+
+/** Any timeout may be the one that detects a silent node, and the longer ones are more likely. Null if none fits. */
+export function failoverUsOf(random: Random, timeoutsUs: readonly number[], spanUs: number): number | null {
+  const fitting = timeoutsUs.filter((us) => us * FAILOVERS_IN_CHAIN <= spanUs);
+  return fitting.length === 0 ? null : Math.max(random.pick(fitting), random.pick(fitting));
 }
 
 function possibleChains({ kinds, nodes }: Stage): readonly Chain[] {

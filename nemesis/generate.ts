@@ -17,6 +17,7 @@ import type { Fault, Plan, CommonFields, When } from "./plan.ts";
 import { inOrder } from "./order.ts";
 import { onHost, type Spared } from "./reach.ts";
 import { drawRollout, type Versions } from "./rollout.ts";
+import { type Storm, withStorm } from "./storms/storm.ts";
 import { fitted, interrupting, longOutages, type Timing } from "./timing.ts";
 
 export type GenerateOptions = {
@@ -54,6 +55,8 @@ export type GenerateOptions = {
   readonly timing?: Timing;
   /** For the kind `upgrade`. Default: every node has two versions, and none is rolled back. */
   readonly versions?: Versions;
+  /** Takes the place of most other faults. Default: none. */
+  readonly storm?: Storm;
 };
 
 type Compound = { readonly first: FaultKind; readonly second: FaultKind; readonly perMille: number };
@@ -106,7 +109,8 @@ export function generatePlan(random: Random, options: GenerateOptions): Plan {
   const { fitting } = options;
   if (fitting !== undefined)
     return withRollout(random, drawFittedPlan(random, contextOf(options), { ...options, ...fitting }), options);
-  return withRollout(random, withReach(random, drawSwarm, options), options);
+  const usual = withReach(random, drawSwarm, options);
+  return withRollout(random, withStorm(random.fork("storm"), usual, contextOf(options), options), options);
 }
 
 /** Adds the upgrades that every plan needs if the kinds include them. */

@@ -127,6 +127,8 @@ function checkFault(fault: Fault, path: string, context: PlanContext, complain: 
     const what = fault.atUs === undefined ? 'has neither "atUs" nor "when".' : 'has both "atUs" and "when".';
     complain(path, what, 'Give either a time ("atUs") or a trigger ("when").');
   }
+  if (fault.when?.beforeUs !== undefined && fault.when.beforeUs <= (fault.when.afterUs ?? 0))
+    complain(`${path}.when.beforeUs`, 'is not later than "afterUs", so no point would count.', UNIT);
   checkNames(fault, path, context, complain);
   checkTargets(fault, path, complain);
   checkVersions(fault, path, context, complain);

@@ -85,10 +85,11 @@ export function whyNotFired(strike: Strike, when: When, reached: readonly string
   }
   const where = when.target === undefined ? "" : ` on ${when.target}`;
   const after = when.afterUs === undefined ? "" : ` after ${when.afterUs} us`;
+  const before = when.beforeUs === undefined ? "" : ` before ${when.beforeUs} us`;
   const exact = strike.fault.struck?.at;
   const reason =
     exact === undefined
-      ? `its trigger, ${point}${where}${after}, occurred only ${counted} of ${when.count} times`
+      ? `its trigger, ${point}${where}${after}${before}, occurred only ${counted} of ${when.count} times`
       : `occurrence ${exact.ordinal} of ${point} in boot ${exact.incarnation} of ${exact.host} was not reached`;
   return { code: "too-few-points", reason };
 }

@@ -108,7 +108,8 @@ function isHit(watcher: Watcher, at: TriggerPoint, nowUs: number): boolean {
     const { host, incarnation, ordinal } = watcher.at;
     return host === at.host && incarnation === at.incarnation && ordinal === at.ordinal;
   }
-  if (nowUs < (watcher.when.afterUs ?? 0) || !watcher.matches(at.host)) return false;
+  const { afterUs = 0, beforeUs = Number.POSITIVE_INFINITY } = watcher.when;
+  if (nowUs < afterUs || nowUs >= beforeUs || !watcher.matches(at.host)) return false;
   watcher.seen++;
   return watcher.seen === watcher.when.count;
 }

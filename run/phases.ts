@@ -87,11 +87,15 @@ async function prove(run: Run, all: readonly Eventually[], startUs: number, abse
   assertInvariant(run.nemesis.isOver, "a condition has a deadline only after the faults have ended");
   const conditions = all.filter((condition) => condition.applies?.() !== false);
   const firstUs = control.nowUs - startUs;
-  let pending: readonly (Eventually & { readonly reason: string })[] = [];
+  let pending: readonly (Eventually & { readonly reason: string; readonly dueUs: number })[] = [];
   const poll = (): string | null => {
     pending = conditions.flatMap((condition) => {
       const reason = condition.pending();
-      return reason === null ? [] : [{ ...condition, reason }];
+      if (reason === null) return [];
+      const before = pending.find(({ name }) => name === condition.name);
+      const { withinUs, withinUsMax = withinUs } = condition;
+      const renewedUs = Math.max(withinUs, Math.min(withinUsMax, control.nowUs - startUs + withinUs));
+      return [{ ...condition, reason, dueUs: before?.reason === reason ? before.dueUs : renewedUs }];
     });
     return pending[0]?.reason ?? null;
   };
@@ -102,7 +106,7 @@ async function prove(run: Run, all: readonly Eventually[], startUs: number, abse
     }
     const sinceUs = control.nowUs - startUs;
     // A condition that needs time to be measured gets at least that, even if this phase began late.
-    const late = pending.find(({ withinUs, measuredUs = 0 }) => sinceUs >= Math.max(withinUs, firstUs + measuredUs));
+    const late = pending.find(({ dueUs, measuredUs = 0 }) => sinceUs >= Math.max(dueUs, firstUs + measuredUs));
     if (late !== undefined && !hasMonitors) return;
     if (late !== undefined) {
       const what = `After ${late.withinUs / 1000} ms without ${absent}, the property still does not hold: ${late.reason}`;

@@ -17,7 +17,8 @@ import { policyOf } from "./definition/fault-policy.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
 import { HOSTS_MAX } from "./definition/setting-rules.ts";
 import { olderSettings, resolveSettings, SettingError, type Settings, settingsSpec } from "./settings.ts";
-import { drawsFromProfile, fittingOf, longerChaos, needsProfile } from "./fitted/draws.ts";
+import { stormOf } from "./definition/storm-settings.ts";
+import { affordableLoads, drawsFromProfile, fittingOf, longerChaos, needsProfile } from "./fitted/draws.ts";
 import { chaosEndUs, SETUP_US } from "./timeline.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
@@ -62,7 +63,10 @@ function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !=
       `scenario ${scenario.name} has timing: "auto". Pass the result of await learnTiming(scenario) instead.`,
     );
   const isStored = settings !== undefined && plan !== undefined && workload !== undefined;
-  const held = { ...(isStored ? olderSettings(scenario) : longerChaos(scenario, seed)), ...settings };
+  const implied = isStored
+    ? olderSettings(scenario)
+    : { ...longerChaos(scenario, seed), ...affordableLoads(scenario, input) };
+  const held = { ...implied, ...settings };
   return resolveSettings(scenario, seed, held, isStored ? "stored input" : hasPlan ? "plan" : "nothing");
 }
 
@@ -176,7 +180,8 @@ function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInpu
   // Aimed faults replace half of the drawn ones, so that the system has as much time to work.
   const intensityPerMille = Math.ceil(options.intensityPerMille / (aim === undefined ? 1 : 2));
   const fitting = fittingOf(scenario, seed, context, () => workloadOf(scenario, { seed }, context));
-  return drawFaults(strategy, random, { ...options, intensityPerMille, ...fitting });
+  const storm = scenario.faults.storms === true && stormOf(context.settings);
+  return drawFaults(strategy, random, { ...options, intensityPerMille, ...fitting, ...storm });
 }
 
 /** What the faults of a run are drawn from. */

@@ -99,6 +99,8 @@ export type Eventually = {
   readonly name: string;
   /** The deadline, in microseconds of true time since healing. */
   readonly withinUs: number;
+  /** For a backlog: `withinUs` counts from the last change in what `pending` returns, up to this deadline. */
+  readonly withinUsMax?: number;
   /** For a condition that is measured over time: it does not fail until it has been polled for this long. Default: 0. */
   readonly measuredUs?: number;
   /** Return false if this run has nothing to check: the condition is then neither polled nor reported. Default: true. */

@@ -5,6 +5,7 @@ import { fitFeatures, type Given } from "./definition/features.ts";
 import { isGiven } from "./definition/optional-parts.ts";
 import { LATENCIES, type LatencyPreset } from "./definition/latencies.ts";
 import { COMMON_RULES } from "./definition/setting-rules.ts";
+import { STORM_SETTINGS } from "./definition/storm-settings.ts";
 
 export type SettingValue = number | boolean | string;
 
@@ -33,6 +34,13 @@ export type Setting =
       readonly of: readonly SettingValue[];
       /** Values that are never drawn, but that `--set` accepts. */
       readonly others?: readonly SettingValue[];
+      /** The value in repros that were stored before the setting existed. Default: drawn. */
+      readonly inOlderRepros?: SettingValue;
+      /**
+       * Its values multiply the number of operations. With `timing: "auto"`, a drawn value is lowered to what runs can
+       * afford. Shrinking keeps it.
+       */
+      readonly isLoad?: boolean;
       readonly about: string;
     };
 
@@ -143,6 +151,7 @@ type Declaration = {
   readonly nodeNames?: readonly string[];
   readonly client?: unknown;
   readonly nodesAreClients?: boolean;
+  readonly faults?: { readonly storms?: boolean };
 };
 
 function lacksClient({ client }: Declaration): boolean {
@@ -153,7 +162,8 @@ export function settingsSpec(scenario: Declaration): SettingsSpec {
   const count = scenario.nodeNames?.length;
   const named = count === undefined ? {} : { nodes: { ...COMMON_SETTINGS.nodes, of: [count] } };
   const clients: Setting = { kind: "choice", of: [0], about: "the scenario has no client" };
-  return { ...COMMON_SETTINGS, ...scenario.settings, ...named, ...(lacksClient(scenario) && { clients }) };
+  const storms = scenario.faults?.storms === true && STORM_SETTINGS;
+  return { ...COMMON_SETTINGS, ...storms, ...scenario.settings, ...named, ...(lacksClient(scenario) && { clients }) };
 }
 
 /**
@@ -201,10 +211,10 @@ function latencyPreset(value: unknown): Setting | undefined {
 }
 
 /** The values that a stored input has for the settings that it lacks. */
-export function olderSettings(scenario: Declaration): { [name: string]: boolean } {
-  const values: { [name: string]: boolean } = {};
+export function olderSettings(scenario: Declaration): { [name: string]: SettingValue } {
+  const values: { [name: string]: SettingValue } = {};
   for (const [name, setting] of Object.entries(settingsSpec(scenario)))
-    if (setting.kind === "boolean" && setting.inOlderRepros !== undefined) values[name] = setting.inOlderRepros;
+    if (setting.kind !== "integer" && setting.inOlderRepros !== undefined) values[name] = setting.inOlderRepros;
   return values;
 }
 

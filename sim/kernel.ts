@@ -177,6 +177,7 @@ export const PURPOSE = {
   netDelayOdds: 24,
   netDuplicateTail: 25,
   netFate: 26,
+  netDuplicateDelay: 27,
   diskLatency: 40,
   diskSectorFate: 41,
   diskSectorTear: 42,

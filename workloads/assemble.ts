@@ -6,9 +6,7 @@ import { linkOf } from "../run/environment.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
 import type { Setting } from "../run/settings.ts";
-import { QUIET_SHARE } from "../run/fitted/workload-shape.ts";
 import { redisServer } from "../runtime/guests/emulators.ts";
-import type { Random } from "../sim/random.ts";
 import { atRest } from "./at-rest.ts";
 import {
   type Definition,
@@ -20,6 +18,7 @@ import {
   WITHIN_US,
 } from "./definition.ts";
 import { faultsOf, isRedis, type Kills } from "./faults.ts";
+import { allowingBacklog, type Loaded, loadSettings } from "./load.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
@@ -52,6 +51,7 @@ const DURABLE_REDIS = { file: redisServer, argv: ["--appendonly", "yes", "--appe
 
 export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> &
   Kills &
+  Loaded &
   Stressed & {
     /** The schemas of the fields that only this workload has. */
     readonly fields: z.ZodRawShape;
@@ -94,6 +94,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       ...faultsOf(definition, parts),
       ...(isCluster ? {} : { clientTargets: parts.scenario.targets ?? [] }),
       timing: "auto",
+      storms: true,
       intensityPerMille: 1_500,
     },
     network: ({ settings }) => ({
@@ -104,8 +105,9 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     ...parts.scenario,
     watch: (control, context, options) => {
       const watch = parts.scenario.watch?.(control, context, options) ?? {};
-      const { eventually = [] } = watch;
-      return { ...watch, eventually: [...eventually, atRest({ control, context, definition }, eventually)] };
+      const { silently = [], eventually = [] } = watch;
+      const all = [...eventually, atRest({ control, context, definition }, eventually)];
+      return { ...watch, silently: allowingBacklog(context, silently), eventually: allowingBacklog(context, all) };
     },
     ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
     leftOut: [
@@ -121,6 +123,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       acceptsInOrder: ACCEPTS_IN_ORDER,
       // The other workloads observe each call to its end, however late that is.
       ...(parts.scenario.checks && { checksLateAnswers: CHECKS_LATE_ANSWERS }),
+      ...loadSettings(parts),
       ...(stress && stressSettings(parts)),
       ...parts.scenario.settings,
       ...(latency && { latencyUs: LATENCIES[latency] }),
@@ -150,32 +153,6 @@ export function chaosFor(scaleUs: number): { readonly chaosUs: Setting } {
   const min = Math.min(Math.max(20 * scaleUs, 10_000_000), 150_000_000);
   const about = "length of the chaos phase, in microseconds";
   return { chaosUs: { kind: "integer", min, max: 2 * min, isExtensible: true, about } };
-}
-
-/** In some runs, all participants pause for long, which the condition "quiet-period" fills with faults. */
-const QUIET = { runsPerMillion: 100_000, fromShare: 0.25, countMin: 10 };
-
-/**
- * About `count` operations for each participant, which last for the whole chaos phase. Half of them follow the one
- * before closely, so that there are bursts and pauses. `draw` gets a number that is unique in the run.
- */
-export function spread(count: number, draw: (random: Random, id: number) => Step): Scenario["operations"] {
-  return (random, { settings, clients }) => {
-    const gapUs = Math.max(2, Math.ceil(settings.chaosUs / count));
-    const isQuiet = count >= QUIET.countMin && random.fork("quiet").chance(QUIET.runsPerMillion);
-    const [quietFromUs, quietUs] = [QUIET.fromShare * settings.chaosUs, Math.ceil(QUIET_SHARE * settings.chaosUs)];
-    const operations: PlannedOperation[] = [];
-    for (const process of clients.keys()) {
-      for (let atUs = 0; atUs < settings.chaosUs; ) {
-        const isClose = atUs === 0 || random.chance(500_000);
-        const afterUs = isClose ? random.logarithmic(Math.ceil(gapUs / 200), gapUs) : random.below(4 * gapUs);
-        const pauseUs = isQuiet && atUs < quietFromUs && atUs + afterUs >= quietFromUs ? quietUs : 0;
-        operations.push({ process, afterUs: afterUs + pauseUs, ...draw(random, operations.length + 1) });
-        atUs += afterUs;
-      }
-    }
-    return operations;
-  };
 }
 
 /** These steps, 10 ms apart. */

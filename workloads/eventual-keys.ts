@@ -6,6 +6,7 @@ import type { Client, Floors, Scenario } from "../run/scenario.ts";
 import { type Parts, stepsOf } from "./assemble.ts";
 import { TIMEOUT_US } from "./definition.ts";
 import type { KeyValueDefinition, KeyValueFunctions } from "./models.ts";
+import { loadOf } from "./load.ts";
 import { OwnWrites, type Read, type Write } from "./own-writes.ts";
 import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { type Poll, type Problem, polled, some } from "./polling.ts";
@@ -22,7 +23,7 @@ const WORDS = { begun: "begins to write", done: "has written", refused: "is refu
 export function eventualKeys(
   definition: KeyValueDefinition,
   floors: Floors,
-): Pick<Parts<KeyValueFunctions>, "invoker" | "scenario"> {
+): Pick<Parts<KeyValueFunctions>, "invoker" | "scenario" | "hasOwnSchedule"> {
   const readsOwn = definition.guarantee === "read-your-writes";
   const watch: Scenario["watch"] = (control, context, options) => {
     const writes = new Map<string, Write[]>();
@@ -52,6 +53,7 @@ export function eventualKeys(
     return { monitors, silently: [polled(stage, poll)], eventually: [polled(stage, poll)] };
   };
   return {
+    hasOwnSchedule: true,
     invoker: (participant) => invoker(participant, readsOwn),
     scenario: {
       title: `all participants ${readsOwn ? "read their own writes, and " : ""}eventually read the latest value of each key`,
@@ -79,7 +81,8 @@ export function eventualKeys(
 
 /** One schedule for all participants, so that their calls on a key overlap. No later write repairs a retired key. */
 const operations: Scenario["operations"] = (random, { clients, settings }) => {
-  const count = KEYS * OPERATIONS_PER_KEY;
+  const perKey = OPERATIONS_PER_KEY * loadOf({ settings });
+  const count = KEYS * perKey;
   return Array.from({ length: count }, (_, i) => {
     const isWrite = random.chance(400_000);
     // A key is read ahead of its turn, so that caches hold it when a fault begins.
@@ -87,7 +90,7 @@ const operations: Scenario["operations"] = (random, { clients, settings }) => {
     const afterUs = random.chance(750_000)
       ? random.below(2 * settings.latencyUs + 1)
       : random.below(Math.ceil((8 * settings.chaosUs) / count));
-    const key = `k${Math.min(KEYS - 1, Math.floor(i / OPERATIONS_PER_KEY) + ahead)}`;
+    const key = `k${Math.min(KEYS - 1, Math.floor(i / perKey) + ahead)}`;
     const step = isWrite ? { f: "write", key, value: `v${i + 1}` } : { f: "read", key, value: null };
     return { process: random.below(clients.length), afterUs, isShared: true, ...step };
   });
@@ -96,7 +99,7 @@ const operations: Scenario["operations"] = (random, { clients, settings }) => {
 /** A stale value may arrive after its key has retired, so no key is read ahead, and earlier ones are read again. */
 const withLaterReads: Scenario["operations"] = (random, context) =>
   operations(random, context).flatMap((operation, i) => {
-    const current = Math.floor(i / OPERATIONS_PER_KEY);
+    const current = Math.floor(i / (OPERATIONS_PER_KEY * loadOf(context)));
     const key = `k${Math.max(0, current - random.logarithmic(1, LOOK_BACK_MAX))}`;
     const later = { ...operation, afterUs: 0, f: "read", key, value: null };
     return [{ ...operation, key: `k${current}` }, ...(random.chance(500_000) ? [later] : [])];

@@ -150,8 +150,8 @@ function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, 
     const { kind, planned, hosts, startUs, endUs } = fault;
     const isOwn = hosts.includes(host);
     if (kind === "pause" && isOwn) return { startUs, endUs };
-    // A synchronous file call blocks the whole process, and with `minUs` for long.
-    if ("minUs" in planned && kind === "disk-slow" && isOwn) return withGrace(fault);
+    // A synchronous file call blocks the whole process, and with `minUs` or in a storm for long.
+    if (("minUs" in planned || "layer" in planned) && kind === "disk-slow" && isOwn) return withGrace(fault);
     if (rules.guarantee === "lease" || familyOf(kind) === "clock") return [];
     if (!isOwn && hosts.length > 0 && !hosts.some((each) => nodes.includes(each))) return [];
     if (kind === "pause") return { startUs, endUs };

@@ -3,8 +3,9 @@ import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { assemble, CHECKS_LATE_ANSWERS, chaosFor, spread } from "./assemble.ts";
+import { assemble, CHECKS_LATE_ANSWERS, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";
+import { loadOf, spread } from "./load.ts";
 import {
   HOLDER_FIELDS,
   HOLDER_SENTENCES,
@@ -78,17 +79,21 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
       killsParticipants: true,
       isSerial: true,
+      loadMax: 8,
+      hasOwnSchedule: true,
       invoker: (participant, context) => turnTaker(participant, context, namesIn(definition, context), pace),
       scenario: withNames("lock", definition, {
         title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
         settings: { ...chaosFor(holdUs / 3), checksLateAnswers: CHECKS_LATE_ANSWERS },
         limits: { livenessUsMax: withinUs + holdUs * participants },
         operations: (random, { clients, settings }) => {
-          const turns = Math.ceil((4 * settings.chaosUs) / holdUs / clients.length) + 2;
+          // More turns fit only if more of them are brief.
+          const load = loadOf({ settings });
+          const turns = Math.ceil((4 * load * settings.chaosUs) / holdUs / clients.length) + 2;
           return Array.from({ length: turns * clients.length }, (_, i) => {
-            const isLong = i >= clients.length && random.chance(600_000);
+            const isLong = i >= clients.length && random.chance(Math.ceil(1_200_000 / (load + 1)));
             const value = isLong ? random.between(overlapUs + 1, holdUs) : random.below(Math.min(holdUs, 50_000));
-            const afterUs = random.below(i < clients.length ? 100_000 : Math.ceil(holdUs / 2));
+            const afterUs = random.below(i < clients.length ? 100_000 : Math.ceil(holdUs / 2 / load));
             return { process: i % clients.length, afterUs, f: "hold", value };
           });
         },

@@ -2,8 +2,9 @@
 import type { PlainJson } from "../checkers/history.ts";
 import { isSpared } from "../nemesis/reach.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { assemble, spread } from "./assemble.ts";
+import { assemble } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
+import { spread } from "./load.ts";
 import { participantKindsOf } from "./faults.ts";
 import type { Participant } from "./participant.ts";
 import { type Problem, polled } from "./polling.ts";

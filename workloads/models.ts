@@ -5,18 +5,27 @@ import { linearizable, satisfies } from "../run/named-checks.ts";
 import type { Outcome, Scenario } from "../run/scenario.ts";
 import type { Random } from "../sim/random.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { assemble, byEach, spread, stepsOf } from "./assemble.ts";
+import { assemble, byEach, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
 import { eventualKeys } from "./eventual-keys.ts";
+import { hasVolleys, spread } from "./load.ts";
 import { outcomeOf, toJson } from "./participant.ts";
 import type { Step } from "./stress.ts";
 
 /** For each participant. */
 const OPERATIONS = 60;
+const LOAD_MAX = 5;
 const KEYS = ["k0", "k1", "k2"];
 /** The keys of a bulk that are read at the end. Even the smaller bulk has them. */
 const BULK_KEYS = ["b0", "b100", "b512", "b1000", "b1024", "b1099"];
 const READ: Step = { f: "read", value: null };
+/** A client that writes soon notices that its server has been replaced. One that only reads stays there. */
+const ONE_WRITER = {
+  kind: "boolean",
+  truePerMillion: 500_000,
+  inOlderRepros: false,
+  about: "without volleys, only the first participant writes",
+} as const;
 
 /** A run that faults kept from completing this many of its writes continues after healing. */
 const floorsOf = (f: string): NonNullable<Scenario["floors"]> => ({
@@ -61,6 +70,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     signatures: { read: "key", write: "key, value", [hasCas ? "cas" : "cas?"]: "key, from, to" },
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
+    loadMax: LOAD_MAX,
     ...(!isCache && { bulks: [(item) => ({ f: "write", key: `b${item}`, value: `b${item}` })] }),
     invoker:
       (participant) =>
@@ -72,15 +82,20 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
       },
     scenario: {
       title: `reads and writes are ${guarantee === "sequential" ? "sequentially consistent" : guarantee}`,
+      settings: { hasOneWriter: ONE_WRITER },
       operations: (random, context) => {
-        const keys = KEYS.slice(0, random.between(1, KEYS.length));
+        const keys = KEYS.slice(0, hasVolleys(context) ? 1 : random.between(1, KEYS.length));
+        // A write hides what went wrong before it, so some runs on one key mostly read.
+        const reads = Array<string>(hasVolleys(context) ? random.pick([0, 1, 4]) : 0).fill("read");
         const planned = spread(OPERATIONS, (_, id) => {
-          const f = random.pick(hasCas ? ["read", "read", "write", "cas"] : ["read", "write"]);
+          const f = random.pick([...(hasCas ? ["read", "read", "write", "cas"] : ["read", "write"]), ...reads]);
           return { f, key: random.pick(keys), value: f === "read" ? null : `v${id}` };
         })(random, context);
         // A compare-and-set expects the value that was planned last before it.
         const latest = new Map<string | undefined, PlainJson>();
+        const hasOneWriter = context.settings["hasOneWriter"] === true && context.settings["hasBulk"] !== true;
         return planned.map((operation) => {
+          if (hasOneWriter && !operation.isShared && operation.process > 0) return { ...operation, ...READ };
           const { f, key, value } = operation;
           const from = latest.get(key) ?? "v0";
           if (f !== "read") latest.set(key, value);
@@ -114,6 +129,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
     signatures: { add: "element", read: "" },
     bulks: [(item) => ({ f: "add", value: `b${item}` })],
     killsParticipants: false,
+    loadMax: LOAD_MAX,
     invoker: (participant) => {
       const elementsOf = (found: unknown): PlainJson => [...new Set(participant.listOf("read", found))];
       return ({ f, value }) =>
@@ -147,6 +163,7 @@ export function counter(definition: Definition<CounterFunctions>): Scenario {
     fields: {},
     signatures: { add: "amount", read: "" },
     killsParticipants: false,
+    loadMax: LOAD_MAX,
     invoker:
       (participant) =>
       ({ f, value }) =>
@@ -180,6 +197,7 @@ export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
     fields: { guarantee: z.enum(["unique", "increasing"]).optional() },
     signatures: { generate: "" },
     killsParticipants: true,
+    loadMax: LOAD_MAX,
     // An id that no caller received breaks neither guarantee, so a call without a result has failed.
     invoker: (participant) => () =>
       participant.read(
@@ -230,10 +248,10 @@ type Micro = readonly ["append" | "r", string, PlainJson];
 export function transactions(definition: TransactionsDefinition): Scenario {
   const { guarantee = "serializable" } = definition ?? {};
   const readAll: Step = { f: "txn", value: KEYS.map((key) => ["r", key, null]) };
-  const draw = (random: Random, id: number): Step => ({
+  const draw = (keys: readonly string[], random: Random, id: number): Step => ({
     f: "txn",
     value: Array.from({ length: random.between(1, 4) }, (_, i) =>
-      random.chance(500_000) ? ["append", random.pick(KEYS), 4 * id + i] : ["r", random.pick(KEYS), null],
+      random.chance(500_000) ? ["append", random.pick(keys), 4 * id + i] : ["r", random.pick(keys), null],
     ),
   });
   return assemble(definition, {
@@ -241,6 +259,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     fields: { guarantee: z.enum(LEVELS).optional() },
     signatures: { transact: "steps" },
     killsParticipants: false,
+    loadMax: LOAD_MAX,
     invoker:
       (participant) =>
       ({ value }): Promise<Outcome> => {
@@ -260,7 +279,11 @@ export function transactions(definition: TransactionsDefinition): Scenario {
       },
     scenario: {
       title: `transactions satisfy ${guarantee}`,
-      operations: spread(OPERATIONS / 2, draw),
+      operations: (random, context) => {
+        // Most anomalies need two keys.
+        const keys = hasVolleys(context) ? KEYS.slice(0, random.between(1, KEYS.length)) : KEYS;
+        return spread(OPERATIONS / 2, draw.bind(null, keys))(random, context);
+      },
       livenessOperations: (process) => stepsOf(process, readAll),
       checks: [satisfies("list-append", { "consistency-models": guarantee })],
       floors: floorsOf("txn"),

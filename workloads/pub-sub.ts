@@ -3,8 +3,9 @@ import { z } from "zod";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Outcome, Scenario } from "../run/scenario.ts";
-import { assemble, spread, stepsOf } from "./assemble.ts";
+import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, WITHIN_US } from "./definition.ts";
+import { spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
@@ -76,6 +77,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
     signatures: { publish: "message", subscribe: "hear" },
     killsParticipants: mayLose,
     needsNoStorage: mayLose,
+    loadMax: isQueuing ? 4 : 12,
     invoker: (participant, context) => invoker(participant, namesIn(definition, context), isQueuing),
     scenario: withNames("topic", definition, {
       title: `each subscriber hears again after healing, and delivery is ${guarantee}${isOrdered ? " and ordered" : ""}`,

@@ -4,8 +4,9 @@ import type { Mismatch } from "../checkers/differences.ts";
 import type { Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
-import { assemble, spread, stepsOf } from "./assemble.ts";
+import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
+import { loadOf, spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { some } from "./polling.ts";
@@ -36,6 +37,12 @@ type Event = {
 };
 type Stages = { [Stage in Event["stage"]]?: Moment & { readonly queue: Name } };
 
+const BACKLOG = {
+  kind: "boolean",
+  truePerMillion: 650_000,
+  inOlderRepros: false,
+  about: "jobs do not get shorter as the load rises, so workers fall behind",
+} as const;
 const WORKERS = { kind: "choice", of: [1, 2, 3], about: "number of participants" } as const;
 
 const WORDS = {
@@ -67,11 +74,15 @@ export function queue(definition: QueueDefinition): Scenario {
     signatures: { enqueue: "job", work: "handle" },
     // No queue can know whether a worker that died had finished its job.
     killsParticipants: guarantee !== "exactly-once",
+    loadMax: 32,
     invoker: (participant, context) => invoker(participant, context, namesIn(definition, context), jobUs),
     scenario: withNames("queue", definition, {
       title: `each job is handled ${guarantee.replaceAll("-", " ")}`,
       // Healthy workers hide one that is stuck, so some runs have only one.
-      ...(hasServers(definition ?? {}) && definition.participants === undefined && { settings: { clients: WORKERS } }),
+      settings: {
+        ...(hasServers(definition ?? {}) && definition.participants === undefined && { clients: WORKERS }),
+        hasBacklog: BACKLOG,
+      },
       leftOut: hasHangingJobs ? [] : [{ what: "a job handler that hangs (hasHangingJobs: true)" }],
       operations: (random, context) => {
         const planned = spread(10, (_, id) => ({ f: "enqueue", value: `j${id}` }))(random, context);
@@ -96,7 +107,11 @@ export function queue(definition: QueueDefinition): Scenario {
         const conditions = [{ ...allFinish, lateReason: () => jobs.unfinished("unfinished") }];
         if (guarantee !== "at-most-once") return { monitors, silently: conditions, eventually: conditions };
         const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
-        const pending = (): string | null => jobs.standstill(namesIn(definition, context));
+        const pending = (): string | null => {
+          const reason = jobs.standstill(namesIn(definition, context));
+          // The count shows that a backlog still moves.
+          return reason && loadOf(context) > 1 ? `${reason} Workers have started ${jobs.judged()} others.` : reason;
+        };
         return { monitors, eventually: [{ ...allFinish, pending, mismatch }] };
       },
       sentences: () => ({
@@ -125,7 +140,11 @@ function invoker(
       report(job, "hangs", queue);
       await new Promise(() => {});
     }
-    await host.timers.sleep(host.random.below(host.random.chance(250_000) ? jobUs : Math.ceil(jobUs / 20)));
+    // Workers that keep up fill a journal with finished jobs. Those that fall behind leave more jobs for a crash to lose.
+    const isLong = host.random.chance(
+      Math.ceil(250_000 / (context.settings["hasBacklog"] === true ? 1 : loadOf(context))),
+    );
+    await host.timers.sleep(host.random.below(isLong ? jobUs : Math.ceil(jobUs / 20)));
     report(job, "finished", queue);
   };
   for (const queue of names)

@@ -9,6 +9,7 @@ import { REFUSED } from "../run/clients/workload.ts";
 import type { Control } from "../sim/control.ts";
 import { assemble, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, hasServers, TIMEOUT_US, WITHIN_US } from "./definition.ts";
+import { loadOf } from "./load.ts";
 import { faultTimes } from "./holder-watch.ts";
 import type { Answer, Participant } from "./participant.ts";
 import { type Poll, polled, type Stage } from "./polling.ts";
@@ -52,6 +53,8 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
     signatures: { admit: "" },
     // Without a server, the participants keep the count.
     killsParticipants: hasServers(definition ?? {}),
+    loadMax: 3,
+    hasOwnSchedule: true,
     invoker: (participant) => () => admit(participant),
     scenario: {
       title: `at most ${limit} calls are admitted in ${ms(windowUs)}`,
@@ -80,7 +83,7 @@ function bursts(limit: number, windowUs: number): Scenario["operations"] {
     const operations: PlannedOperation[] = [];
     for (let [atUs, pauseUs] = [0, 0]; atUs + pauseUs < settings.chaosUs; ) {
       const gapUs = random.chance(600_000) ? 1 : random.logarithmic(1, Math.ceil(windowUs / limit));
-      const count = random.between(limit + 1, 3 * limit) + clients.length;
+      const count = random.between(limit + 1, 3 * limit * loadOf({ settings })) + clients.length;
       for (let i = 0; i < count; i++) {
         const afterUs = i === 0 ? pauseUs : random.below(gapUs);
         operations.push({ process: random.below(clients.length), afterUs, isShared: true, ...ADMIT });

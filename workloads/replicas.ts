@@ -4,9 +4,10 @@ import type { PlainJson } from "../checkers/history.ts";
 import { LATENCIES } from "../run/definition/latencies.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
-import { assemble, spread, stepsOf } from "./assemble.ts";
+import { assemble, stepsOf } from "./assemble.ts";
 import { type Entry, type Ledger, problemWith, type Records, type Report } from "./convergence.ts";
 import type { Awaitable, Definition } from "./definition.ts";
+import { spread } from "./load.ts";
 import { storedUntilUs } from "./loss-bound.ts";
 import { type Answer, outcomeOf, type Participant, toJson, uniqueAttempts } from "./participant.ts";
 import { polled } from "./polling.ts";
@@ -93,6 +94,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
     problemWith: ({ update, state }) => (update && !state ? "update() needs state(), which shows its result." : null),
     killsParticipants: survivesCrashes,
     bulks: ["add", "remove"].map((f) => (item) => ({ f, value: `b${item}` })),
+    loadMax: 16,
     invoker: (participant, context) => invoker(participant, context, definition.stress === true),
     scenario: {
       title: "replicas converge, and no acknowledged edit is lost or doubled",

@@ -11,7 +11,8 @@ export function leastSettings(scenario: Scenario): LeastSettings {
   return Object.fromEntries(
     Object.entries(settingsSpec(scenario)).flatMap(([name, setting]) => {
       if (setting.kind === "integer") return [[name, setting.min] as const];
-      const numbers = setting.kind === "choice" ? setting.of.filter((value) => typeof value === "number") : [];
+      const numbers =
+        setting.kind === "choice" && !setting.isLoad ? setting.of.filter((value) => typeof value === "number") : [];
       return numbers.length === 0 ? [] : [[name, Math.min(...numbers)] as const];
     }),
   );

@@ -1,7 +1,7 @@
 /**
  * What is made smaller, and in which order: what takes the most away, or makes later removals easier, comes first.
  *
- * 1. Everything after the failure.
+ * 1. Whole layers and time ranges of a storm, and everything after the failure.
  * 2. Timing noise, where the failure allows. Otherwise removing an operation would change every later latency.
  * 3. Faults, duration, operations, clients and nodes, in ever smaller groups. Remaining operations keep their times.
  * 4. The same under other schedules, because a removal can hide a failure merely by shifting its timing.
@@ -30,6 +30,7 @@ import { clients, fewerNodes, mergedClients } from "./hosts.ts";
 import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
 import { anchoredFaults, milderFaults } from "./plans.ts";
+import { calmerStorm } from "./storms.ts";
 import { aroundFailure, chaos, lateFaults, lately, sooner } from "./time.ts";
 
 function fewerFaults(piecesMax?: number): Pass {
@@ -208,13 +209,11 @@ const halves = untilNothingChanges(
 
 export function everyPass(scenario: Scenario): Pass {
   const [ofEpisodes, ofFaults] = [inTurn([ownEpisodes, fewerOperations()]), passesOfFaults(scenario)];
-  const ofGuests = inTurn([byEvidence, halves, ofFaults]);
+  const ofGuests = inTurn([byEvidence, calmerStorm, halves, ofFaults]);
+  const ofHosts = inTurn([calmerStorm, ofFaults]);
   return (failing, then) => {
     const { episodes, programs = {} } = failing.details.result;
-    return (episodes !== undefined ? ofEpisodes : Object.keys(programs).length > 0 ? ofGuests : ofFaults)(
-      failing,
-      then,
-    );
+    return (episodes !== undefined ? ofEpisodes : Object.keys(programs).length > 0 ? ofGuests : ofHosts)(failing, then);
   };
 }
 

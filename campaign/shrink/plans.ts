@@ -54,7 +54,9 @@ export function planSince(plan: Plan, fromUs: number, startUs: number): Plan {
     if (goneUs >= forUs && goneUs > 0) return [];
     if (atUs !== undefined) return { ...fault, atUs: struckUs + goneUs - earlierUs, forUs: forUs - goneUs };
     const afterUs = Math.max(0, (when?.afterUs ?? 0) - earlierUs);
-    return goneUs > 0 ? [] : ({ ...fault, when: { ...when, afterUs } } as Fault);
+    const before = when?.beforeUs !== undefined && { beforeUs: when.beforeUs - earlierUs };
+    if (goneUs > 0 || (before && before.beforeUs <= afterUs)) return [];
+    return { ...fault, when: { ...when, afterUs, ...before } } as Fault;
   });
   return aimedAnew({ ...plan, faults });
 }
@@ -107,8 +109,9 @@ export function anchoredFaults(fault: Fault): readonly Fault[] {
   const { at, ...where } = struck;
   const timed = { ...rest, atUs: where.timeUs, struck: where } as Fault;
   const soon = (leewayUs: number): Fault => {
-    const afterUs = Math.max(0, where.timeUs - leewayUs);
-    return { ...fault, when: { ...when, target: at.host, count: 1, afterUs }, struck: where };
+    const afterUs = Math.max(0, where.timeUs - (when.delayUs ?? 0) - leewayUs);
+    const { beforeUs: _, ...open } = when;
+    return { ...fault, when: { ...open, target: at.host, count: 1, afterUs }, struck: where };
   };
   // `struck` already says where the fault goes; the sender of a message needs only some valid name.
   const named = (host: string): string =>

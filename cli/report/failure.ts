@@ -186,7 +186,9 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
     ...(later > 0 ? [`${later} later`] : []),
     ...(fates === null ? [] : [`${fates}${placeText(linksOfFates(choices))}`]),
   ];
-  return parts.length === 0 ? "none" : parts.join(", ");
+  const layers = new Set(plan?.faults.flatMap(({ layer, struck }) => (struck && layer) ?? []));
+  const storm = layers.size === 0 ? "" : `storm (${[...layers].sort().join(", ")}): `;
+  return parts.length === 0 ? "none" : `${storm}${parts.join(", ")}`;
 }
 
 function placeText(targets: readonly string[]): string {

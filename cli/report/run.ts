@@ -73,11 +73,13 @@ export function warningsOf(result: RunResult): string[] {
     if (injected > 0 && effective === 0)
       warnings.push(`${kind} was injected ${counted(injected, "time")} and had no observable effect`);
   }
-  const { unstruck, planned, thrown } = result;
+  const { planned, thrown } = result;
+  // A storm waits for rare points in each of its rounds, so many of its triggers never fire.
+  const unstruck = result.unstruck.filter(({ index }) => result.input.plan?.faults[index]?.layer === undefined);
   for (const { index, kind, reason } of unstruck.slice(0, WARNINGS_MAX))
     warnings.push(`faults[${index}] (${kind}) was not injected: ${reason}`);
   if (unstruck.length > WARNINGS_MAX)
-    warnings.push(`${unstruck.length} of the ${planned} planned faults were not injected`);
+    warnings.push(`${result.unstruck.length} of the ${planned} planned faults were not injected`);
   for (const { error, times } of thrown) warnings.push(`invoke threw ${counted(times, "time")}: ${error}`);
   if (result.failedWrites)
     warnings.push(`no write succeeded (${result.failedWrites} invoked), so this run shows little`);

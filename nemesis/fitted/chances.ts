@@ -28,6 +28,8 @@ export const CHANCES = {
   failoverChain: 250_000,
   /** With conditions: the chaos phase is extended for a rare timer or a long outage. Such a run costs several others. */
   extendedRun: 100_000,
+  /** A storm may get conditions too, although they can mask its theme. */
+  conditionsInStorm: 400_000,
   /** A plan gets this condition. Each lasts long or masks other faults, so most plans do without. */
   conditions: {
     "slow-storage": 200_000,

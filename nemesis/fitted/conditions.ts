@@ -44,7 +44,7 @@ const STORAGE_US = { min: 2_000, max: 500_000 };
 /** Shares of the chaos phase. */
 const LASTING_PER_MILLE = { min: 250, max: 800 };
 /** A client may back off for as long as an outage has lasted, and must still meet a deadline of 120 s. */
-const OUTAGE_US_MAX = 40_000_000;
+export const OUTAGE_US_MAX = 40_000_000;
 /** Start-up, and with it the phase of a timer, differs by this much between runs. */
 const LEAD_US = { min: 100_000, max: 2_000_000 };
 /** How long an outage goes on after periodic work was due, so that its retries fail too. */
@@ -87,6 +87,8 @@ export function withConditions(random: Random, faults: readonly Fault[], stage: 
     const refusals = draw("refused-connections");
     if (refusals.length > 0) return [...refusals, ...draw("silent-connections")];
   }
+  if (faults.some(({ layer }) => layer !== undefined) && !random.fork("storm").chance(CHANCES.conditionsInStorm))
+    return [...faults];
   const isOn = (name: Condition): boolean => random.fork(`${name}/on`).chance(CHANCES.conditions[name]);
   return [...faults, ...conditions.filter(isOn).flatMap(draw)];
 }

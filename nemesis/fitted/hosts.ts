@@ -8,7 +8,7 @@ import { isSpared, type Reach } from "../reach.ts";
 export type Cluster = Reach & {
   readonly nodes: readonly string[];
   readonly clients: readonly string[];
-  readonly profile: Profile;
+  readonly profile: Pick<Profile, "hosts">;
   /** The only node or client that may suffer permanent damage; null if none may. */
   readonly harmed: string | null;
 };

@@ -2,7 +2,8 @@
 import type { Random } from "../../sim/random.ts";
 import { withConditions } from "./conditions.ts";
 import { drawLongCut } from "../cut-patterns.ts";
-import { type FaultChains, withChain } from "../chains.ts";
+import { withChain } from "../chains.ts";
+import { failoverUsOf } from "../failover.ts";
 import { drawFitted, type Fitting } from "./fitted.ts";
 import { CHANCES } from "./chances.ts";
 import { isMesh, isWrite, profileOf } from "./hosts.ts";
@@ -11,9 +12,8 @@ import type { DrawContext } from "../kinds/record.ts";
 import { inOrder } from "../order.ts";
 import type { Plan } from "../plan.ts";
 import { withoutSpared } from "../reach.ts";
-
-/** A chain around failovers needs about this many times their length. */
-const FAILOVERS_IN_CHAIN = 8;
+import { COPIES_MAX } from "../storms/silences.ts";
+import { withStorm } from "../storms/storm.ts";
 
 export function drawFittedPlan(random: Random, context: DrawContext, options: GenerateOptions & Fitting): Plan {
   if (options.intensityPerMille === 0) return { format: 1, faults: [] };
@@ -27,16 +27,13 @@ export function drawFittedPlan(random: Random, context: DrawContext, options: Ge
   const stage = { ...context, kinds, endUs, points: { ...context.points, disk } };
   const timeoutsUs = hosts.flatMap(({ timeoutsUs }) => timeoutsUs);
   const isMeshed = isMesh(cluster);
-  const learned = isMeshed ? failovers(random.fork("failover"), timeoutsUs, endUs - context.startUs) : {};
+  const failoverUs = isMeshed ? failoverUsOf(random.fork("failover"), timeoutsUs, endUs - context.startUs) : null;
+  const learned = failoverUs === null ? {} : { failoverUs, perMillion: CHANCES.failoverChain };
   if (isMeshed && kinds.includes("partition")) faults.push(...drawLongCut(random.fork("long-cut"), stage));
   const chained = withChain(random.fork("episode"), faults, { ...learned, ...options.episodes }, stage);
-  const all = withConditions(random.fork("conditions"), chained, cluster);
+  const stormy = withStorm(random.fork("storm"), { format: 1, faults: chained }, context, options).faults;
+  const all = withConditions(random.fork("conditions"), stormy, cluster).map((fault) =>
+    fault.kind === "duplicate" && options.profile.loadMax !== undefined ? { ...fault, copiesMax: COPIES_MAX } : fault,
+  );
   return { format: 1, faults: inOrder(withoutSpared(all, options.spared, nodes)) };
-}
-
-/** Any timeout may be the one that detects a silent node, and the longer ones are more likely. */
-function failovers(random: Random, timeoutsUs: readonly number[], spanUs: number): FaultChains {
-  const fitting = timeoutsUs.filter((us) => us * FAILOVERS_IN_CHAIN <= spanUs);
-  if (fitting.length === 0) return {};
-  return { failoverUs: Math.max(random.pick(fitting), random.pick(fitting)), perMillion: CHANCES.failoverChain };
 }

@@ -34,6 +34,10 @@ export type Profile = {
   readonly chaosUsMax?: number;
   /** By the name of each node. `CLIENTS` describes any one client. */
   readonly hosts: { readonly [name: string]: HostProfile };
+  /** For storms: the same from a run with a heavy load and a failover, which also shows what is done only rarely. */
+  readonly busyHosts?: { readonly [name: string]: HostProfile };
+  /** The highest value of a setting with `isLoad` that runs can afford. */
+  readonly loadMax?: number;
 };
 
 /** No node has this name, because it is a built-in target. */

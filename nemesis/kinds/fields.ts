@@ -40,6 +40,8 @@ export type When = {
   readonly count: number;
   /** Points before this time do not count. */
   readonly afterUs?: number;
+  /** Points from this time on do not count. */
+  readonly beforeUs?: number;
   /** Injects the fault this long after the point, in an event of its own. By default it interrupts the point's event. */
   readonly delayUs?: number;
 };
@@ -50,6 +52,7 @@ const when = z.strictObject({
   target: name.exactOptional(),
   count,
   afterUs: timeUs.exactOptional(),
+  beforeUs: timeUs.exactOptional(),
   delayUs: timeUs.exactOptional(),
 });
 
@@ -83,6 +86,8 @@ export type CommonFields = {
   readonly struck?: StrikePoint;
   /** Schedules the fault as usual but makes it do nothing, so that a comparison of runs isolates its effect. */
   readonly isDummy?: boolean;
+  /** The part of a storm that it belongs to. A failure names the layers, and shrinking first removes whole ones. */
+  readonly layer?: string;
 };
 
 export const shared: SchemasOf<CommonFields> = {
@@ -91,6 +96,7 @@ export const shared: SchemasOf<CommonFields> = {
   forUs: count,
   struck: struck.exactOptional(),
   isDummy: z.boolean().exactOptional(),
+  layer: name.exactOptional(),
 };
 
 export type OnHosts = { readonly hosts?: readonly HostEntry[]; readonly groups?: readonly string[] };

@@ -18,7 +18,13 @@ export type LinkFaults = {
     readonly meanUs: number;
     readonly minUs?: number;
   } & Partial<Rate>;
-  duplicate: OnLinks & Rate;
+  duplicate: OnLinks &
+    Rate & {
+      /** The copy arrives up to this much later. */
+      readonly delayUsMax?: number;
+      /** No more copies are made. Without a limit, they can multiply in a protocol that answers each reply. */
+      readonly copiesMax?: number;
+    };
   reorder: OnLinks & Rate & { readonly delayUsMax: number };
   corrupt: OnLinks & Rate & { readonly bitsMax?: number };
   hold: OnLinks;
@@ -81,15 +87,22 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   duplicate: {
     ...ofLinks,
-    does: "Delivers messages twice.",
+    does: "Delivers messages twice. The copies are up to `delayUsMax` late, and at most `copiesMax`.",
     effective: "a second copy arrived",
-    fields: () => ({ ...onLinks, ...rates }),
+    fields: () => ({
+      ...onLinks,
+      ...rates,
+      delayUsMax: count.max(60_000_000).exactOptional(),
+      copiesMax: count.exactOptional(),
+    }),
     frequency: usual(500),
     // TigerBeetle duplicates up to 50%.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 20_000, 500_000) }),
     pairs: [["kill", 300]],
     directed: () => ({ perMillion: 200_000, forUs: 1_000_000 }),
-    strike: byRule((fault) => ({ duplicate: oddsOf(fault) })),
+    strike: byRule(({ delayUsMax, copiesMax, ...fault }) => ({
+      duplicate: { ...oddsOf(fault), ...(delayUsMax && { delayUsMax }), ...(copiesMax && { copiesMax }) },
+    })),
   },
 
   reorder: {

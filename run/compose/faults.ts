@@ -31,6 +31,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     ...(clientKinds.length > 0 && { clientKinds }),
     ...(spared.length > 0 && { spared: unite(spared.map(byHost)) }),
     ...(policies.some(({ learnsTiming }) => learnsTiming === true) && { learnsTiming: true }),
+    ...(policies.every(({ storms }) => storms === true) && { storms: true }),
     killsClients: policies.every(({ killsClients }) => killsClients === true),
     intensityPerMille: Math.min(...policies.map(({ intensityPerMille = 1000 }) => intensityPerMille)),
     points: unite<Partial<Points>>(policies.map(({ points = {} }) => points)),

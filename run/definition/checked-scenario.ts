@@ -155,6 +155,7 @@ function guardedConditions(field: string, conditions: readonly Eventually[]): re
   return conditions.map((claim) => ({
     name: claim.name,
     withinUs: claim.withinUs,
+    withinUsMax: claim.withinUsMax ?? claim.withinUs,
     measuredUs: claim.measuredUs ?? 0,
     applies: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.applies?.() ?? true, Boolean),
     pending: guard(`${field} ${JSON.stringify(claim.name)}`, () => claim.pending(), checks.requirePending),

@@ -36,6 +36,11 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly timing?: (settings: Settings<S>) => Timing;
   /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/timing.md). Default: none. */
   readonly conditions?: readonly Condition[];
+  /**
+   * Most plans repeat one theme of faults throughout (docs/simulation/storms.md). It adds the settings `storm`,
+   * `hasNoise` and `hasLostReplies`. Default: false.
+   */
+  readonly storms?: boolean;
   /** Returns the fields that are different in a run with these settings, such as the kinds that a feature survives. */
   readonly variant?: (settings: Settings<S>) => FaultVariant<S>;
   /** Set by `scenario()` in the place of `timing: "auto"`. A `timing` function takes precedence. */

@@ -39,6 +39,7 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   episodes: anyFunction.optional(),
   timing: z.union([z.literal("auto"), anyFunction], 'expected "auto" or a function').optional(),
   conditions: z.array(z.enum(CONDITIONS)).optional(),
+  storms: z.boolean().optional(),
   killsClients: z.boolean().optional(),
   intensityPerMille: z.int().min(0).max(1_000_000).optional(),
   variant: anyFunction.optional(),

@@ -108,11 +108,13 @@ function requireConditions(value: unknown, part: string): void {
     const {
       name,
       withinUs,
+      withinUsMax = withinUs,
       measuredUs = 0,
       pending,
     } = requireObject(claim, at, "a liveness property, { name, withinUs, pending() }") as Fields & Partial<Eventually>;
     requireText(name, `${at}.name`);
     requireInteger(withinUs, `${at}.withinUs`, 1, AFTER_US_MAX);
+    requireInteger(withinUsMax, `${at}.withinUsMax`, Number(withinUs), AFTER_US_MAX);
     requireInteger(measuredUs, `${at}.measuredUs`, 0, AFTER_US_MAX);
     requireFunction(pending, `${at}.pending`, "a function that returns what is still pending, or null");
   });

@@ -40,6 +40,8 @@ const setting = z.discriminatedUnion("kind", [
     kind: z.literal("choice"),
     of: choices.min(1),
     others: choices.optional(),
+    inOlderRepros: choices.element.optional(),
+    isLoad: z.boolean().optional(),
     ...about,
   }),
 ]);

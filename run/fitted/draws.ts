@@ -4,6 +4,7 @@ import type { GenerateOptions } from "../../nemesis/index.ts";
 import { Random } from "../../sim/random.ts";
 import type { RunInput } from "../result.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
+import { resolveSettings } from "../settings.ts";
 import { chaosEndUs, WORKLOAD_START_US, workloadEndUs } from "../timeline.ts";
 import { bulksUs, quietPeriodOf } from "./workload-shape.ts";
 
@@ -25,6 +26,25 @@ export function longerChaos({ settings, faults }: Scenario, seed: string): { rea
   return chaosUs === null ? {} : { chaosUs };
 }
 
+/** The settings with `isLoad`, each at the value that `choose` returns for its name and its highest value. */
+export function loadsOf(
+  { settings = {} }: Scenario,
+  choose: (name: string, max: number) => number,
+): { readonly [name: string]: number } {
+  return Object.fromEntries(
+    Object.entries(settings).flatMap(([name, it]) =>
+      it.kind === "choice" && it.isLoad ? [[name, choose(name, Math.max(...it.of.map(Number)))]] : [],
+    ),
+  );
+}
+
+/** The seed's load within the profile's bound. An input that needs no profile has the same run with and without one. */
+export function affordableLoads(scenario: Scenario, input: RunInput): ReturnType<typeof loadsOf> {
+  if (scenario.faults.learnsTiming !== true) return {};
+  const loadMax = drawsFromProfile(input) ? (scenario.faults.profile?.loadMax ?? 1) : 1;
+  return loadsOf(scenario, (name) => Math.min(loadMax, Number(resolveSettings(scenario, input.seed, {})[name])));
+}
+
 /** The seed's own workload counts, so that a given one does not change the plan. */
 export function fittingOf(
   scenario: Scenario,
@@ -32,12 +52,17 @@ export function fittingOf(
   context: ScenarioContext,
   drawWorkload: () => readonly PlannedOperation[],
 ): Pick<GenerateOptions, "fitting"> {
-  const { profile, lastingHarmMax, clientTargets = [], conditions = [] } = scenario.faults;
+  const { profile, lastingHarmMax, clientTargets = [], conditions = [], storms } = scenario.faults;
   if (profile === undefined) return {};
   const { settings } = context;
   const isNeeded = !profile.isBusyAlone || conditions.includes("missed-bulk") || conditions.includes("quiet-period");
   const workload = isNeeded ? drawWorkload() : [];
-  const busyUntilUs = profile.isBusyAlone ? chaosEndUs(settings) : workloadEndUs(workload, profile.operationUs);
+  // The pauses of shared operations add up over all clients. Scenarios without storms keep their plans.
+  const shared = storms === true ? workload.filter(({ isShared }) => isShared) : [];
+  const sharedEndUs = shared.reduce((sum, { afterUs }) => sum + afterUs, WORKLOAD_START_US);
+  const busyUntilUs = profile.isBusyAlone
+    ? chaosEndUs(settings)
+    : Math.max(sharedEndUs, workloadEndUs(workload, profile.operationUs));
   const mayHarm = (lastingHarmMax?.(settings) ?? 0) > 0;
   const isExtended = longerChaos(scenario, seed).chaosUs === settings.chaosUs;
   const ofWorkload = {

@@ -1,16 +1,19 @@
 /**
- * `faults.timing: "auto"`: learns a scenario's profile from one run without faults. That run has a fixed seed and
- * fixed settings, so the profile is a function of the scenario alone, and every process learns the same one.
+ * `faults.timing: "auto"`: learns a scenario's profile from one run without faults, and for storms from a busy one. They
+ * have a fixed seed and fixed settings, so the profile is a function of the scenario alone, the same in every process.
  */
+import { BUSIEST } from "../../nemesis/busiest.ts";
+import { interrupt, interruptionsOf } from "../../nemesis/chains.ts";
 import type { Profile } from "../../nemesis/fitted/profile.ts";
 import { noteSettings } from "../../runtime/progress.ts";
+import { policyOf } from "../definition/fault-policy.ts";
 import type { Execute, Extension } from "../extension.ts";
 import { resolveSettings } from "../settings.ts";
-import { drawsFromProfile, needsProfile } from "./draws.ts";
+import { drawsFromProfile, loadsOf, needsProfile } from "./draws.ts";
 import { Profiler } from "./profiler.ts";
-import { boundsOf, resolveInput } from "../resolve.ts";
+import { boundsOf, contextOf, resolveInput } from "../resolve.ts";
 import { workloadEndUs } from "../timeline.ts";
-import type { RunInput } from "../result.ts";
+import type { RunInput, RunResult } from "../result.ts";
 import { ScenarioError } from "../definition/scenario-error.ts";
 import type { Scenario } from "../scenario.ts";
 
@@ -18,6 +21,8 @@ const SEED = "profile";
 /** The run ends a while after the workload, within these bounds. It is repeated with the last if nothing has started. */
 const LENGTH_US = { min: 4_000_000, afterWorkload: 2_000_000, max: 10_000_000, slow: 60_000_000 };
 const EVENTS_MAX = 30_000;
+/** The events that a load may add to the busy run, and to any other run. */
+const ADDED_EVENTS = { busy: 10_000, load: 25_000 };
 
 const learned: WeakMap<Scenario, Scenario> = new WeakMap();
 
@@ -26,9 +31,10 @@ export function fittedTiming(scenario: Scenario): Extension | null {
   return {
     execute(input, options, execute) {
       if (!drawsFromProfile(input)) return null;
-      // For a run that is killed while it learns. The length of its chaos phase is not known yet.
-      const { chaosUs: _, ...drawn } = resolveSettings(scenario, input.seed, input.settings ?? {});
-      noteSettings(input.seed, drawn);
+      // For a run that is killed while it learns. Its load and the length of its chaos phase are not known yet.
+      const drawn = Object.entries(resolveSettings(scenario, input.seed, input.settings ?? {}));
+      const unknown = ["chaosUs", ...Object.keys(loadsOf(scenario, () => 1))];
+      noteSettings(input.seed, Object.fromEntries(drawn.filter(([name]) => !unknown.includes(name))));
       return withProfile(scenario, execute).then((fitted) => execute(fitted, input, options));
     },
   };
@@ -51,16 +57,55 @@ async function learn(scenario: Scenario, execute: Execute): Promise<Profile> {
   const chaosUs = scenario.settings?.["chaosUs"] === undefined ? LENGTH_US.max : boundsOf(scenario, "chaosUs").at(-1)!;
   const [nodes, clients] = [boundsOf(scenario, "nodes"), boundsOf(scenario, "clients")];
   const settings = { nodes: nodes.at(-1)!, clients: clients[clients.length >> 1]!, chaosUs, isBuggified: false };
-  const input = { seed: SEED, settings, plan: { format: 1, faults: [] } };
+  const input = {
+    seed: SEED,
+    settings: { ...settings, ...loadsOf(scenario, () => 1) },
+    plan: { format: 1, faults: [] },
+  };
   const workload = workloadOf(scenario, input);
   const untilUs = Math.max(
     LENGTH_US.min,
     Math.min(LENGTH_US.max, workloadEndUs(workload, 0) + LENGTH_US.afterWorkload),
   );
-  const first = await profileRun(scenario, { ...input, workload }, untilUs, execute);
+  const first = await profileRun(scenario, { ...input, workload }, { untilUs }, execute);
   if (first === null) return UNKNOWN;
-  if (first.hasStarted) return first.profile;
-  return (await profileRun(scenario, { ...input, workload }, LENGTH_US.slow, execute))?.profile ?? UNKNOWN;
+  const calm = first.hasStarted
+    ? first
+    : await profileRun(scenario, { ...input, workload }, { untilUs: LENGTH_US.slow }, execute);
+  return calm === null ? UNKNOWN : { ...calm.profile, ...(await learnBusy(scenario, input, calm, execute)) };
+}
+
+type Profiled = { readonly profile: Profile; readonly hasStarted: boolean; readonly result: RunResult };
+
+/** The highest load reaches compactions and snapshots, and the absence of the busiest node causes votes and transfers. */
+async function learnBusy(
+  scenario: Scenario,
+  usual: RunInput,
+  { profile, result: calm }: Profiled,
+  execute: Execute,
+): Promise<Pick<Profile, "busyHosts" | "loadMax">> {
+  if (calm.events >= EVENTS_MAX || calm.virtualUs <= profile.startUs) return {};
+  const loads = loadsOf(scenario, (_, max) => max);
+  const settings = resolveSettings(scenario, SEED, { ...usual.settings, ...loads }, "plan");
+  const { nodes } = contextOf(settings, scenario);
+  const { kinds, storms } = policyOf(scenario.faults, settings);
+  const kind = storms === true && nodes.length > 1 ? interruptionsOf({ kinds, nodes }).at(-1) : undefined;
+  if (kind === undefined && Object.keys(loads).length === 0) return {};
+  const forUs = Math.ceil((calm.virtualUs - profile.startUs) / 4);
+  const faults = kind === undefined ? [] : [interrupt(kind, BUSIEST, { atUs: profile.startUs + (forUs >> 2), forUs })];
+  const input = { seed: SEED, settings, plan: { format: 1, faults } };
+  const limits = { untilUs: calm.virtualUs, eventsMax: calm.events + ADDED_EVENTS.busy, keepsRare: true };
+  const busy = await profileRun(scenario, { ...input, workload: workloadOf(scenario, input) }, limits, execute);
+  if (busy === null || busy.profile.startUs === 0) return {};
+  // Heartbeats and polls cost the same under any load, so only the difference between the two runs counts.
+  const added = (countOf: (result: RunResult) => number): number =>
+    Math.max(1, countOf(busy.result) - (countOf(calm) * busy.result.virtualUs) / calm.virtualUs);
+  const eventsEach = Math.min(
+    added(({ events }) => events) / added(({ operations }) => operations.ok),
+    busy.result.events / Math.max(1, busy.result.operations.ok),
+  );
+  const loadMax = 1 + Math.floor(ADDED_EVENTS.load / Math.max(1, eventsEach * (calm.input.workload?.length ?? 0)));
+  return { busyHosts: busy.profile.hosts, loadMax };
 }
 
 /** For a scenario that cannot set up a run. Its runs then report why. */
@@ -84,9 +129,9 @@ function workloadOf(scenario: Scenario, input: RunInput): NonNullable<RunInput["
 async function profileRun(
   scenario: Scenario,
   input: RunInput & Required<Pick<RunInput, "workload">>,
-  untilUs: number,
+  { untilUs, eventsMax = EVENTS_MAX, keepsRare = false }: { untilUs: number; eventsMax?: number; keepsRare?: boolean },
   execute: Execute,
-): Promise<{ readonly profile: Profile; readonly hasStarted: boolean } | null> {
+): Promise<Profiled | null> {
   let profiler = null as Profiler | null;
   const watch: Scenario["watch"] = (control, context, options) => {
     const found = scenario.watch?.(control, context, options) ?? {};
@@ -101,15 +146,16 @@ async function profileRun(
   const { history, result } = await execute(
     { ...scenario, watch, checks: [] },
     { ...input, settings: { ...input.settings, chaosUs: untilUs } },
-    { untilUs, eventsMax: EVENTS_MAX, hasMonitors: false, goesOnAfterMonitors: true, isValidating: false },
+    { untilUs, eventsMax, hasMonitors: false, goesOnAfterMonitors: true, isValidating: false },
   );
   if (profiler === null) return null;
   const profile = profiler.profile({
     history,
+    keepsRare,
     events: result.events,
     endUs: result.virtualUs,
     workloadEndUs: (operationUs) => workloadEndUs(input.workload, operationUs),
   });
   const hasWorked = input.workload.length > 0 ? result.operations.ok > 0 : profile.startUs > 0;
-  return { profile, hasStarted: hasWorked || result.virtualUs < untilUs };
+  return { profile, result, hasStarted: hasWorked || result.virtualUs < untilUs };
 }

@@ -51,6 +51,8 @@ export type ProfiledRun = {
   readonly history: readonly HistoryEvent[];
   readonly events: number;
   readonly endUs: number;
+  /** Whether a host with many points keeps its rarest ones besides its most frequent. */
+  readonly keepsRare: boolean;
   /** When the workload would end if every operation took this long. */
   readonly workloadEndUs: (operationUs: number) => number;
 };
@@ -81,7 +83,7 @@ export class Profiler {
     };
   }
 
-  profile({ history, events, endUs, workloadEndUs }: ProfiledRun): Profile {
+  profile({ history, events, endUs, workloadEndUs, keepsRare }: ProfiledRun): Profile {
     const done = pairOperations(history).filter(({ isPending }) => !isPending);
     const durations = done.map((op) => history[op.return]!.timeUs - history[op.call]!.timeUs).sort((x, y) => x - y);
     const operationUs = durations[durations.length >> 1] ?? 0;
@@ -90,7 +92,9 @@ export class Profiler {
     const isBusyAlone = history.length === 0 || this.#isBusyAfter({ startUs, idleFromUs, endUs });
     const spanUs = Math.max(1, (isBusyAlone ? endUs : Math.min(endUs, idleFromUs)) - startUs);
     const names = [...this.#context.nodes, ...(this.#context.clients.length > 0 ? [CLIENTS] : [])];
-    const hosts = Object.fromEntries(names.map((name) => [name, this.#hostProfile(name, { startUs, spanUs, endUs })]));
+    const hosts = Object.fromEntries(
+      names.map((name) => [name, this.#hostProfile(name, { startUs, spanUs, endUs, keepsRare })]),
+    );
     const affordableUs = Math.max(BUSY_CHAOS_US, Math.floor((endUs * CHAOS_EVENTS) / Math.max(1, events)));
     const bounded = (us: number): number =>
       roundUp(startUs + Math.max(CHAOS_US.min, Math.min(us, affordableUs, CHAOS_US.max)));
@@ -115,7 +119,7 @@ export class Profiler {
 
   #hostProfile(
     name: string,
-    { startUs, spanUs, endUs }: { startUs: number; spanUs: number; endUs: number },
+    { startUs, spanUs, endUs, keepsRare }: { startUs: number; spanUs: number; endUs: number; keepsRare: boolean },
   ): HostProfile {
     const { sightings, timers, guestTimers, commands, peers, hasConnections, hasDatagrams, hasDisk } =
       this.#logOf(name);
@@ -130,7 +134,9 @@ export class Profiler {
     if (hasConnections) all.set(this.#userTimeoutUs, Number.POSITIVE_INFINITY);
     return {
       timeoutsUs: usualOfEachOctave(all),
-      points: points.sort((x, y) => x.gapUs - y.gapUs).slice(0, POINTS_MAX),
+      points: points
+        .sort((x, y) => x.gapUs - y.gapUs)
+        .filter((_, i) => i < POINTS_MAX || (keepsRare && i >= points.length - POINTS_MAX)),
       peers: [...peers].sort(),
       hasConnections,
       hasDatagrams,

@@ -71,7 +71,7 @@ export type RuleProperties = {
   /** Holds packets until the rule is removed. */
   readonly hold?: boolean;
   readonly loss?: Odds;
-  readonly duplicate?: Odds;
+  readonly duplicate?: Odds & { readonly delayUsMax?: number; readonly copiesMax?: number };
   /** Flips 1 to bitsMax bits (few more often than many) of a datagram; default 32. */
   readonly corrupt?: Odds & { readonly bitsMax?: number };
   /** Delays a packet by a uniform 1 to `delayUsMax`. */
@@ -111,6 +111,8 @@ export function checkRuleProperties(props: RuleProperties, where: string): void 
     if (odds !== undefined) checkOdds(odds, `${where}.${name}`);
   }
   if (props.corrupt?.bitsMax !== undefined) assertInteger(props.corrupt.bitsMax, 1, 32, `${where}.corrupt.bitsMax`);
+  for (const name of ["delayUsMax", "copiesMax"] as const)
+    assertInteger(props.duplicate?.[name] ?? 1, 1, Number.MAX_SAFE_INTEGER, `${where}.duplicate.${name}`);
   if (props.reorder !== undefined) {
     assertInteger(props.reorder.delayUsMax, 1, Number.MAX_SAFE_INTEGER, `${where}.reorder.delayUsMax`);
   }

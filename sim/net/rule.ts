@@ -37,7 +37,9 @@ export type Rule = {
   readonly fault: ActiveFault | null;
   readonly props: RuleProperties;
   readonly loss: CompiledOdds | null;
-  readonly duplicate: CompiledOdds | null;
+  /** Null also once no copies are left. */
+  duplicate: CompiledOdds | null;
+  copiesLeft: number;
   readonly corrupt: CompiledOdds | null;
   readonly reorder: CompiledOdds | null;
   readonly delay: CompiledLatency | null;
@@ -79,6 +81,7 @@ export function compileRule(options: RuleOptions, indexOf: (name: string) => num
     props,
     loss: compileOdds(props.loss),
     duplicate: compileOdds(props.duplicate),
+    copiesLeft: props.duplicate?.copiesMax ?? Number.POSITIVE_INFINITY,
     corrupt: compileOdds(props.corrupt),
     reorder: compileOdds(props.reorder),
     delay: props.delay === undefined ? null : compileLatency(props.delay),

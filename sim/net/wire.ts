@@ -197,7 +197,7 @@ export class Wire {
     const copy = this.#copyOf(packet, effective);
     this.#departJudged(packet, effective, delayUs, LATENCY);
     if (copy !== null && link.inFlight.length < effective.capacity) {
-      this.#departJudged(copy, effective, delayUs, COPY_LATENCY);
+      this.#departJudged(copy.packet, effective, delayUs + copy.lateUs, COPY_LATENCY);
     }
   }
 
@@ -284,13 +284,18 @@ export class Wire {
     packet.damageFault = by === "own" ? null : by.fault;
   }
 
-  #copyOf(packet: Packet, effective: Effective): Packet | null {
+  #copyOf(packet: Packet, effective: Effective): { readonly packet: Packet; readonly lateUs: number } | null {
     const by = this.#judge(packet, effective, "duplicate", PURPOSE.netDuplicate, effective.duplicateBelow);
     // A connection discards what it has received before: a copy of a segment could not be observed.
     if (by === null || packet.flow.isOrdered) return null;
     const copy = copyPacket(packet);
-    if (by !== "own") credit(copy, by.fault);
-    return copy;
+    if (by === "own") return { packet: copy, lateUs: 0 };
+    credit(copy, by.fault);
+    if (--by.copiesLeft === 0) by.duplicate = null;
+    const delayUsMax = by.props.duplicate?.delayUsMax;
+    if (delayUsMax === undefined) return { packet: copy, lateUs: 0 };
+    const outcome = this.#kernel.outcome(packet.flow.consumer, packet.ordinal, PURPOSE.netDuplicateDelay);
+    return { packet: copy, lateUs: scale(outcome, delayUsMax) };
   }
 
   /** When the last byte leaves: packets queue at the bandwidth of the link. */

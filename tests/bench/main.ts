@@ -20,6 +20,7 @@ import { benchDependencies } from "./dependencies.ts";
 import { benchMysql } from "./mysql.ts";
 import { benchOrganizer } from "./organizer.ts";
 import { writeTable } from "./page.ts";
+import { benchProtocols } from "./protocols.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchReports, REPORT_FLAGS } from "./reports.ts";
 import { benchScheduler } from "./scheduler.ts";
@@ -38,6 +39,7 @@ import { benchWorld } from "./world.ts";
 /** These take their own arguments, so each runs alone, and only when it is named first. */
 const STUDIES = new Map([
   ["search", benchSearch],
+  ["protocols", benchProtocols],
   ["strategies", benchStrategies],
   ["shrinking", benchShrinking],
   ["explanations", benchExplanations],

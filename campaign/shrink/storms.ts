@@ -1,0 +1,50 @@
+/** A storm has dozens of faults, and its failure mostly needs one layer and one or two rounds. Other plans pass unchanged. */
+import type { Fault } from "../../nemesis/index.ts";
+import { inTurn, type Pass, removing, replacing, stubbornly } from "./attempts.ts";
+import { type Failing, failedUs, withFaults } from "./failing.ts";
+import { anchoredFaults } from "./plans.ts";
+
+/** Removing a layer changes the whole schedule, but the other layers get as many tries under a new one. */
+const SCHEDULES = 6;
+/** How many of the last faults are tried alone. */
+const LAST_COUNTS = [1, 2, 4];
+
+function layersOf({ input }: Failing): (string | undefined)[] {
+  return [...new Set(input.plan.faults.map(({ layer }) => layer))];
+}
+
+/** With `struck`, a trigger counts the boots of its host, so it would be lost with any earlier crash. */
+function anchored(faults: readonly Fault[]): Fault[] {
+  return faults.map((fault) => anchoredFaults(fault).at(-1) ?? fault);
+}
+
+const fewerLayers = removing(
+  "layers",
+  (failing) => layersOf(failing).length,
+  (failing, from, to) => {
+    const gone = layersOf(failing).slice(from, to);
+    const kept = failing.input.plan.faults.filter(({ layer }) => !gone.includes(layer));
+    return kept.length === 0 ? null : withFaults(failing.input, anchored(kept));
+  },
+);
+
+/** Only the faults of the time just before the failure, or else all that were injected before it. */
+const lastRounds = replacing(
+  "faults",
+  () => 1,
+  (failing) => {
+    const { faults } = failing.input.plan;
+    const injected = faults.filter(({ struck }) => struck !== undefined);
+    const before = injected.filter(({ struck }) => struck!.timeUs <= failedUs(failing));
+    const startsUs = before.map(({ struck }) => struck!.timeUs).sort((x, y) => y - x);
+    const since = (fromUs = 0): Fault[] => before.filter(({ struck, forUs }) => struck!.timeUs + forUs > fromUs);
+    return [[], ...LAST_COUNTS.map((count) => since(startsUs[count - 1])), before, injected]
+      .filter(({ length }) => length < faults.length)
+      .map((kept) => withFaults(failing.input, anchored(kept)));
+  },
+);
+
+export const calmerStorm: Pass = (failing, then) =>
+  layersOf(failing).some((layer) => layer !== undefined)
+    ? inTurn([stubbornly(fewerLayers, () => SCHEDULES), lastRounds])(failing, then)
+    : then(failing);

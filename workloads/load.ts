@@ -1,0 +1,93 @@
+/** How many operations a run of a ready workload has, and when. The seed draws both. */
+import { QUIET_SHARE } from "../run/fitted/workload-shape.ts";
+import type { Eventually, PlannedOperation, Scenario, ScenarioContext } from "../run/scenario.ts";
+import { US_MAX } from "../run/definition/setting-rules.ts";
+import type { SettingsSpec } from "../run/settings.ts";
+import type { Random } from "../sim/random.ts";
+import type { Step } from "./stress.ts";
+
+export type Loaded = {
+  /** How many times the usual operations a run may have. Absent if operations only observe the system. */
+  readonly loadMax?: number;
+  /** Whether the operations have a schedule of their own instead of `spread`. */
+  readonly hasOwnSchedule?: boolean;
+};
+
+type Draw = (random: Random, id: number) => Step;
+
+/** In some runs, all participants pause for long, which the condition "quiet-period" fills with faults. */
+const QUIET = { runsPerMillion: 100_000, fromShare: 0.25, countMin: 10 };
+const VOLLEYS = { lengthMin: 3, lengthMax: 40, countMin: 8 };
+
+export function loadSettings({ loadMax, hasOwnSchedule }: Loaded): SettingsSpec {
+  if (loadMax === undefined) return {};
+  const of = [1, 1, ...[4, 2, 2, 1].map((divisor) => Math.ceil(loadMax / divisor))];
+  const about = "participants work at the same moments, and on one key";
+  return {
+    loadFactor: { kind: "choice", of, isLoad: true, inOlderRepros: 1, about: "multiplies the number of operations" },
+    ...(!hasOwnSchedule && { hasVolleys: { kind: "boolean", truePerMillion: 450_000, inOlderRepros: false, about } }),
+  };
+}
+
+/** A bulk is load enough. */
+export function loadOf({ settings }: Pick<ScenarioContext, "settings">): number {
+  return settings["hasBulk"] === true ? 1 : Number(settings["loadFactor"] ?? 1);
+}
+
+export function hasVolleys({ settings }: ScenarioContext): boolean {
+  return settings["hasVolleys"] === true && settings["hasBulk"] !== true;
+}
+
+/** The user's deadline is meant for the usual load. A system that is still working off a larger backlog is not stuck. */
+export function allowingBacklog(context: ScenarioContext, conditions: readonly Eventually[]): Eventually[] {
+  return conditions.map((each) => ({
+    ...each,
+    withinUsMax: Math.max(each.withinUs, Math.min(US_MAX, each.withinUs * loadOf(context))),
+  }));
+}
+
+/**
+ * At the lowest load, about `usualCount` operations for each participant, which last for the whole chaos phase. Half of
+ * them follow the one before closely, so that there are bursts and pauses. `draw` gets a number that is unique in the run.
+ */
+export function spread(usualCount: number, draw: Draw): Scenario["operations"] {
+  return (random, context) => {
+    const { settings, clients } = context;
+    const isQuiet = usualCount >= QUIET.countMin && random.fork("quiet").chance(QUIET.runsPerMillion);
+    const count = usualCount * loadOf(context);
+    if (hasVolleys(context) && !isQuiet) return volleys(random, context, count * clients.length, draw);
+    const gapUs = Math.max(2, Math.ceil(settings.chaosUs / count));
+    const [quietFromUs, quietUs] = [QUIET.fromShare * settings.chaosUs, Math.ceil(QUIET_SHARE * settings.chaosUs)];
+    const operations: PlannedOperation[] = [];
+    for (const process of clients.keys()) {
+      for (let atUs = 0; atUs < settings.chaosUs; ) {
+        const isClose = atUs === 0 || random.chance(500_000);
+        const afterUs = isClose ? random.logarithmic(Math.ceil(gapUs / 200), gapUs) : random.below(4 * gapUs);
+        const pauseUs = isQuiet && atUs < quietFromUs && atUs + afterUs >= quietFromUs ? quietUs : 0;
+        operations.push({ process, afterUs: afterUs + pauseUs, ...draw(random, operations.length + 1) });
+        atUs += afterUs;
+      }
+    }
+    return operations;
+  };
+}
+
+/** All idle participants share one schedule, so that their calls overlap. */
+function volleys(
+  random: Random,
+  { settings, clients }: ScenarioContext,
+  total: number,
+  draw: Draw,
+): PlannedOperation[] {
+  const length = Math.min(
+    random.logarithmic(VOLLEYS.lengthMin, VOLLEYS.lengthMax),
+    Math.ceil(total / VOLLEYS.countMin),
+  );
+  const gapUs = Math.ceil((settings.chaosUs * length) / total);
+  return Array.from({ length: total }, (_, i) => ({
+    process: random.below(clients.length),
+    isShared: true,
+    afterUs: i > 0 && i % length === 0 ? random.below(2 * gapUs) : random.logarithmic(10, 10 + settings.latencyUs),
+    ...draw(random, i + 1),
+  }));
+}
