@@ -55,6 +55,8 @@ export type HostGlobals = {
   readonly startGuest?: (kind: "service" | "script") => LoopWatch | null;
   /** False in repros of 0.4.0, whose guests keep the disk and the sockets that they had. */
   readonly followsLinux?: boolean;
+  /** False in repros of 0.5.0, whose goroutines stall only at locks, and at one rate for all modules. */
+  readonly spreadsStalls?: boolean;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;
 };

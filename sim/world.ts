@@ -146,8 +146,9 @@ export class World implements Kernel {
   /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
   hasObservationPoints = false;
   hasCommandPoints = false;
-  /** Set it before the first boot. */
+  /** Set these two before the first boot. */
   followsLinux = true;
+  spreadsStalls = true;
   /** Set by the owner of the run: receives all output of programs, as it was written. */
   onPrint: ((stream: "stdout" | "stderr", text: string) => void) | null = null;
   /** Wraps an error thrown by an observer, which ends the run. */

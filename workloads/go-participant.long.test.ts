@@ -6,6 +6,7 @@ import { has } from "../tests/setup/programs.ts";
 import * as all from "./index.ts";
 
 const workloads = { ...all };
+const ALWAYS = { kind: "boolean", truePerMillion: 1_000_000, about: "always on" };
 
 const participant = (...argv) => go(new URL("./fixtures/participant", import.meta.url), { argv });
 
@@ -35,6 +36,18 @@ describe.runIf(has("go"))("a participant in Go", () => {
     expect((await resultOf(name, fields, name)).digest).toBe(held.digest);
     const failed = await resultOf(name, fields, name, "bug");
     expect(violated(failed)).toContainEqual(expect.objectContaining({ name: property, verdict: "invalid" }));
+  });
+
+  test.each(["queue", "pubSub"])("gets the name of its %s", async (name) => {
+    const fields = { names: ["a", "b"], settings: { hasTwoNames: ALWAYS } };
+    expect((await resultOf(name, fields, name)).verdict).toBe("held");
+  });
+
+  test("updates items", async () => {
+    const fields = { hasItemUpdates: true, settings: { updatesItems: ALWAYS } };
+    expect((await resultOf("replicas", fields, "records")).verdict).toBe("held");
+    const { properties } = await resultOf("replicas", fields, "records", "bug");
+    expect(properties.map(({ reason }) => reason).join()).toContain('without the field "kind"');
   });
 
   test.each([

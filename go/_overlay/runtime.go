@@ -38,6 +38,9 @@ const (
 	simDump = -2
 	// The calls that send.
 	simWrite, simWritev, simSendto, simSendmsg = 64, 66, 206, 211
+	// The other calls that change or sync files.
+	simMkdirat, simUnlinkat, simTruncate, simFtruncate, simFallocate, simOpenat = 34, 35, 45, 46, 47, 56
+	simPwrite, simPwritev, simFsync, simFdatasync, simMsync, simRenameat2       = 68, 70, 82, 83, 227, 276
 )
 
 // The host stores the result at the waiter's address.
@@ -55,7 +58,7 @@ var (
 	// A waiter must be on the heap, because stacks move.
 	simEscape *simWaiter
 	// One in how many chances is taken. Zero is never.
-	simYieldOneIn, simStallOneIn, simPreemptOneIn uint32
+	simYieldOneIn, simStallOneIn, simPreemptOneIn, simLateOneIn uint32
 
 	// The latest unlocks, by a hash of the mutex.
 	simUnlocks [61]simUnlock
@@ -73,7 +76,7 @@ var (
 	// Locks minus unlocks of all goroutines, and its least value since the last tick.
 	simLocks, simLocksMin int64
 
-	// Whether the host wants the stack of each send (runtime/guests/go/stacks.ts), and the memory for that.
+	// Whether the host wants the stacks of sends and file changes (runtime/guests/go/stacks.ts), and the memory for that.
 	simIsFollowed bool
 	simText       [simStackBytes]byte
 	simThread     [unsafe.Sizeof(m{})]byte
@@ -83,6 +86,7 @@ func init() {
 	simIsFollowed = simKernel(simStack, 0, 0, 0, 0, 0, 0) != 0
 	simYieldOneIn = uint32(simKernel(simRate, 0, 0, 0, 0, 0, 0))
 	simPreemptOneIn = uint32(simKernel(simRate, 2, 0, 0, 0, 0, 0))
+	simLateOneIn = uint32(simKernel(simRate, 4, 0, 0, 0, 0, 0))
 	simProcessors = int(simKernel(simCPUs, 0, 0, 0, 0, 0, 0))
 	simProcessorsMax = int(simKernel(simCPUs, 1, 0, 0, 0, 0, 0))
 }
@@ -108,8 +112,12 @@ func SimCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int64 {
 	if simStepsLeft -= simCallSteps; simStepsLeft < -2*simUnlockSteps {
 		simStep(0)
 	}
-	if simIsFollowed && (trap == simWrite || trap == simWritev || trap == simSendto || trap == simSendmsg) {
-		simTellStack()
+	if simIsFollowed {
+		switch trap {
+		case simWrite, simWritev, simSendto, simSendmsg, simMkdirat, simUnlinkat, simTruncate, simFtruncate,
+			simFallocate, simOpenat, simPwrite, simPwritev, simFsync, simFdatasync, simMsync, simRenameat2:
+			simTellStack()
+		}
 	}
 	return simCall(trap, a1, a2, a3, a4, a5, a6)
 }
@@ -180,7 +188,7 @@ func simEvent() bool {
 		block()
 	}
 	if address > 0 {
-		goready((*simWaiter)(unsafe.Pointer(uintptr(address))).gp, 1)
+		goready(simRelease((*simWaiter)(unsafe.Pointer(uintptr(address)))), 1)
 		return true
 	}
 	// Only syscall/js sets a handler. It has a result from Go 1.21 on.
@@ -249,6 +257,10 @@ func SimYield(mutex uintptr, isUnlock bool) {
 		var caller [1]uintptr
 		Callers(simLockerDepth, caller[:])
 		if name := funcname(findfunc(caller[0])); name != "" {
+			// A host that spreads stalls declines most of these calls, so they must not count as the program's steps.
+			if simLateOneIn != 0 {
+				simStepsLeft += simCallSteps
+			}
 			SimCall(simStall, uintptr(stringStructOf(&name).str), 0, 0, 0, 0, 0)
 		}
 	}

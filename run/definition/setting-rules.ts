@@ -31,4 +31,5 @@ export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
   isFifo: BOOLEAN,
   findsStuck: BOOLEAN,
   followsLinux: BOOLEAN,
+  spreadsStalls: BOOLEAN,
 };

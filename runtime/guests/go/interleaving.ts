@@ -12,6 +12,8 @@ import { STALL } from "../../undecided.ts";
 const YIELD_ONE_IN = [0, 0, 2, 4, 16, 64];
 /** One in how many repeated locks stalls, in a boot that yields, unless that takes too much time. */
 const STALL_ONE_IN = [1, 1, 2, 8];
+/** The same for new goroutines. */
+const LATE_ONE_IN = [1, 2, 8];
 /** One in how many function calls yields, in a build with the option preempt. */
 const PREEMPT_ONE_IN = [4, 30, 300, 3000];
 /** From the next event to a few time slices of a busy machine. */
@@ -26,55 +28,79 @@ const ONE_IN_MAX = 1 << 20;
 const STANDARD =
   /^(?:compress|context|crypto|database|encoding|expvar|html|internal|io|log|math|mime|net|os|reflect|runtime|seedbed|sync|syscall|text|time|unique|vendor)[./]/;
 
-const [YIELDS, STALLS, PREEMPTIONS] = [0, 1, 2];
+/** It starts a goroutine for its caller. */
+const GROUP_START = "sync.(*WaitGroup).Go";
+/** A function's name does not say where the path of its module ends, so this follows the usual forms of such paths. */
+const MODULE = /^(?:(?:git(?:hub|lab)\.com|(?:bitbucket|codeberg|golang)\.org)\/[^/]+\/|[\w-]+\.[\w.-]+\/)?[^./]*/;
+
+const [YIELDS, STALLS, PREEMPTIONS, LATE_STARTS] = [0, 1, 2, 4];
+
+/** One in how many chances stalls, and for how long goroutines may still stall. */
+type Budget = { readonly oneInMin: number; oneIn: number; creditUs: number };
 
 export class Interleaving {
   readonly #host: Host;
   readonly #yieldOneIn: number;
   readonly #preemptOneIn: number;
-  readonly #stallOneInMin: number;
+  readonly #stallOneIn: number;
+  readonly #lateOneIn: number;
   readonly #stallUsMax: number;
-  #stallOneIn: number;
-  /** How long goroutines may still stall, as of `#creditedAtUs`. */
-  #creditUs: number;
+  /** Each module has one for its locks and one for its starts, so that a busy transport cannot use up all stalls. */
+  readonly #budgets: Map<string, Budget> = new Map();
+  /** The only budget, if stalls are not spread. Go then applies its rate. */
+  readonly #common: Budget | null;
   #creditedAtUs = 0;
 
-  constructor(host: Host, stallUsMax: number = Math.max(...STALL_US)) {
+  constructor(host: Host, spreadsStalls: boolean, stallUsMax: number = Math.max(...STALL_US)) {
     const { pick } = host.random;
     this.#host = host;
     this.#yieldOneIn = pick(YIELD_ONE_IN);
     this.#preemptOneIn = pick(PREEMPT_ONE_IN);
-    this.#stallOneInMin = this.#yieldOneIn === 0 ? 0 : pick(STALL_ONE_IN);
-    this.#stallOneIn = this.#stallOneInMin;
+    this.#stallOneIn = this.#yieldOneIn === 0 ? 0 : pick(STALL_ONE_IN);
+    this.#lateOneIn = this.#yieldOneIn === 0 || !spreadsStalls ? 0 : pick(LATE_ONE_IN);
     this.#stallUsMax = stallUsMax;
-    this.#creditUs = CREDIT_MAX * stallUsMax;
+    this.#common = spreadsStalls ? null : this.#budgetOf("", this.#stallOneIn);
   }
 
   /** One of the rates, or else a seed for the choices of the present event. */
   rate(which: number): number {
     if (which === YIELDS) return this.#yieldOneIn;
     if (which === PREEMPTIONS) return this.#preemptOneIn;
-    return which === STALLS ? this.#adaptStalls() : this.#host.random.uint32();
+    if (which === LATE_STARTS) return this.#lateOneIn;
+    if (which !== STALLS) return this.#host.random.uint32();
+    this.#adaptStalls();
+    return this.#common?.oneIn ?? this.#stallOneIn;
   }
 
-  /** How long the goroutine stalls at a lock in the function `caller`. Zero if it does not. */
-  stallUs(caller: string): number {
-    if (STANDARD.test(caller)) return 0;
-    const delayUs = Math.min(this.#host.random.pick(STALL_US), this.#stallUsMax);
-    this.#creditUs -= delayUs;
-    this.#host.log(`${STALL} ${delayUs / 1000} ms at a lock in ${caller}`);
+  /** How long a goroutine stalls at a lock in the function `caller`, or after `caller` has created it. It may be zero. */
+  stallUs(caller: string, isStart: boolean): number {
+    if (STANDARD.test(caller) && !(isStart && caller === GROUP_START)) return 0;
+    const { random } = this.#host;
+    const budget = this.#common ?? this.#budgetOf(`${MODULE.exec(caller)![0]} ${isStart}`, 1);
+    if (budget !== this.#common && (budget.creditUs < 0 || random.below(budget.oneIn) !== 0)) return 0;
+    const delayUs = Math.min(random.pick(STALL_US), this.#stallUsMax);
+    budget.creditUs -= delayUs;
+    this.#host.log(`${STALL} ${delayUs / 1000} ms at ${isStart ? "its start, created by" : "a lock in"} ${caller}`);
     return delayUs;
   }
 
-  /** A program that locks more often gets a lower rate, so that its stalls spread over all of its locks. */
-  #adaptStalls(): number {
+  #budgetOf(key: string, oneIn: number): Budget {
+    if (!this.#budgets.has(key))
+      this.#budgets.set(key, { oneInMin: oneIn, oneIn, creditUs: CREDIT_MAX * this.#stallUsMax });
+    return this.#budgets.get(key)!;
+  }
+
+  /** The budgets in use share the time equally. A busier one gets a lower rate, so that it lasts for all of its locks. */
+  #adaptStalls(): void {
     const [nowUs, fullUs] = [this.#host.clock.monotonicUs(), CREDIT_MAX * this.#stallUsMax];
-    this.#creditUs = Math.min(fullUs, this.#creditUs + (nowUs - this.#creditedAtUs) / STALLED_ONE_IN);
+    const used = [...this.#budgets.values()].filter(({ creditUs }) => creditUs < fullUs);
+    for (const budget of used) {
+      budget.creditUs = Math.min(fullUs, budget.creditUs + (nowUs - this.#creditedAtUs) / STALLED_ONE_IN / used.length);
+      const factor = budget.creditUs < 0 ? 2 : budget.creditUs === fullUs ? 0.5 : 1;
+      const oneIn = Math.min(ONE_IN_MAX, Math.max(budget.oneInMin, budget.oneIn * factor));
+      if (oneIn !== budget.oneIn) budget.creditUs = fullUs / 2;
+      budget.oneIn = oneIn;
+    }
     this.#creditedAtUs = nowUs;
-    const factor = this.#creditUs < 0 ? 2 : this.#creditUs === fullUs ? 0.5 : 1;
-    const oneIn = Math.min(ONE_IN_MAX, Math.max(this.#stallOneInMin, this.#stallOneIn * factor));
-    if (oneIn !== this.#stallOneIn) this.#creditUs = fullUs / 2;
-    this.#stallOneIn = oneIn;
-    return oneIn;
   }
 }

@@ -20,7 +20,7 @@ export type GoProcessOptions = {
   /** By default, standard input is at its end. */
   readonly isStdinOpen?: boolean;
   readonly isScript?: boolean;
-  /** The longest stall of a goroutine at a lock (interleaving.ts). */
+  /** The longest stall of a goroutine (interleaving.ts). */
   readonly stallUsMax?: number;
   /** They get chunks, not lines, and are never called from inside Go. By default the output goes to the host's prints. */
   readonly onStdout?: Sink;

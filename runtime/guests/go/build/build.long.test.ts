@@ -185,6 +185,10 @@ describe.runIf(has("go"))("goroutines", () => {
     expect(await search("timer", 50)).toEqual(["overtaken"]);
   });
 
+  test("start late", async () => {
+    expect(await search("start", 50)).toEqual(["late"]);
+  });
+
   test("switch between atomic operations only with preempt", async () => {
     expect(await search("atomics", 10)).toBeNull();
     expect(await search("atomics", 100, true)).toEqual(["overdrawn"]);

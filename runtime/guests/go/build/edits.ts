@@ -41,6 +41,7 @@ const PORTS: { readonly [importPath: string]: Port } = {
         /^func GOMAXPROCS\(n int\) int \{$/gm,
         "$& if simProcessors != 0 { return simLimitProcessors(n) };",
       ),
+      replace("the start of a goroutine", /runqput\(\w+, newg, true\)/g, "if !simStartsLate(newg) { $& }"),
       counted("chansend1"),
       counted("selectnbsend"),
       counted("selectnbrecv"),
@@ -115,6 +116,7 @@ export function edit(importPath: string, sources: Sources, minor: number): strin
   }
   sources.set("seedbed.go", readShim(shim));
   if (importPath !== "runtime") return missing;
+  sources.set("seedbed_start.go", readShim("start.go"));
   const hasDirective = minor >= WASM_IMPORT_MINOR;
   sources.set("seedbed_kernel.go", readShim("kernel.go").replace(/^\/\/go:wasmimport.*/m, hasDirective ? "$&" : ""));
   if (!hasDirective) sources.set("seedbed_kernel.s", readShim("kernel.s"));

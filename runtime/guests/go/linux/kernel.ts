@@ -3,6 +3,7 @@
  * arguments on Go's stack. A call that must wait returns a ticket, and only its goroutine waits.
  */
 import { DiskError, type Host } from "../../../../sim/host.ts";
+import { current } from "../../../guards/kit.ts";
 import { Interleaving } from "../interleaving.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Spinning } from "../spinning.ts";
@@ -64,7 +65,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
   const stdin = openStandardStreams(task, hooks);
   const device = hooks.writeDevice && makeDevice(task, hooks.writeDevice);
   const volume = new Volume(task, hooks.onMissing);
-  const interleaving = new Interleaving(host, hooks.stallUsMax);
+  const interleaving = new Interleaving(host, current()!.spreadsStalls === true, hooks.stallUsMax);
   const stacks = new Stacks(host.name, () => task.wake(DUMP));
   const calls: Calls = {
     ...Object.fromEntries(OPTIONAL.map((name) => [name, () => ERRNO.ENOSYS])),
@@ -78,8 +79,8 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
     ...pollCalls(task),
     ...processCalls(task, hooks),
     interleavingRate: (which) => interleaving.rate(which),
-    stall: (caller) => {
-      const delayUs = interleaving.stallUs(memory.string(caller).toString());
+    stall: (caller, isStart) => {
+      const delayUs = interleaving.stallUs(memory.string(caller).toString(), isStart !== 0);
       return delayUs === 0 ? 0 : task.delay(delayUs);
     },
     tick: (entry) => {
