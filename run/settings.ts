@@ -5,6 +5,7 @@ import { fitFeatures, type Given } from "./definition/features.ts";
 import { isGiven } from "./definition/optional-parts.ts";
 import { LATENCIES, type LatencyPreset } from "./definition/latencies.ts";
 import { COMMON_RULES } from "./definition/setting-rules.ts";
+import { STORM_SETTINGS } from "./definition/storm-settings.ts";
 
 export type SettingValue = number | boolean | string;
 
@@ -33,6 +34,13 @@ export type Setting =
       readonly of: readonly SettingValue[];
       /** Values that are never drawn, but that `--set` accepts. */
       readonly others?: readonly SettingValue[];
+      /** The value in repros that were stored before the setting existed. Default: drawn. */
+      readonly inOlderRepros?: SettingValue;
+      /**
+       * Its values multiply the number of operations. With `timing: "auto"`, a drawn value is lowered to what runs can
+       * afford. Shrinking keeps it.
+       */
+      readonly isLoad?: boolean;
       readonly about: string;
     };
 
@@ -102,6 +110,12 @@ export const COMMON_SETTINGS = {
     inOlderRepros: false,
     about: "the disks and sockets of guests promise no more than Linux; off in repros of 0.4.0",
   },
+  spreadsStalls: {
+    kind: "boolean",
+    truePerMillion: 1_000_000,
+    inOlderRepros: false,
+    about: "goroutines can start late, and modules share the stalls; off in repros of 0.5.0",
+  },
 } as const;
 
 /** The values that a declared setting can have. `--set` may hold a choice of numbers at another number. */
@@ -117,7 +131,7 @@ type ValuesOf<S extends SettingsSpec> = { readonly [Name in keyof S]: ValueOf<S[
 
 /** The values of the settings declared in `S`, and of the common settings that a scenario may need. */
 export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> &
-  ValuesOf<Omit<typeof COMMON_SETTINGS, "findsStuck" | "followsLinux">>;
+  ValuesOf<Omit<typeof COMMON_SETTINGS, "findsStuck" | "followsLinux" | "spreadsStalls">>;
 
 /** The settings of a scenario that declares none of its own. */
 export type NoSettings = { readonly [name in never]: Setting };
@@ -143,6 +157,7 @@ type Declaration = {
   readonly nodeNames?: readonly string[];
   readonly client?: unknown;
   readonly nodesAreClients?: boolean;
+  readonly faults?: { readonly storms?: boolean };
 };
 
 function lacksClient({ client }: Declaration): boolean {
@@ -153,7 +168,8 @@ export function settingsSpec(scenario: Declaration): SettingsSpec {
   const count = scenario.nodeNames?.length;
   const named = count === undefined ? {} : { nodes: { ...COMMON_SETTINGS.nodes, of: [count] } };
   const clients: Setting = { kind: "choice", of: [0], about: "the scenario has no client" };
-  return { ...COMMON_SETTINGS, ...scenario.settings, ...named, ...(lacksClient(scenario) && { clients }) };
+  const storms = scenario.faults?.storms === true && STORM_SETTINGS;
+  return { ...COMMON_SETTINGS, ...storms, ...scenario.settings, ...named, ...(lacksClient(scenario) && { clients }) };
 }
 
 /**
@@ -201,10 +217,10 @@ function latencyPreset(value: unknown): Setting | undefined {
 }
 
 /** The values that a stored input has for the settings that it lacks. */
-export function olderSettings(scenario: Declaration): { [name: string]: boolean } {
-  const values: { [name: string]: boolean } = {};
+export function olderSettings(scenario: Declaration): { [name: string]: SettingValue } {
+  const values: { [name: string]: SettingValue } = {};
   for (const [name, setting] of Object.entries(settingsSpec(scenario)))
-    if (setting.kind === "boolean" && setting.inOlderRepros !== undefined) values[name] = setting.inOlderRepros;
+    if (setting.kind !== "integer" && setting.inOlderRepros !== undefined) values[name] = setting.inOlderRepros;
   return values;
 }
 

@@ -3,8 +3,9 @@ import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { assemble, CHECKS_LATE_ANSWERS, chaosFor, spread } from "./assemble.ts";
+import { assemble, CHECKS_LATE_ANSWERS, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";
+import { loadOf, spread } from "./load.ts";
 import {
   HOLDER_FIELDS,
   HOLDER_SENTENCES,
@@ -15,6 +16,7 @@ import {
   watchHolders,
 } from "./holder-watch.ts";
 import { lostGrantsGap, noteGrant, noteLateToken, watchLostGrants } from "./lost-grants.ts";
+import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, withNames } from "./names.ts";
 import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 import { TURN_SENTENCES, type TurnBounds, type TurnStep, watchTurns } from "./turn-watch.ts";
@@ -28,9 +30,10 @@ export type Token = number | bigint | string;
 export type LockFunctions<Grant = unknown> = {
   /**
    * Waits for the lock, and returns a grant: anything but false or null. Without the lock, it returns one of those or
-   * throws, and is soon called again. Call `lost` when the library reports the loss of this grant.
+   * throws, and is soon called again. Call `lost` when the library reports the loss of this grant. `name` needs
+   * `names`.
    */
-  readonly acquire: (lost: () => void) => Awaitable<Grant | false | null>;
+  readonly acquire: (lost: () => void, name?: string) => Awaitable<Grant | false | null>;
   /** Called once for each grant, also after its loss. */
   readonly release: (grant: Grant) => unknown;
   /**
@@ -44,6 +47,7 @@ export type LockFunctions<Grant = unknown> = {
 
 export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
   HolderGuarantee &
+  Names &
   TurnBounds & {
     /** The longest time for which a participant keeps the lock. Default: six times `overlapUs`, at least 100 ms. */
     readonly holdUs?: number;
@@ -63,12 +67,14 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
     refuse(`holdUs (${holdUs}) must be greater than overlapUs (${overlapUs})`, "every overlap is tolerated");
   if (participants <= permits)
     refuse(`participants (${participants}) must be greater than permits (${permits})`, "all may hold at once");
+  const pace = { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds };
   return assemble(
     { ...definition, participants },
     {
       workload: "lock",
       fields: {
         ...HOLDER_FIELDS,
+        ...NAME_FIELDS,
         holdUs: z.int().optional(),
         permits: positive,
         keptUs: positive,
@@ -77,22 +83,32 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
       killsParticipants: true,
       isSerial: true,
-      invoker: (participant, context) =>
-        turnTaker(participant, context, { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds }),
-      scenario: {
+      loadMax: 8,
+      hasOwnSchedule: true,
+      invoker: (participant, context) => turnTaker(participant, context, namesIn(definition, context), pace),
+      scenario: withNames("lock", definition, {
         title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
         settings: { ...chaosFor(holdUs / 3), checksLateAnswers: CHECKS_LATE_ANSWERS },
         limits: { livenessUsMax: withinUs + holdUs * participants },
         operations: (random, { clients, settings }) => {
-          const turns = Math.ceil((4 * settings.chaosUs) / holdUs / clients.length) + 2;
+          // More turns fit only if more of them are brief.
+          const load = loadOf({ settings });
+          const turns = Math.ceil((4 * load * settings.chaosUs) / holdUs / clients.length) + 2;
           return Array.from({ length: turns * clients.length }, (_, i) => {
-            const isLong = i >= clients.length && random.chance(600_000);
+            const isLong = i >= clients.length && random.chance(Math.ceil(1_200_000 / (load + 1)));
             const value = isLong ? random.between(overlapUs + 1, holdUs) : random.below(Math.min(holdUs, 50_000));
-            const afterUs = random.below(i < clients.length ? 100_000 : Math.ceil(holdUs / 2));
+            const afterUs = random.below(i < clients.length ? 100_000 : Math.ceil(holdUs / 2 / load));
             return { process: i % clients.length, afterUs, f: "hold", value };
           });
         },
-        livenessOperations: (process) => [{ process, afterUs: 100_000, f: "hold", value: 10_000 }],
+        livenessOperations: (process, context) =>
+          namesIn(definition, context).map((name) => ({
+            process,
+            afterUs: 100_000,
+            f: "hold",
+            ...keyOf(name),
+            value: 10_000,
+          })),
         targets: ["holder"],
         optionalMonitors: ["fencing-tokens"],
         leftOut: [{ what: "fencing tokens (export token)", unless: "fencing-tokens" }],
@@ -107,22 +123,22 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
           return options.hasMonitors ? { ...watch, monitors: [...watch.monitors!, ...timely] } : watch;
         },
         sentences: () => ({ ...HOLDER_SENTENCES, ...TURN_SENTENCES }),
-      },
+      }),
     },
   );
 }
+
+type Pace = { readonly tickUs: number; readonly patienceUs: number; readonly hasBounds: boolean };
 
 /** An operation is one turn. A participant has one turn at a time: after a timeout, its next operation waits for it. */
 function turnTaker<Grant>(
   participant: Participant<LockFunctions<Grant>>,
   context: ScenarioContext,
-  {
-    tickUs,
-    patienceUs,
-    hasBounds,
-  }: { readonly tickUs: number; readonly patienceUs: number; readonly hasBounds: boolean },
+  names: readonly Name[],
+  { tickUs, patienceUs, hasBounds }: Pace,
 ): Client["invoke"] {
   let turn: Promise<boolean> | null = null;
+  let lock: Name;
   let step = "acquire";
   const note = (what: TurnStep): void => {
     if (hasBounds) participant.host.observe("turn", () => what);
@@ -141,8 +157,8 @@ function turnTaker<Grant>(
       return state !== "over";
     };
     step = "acquire";
-    report(participant, { state });
-    const grant = await functions.acquire(() => end("lost"));
+    report(participant, { state, ...(lock && { lock }) });
+    const grant = await functions.acquire(() => end("lost"), ...argumentOf(lock));
     if (grant === false || grant === null || grant === "refused") {
       note("rejected");
       return false;
@@ -157,7 +173,7 @@ function turnTaker<Grant>(
         return false;
       }
       state = "holds";
-      report(participant, { state, ...token });
+      report(participant, { state, ...token, ...(lock && { lock }) });
       // Counted in ticks, so that a holder continues its work after a pause.
       for (let leftUs = forUs; leftUs > 0 && holds(grant); leftUs -= tickUs)
         await participant.host.timers.sleep(Math.min(leftUs, tickUs));
@@ -182,14 +198,17 @@ function turnTaker<Grant>(
       throw error;
     }
   };
-  return async ({ value }) => {
+  return async ({ key, value }) => {
     const answer = await participant.call((functions) => {
+      if (turn === null) lock = nameOf(names, key);
       turn ??= takeSoon(functions, Number(value)).finally(() => (turn = null));
       return turn;
     }, Number(value) + patienceUs);
     if (answer.type === "info") return { type: "info", error: `${step}(): ${answer.error}` };
     if (answer.type !== "ok") return answer;
-    return answer.value ? { type: "ok" } : { type: "fail", error: "acquire() did not get the lock" };
+    return answer.value && lock === nameOf(names, key)
+      ? { type: "ok" }
+      : { type: "fail", error: "acquire() did not get the lock" };
   };
 }
 
