@@ -30,11 +30,11 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly killsClients?: boolean;
   /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;
-  /** Chains of faults that generated plans may have in addition (docs/simulation/faults.md). Default: none. */
+  /** Chains of faults that generated plans may have in addition (docs/simulation/storms.md). Default: none. */
   readonly episodes?: (settings: Settings<S>) => FaultChains;
   /** Fits the durations of faults to the timeouts of the programs. Default: 10 ms to a few seconds. */
   readonly timing?: (settings: Settings<S>) => Timing;
-  /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/timing.md). Default: none. */
+  /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/storms.md). Default: none. */
   readonly conditions?: readonly Condition[];
   /**
    * Most plans repeat one theme of faults throughout (docs/simulation/storms.md). It adds the settings `storm`,
