@@ -25,6 +25,8 @@ export type Setting =
       readonly truePerMillion?: number;
       /** The value in repros that were stored before the setting existed. Default: drawn. */
       readonly inOlderRepros?: boolean;
+      /** The value in the runs from which `timing: "auto"` learns. Default: drawn, with a fixed seed. */
+      readonly inProfile?: boolean;
       /** Makes it a feature: the values of other settings that it needs. With `[]`, one must not be fixed. */
       readonly requires?: { readonly [name: string]: readonly SettingValue[] };
       readonly about: string;

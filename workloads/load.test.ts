@@ -68,6 +68,23 @@ test("the copies of a storm come late, and stop before they flood a protocol tha
   expect(agesUs.length).toBeLessThanOrEqual((2 + 10) * 13);
 });
 
+test.each([true, false])(
+  "a storm in which every call fails still reaches the floor (volleys: %s)",
+  async (hasVolleys) => {
+    const participant = (host) => ({
+      generate: () => (host.clock.monotonicUs() < 5.6e6 ? "refused" : host.random.uint32()),
+    });
+    const settings = { storm: "pauses", chaosUs: 5e6, hasVolleys, hasFaults: false, loadFactor: 1 };
+    for (const seed of "123") expect((await run(uniqueIds({ participant }), { seed, settings })).verdict).toBe("held");
+  },
+);
+
+test("the profile is learned without volleys, which would shorten the chaos phase", async () => {
+  expect(
+    (await learnTiming(uniqueIds({ participant: () => ({ generate: () => 1 }) }))).faults.profile.chaosUs.min,
+  ).toBeGreaterThan(9e6);
+});
+
 test("an older repro has neither a storm nor a load", () => {
   const stored = { seed: "1", settings: { chaosUs: 1e6 }, plan: { format: 1, faults: [] }, workload: [] };
   expect(resolveInput(local(), stored).settings).toMatchObject({ storm: "none", loadFactor: 1, hasVolleys: false });

@@ -3,6 +3,7 @@ import { QUIET_SHARE } from "../run/fitted/workload-shape.ts";
 import type { Eventually, PlannedOperation, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
 import type { SettingsSpec } from "../run/settings.ts";
+import { chaosEndUs, WORKLOAD_START_US } from "../run/timeline.ts";
 import type { Random } from "../sim/random.ts";
 import type { Step } from "./stress.ts";
 
@@ -17,6 +18,7 @@ type Draw = (random: Random, id: number) => Step;
 
 /** In some runs, all participants pause for long, which the condition "quiet-period" fills with faults. */
 const QUIET = { runsPerMillion: 100_000, fromShare: 0.25, countMin: 10 };
+const RESERVE = { count: 30, gapUs: 200_000 };
 const VOLLEYS = { lengthMin: 3, lengthMax: 40, countMin: 8 };
 
 export function loadSettings({ loadMax, hasOwnSchedule }: Loaded): SettingsSpec {
@@ -25,7 +27,9 @@ export function loadSettings({ loadMax, hasOwnSchedule }: Loaded): SettingsSpec 
   const about = "participants work at the same moments, and on one key";
   return {
     loadFactor: { kind: "choice", of, isLoad: true, inOlderRepros: 1, about: "multiplies the number of operations" },
-    ...(!hasOwnSchedule && { hasVolleys: { kind: "boolean", truePerMillion: 450_000, inOlderRepros: false, about } }),
+    ...(!hasOwnSchedule && {
+      hasVolleys: { kind: "boolean", truePerMillion: 450_000, inOlderRepros: false, inProfile: false, about },
+    }),
   };
 }
 
@@ -90,4 +94,21 @@ function volleys(
     afterUs: i > 0 && i % length === 0 ? random.below(2 * gapUs) : random.logarithmic(10, 10 + settings.latencyUs),
     ...draw(random, i + 1),
   }));
+}
+
+/**
+ * Like `spread`, for a workload with a floor. In a storm, all its operations may fail at once, so it also has some that
+ * are due only after the chaos phase. A run uses those to catch up.
+ */
+export function spreadWithReserve(usualCount: number, draw: Draw): Scenario["operations"] {
+  return (random, context) => {
+    const planned = [...spread(usualCount, draw)(random, context)];
+    if ((context.settings["storm"] ?? "none") === "none" || context.settings["hasBulk"] === true) return planned;
+    const shared = planned[0]!.isShared === true && { isShared: true }; // `spread` is never empty
+    const plannedUs = planned.reduce((sum, { process, afterUs }) => sum + (shared || process === 0 ? afterUs : 0), 0);
+    const leftUs = Math.max(0, chaosEndUs(context.settings) - WORKLOAD_START_US - plannedUs);
+    for (let left = Math.ceil(leftUs / RESERVE.gapUs) + RESERVE.count; left > 0; left--)
+      planned.push({ process: 0, afterUs: RESERVE.gapUs, ...shared, ...draw(random, planned.length + 1) });
+    return planned;
+  };
 }

@@ -8,7 +8,7 @@ import { UsageError } from "../runtime/errors.ts";
 import { assemble, byEach, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
 import { eventualKeys } from "./eventual-keys.ts";
-import { hasVolleys, spread } from "./load.ts";
+import { hasVolleys, spreadWithReserve } from "./load.ts";
 import { outcomeOf, toJson } from "./participant.ts";
 import type { Step } from "./stress.ts";
 
@@ -24,6 +24,7 @@ const ONE_WRITER = {
   kind: "boolean",
   truePerMillion: 500_000,
   inOlderRepros: false,
+  inProfile: false,
   about: "without volleys, only the first participant writes",
 } as const;
 
@@ -87,7 +88,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
         const keys = KEYS.slice(0, hasVolleys(context) ? 1 : random.between(1, KEYS.length));
         // A write hides what went wrong before it, so some runs on one key mostly read.
         const reads = Array<string>(hasVolleys(context) ? random.pick([0, 1, 4]) : 0).fill("read");
-        const planned = spread(OPERATIONS, (_, id) => {
+        const planned = spreadWithReserve(OPERATIONS, (_, id) => {
           const f = random.pick([...(hasCas ? ["read", "read", "write", "cas"] : ["read", "write"]), ...reads]);
           return { f, key: random.pick(keys), value: f === "read" ? null : `v${id}` };
         })(random, context);
@@ -139,7 +140,9 @@ export function set(definition: Definition<SetFunctions>): Scenario {
     },
     scenario: {
       title: "every read has all acknowledged elements",
-      operations: spread(OPERATIONS, (random, id) => (random.chance(700_000) ? { f: "add", value: `e${id}` } : READ)),
+      operations: spreadWithReserve(OPERATIONS, (random, id) =>
+        random.chance(700_000) ? { f: "add", value: `e${id}` } : READ,
+      ),
       livenessOperations: (process) => stepsOf(process, { f: "add", value: `last${process + 1}` }),
       finalOperations: (context) => byEach(context, READ),
       checks: [satisfies("set-full", { linearizable: true })],
@@ -172,7 +175,9 @@ export function counter(definition: Definition<CounterFunctions>): Scenario {
           : participant.read((functions) => functions.read(), totalOf),
     scenario: {
       title: "no addition is lost or doubled",
-      operations: spread(OPERATIONS, (random) => (random.chance(600_000) ? add(random.logarithmic(1, 1000)) : READ)),
+      operations: spreadWithReserve(OPERATIONS, (random) =>
+        random.chance(600_000) ? add(random.logarithmic(1, 1000)) : READ,
+      ),
       livenessOperations: (process) => stepsOf(process, add(1)),
       finalOperations: (context) => byEach(context, READ),
       checks: [satisfies("counter-bounds")],
@@ -209,7 +214,7 @@ export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
       ),
     scenario: {
       title: isIncreasing ? "ids increase" : "no id is issued twice",
-      operations: spread(OPERATIONS, () => generate),
+      operations: spreadWithReserve(OPERATIONS, () => generate),
       livenessOperations: (process) => stepsOf(process, generate),
       checks: [isIncreasing ? linearizable("monotonic-ids") : satisfies("unique-ids")],
       floors: floorsOf("generate"),
@@ -282,7 +287,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
       operations: (random, context) => {
         // Most anomalies need two keys.
         const keys = hasVolleys(context) ? KEYS.slice(0, random.between(1, KEYS.length)) : KEYS;
-        return spread(OPERATIONS / 2, draw.bind(null, keys))(random, context);
+        return spreadWithReserve(OPERATIONS / 2, draw.bind(null, keys))(random, context);
       },
       livenessOperations: (process) => stepsOf(process, readAll),
       checks: [satisfies("list-append", { "consistency-models": guarantee })],

@@ -41,6 +41,7 @@ const BACKLOG = {
   kind: "boolean",
   truePerMillion: 650_000,
   inOlderRepros: false,
+  inProfile: false,
   about: "jobs do not get shorter as the load rises, so workers fall behind",
 } as const;
 const WORKERS = { kind: "choice", of: [1, 2, 3], about: "number of participants" } as const;

@@ -33,6 +33,7 @@ const setting = z.discriminatedUnion("kind", [
     kind: z.literal("boolean"),
     truePerMillion: z.int().min(0).max(1_000_000).optional(),
     inOlderRepros: z.boolean().optional(),
+    inProfile: z.boolean().optional(),
     requires: z.record(text, choices).optional(),
     ...about,
   }),

@@ -57,11 +57,7 @@ async function learn(scenario: Scenario, execute: Execute): Promise<Profile> {
   const chaosUs = scenario.settings?.["chaosUs"] === undefined ? LENGTH_US.max : boundsOf(scenario, "chaosUs").at(-1)!;
   const [nodes, clients] = [boundsOf(scenario, "nodes"), boundsOf(scenario, "clients")];
   const settings = { nodes: nodes.at(-1)!, clients: clients[clients.length >> 1]!, chaosUs, isBuggified: false };
-  const input = {
-    seed: SEED,
-    settings: { ...settings, ...loadsOf(scenario, () => 1) },
-    plan: { format: 1, faults: [] },
-  };
+  const input = { seed: SEED, settings: { ...settings, ...calmSettings(scenario) }, plan: { format: 1, faults: [] } };
   const workload = workloadOf(scenario, input);
   const untilUs = Math.max(
     LENGTH_US.min,
@@ -73,6 +69,14 @@ async function learn(scenario: Scenario, execute: Execute): Promise<Profile> {
     ? first
     : await profileRun(scenario, { ...input, workload }, { untilUs: LENGTH_US.slow }, execute);
   return calm === null ? UNKNOWN : { ...calm.profile, ...(await learnBusy(scenario, input, calm, execute)) };
+}
+
+function calmSettings(scenario: Scenario): NonNullable<RunInput["settings"]> {
+  const fixed = Object.entries(scenario.settings ?? {}).flatMap(([name, it]) =>
+    it.kind === "boolean" && it.inProfile !== undefined ? [[name, it.inProfile]] : [],
+  );
+  const storm = scenario.faults.storms === true && { storm: "none" };
+  return { ...Object.fromEntries(fixed), ...loadsOf(scenario, () => 1), ...storm };
 }
 
 type Profiled = { readonly profile: Profile; readonly hasStarted: boolean; readonly result: RunResult };
