@@ -47,7 +47,7 @@ const backendsAt = async (node: Node) => (await node.get("/services")).services[
 test("five nodes keep serving connections while a backend and a node are killed", async () => {
   const nodes = await Node.plan("balancer", 5);
   const backends = [await startBackend(), await startBackend(), await startBackend()];
-  const ports = await Promise.all(nodes.map(stablePort));
+  const ports = await Promise.all(nodes.map(() => stablePort()));
   const published = (i: number) => (i < backends.length ? [`--backend=web=${backends[i].port}`] : []);
   const join = `--join=${nodes[1].name},${nodes[4].name}`;
   await Promise.all(nodes.map((node, i) => node.start([join, `--service=web=${ports[i]}`, ...published(i)])));
