@@ -43,6 +43,7 @@ export class Part {
   settings(all: Settings): Settings {
     return Object.fromEntries([
       ...Object.keys(COMMON_SETTINGS).map((key) => [key, all[key]]),
+      ...(this.scenario.faults.storms === true ? [["storm", all["storm"] ?? "none"]] : []),
       ...this.#ownSettings.map((key) => [key, all[`${this.name}.${key}`]]),
       ["clients", this.ownProcess(all.clients + this.#count - 1 - this.#index)],
     ]);
