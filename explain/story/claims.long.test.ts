@@ -59,25 +59,29 @@ async function told(subject: Scenario, input: RunInput) {
   return { recording, story, all, sorts: claims.map(({ sort }) => sort) };
 }
 
-async function sortsOfClaims(subject: Scenario): Promise<string[]> {
+/** One explanation may lack a sort of claim, so this goes on until it has checked all that are wanted. */
+async function expectClaims(subject: Scenario, wanted: readonly string[]): Promise<void> {
   const sorts: string[][] = [];
-  for (let seed = 1; seed <= 40 && sorts.length < sweep(1, 5); seed++) {
+  const isEnough = () => sorts.length >= sweep(1, 5) && wanted.every((sort) => sorts.flat().includes(sort));
+  for (let seed = 1; seed <= 40 && !isEnough(); seed++) {
     const found = await told(subject, { seed: `${seed}` });
     if (found !== null) sorts.push(found.sorts);
   }
-  return [...new Set(sorts.flat())];
+  expect([...new Set(sorts.flat())]).toEqual(expect.arrayContaining([...wanted]));
 }
 
 test.each(["lesson-stale-read", "lesson-early-ack-log", "lesson-wall-clock-lock", "lesson-unfenced-lock"])(
   "the claims about %s are true",
   async (name) => {
-    const sorts = await sortsOfClaims((await selectScenarios({ arguments: [name] }))[0]!.scenario);
-    expect(sorts).toEqual(expect.arrayContaining(["time", "host", "delivery", "attribution"]));
+    const [{ scenario }] = await selectScenarios({ arguments: [name] });
+    // The operations of a lock have no arguments, so no message is worded as its operation.
+    await expectClaims(scenario, ["time", "host", "delivery", ...(name.endsWith("-lock") ? [] : ["attribution"])]);
   },
 );
 
-test.each(FAULTY)("the claims about a toy for %s that %s are true", async (workload, _, edit) => {
-  expect(await sortsOfClaims(await toy(workload, edit))).toEqual(expect.arrayContaining(["time", "host", "message"]));
+test.each(FAULTY)("the claims about a toy for %s that %s are true", async (workload, bug, edit) => {
+  const callsServer = bug !== "uses its own clock";
+  await expectClaims(await toy(workload, edit), ["time", "host", ...(callsServer ? ["message"] : [])]);
 });
 
 test("frames and datagrams are shown as they were sent, and not as the latest operation", async () => {
