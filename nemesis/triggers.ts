@@ -97,6 +97,12 @@ export class Triggers {
   }
 }
 
+/** The same trigger from another time on. One that expires waits as long as before. */
+export function movedTo(when: When, afterUs: number): When {
+  const { beforeUs, afterUs: formerUs = 0 } = when;
+  return { ...when, afterUs, ...(beforeUs !== undefined && { beforeUs: beforeUs + afterUs - formerUs }) };
+}
+
 function addPoint(byName: Map<string, WatchedPoint>, name: string): WatchedPoint {
   const point: WatchedPoint = { watchers: [], isReached: false, ordinals: new Map() };
   byName.set(name, point);

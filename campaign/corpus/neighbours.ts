@@ -6,6 +6,7 @@
  * the script of a directed scenario keeps its times.
  */
 import type { Fault, Plan } from "../../nemesis/index.ts";
+import { movedTo } from "../../nemesis/triggers.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -102,8 +103,8 @@ function shifted(fault: Fault, { byUs = 0, byEvents = 0 }, { startUs, endUs }: F
     const atUs = time(timeOf(fault));
     return { ...fault, atUs, ...(struck && { struck: { ...struck, timeUs: atUs } }) };
   }
-  const afterUs = when.afterUs === undefined ? {} : { afterUs: time(when.afterUs) };
-  const moved = { ...fault, when: { ...when, ...afterUs, count: count(when.count) } };
+  const trigger = when.afterUs === undefined ? when : movedTo(when, time(when.afterUs));
+  const moved = { ...fault, when: { ...trigger, count: count(when.count) } };
   if (struck === undefined) return moved;
   // A fault waits for its recorded time, and would come too late for an event that is earlier today.
   const timeUs = Math.min(struck.timeUs, startUs);

@@ -6,6 +6,7 @@
  * draws, and operations only change their timing: checkers rely on what a workload writes.
  */
 import type { Fault } from "../../nemesis/index.ts";
+import { movedTo } from "../../nemesis/triggers.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import { contextOf, resolvePlan, type WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -49,7 +50,7 @@ function strike(input: WholeInput, context: MutationContext): WholeInput {
   const fault = context.random.pick(drawn);
   const endUs = chaosEndUs(input.settings);
   const atUs = Math.min(Math.max(SETUP_US, context.timeUs + context.random.logarithmic(1, 20_000)), endUs - 1);
-  const time = fault.when === undefined ? { atUs } : { when: { ...fault.when, afterUs: atUs } };
+  const time = fault.when === undefined ? { atUs } : { when: movedTo(fault.when, atUs) };
   return withFaults(input, [...input.plan.faults, { ...fault, ...time, forUs: Math.min(fault.forUs, endUs - atUs) }]);
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { generatePlan } from "../generate.ts";
 import { parsePlan } from "../parse-plan.ts";
-import { Triggers } from "../triggers.ts";
+import { movedTo, Triggers } from "../triggers.ts";
 
 const THEMES = ["chase", "blackouts", "restarts", "churn", "pauses", "failovers"];
 const KINDS = "kill power-loss pause partition reset loss delay duplicate reorder hold disk-slow".split(" ");
@@ -68,6 +68,7 @@ test("a trigger ignores the points from beforeUs on", () => {
     );
   triggers.offer("disk", "sync", { hostName: "n1", number: 1 }, 10);
   expect(fired).toEqual([11]);
+  expect(movedTo({ ...when, beforeUs: 10 }, 20)).toMatchObject({ afterUs: 20, beforeUs: 25 });
   const faults = [{ kind: "kill", hosts: ["n1"], forUs: 1, when: { ...when, beforeUs: 5 } }];
   expect(() => parsePlan({ format: 1, faults }, known)).toThrow('when.beforeUs: is not later than "afterUs"');
 });
