@@ -175,14 +175,15 @@ export const PROGRAMS: { readonly [claim: string]: () => unknown } = {
   },
   "the order of jobs and timers": () =>
     orderOf((say) => {
-      const late = setTimeout(say("late"), 12);
+      // Only a delay that outlasts any stall can be started before shorter ones, and be sure to fire after them.
+      const distant = setTimeout(() => say("too early")(), 600_000);
       queueMicrotask(say("micro"));
       void Promise.resolve().then(say("then"));
       process.nextTick(say("tick"));
       setTimeout(say("first"), 3);
       setTimeout(say("second"), 3);
-      // A stall since its start would otherwise make it due first.
-      late.refresh();
+      setTimeout(() => clearTimeout(distant), 12);
+      setTimeout(say("late"), 12);
     }),
   "timers/promises give values": async () => [
     await timersPromises.setTimeout(2, "a"),
