@@ -50,6 +50,7 @@ export type KvVariant = {
   readonly kinds: readonly FaultKind[];
   readonly settings?: KvSettingsOverride & Partial<typeof KV_FEATURES>;
   readonly intensityPerMille?: number;
+  readonly storms?: boolean;
   readonly plan?: KvScenario["plan"];
   /** For a scenario without features: to call watchRaft, and watch more. */
   readonly watch?: typeof watchFeatures;
@@ -116,6 +117,7 @@ export function kvScenario(variant: KvVariant): Scenario {
       // A member whose disk is empty at a later boot refuses to vote.
       selfQuarantined: ["wipe"],
       intensityPerMille: variant.intensityPerMille ?? 1000,
+      storms: variant.storms ?? false,
       points: {
         message: ["append", "append-reply", "vote", "vote-reply", "snapshot-chunk", "heartbeat"],
         mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],

@@ -59,4 +59,5 @@ export const kvLeaseReads: Scenario = kvScenario({
   },
   features: { hasLeaseReads: true },
   intensityPerMille: 1500,
+  storms: true,
 });
