@@ -117,7 +117,8 @@ async function seedsWith(subject, count, has) {
 }
 
 const hasFault = (isIt) => (input) => input.plan.faults.some(isIt);
-const isRefusing = (input) => input.settings.chaosUs < 20e6 && hasFault(({ refuses }) => refuses)(input);
+const isRefusing = (input) =>
+  input.settings.chaosUs < 20e6 && input.settings.storm === "none" && hasFault(({ refuses }) => refuses)(input);
 
 test.each([
   ["slow-storage", "slow disk", {}, hasFault(({ minUs }) => minUs > 200_000), "saves pile up"],
