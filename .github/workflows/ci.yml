@@ -1,7 +1,6 @@
 name: ci
 on:
   push:
-    branches: [main]
   pull_request:
   workflow_call:
     inputs:
@@ -15,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     # The tests compare Seedbed with Debian's servers, and create namespaces. --init reaps the processes that they kill.
     container: { image: "node:20-bookworm", options: --privileged --init }
-    timeout-minutes: ${{ inputs.all && 360 || 40 }}
+    timeout-minutes: ${{ inputs.all && 360 || 60 }}
     strategy:
       fail-fast: false
       matrix: { shard: [0, 1, 2, 3, 4] }

@@ -1,4 +1,4 @@
-# Every test, and the nightly campaign of docs/guide/corpus-and-nightly.md on the core systems.
+# `.ci/run --all`, and the nightly campaign of docs/guide/corpus-and-nightly.md on the core systems.
 name: nightly
 on:
   schedule: [{ cron: "17 2 * * *" }]

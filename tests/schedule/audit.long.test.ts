@@ -14,7 +14,7 @@ test.each([
   ["a skip fails in CI", "a", "mysql", "a runs", 1, '"a waits" was skipped'],
   ["an allowed skip is named", "a", "mysql go", "a runs", 0, "Without go: 1 skipped in a.test.mjs"],
   ["a test outside the selection is no skip", "a runs", "", "a runs", 0, ""],
-  ["a scheduled name without a test fails", "a runs", "", "renamed", 1, '"renamed" in schedule.tsv selects no test'],
+  ["a scheduled name without a test fails", "a runs", "go", "renamed", 1, '"renamed" in schedule.tsv selects no test'],
 ])("%s", (_, pattern, mayLack, name, code, message) => {
   const cwd = temporaryFolder();
   const entries = JSON.stringify([{ file: "a.test.mjs", needs: ["go"], names: [name] }]);

@@ -1,6 +1,6 @@
 /**
  * A reporter that fails a run of vitest in which no test ran. Where SEEDBED_TEST_MAY_LACK is set, as in `.ci/run`, so
- * do a skipped test and a name in the schedule that selects nothing, unless the file needs something in that list.
+ * do a name in the schedule that selects nothing, and a skipped test unless its file needs something in that list.
  */
 import * as fs from "node:fs";
 import type { Reporter, TestCase, TestModule, TestSpecification, TestSuite, Vitest } from "vitest/node";
@@ -47,14 +47,12 @@ export class Audit implements Reporter {
     const mayLack = process.env["SEEDBED_TEST_MAY_LACK"]?.split(" ");
     if (mayLack === undefined) return [];
     const lacking = needs.filter((need) => mayLack.includes(need));
-    if (lacking.length > 0) {
-      reportLeftOut(`Without ${lacking.join(" and ")}: ${skipped.length} skipped in ${file}`);
-      return [];
-    }
+    if (lacking.length > 0) reportLeftOut(`Without ${lacking.join(" and ")}: ${skipped.length} skipped in ${file}`);
+    const unexpected = lacking.length > 0 ? [] : skipped;
     const declared = [...children.allTests()].map(fullNameOf);
     const unmatched = names.filter((name) => !declared.some((each) => each.includes(name)));
     return [
-      ...skipped.map((name) => `${file}: "${name}" was skipped, and SEEDBED_TEST_MAY_LACK does not allow that.`),
+      ...unexpected.map((name) => `${file}: "${name}" was skipped, and SEEDBED_TEST_MAY_LACK does not allow that.`),
       ...unmatched.map((name) => `${file}: "${name}" in schedule.tsv selects no test.`),
     ];
   }

@@ -2,6 +2,7 @@
 import * as path from "node:path";
 import { parseArgs } from "node:util";
 import { createVitest } from "vitest/node";
+import { runsGuests } from "../../runtime/guests/majors.ts";
 import { reportLeftOut } from "./audit.ts";
 import { type Entry, readSchedule, secondsOnPush, shardOf } from "./schedule.ts";
 
@@ -10,6 +11,7 @@ const { values, positionals: filters } = parseArgs({
   allowPositionals: true,
 });
 const [index, count] = values.shard.split("/").map(Number);
+if (!runsGuests(process.versions.node)) throw new Error(`Node ${process.version} cannot run the tests of guests.`);
 const schedule = readSchedule();
 const vitest = await createVitest("test", { watch: false, project: ["hosting", "others", "long"] });
 try {
@@ -23,7 +25,7 @@ try {
   files.sort((a, b) => (a.entry.file < b.entry.file ? -1 : 1));
   const due = files.filter(({ entry }) => entry.when !== "deferred");
   const own = shardOf(due, ({ entry }) => secondsOnPush(entry), { index, count });
-  if (own.length === 0) throw new Error("No scheduled test file is selected.");
+  if (own.length === 0) throw new Error("No scheduled test file is selected. A deferred file needs --all.");
   reportDeferred(files.map(({ entry }) => entry));
   await vitest.standalone();
   await vitest.runTestSpecifications(
