@@ -134,7 +134,7 @@ const COMMON = {
 export function requireDefinition(workload: string, definition: Definition<never>, own: z.ZodRawShape): void {
   const complain = (path: string, what: string): never => {
     throw new UsageError(
-      `${workload}(): ${path && `${path}: `}${what}\ndocs/simulation/workloads.md lists the fields.`,
+      `${workload}(): ${path && `${path}: `}${what}\ndocs/api/workloads.md lists the fields.`,
     );
   };
   const shape = { ...COMMON, ...own };

@@ -81,3 +81,20 @@ test("only Seedbed's own entries have a small search, not those that a user keep
     fs.rmSync(project, { recursive: true });
   }
 });
+
+test.each([
+  [3, []],
+  [1, [expect.stringContaining("--set storm=chase: the first plans of kv-lease-reads have other faults.")]],
+])("a chosen theme that no plan has is named (%i nodes)", async (nodes, expected) => {
+  const notices: string[] = [];
+  const seeds = { kind: "exact", seeds: numberedSeeds("", 1, 5) } as const;
+  const choice = {
+    scenarios: ["kv-lease-reads"],
+    isAll: false,
+    seeds,
+    settings: { storm: "chase", nodes },
+    kinds: null,
+  };
+  await chooseRuns(choice, null, (text) => notices.push(text));
+  expect(notices.filter((text) => text.includes("storm"))).toEqual(expected);
+});

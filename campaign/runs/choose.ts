@@ -15,6 +15,7 @@ import { corpusRuns, knownRuns } from "../corpus/corpus.ts";
 import { orphansOf } from "../corpus/orphans.ts";
 import { type EpisodeChoice, episodeRuns } from "../summary/episodes.ts";
 import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
+import { checkTheme } from "./given-theme.ts";
 import { directedRuns, narrowToKinds } from "./directed-runs.ts";
 import { realTimeChoice } from "../workers/real-time.ts";
 import { listedSeeds, numberedSeeds, type PlannedRun, planRuns, type RunPlan, type SeedList } from "./run-plan.ts";
@@ -108,6 +109,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
         demand(entry, input(entry, seed), plan.file);
       for (const warning of planWarnings(entry.scenario, plan, choice.settings)) notice(warning);
     }
+  for (const entry of selected) await checkTheme(entry.scenario, seedList, (seed) => input(entry, seed), notice);
   const { corpus, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
   const orphans = isWhole ? await orphansOf(selected) : [];
   const first = [...corpus];

@@ -12,7 +12,7 @@ import { missingPart } from "./optional-parts.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { requireUpgrade, upgradeSchema } from "../upgrade/upgrade-schema.ts";
 
-const SEE = "docs/simulation/scenarios.md lists the fields.";
+const SEE = "docs/api/scenarios.md lists the fields.";
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 
 const text = z.string().min(1);

@@ -1,0 +1,33 @@
+/** A theme that a scenario cannot have gives way to other faults, which must not go unnoticed if the user chose it. */
+import { ScenarioError } from "../../run/definition/scenario-error.ts";
+import { learnTiming } from "../../run/execute.ts";
+import { resolvePlan } from "../../run/resolve.ts";
+import type { RunInput } from "../../run/result.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import type { SeedList } from "./run-plan.ts";
+
+const SEEDS_CHECKED_MAX = 20;
+
+export async function checkTheme(
+  scenario: Scenario,
+  seeds: SeedList,
+  inputOf: (seed: string) => RunInput,
+  notice: (text: string) => void,
+): Promise<void> {
+  if (scenario.faults.storms !== true) return;
+  const theme = inputOf(seeds.at(0)).settings?.["storm"] ?? "none";
+  if (theme === "none") return;
+  const fitted = await learnTiming(scenario);
+  try {
+    for (let i = 0; i < Math.min(seeds.length, SEEDS_CHECKED_MAX); i++)
+      if (resolvePlan(fitted, inputOf(seeds.at(i))).faults.some(({ layer }) => layer === theme)) return;
+  } catch (error) {
+    // The runs report it.
+    if (error instanceof ScenarioError) return;
+    throw error;
+  }
+  notice(
+    `--set storm=${theme}: the first plans of ${scenario.name} have other faults. ` +
+      "docs/simulation/storms.md lists the kinds and hosts that each theme needs.",
+  );
+}
