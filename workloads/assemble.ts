@@ -5,6 +5,7 @@ import { LATENCIES } from "../run/definition/latencies.ts";
 import { linkOf } from "../run/environment.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
+import { FEW_STORMS } from "../run/definition/storm-settings.ts";
 import type { Setting } from "../run/settings.ts";
 import { redisServer } from "../runtime/guests/emulators.ts";
 import { atRest } from "./at-rest.ts";
@@ -17,7 +18,7 @@ import {
   TIMEOUT_US,
   WITHIN_US,
 } from "./definition.ts";
-import { faultsOf, isRedis, type Kills } from "./faults.ts";
+import { faultsOf, isRedis, type Kills, testsOnlyClients } from "./faults.ts";
 import { allowingBacklog, type Loaded, loadSettings } from "./load.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
@@ -65,6 +66,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
   const { server, servers = 1, participants = 3, latency, timeoutUs = TIMEOUT_US, withinUs = WITHIN_US } = definition;
   const { stress = false, hasSilentConnections } = definition;
   const isCluster = !hasServers(definition);
+  const isLibrary = testsOnlyClients(definition);
   const named = typeof servers === "object" && !isCluster ? Object.entries(servers) : null;
   const programOf = (each: Server): ReturnType<typeof serverOf> =>
     serverOf(isRedis(each) && parts.needsNoStorage !== true ? DURABLE_REDIS : each);
@@ -123,7 +125,8 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       acceptsInOrder: ACCEPTS_IN_ORDER,
       // The other workloads observe each call to its end, however late that is.
       ...(parts.scenario.checks && { checksLateAnswers: CHECKS_LATE_ANSWERS }),
-      ...loadSettings(parts),
+      ...(isLibrary && { storm: FEW_STORMS }),
+      ...loadSettings(parts, isLibrary),
       ...(stress && stressSettings(parts)),
       ...parts.scenario.settings,
       ...(latency && { latencyUs: LATENCIES[latency] }),

@@ -133,9 +133,7 @@ const COMMON = {
 /** Throws UsageError for the first mistake. `own` has the fields that only this workload has. */
 export function requireDefinition(workload: string, definition: Definition<never>, own: z.ZodRawShape): void {
   const complain = (path: string, what: string): never => {
-    throw new UsageError(
-      `${workload}(): ${path && `${path}: `}${what}\ndocs/api/workloads.md lists the fields.`,
-    );
+    throw new UsageError(`${workload}(): ${path && `${path}: `}${what}\ndocs/api/workloads.md lists the fields.`);
   };
   const shape = { ...COMMON, ...own };
   const issues = z.strictObject(shape).safeParse(definition).error?.issues ?? [];

@@ -59,6 +59,15 @@ function restartsOf(
   return { isKilled: others.length === 0 || (stress === true && others.length < all.length), others };
 }
 
+/**
+ * Whether all servers are Seedbed's own. A client library has no replicas that mask a single fault and no journal to
+ * fill, and storms and load would displace the conditions and the long turns that its bugs need.
+ */
+export function testsOnlyClients({ server, servers }: Pick<Definition<never>, "server" | "servers">): boolean {
+  const all = typeof servers === "object" ? Object.values(servers) : [server];
+  return all.length > 0 && all.every((each) => isRedis(each) || keepsData(each));
+}
+
 /** Compares paths, because a scenario may have the URL from another copy of the module. */
 export function isRedis(server: Server | undefined): boolean {
   return server instanceof URL && server.href === redisServer.href;

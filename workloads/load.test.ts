@@ -10,6 +10,8 @@ import { shrink } from "../campaign/shrink/shrink.ts";
 import { failureLines } from "../cli/report/failure.ts";
 import { execute, learnTiming, run } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
+import { resolveSettings } from "../run/settings.ts";
+import { redisServer } from "../runtime/guests/emulators.ts";
 import { jsonCodec } from "../systems/kit/json-codec.ts";
 import { queue, uniqueIds } from "./index.ts";
 
@@ -115,4 +117,16 @@ test("a storm's failure shrinks to one fault in a few attempts, and names its th
   expect(failureLines(smallest.details, [], new Chalk({ level: 0 })).at(-1)).toContain(
     "faults: storm (restarts): kill",
   );
+});
+
+test("most runs of a client library are gentle, and most runs of the user's own server are not", () => {
+  const gentleOf = (servers) => {
+    const scenario = uniqueIds({ servers, participant: () => ({ next: () => 1 }) });
+    const drawn = Array.from({ length: 200 }, (_, seed) => resolveSettings(scenario, `${seed}`, {}));
+    return [({ storm }) => storm === "none", ({ loadFactor }) => loadFactor === 1].map(
+      (is) => drawn.filter(is).length > 100,
+    );
+  };
+  expect(gentleOf({ db: redisServer })).toEqual([true, true]);
+  expect(gentleOf({ db: redisServer, api: () => {} })).toEqual([false, false]);
 });

@@ -21,9 +21,12 @@ const QUIET = { runsPerMillion: 100_000, fromShare: 0.25, countMin: 10 };
 const RESERVE = { count: 30, gapUs: 200_000 };
 const VOLLEYS = { lengthMin: 3, lengthMax: 40, countMin: 8 };
 
-export function loadSettings({ loadMax, hasOwnSchedule }: Loaded): SettingsSpec {
+export function loadSettings({ loadMax, hasOwnSchedule }: Loaded, isMostlyLight: boolean): SettingsSpec {
   if (loadMax === undefined) return {};
-  const of = [1, 1, ...[4, 2, 2, 1].map((divisor) => Math.ceil(loadMax / divisor))];
+  const of = [
+    ...Array<number>(isMostlyLight ? 12 : 2).fill(1),
+    ...[4, 2, 2, 1].map((divisor) => Math.ceil(loadMax / divisor)),
+  ];
   const about = "participants work at the same moments, and on one key";
   return {
     loadFactor: { kind: "choice", of, isLoad: true, inOlderRepros: 1, about: "multiplies the number of operations" },

@@ -1,7 +1,7 @@
 /** The settings of a scenario with `faults.storms`. */
 import type { Storm, Theme } from "../../nemesis/storms/storm.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
-import type { Settings, SettingsSpec } from "../settings.ts";
+import type { Setting, Settings, SettingsSpec } from "../settings.ts";
 
 const WEIGHTS: { readonly [name in Theme | "none"]: number } = {
   none: 2,
@@ -13,13 +13,20 @@ const WEIGHTS: { readonly [name in Theme | "none"]: number } = {
   failovers: 2,
 };
 
-export const STORM_SETTINGS: SettingsSpec = {
-  storm: {
+function themeSetting(weights: typeof WEIGHTS): Setting {
+  return {
     kind: "choice",
-    of: Object.entries(WEIGHTS).flatMap(([name, weight]) => Array<string>(weight).fill(name)),
+    of: Object.entries(weights).flatMap(([name, weight]) => Array<string>(weight).fill(name)),
     inOlderRepros: "none",
     about: "the theme that the faults repeat, if the scenario has the kinds and hosts for it",
-  },
+  };
+}
+
+/** The setting `storm` with a theme for only one seed in three. */
+export const FEW_STORMS: Setting = themeSetting({ ...WEIGHTS, none: 38 });
+
+export const STORM_SETTINGS: SettingsSpec = {
+  storm: themeSetting(WEIGHTS),
   hasNoise: {
     kind: "boolean",
     truePerMillion: 500_000,
