@@ -2,13 +2,11 @@
 export type { Definition, GuestFile, Neighbors, Refused, Server, Startable, Survived } from "./definition.ts";
 export type { HolderGuarantee } from "./holder-watch.ts";
 export {
-  type ElectionDefinition,
-  type ElectionFunctions,
-  election,
   type LockDefinition,
   type LockFunctions,
   lock,
 } from "./lock.ts";
+export { type ElectionDefinition, type ElectionFunctions, election } from "./election.ts";
 export { type MembershipDefinition, type MembershipFunctions, membership } from "./membership.ts";
 export {
   type CounterFunctions,
@@ -19,13 +17,15 @@ export {
   keyValue,
   type SetFunctions,
   set,
+  type UniqueIdsDefinition,
+  uniqueIds,
+} from "./models.ts";
+export {
   type TransactionFunctions,
   type TransactionStep,
   type TransactionsDefinition,
   transactions,
-  type UniqueIdsDefinition,
-  uniqueIds,
-} from "./models.ts";
+} from "./transactions.ts";
 export { type PubSubDefinition, type PubSubFunctions, pubSub } from "./pub-sub.ts";
 export { type QueueDefinition, type QueueFunctions, queue } from "./queue.ts";
 export { type RateLimitDefinition, type RateLimitFunctions, rateLimit } from "./rate-limit.ts";

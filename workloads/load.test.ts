@@ -121,7 +121,7 @@ test("a storm's failure shrinks to one fault in a few attempts, and names its th
 
 test("most runs of a client library are gentle, and most runs of the user's own server are not", () => {
   const gentleOf = (servers) => {
-    const scenario = uniqueIds({ servers, participant: () => ({ next: () => 1 }) });
+    const scenario = uniqueIds({ servers, participant: () => ({ generate: () => 1 }) });
     const drawn = Array.from({ length: 200 }, (_, seed) => resolveSettings(scenario, `${seed}`, {}));
     return [({ storm }) => storm === "none", ({ loadFactor }) => loadFactor === 1].map(
       (is) => drawn.filter(is).length > 100,

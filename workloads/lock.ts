@@ -1,11 +1,10 @@
-/** `lock`: participants take turns with a lock or lease. `election`: they choose a leader by themselves. */
+/** `lock`: participants take turns with a lock or lease. */
 import { z } from "zod";
-import type { PlainJson } from "../checkers/history.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { assemble, CHECKS_LATE_ANSWERS, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";
-import { loadOf, spread } from "./load.ts";
+import { loadOf } from "./load.ts";
 import {
   HOLDER_FIELDS,
   HOLDER_SENTENCES,
@@ -17,8 +16,7 @@ import {
 } from "./holder-watch.ts";
 import { lostGrantsGap, noteGrant, noteLateToken, watchLostGrants } from "./lost-grants.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, withNames } from "./names.ts";
-import { type Participant, toJson } from "./participant.ts";
-import { type Poll, type Problem, polled } from "./polling.ts";
+import type { Participant } from "./participant.ts";
 import { TURN_SENTENCES, type TurnBounds, type TurnStep, watchTurns } from "./turn-watch.ts";
 
 const ATTEMPTS = 10;
@@ -210,93 +208,4 @@ function turnTaker<Grant>(
       ? { type: "ok" }
       : { type: "fail", error: "acquire() did not get the lock" };
   };
-}
-
-export type ElectionFunctions = {
-  /** Whether this participant believes that it leads. It is polled. */
-  readonly isLeader: () => Awaitable<boolean>;
-  /** The leader's term or fencing token, an integer. */
-  readonly token?: () => Token;
-  /** The host name of the participant that this one takes for the leader, or null. It is asked after healing. */
-  readonly leader?: () => Awaitable<string | null | undefined>;
-};
-
-export type ElectionDefinition = Definition<ElectionFunctions> & HolderGuarantee;
-
-/** One leader at a time, within `overlapUs`; no term with two leaders; and exactly one leader after healing. */
-export function election(definition: ElectionDefinition): Scenario {
-  return assemble(definition, {
-    workload: "election",
-    fields: HOLDER_FIELDS,
-    signatures: { isLeader: "", "token?": "", "leader??": "" },
-    killsParticipants: true,
-    isSerial: true,
-    invoker: (participant) => {
-      participant.host.spawn("election", () => follow(participant, tickUsOf(definition.overlapUs)));
-      return () => isLeader(participant);
-    },
-    scenario: {
-      title: "one leader at a time",
-      settings: chaosFor(definition?.overlapUs / 2 || 0),
-      operations: spread(5, () => ({ f: "read", value: null })),
-      targets: ["holder"],
-      optionalMonitors: ["fencing-tokens"],
-      watch: (control, context, options) => {
-        const watch = watchHolders(control, context, { ...definition, ...options, permits: 1, name: "one-leader" });
-        const poll = { name: "leader-elected", ask: opinionOf, problemWith };
-        return { ...watch, silently: [polled({ control, context, definition }, poll)] };
-      },
-      sentences: () => HOLDER_SENTENCES,
-    },
-  });
-}
-
-const isLeader: Poll<ElectionFunctions>["ask"] = (participant) => participant.read((each) => each.isLeader(), Boolean);
-
-/** `leader` is absent for a participant without that function. */
-type Opinion = { readonly leads: boolean; readonly leader?: PlainJson };
-
-const opinionOf: Poll<ElectionFunctions>["ask"] = (participant) =>
-  participant.read(async (functions) => {
-    const leads: unknown = await functions.isLeader();
-    if (leads === "refused") return leads;
-    return {
-      leads: Boolean(leads),
-      ...(typeof functions.leader === "function" && { leader: toJson(await functions.leader()) }),
-    };
-  });
-
-function problemWith(answers: ReadonlyMap<string, PlainJson>): Problem | null {
-  const opinions = [...answers].map(([host, opinion]) => ({ host, ...(opinion as Opinion) }));
-  const leaders = opinions.filter(({ leads }) => leads).map(({ host }) => host);
-  if (leaders.length !== 1) {
-    const text = leaders.length === 0 ? "no participant leads." : `${leaders.join(" and ")} lead at the same time.`;
-    return { text, about: leaders, kinds: [leaders.length === 0 ? "no leader" : "several leaders"] };
-  }
-  const wrong = opinions.filter(({ leader }) => leader !== undefined && leader !== leaders[0]);
-  if (wrong[0] === undefined) return null;
-  const { host, leader } = wrong[0];
-  const belief = leader === null ? "knows no leader" : `takes ${JSON.stringify(leader).slice(0, 80)} for the leader`;
-  const kinds = wrong.map((each) => `a participant ${each.leader === null ? "knows no" : "names the wrong"} leader`);
-  return { text: `${host} ${belief}, but ${leaders[0]} leads.`, about: [host, ...leaders], kinds };
-}
-
-async function follow(participant: Participant<ElectionFunctions>, tickUs: number): Promise<void> {
-  const functions = await participant.ready;
-  let last = "lost";
-  const note = (leads: unknown): void => {
-    const token = leads && functions.token ? tokenOf(participant, functions.token()) : undefined;
-    const state = leads ? "holds" : "lost";
-    if (last !== state + (token?.token ?? "")) report(participant, { state, ...token });
-    last = state + (token?.token ?? "");
-  };
-  for (;;) {
-    // The token must be of the same moment. A participant that gives no answer does not act as the leader.
-    const answer = await participant.call(() => {
-      const found = functions.isLeader();
-      return found instanceof Object ? found.then(note) : note(found);
-    });
-    if (answer.type !== "ok") note(false);
-    await participant.host.timers.sleep(tickUs);
-  }
 }
