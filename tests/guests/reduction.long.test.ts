@@ -54,7 +54,7 @@ function programOf(kind: string, seed: number) {
 
 describe.each([
   ["postgres", { server: "postgres", engine: "installed" }, true],
-  ["seedbed", { server: "postgres", engine: "seedbed" }, !IS_SHORT],
+  ["seedbed", { server: "postgres", engine: "seedbed" }, true],
   ["mysql", { server: "mysql" }, has("any-mysql")],
   ["sqlite", undefined, true],
   ["mongodb", { server: "mongodb" }, has("mongodb")],
