@@ -40,6 +40,8 @@ test(`a bank on five nodes keeps its total through ${KILLS} kills, while ranges 
   const bank = await Bank.open(store.transactions);
   const random = new Random("bank", "operator");
   const seen = { ranges: new Map<number, string>(), moves: 0 };
+  // The store also splits and moves by itself, which would hide that it ignores the operator.
+  const granted = new Set<string>();
   let isRunning = true;
   const operate = async (): Promise<void> => {
     const key = wholeKey(PREFIXES.transactions, random.pick(bank.accounts));
@@ -54,8 +56,9 @@ test(`a bank on five nodes keeps its total through ${KILLS} kills, while ranges 
     }
     const holders = ranges.findLast(({ start }) => start <= key)!.members.map(({ node }) => node);
     const others = namesOf(nodes).filter((name) => !holders.includes(name));
-    if (others.length === 0 || random.chance(400_000)) await store.admin.split(key);
-    else await store.admin.move(key, random.pick(holders), random.pick(others));
+    if (others.length === 0 || random.chance(400_000)) {
+      if (await store.admin.split(key)) granted.add("split");
+    } else if (await store.admin.move(key, random.pick(holders), random.pick(others))) granted.add("move");
   };
   const operator = (async () => {
     for (; isRunning; await sleep(500)) await operate().catch(ignoreRangesError);
@@ -74,6 +77,8 @@ test(`a bank on five nodes keeps its total through ${KILLS} kills, while ranges 
       await sleep(victims.below(1_000));
       await node.start();
     }
+    await expect.poll(() => [...granted].sort(), SOON).toEqual(["move", "split"]);
+    await expect.poll(() => seen.ranges.size > 4 && seen.moves > 0, SOON).toBe(true);
   } finally {
     isRunning = false;
   }
