@@ -98,7 +98,7 @@ test("frames and datagrams are shown as they were sent, and not as the latest op
   expect(showLines(recording.outcome, { hosts: ["n1"], types: ["add"], only: [] })).toHaveLength(2);
   const lie = all.find(({ text }) => text.includes("gets {"))!;
   expect(claimsOf([{ ...lie, text: "n1 gets add second from c1" }], recording).at(-1)).toMatchObject({ isTrue: false });
-  expect(await sortsOfClaims(talks)).toContain("delivery");
+  await expectClaims(talks, ["delivery"]);
 });
 
 test("the time of a late reply is not given as that of its request", () => {
