@@ -190,7 +190,7 @@ export type Specification<S extends SettingsSpec = SettingsSpec> = {
     tell: (observation: Observation, label?: string) => void,
   ) => void;
   /**
-   * Judges observations, those of `also` too, in batches, which is faster. They must not be modified after `tell`. A
+   * Checks observations, those of `also` too, in batches, which is faster. They must not be modified after `tell`. A
    * run with a mismatch is executed a second time without batches, so that it ends at the mismatch. Default: false.
    */
   readonly isBatched?: boolean;
@@ -248,7 +248,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly checks: readonly Check<S>[];
   /** The `needsFinal` of the checks that have none. Default: true. */
   readonly checksNeedFinal?: boolean;
-  /** The monitors that may judge nothing in a whole campaign, or true for all. Any other makes it unknown. */
+  /** The monitors that may check nothing in a whole campaign, or true for all. Any other makes it unknown. */
   readonly optionalMonitors?: readonly string[] | true;
   /**
    * What the scenario could test and does not, or only in the runs where the Boolean setting `unless` is true, or the

@@ -40,7 +40,7 @@ export type Limits = {
   /** The time that the final operations may take, in microseconds, besides their `afterUs` pauses. Default: 10 s. */
   readonly finalUsMax?: number;
   /**
-   * How long a run goes on after a deadline has passed, to tell a late recovery from none. It fails in both cases, and
+   * How long a run goes on after a deadline has passed, to see whether it recovers late. It fails in both cases, and
    * what monitors receive in that time changes no verdict. Default: 0, except in ready workloads.
    */
   readonly overtimeUs?: number;

@@ -10,7 +10,7 @@ export type KvOperation =
 
 export type Outcome =
   /**
-   * It happened. `value` is what a get found, null for an absent key and for writes; `result` tells whether a cas
+   * It happened. `value` is what a get found, null for an absent key and for writes; `result` is whether a cas
    * wrote.
    */
   | { readonly type: "ok"; readonly value: string | null; readonly result?: boolean }

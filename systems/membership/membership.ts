@@ -124,7 +124,7 @@ export type Multicast = {
  */
 export type KvContext = Clock;
 
-/** Fields of a value are told apart by kind and name: a set "a" and a register "a" are different fields. */
+/** Fields of a value are identified by kind and name: a set "a" and a register "a" are different fields. */
 export type KvUpdate =
   | { readonly kind: "add" | "remove"; readonly field: string; readonly members: readonly string[] }
   | { readonly kind: "assign"; readonly field: string; readonly value: string }

@@ -62,7 +62,7 @@ export type RaftOptions = {
   readonly hasInstantElection?: boolean;
   /** The first election timeout of this boot, for the one founder that should lead a new group. Default: drawn. */
   readonly firstElectionUs?: number;
-  /** A leader tells followers of a commit at once, instead of with its next append or heartbeat. Default false. */
+  /** A leader notifies followers of a commit at once, instead of with its next append or heartbeat. Default false. */
   readonly hasCommitNotices?: boolean;
   /** A segment of the write-ahead log is closed once it is this long. */
   readonly segmentBytes: number;
