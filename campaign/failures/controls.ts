@@ -3,6 +3,7 @@
  * kind on a more lenient disk. Both point to the set-up more often than to a bug, so a failure is reported only once
  * they are done.
  */
+import { setImmediate } from "node:timers/promises";
 import type { RunInput } from "../../run/result.ts";
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import type { CampaignEvent } from "../campaign-options.ts";
@@ -82,9 +83,11 @@ export class Controls {
   }
 
   async #run(as: RunsAs, input: RunInput): Promise<RunSummary | undefined> {
+    // If this failure ends the campaign, its runner is free after this turn, and has the scenario compiled.
+    await setImmediate();
     const laboratory = new RunnerLaboratory({
       workers: 1,
-      use: "repeats",
+      use: "any",
       ...(this.#signal && { signal: this.#signal }),
     });
     try {

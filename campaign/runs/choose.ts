@@ -109,7 +109,8 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
         demand(entry, input(entry, seed), plan.file);
       for (const warning of planWarnings(entry.scenario, plan, choice.settings)) notice(warning);
     }
-  for (const entry of selected) await checkTheme(entry.scenario, seedList, (seed) => input(entry, seed), notice);
+  for (const entry of selected)
+    await checkTheme(entry.scenario, choice.settings, seedList, (seed) => input(entry, seed), notice);
   const { corpus, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
   const orphans = isWhole ? await orphansOf(selected) : [];
   const first = [...corpus];

@@ -10,13 +10,13 @@ const SEEDS_CHECKED_MAX = 20;
 
 export async function checkTheme(
   scenario: Scenario,
+  settings: RunInput["settings"],
   seeds: SeedList,
   inputOf: (seed: string) => RunInput,
   notice: (text: string) => void,
 ): Promise<void> {
-  if (scenario.faults.storms !== true) return;
-  const theme = inputOf(seeds.at(0)).settings?.["storm"] ?? "none";
-  if (theme === "none") return;
+  const theme = settings?.["storm"] ?? "none";
+  if (scenario.faults.storms !== true || theme === "none") return;
   const fitted = await learnTiming(scenario);
   try {
     for (let i = 0; i < Math.min(seeds.length, SEEDS_CHECKED_MAX); i++)

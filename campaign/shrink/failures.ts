@@ -53,7 +53,7 @@ export async function shrinkFailures(
   const provenance = new Provenance();
   const laboratory = new RunnerLaboratory({
     workers,
-    use: "shrinking",
+    use: "any",
     onRun,
     signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
   });

@@ -24,6 +24,18 @@ test("a runner that was started ahead is ended if it is not needed, or has the w
   expect(started.map(({ killed }) => killed)).toEqual([true, true, false]);
 });
 
+test("a long campaign needs two processes for its seeds, control runs and repeats", async () => {
+  const seeds = { use: "seeds", isLongLived: true };
+  await withSpareRunner(async () => {
+    const used = [seeds, seeds, { use: "any" }, { use: "repeats" }].map((kind) => {
+      const runner = startRunner(kind);
+      releaseRunner(runner, kind);
+      return started.indexOf(runner);
+    });
+    expect(used).toEqual([1, 1, 1, 0]);
+  });
+});
+
 test("a runner of seeds is kept for shrinking, and never repeats a run", async () => {
   await withSpareRunner(async () => {
     const [seeds, repeats] = ["seeds", "repeats"].map((use) => {
@@ -33,8 +45,8 @@ test("a runner of seeds is kept for shrinking, and never repeats a run", async (
     });
     expect(new Set([seeds.pid, repeats.pid, startRunner({}).pid]).size).toBe(3);
     expect(startRunner({ use: "repeats" }).pid).toBe(repeats.pid);
-    expect(startRunner({ use: "shrinking" }).pid).toBe(seeds.pid);
-    releaseRunner(seeds, { use: "shrinking" });
+    expect(startRunner({ use: "any" }).pid).toBe(seeds.pid);
+    releaseRunner(seeds, { use: "any" });
   });
   expect(started.map(({ killed }) => killed)).toEqual([true, false, false]);
 });

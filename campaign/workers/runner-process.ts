@@ -7,9 +7,9 @@ import { spawnRunner } from "../../runtime/spawn.ts";
 
 /**
  * What a runner is used for. A repeat checks that a run has the same digest in another process, so no runner does both
- * seeds and repeats. Shrinking takes any.
+ * seeds and repeats. Shrinking and control runs take any.
  */
-export type Use = "seeds" | "repeats" | "shrinking";
+export type Use = "seeds" | "repeats" | "any";
 
 /** See PoolOptions. */
 type RunnerKind = {
@@ -22,8 +22,10 @@ type RunnerKind = {
 
 const HEAP_MB_MAX = 512;
 
+/** The one that worked last is at the end. */
+const idle: ChildProcess[] = [];
 /** A runner that has done nothing yet has no use. */
-const idle = new Map<ChildProcess, Use | undefined>();
+const uses = new WeakMap<ChildProcess, Use>();
 let campaigns = 0;
 /** Campaigns overlap in this process. They keep no runners, which may have loaded another version of a file. */
 let isShared = false;
@@ -34,7 +36,7 @@ export async function withSpareRunner<T>(work: () => Promise<T>): Promise<T> {
   campaigns++;
   isShared ||= campaigns > 1;
   try {
-    keep(spawn({}), undefined);
+    keep(spawn({}));
     return await work();
   } finally {
     endIdle();
@@ -43,37 +45,36 @@ export async function withSpareRunner<T>(work: () => Promise<T>): Promise<T> {
 }
 
 export function startRunner(kind: RunnerKind): ChildProcess {
-  for (const [child, use] of idle) {
-    if (use !== undefined && use !== kind.use && kind.use !== "shrinking") continue;
-    idle.delete(child);
-    if (isOrdinary(kind) && child.connected) {
-      child.ref();
-      child.channel?.ref();
-      return child;
-    }
-    child.kill("SIGKILL");
-  }
-  return spawn(kind);
+  // The runner that was started ahead lacks the flags for a long life, so it waits for the repeats.
+  const fits = (child: ChildProcess): boolean =>
+    child.connected && (uses.has(child) ? kind.use === "any" || kind.use === uses.get(child) : !kind.isLongLived);
+  const child = isOrdinary(kind) ? idle.findLast(fits) : undefined;
+  if (child === undefined) return spawn(kind);
+  idle.splice(idle.indexOf(child), 1);
+  child.ref();
+  child.channel?.ref();
+  return child;
 }
 
 /** For a runner without a job. */
 export function releaseRunner(child: ChildProcess, kind: RunnerKind): void {
-  if (campaigns > 0 && !isShared && kind.use !== undefined && isOrdinary(kind)) keep(child, kind.use);
-  else child.kill("SIGKILL");
+  if (campaigns > 0 && !isShared && kind.use !== undefined && isOrdinary(kind)) {
+    if (!uses.has(child)) uses.set(child, kind.use === "any" ? "repeats" : kind.use);
+    keep(child);
+  } else child.kill("SIGKILL");
 }
 
 function endIdle(): void {
-  for (const child of idle.keys()) child.kill("SIGKILL");
-  idle.clear();
+  for (const child of idle.splice(0)) child.kill("SIGKILL");
 }
 
-function isOrdinary({ execPath, entry, measurement, isLongLived = false }: RunnerKind): boolean {
-  return !isLongLived && [execPath, entry, measurement].every((each) => each === undefined);
+function isOrdinary({ execPath, entry, measurement }: RunnerKind): boolean {
+  return [execPath, entry, measurement].every((each) => each === undefined);
 }
 
-function keep(child: ChildProcess, use: Use | undefined): void {
+function keep(child: ChildProcess): void {
   child.on("error", () => {});
-  idle.set(child, use);
+  idle.push(child);
   // It must not hide that a user's file waits for nothing (load-file.ts).
   child.unref();
   child.channel?.unref();
