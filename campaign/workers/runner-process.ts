@@ -3,6 +3,7 @@
  * compiles everything again. The first one can load its modules while the parent still plans.
  */
 import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
 import { spawnRunner } from "../../runtime/spawn.ts";
 
 /**
@@ -32,15 +33,15 @@ let isShared = false;
 
 /** Calls `work` with an ordinary runner already starting, for the next pool to take. Then it ends the idle runners. */
 export async function withSpareRunner<T>(work: () => Promise<T>): Promise<T> {
-  endIdle();
+  void endIdle();
   campaigns++;
   isShared ||= campaigns > 1;
   try {
     keep(spawn({}));
     return await work();
   } finally {
-    endIdle();
     if (--campaigns === 0) isShared = false;
+    await endIdle();
   }
 }
 
@@ -64,8 +65,11 @@ export function releaseRunner(child: ChildProcess, kind: RunnerKind): void {
   } else child.kill("SIGKILL");
 }
 
-function endIdle(): void {
-  for (const child of idle.splice(0)) child.kill("SIGKILL");
+/** Waits for their exits, because `time` counts only the children that a process has waited for. */
+async function endIdle(): Promise<void> {
+  const killed = idle.splice(0).filter((child) => child.kill("SIGKILL"));
+  for (const child of killed) child.ref();
+  await Promise.allSettled(killed.map((child) => once(child, "exit")));
 }
 
 function isOrdinary({ execPath, entry, measurement }: RunnerKind): boolean {
