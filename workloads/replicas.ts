@@ -100,7 +100,9 @@ export function replicas(definition: ReplicasDefinition): Scenario {
     problemWith: ({ update, state }) => (update && !state ? "update() needs state(), which shows its result." : null),
     killsParticipants: survivesCrashes,
     bulks: ["add", "remove"].map((f) => (item) => ({ f, value: `b${item}` })),
-    loadMax: 16,
+    // Load is for reaching the compactions of a store. Many libraries merge the whole document in each edit, which takes
+    // quadratic time that no count of events shows.
+    loadMax: survivesCrashes ? 16 : 2,
     invoker: (participant, context) => invoker(participant, context, definition.stress === true),
     scenario: {
       title: "replicas converge, and no acknowledged edit is lost or doubled",
