@@ -115,6 +115,7 @@ export class Run {
     world.hasObservationPoints = isAimed || input.plan.faults.some(({ when }) => when?.on === "observation");
     world.hasCommandPoints = input.plan.faults.some(({ when }) => when?.on === "command");
     world.followsLinux = context.settings["followsLinux"] === true;
+    if (context.settings["followsRedis"] !== true) world.redisSeed = null;
     world.spreadsStalls = context.settings["spreadsStalls"] === true;
     this.undecided = watchUndecided(control, this.#stopEarly);
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);

@@ -57,6 +57,8 @@ export type HostGlobals = {
   readonly followsLinux?: boolean;
   /** False in repros of 0.5.0, whose goroutines stall only at locks, and at one rate for all modules. */
   readonly spreadsStalls?: boolean;
+  /** Decides the Redis emulator's order of keys, in all boots of a run. Null in repros of 0.5.0. */
+  readonly redisSeed?: string | null;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;
 };

@@ -253,6 +253,7 @@ export class SimulatedHost {
       },
       startGuest: (kind) => this.#startGuest(kind),
       followsLinux: this.#world.followsLinux,
+      redisSeed: this.#world.redisSeed,
       spreadsStalls: this.#world.spreadsStalls,
       uncaught: (error) => this.#world.uncaught(this.incarnation, error),
       note: (word) => this.#world.note(word),

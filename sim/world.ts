@@ -146,8 +146,9 @@ export class World implements Kernel {
   /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
   hasObservationPoints = false;
   hasCommandPoints = false;
-  /** Set these two before the first boot. */
+  /** Set these three before the first boot. */
   followsLinux = true;
+  redisSeed: string | null;
   spreadsStalls = true;
   /** Set by the owner of the run: receives all output of programs, as it was written. */
   onPrint: ((stream: "stdout" | "stderr", text: string) => void) | null = null;
@@ -205,6 +206,7 @@ export class World implements Kernel {
   #claim: { readonly handler: string; readonly jobs: number } | null = null;
 
   constructor(options: WorldOptions) {
+    this.redisSeed = options.seed;
     this.#seedText = options.seed;
     this.#seed = hashText(options.seed);
     this.engine = options.engine;

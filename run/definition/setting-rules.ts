@@ -32,4 +32,5 @@ export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
   findsStuck: BOOLEAN,
   followsLinux: BOOLEAN,
   spreadsStalls: BOOLEAN,
+  followsRedis: BOOLEAN,
 };

@@ -33,15 +33,14 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
   }
   const program = programOf(file, rootOf(options), options.replace);
   const tls = WITH_TLS.get(file);
-  const older =
-    file === fileURLToPath(redisServer) ? { ...options, env: { ...options.env, SEEDBED_OLDER_REPRO: "1" } } : options;
-  return (host) =>
-    void bootGuest(
-      tls === undefined ? host : withTls(host, tls),
-      program,
-      current()?.followsLinux ? options : older,
-      "service",
-    );
+  const optionsNow = () => (file === fileURLToPath(redisServer) ? withRedisSettings(options) : options);
+  return (host) => void bootGuest(tls === undefined ? host : withTls(host, tls), program, optionsNow(), "service");
+}
+
+function withRedisSettings(options: GuestOptions): GuestOptions {
+  const { followsLinux = false, redisSeed = null } = current() ?? {};
+  const order = redisSeed === null ? { SEEDBED_FOLLOWS_REDIS: "false" } : { SEEDBED_ORDER_SEED: redisSeed };
+  return { ...options, env: { ...options.env, ...order, SEEDBED_FOLLOWS_LINUX: String(followsLinux) } };
 }
 
 /** What a client that is a guest exports: a function that runs one operation and resolves to its outcome. */

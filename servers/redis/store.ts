@@ -1,7 +1,9 @@
 /** The keys of a Redis server, as one collection for each prefix. Texts hold a byte in each character. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
+import { current } from "../../runtime/guards/kit.ts";
 import type { ServerNode } from "../kind.ts";
+import { STORE_CLIENT } from "./emulator/client.ts";
 import { commandOf } from "./resp.ts";
 import { redisAnswerAt } from "./query.ts";
 import { Line } from "../kit/line.ts";
@@ -46,7 +48,8 @@ export class RedisStore implements Store<Keys> {
   }
 
   async read(): Promise<Keys> {
-    const [info] = await this.#ask([["INFO", "keyspace"]]);
+    const naming = current()?.redisSeed ? [["CLIENT", "SETNAME", STORE_CLIENT]] : [];
+    const [info] = await this.#ask([["INFO", "keyspace"], ...naming]);
     const keys = new Map<string, Key>();
     for (const [, db] of String(info).matchAll(/^db(\d+):/gm)) {
       const names = (

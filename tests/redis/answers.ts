@@ -20,6 +20,12 @@ export function comparable([name, ...args]: readonly string[], answer: Answer): 
   return isRelative && /^:\d/.test(answer) ? `${answer.length - 1} digits` : answer;
 }
 
+/** Sorts the fields of BullMQ's jobs in a line of JSON, because a hash with a long value has no order. */
+export function withSortedJobs(line: string): string {
+  const fieldsOf = (job: string[]) => job.flatMap((name, i) => (i % 2 === 1 ? [`${name} ${job[i + 1]}`] : []));
+  return JSON.stringify(JSON.parse(line), (_, each) => (each.indexOf("$opts") > 0 ? sorted(fieldsOf(each)) : each));
+}
+
 const READS: { readonly [type: string]: readonly string[] } = {
   "+string": ["get"],
   "+hash": ["hgetall"],

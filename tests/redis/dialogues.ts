@@ -18,6 +18,10 @@ export const DIALOGUES: { readonly [name: string]: string } = {
   "transactions are misused": "a exec; a discard; a multi; a multi; a watch k; a exec; a multi; a set k 1; a discard",
   "databases are swapped and flushed": `a set k 1; b select 1; b select 16; a watch k; c swapdb 0 1; a multi; a exec
     b get k; a flushdb; b dbsize; a flushall now; a flushall; b dbsize`,
+  "numbers are out of range": `a zadd z 1e400 m; a zincrby z 1e-400 m; a zadd z 0e5 m; a zcount z 0 1e400; a blpop l 1e30
+    a zunion 1 z weights 1e400; a zrandmember z 5000000000000000000 withscores; a xautoclaim x g c 0 0 count 4000000000000000000`,
+  "unusual options":
+    "a set k v ex 1 ex 5000; a getex k ex 1 px 1; a xgroup create x g $ mkstream; a xgroup setid x g -",
   "a past time expires a key": "a set k 1 pxat 1; a get k; a rpush l x; a pexpireat l 1; a llen l",
   "random members of one": `a sadd t x; a srandmember t -3; a srandmember t; a spop t; a spop t; a hset h f v
     a hrandfield h; a hrandfield h -2 withvalues; a zadd z 1 m; a zrandmember z; a zrandmember z -2 withscores`,

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { COMMANDS } from "../../servers/redis/emulator/commands/index.ts";
 import { Random } from "../../sim/random.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
-import { comparable, contentsOf } from "./answers.ts";
+import { comparable, contentsOf, withSortedJobs } from "./answers.ts";
 import { recordBullmq } from "./bullmq-session.ts";
 import { DIALOGUES } from "./dialogues.ts";
 import { drawCommand, FORMS } from "./grammar.ts";
@@ -151,7 +151,7 @@ test("BullMQ's scripts with their recorded arguments", async () => {
     expect(answers.filter((answer) => answer[0] === "-")).toEqual([]);
     return answers;
   };
-  await expectSame(replay, (line) => line.replace(/\$\d{13}-\d+/g, "an id from the server's clock"));
+  await expectSame(replay, (line) => withSortedJobs(line).replace(/\$\d{13}-\d+/g, "an id from the server's clock"));
 });
 
 test("after a SIGKILL the emulator and redis-server both find the data in the emulator's append-only file", async () => {

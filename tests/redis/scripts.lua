@@ -58,3 +58,15 @@ return {bit.tobit(2^32 + 5), bit.tobit(2.5), bit.bnot(0), bit.band(7, "6", 12), 
 return {bit.lshift(1, 33), bit.rshift(-1, 0), bit.rshift(-1, 4), bit.arshift(-16, 2), bit.rol(2^31, 1), bit.ror(1, 1)}
 return {bit.bswap(0x12345678), bit.tohex(255), bit.tohex(-1, -4), bit.band(1700000000000 * 4096 + 7, 0xfff)}
 return {bit.band({})}
+return cjson.encode({tonumber("100000000", 16), tonumber("-1", 2), tonumber(" 0xfffffffff ", 16), tonumber(("z"):rep(20), 36), tonumber("2", 2)})
+return {("hello"):sub(1, 2^32), ("hello"):sub(2^32), ("hello"):sub(-2^32), {("ab"):byte(1, 2^40)}, {("ab"):find("a", 2^32)}, {("ab"):match("a", 2^32)}}
+return cjson.encode(cjson.decode('{"z":1,"id":2,"7":3,"2":4}'))
+local t = {} for i, s in ipairs({'"\\ud83d"', '"\\ude00"', '007', '+1', '0x1f', '-inf', 'NaN', '.5', '1.', '{1:2}', '"a\nb"', '"1', '1 2', ("["):rep(1001) .. ("]"):rep(1001)}) do local ok, v = pcall(cjson.decode, s) t[i] = ok and tostring(v) end return t
+return {{pcall(setmetatable, _G, {})}, {pcall(rawset, _G, "x", 1)}, {pcall(function() getmetatable(_G).__index = {} end)}, type((loadstring(string.dump(function() end))))}
+local t = {1} t.a, t.b = t, t return {t, pcall(cjson.encode, t)}
+local t = {} for i = 1, 7997 do t[i] = i end return redis.call("rpush", "k", unpack(t))
+return {(pcall(cmsgpack.unpack, ("\1"):rep(9000))), (pcall(cmsgpack.unpack, ("\145"):rep(20000))), (pcall(struct.unpack, ("b"):rep(9000), ("a"):rep(9000)))}
+local t = {} for _, n in ipairs({50, 300, 1000, 5000}) do for i = 1, 90 do redis.call("xadd", n, "maxlen", "~", 10, i, "f", ("v"):rep(n)) t[#t + 1] = redis.call("xlen", n) end end return t
+local t = {} for i = 1, 513 do redis.call("sadd", "s", -i) redis.call("hset", "h", i, 1) redis.call("zadd", "z", 1, i) for _, k in ipairs({"s", "h", "z"}) do t[#t + 1] = redis.call(k .. "scan", k, 0)[1] == "0" end end redis.call("del", "h") return t
+redis.call("sadd", "k", 10, -3, 9) return {redis.call("smembers", "k"), redis.call("sunion", "k", "k"), redis.call("sscan", "k", 0, "count", 1)}
+return {math.random(1e10) > 0, math.random(2^32 + 1), math.random(3.9, 3), math.random() < 1, string.format("%u", 1.7e19)}

@@ -11,8 +11,8 @@ export type Answer = string | Answer[];
 export type Server = { readonly port: number; kill(): Promise<unknown> };
 
 const PROGRAMS = {
-  // At the default of 10 Hz each timeout of a blocking command would take 100 ms. Hashes keep their order in a listpack.
-  redis: ["redis-server", "--bind", "127.0.0.1", "--save", "", "--hz", "500", "--hash-max-listpack-value", "10000"],
+  // At the default of 10 Hz each timeout of a blocking command would take 100 ms.
+  redis: ["redis-server", "--bind", "127.0.0.1", "--save", "", "--hz", "500"],
   emulator: [process.execPath, "runtime/boot.mjs", "servers/redis/emulator/server.ts"],
 };
 

@@ -1,5 +1,6 @@
 /** Published messages: who listens to which channels. */
 import type { Client } from "./client.ts";
+import { inHashOrder } from "./order.ts";
 import { matches } from "./patterns.ts";
 import type { Reply } from "./reply.ts";
 
@@ -18,7 +19,7 @@ export function publish(clients: Iterable<Client>, channel: string, message: str
   const all = [...clients];
   for (const client of all) if (client.channels.has(channel)) send(client, ["message", channel, message]);
   for (const client of all)
-    for (const pattern of client.patterns)
+    for (const pattern of inHashOrder(client.patterns))
       if (matches(pattern, channel)) send(client, ["pmessage", pattern, channel, message]);
   return count;
 }

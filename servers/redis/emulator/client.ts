@@ -5,6 +5,9 @@ import type { Protocol, Reply } from "./reply.ts";
 /** A key as it was when WATCH named it. */
 export type Watched = { readonly database: Database; readonly key: string; readonly wasExpired: boolean };
 
+/** This client gets KEYS and HGETALL in the order of insertion, by which episodes pair generated keys and fields. */
+export const STORE_CLIENT = "seedbed-store";
+
 export class Client {
   readonly id: number;
   /** "host:port" of the other side. */

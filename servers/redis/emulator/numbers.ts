@@ -1,5 +1,6 @@
 /** Numbers as Redis reads and writes them: integers of 64 bits, and doubles with 17 digits. */
 import { RedisError } from "./errors.ts";
+import { IS_OLDER_REPRO } from "./version.ts";
 
 const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/;
 const DECIMAL = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
@@ -54,6 +55,13 @@ export function parseDouble(text: string): number | null {
 export function doubleOf(text: string, error: () => RedisError = notAFloat): number {
   const value = parseDouble(text);
   if (value === null) throw error();
+  return value;
+}
+
+/** Like `doubleOf`, but refuses digits that overflow to infinity or underflow to zero. */
+export function doubleInRangeOf(text: string, error: () => RedisError = notAFloat): number {
+  const value = doubleOf(text, error);
+  if ((value === 0 || !Number.isFinite(value)) && /^[^e]*[1-9]/i.test(text) && !IS_OLDER_REPRO) throw error();
   return value;
 }
 

@@ -45,6 +45,7 @@ export class Redis implements Listener {
   /** Commands inside of commands: those of a transaction or a script. */
   #depth = 0;
   #nowMs = 0;
+  #lastTime = { ms: 0, us: 0 };
   #changes = 0;
   #replicated: Change[number][] = [];
   #changed: { readonly database: Database; readonly key: string }[] = [];
@@ -108,7 +109,7 @@ export class Redis implements Listener {
     const commands = own ?? (this.#changes > before && command.flags.includes("write") ? [words] : []);
     // What its own commands did has been noted already.
     if (command.flags.includes("write"))
-      this.#replicated.push(...commands.map((each) => ({ database: database.index, command: each })));
+      for (const each of commands) this.#replicated.push({ database: database.index, command: each });
     return reply;
   }
 
@@ -143,6 +144,14 @@ export class Redis implements Listener {
 
   nowMs(): number {
     return this.isLoading ? -Infinity : this.#nowMs;
+  }
+
+  /** Simulated commands take no time, but real ones do: readings increase unless the clock is set back. */
+  readTimeUs(): number {
+    const [ms, last] = [this.#nowMs, this.#lastTime];
+    const us = ms * 1000 + (Math.round((performance.timeOrigin + performance.now()) * 1000) % 1000);
+    this.#lastTime = { ms, us: ms < last.ms ? us : Math.max(us, last.us + 1) };
+    return this.#lastTime.us;
   }
 
   /** Has the clients that block on a key try again after this command. */

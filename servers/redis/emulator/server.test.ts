@@ -3,6 +3,7 @@ import { guest, redisServer } from "../../index.ts";
 import { simulate } from "../../../runtime/guests/run.fixture.ts";
 import type { Control } from "../../../sim/control.ts";
 import type { Program } from "../../../sim/host.ts";
+import { commandOf } from "../resp.ts";
 
 /** What a client that counts is told: first for 1.25 s, then by a server that has lost its power and is back. */
 async function countOver(appendfsync: string, seed: string): Promise<{ before: string[]; after: string[] }> {
@@ -60,17 +61,52 @@ test("a command whose name is damaged begins the corrupt tail", async () => {
   expect(lines.filter((line) => line.startsWith(":"))).toEqual([":1", ":3"]);
 });
 
-test.each([
-  [true, "+OK"],
-  [false, "-ERR unknown subcommand 'SETINFO'. Try CLIENT HELP."],
-])("CLIENT SETINFO is accepted, except in older repros: %s", async (followsLinux, expected) => {
+/** Sends a command every 50 ms, and returns the words of the last reply. A restart applies the settings. */
+async function ask(commands: string[], { seed = "1", boots = 2, followsLinux = true, followsRedis = true } = {}) {
   let reply = "";
   const client: Program = async ({ net, timers }) => {
-    await timers.sleep(100_000);
-    const onData = (bytes: Uint8Array): void => void (reply += Buffer.from(bytes));
-    const connection = await net.connect({ host: "n1", port: 6379 }, () => ({ onData }));
-    connection.write(Buffer.from("CLIENT SETINFO LIB-NAME mine\r\n"));
+    for (const command of commands) {
+      await timers.sleep(50_000);
+      reply = "";
+      const onData = (bytes: Uint8Array): void => void (reply += Buffer.from(bytes));
+      (await net.connect({ host: "n1", port: 6379 }, () => ({ onData }))).write(Buffer.from(`${command}\r\n`));
+    }
   };
-  await simulate({ n1: guest(redisServer), c1: client }, (control) => control.run(500_000), { followsLinux });
-  expect(reply).toBe(`${expected}\r\n`);
+  const script = async (control: Control): Promise<void> => {
+    if (!followsRedis) control.world.redisSeed = null;
+    for (let boot = 1; boot < boots; boot++) {
+      control.kill("n1");
+      control.boot("n1", true);
+      await control.run(1_000);
+    }
+    await control.run(1_000_000);
+  };
+  await simulate({ n1: guest(redisServer), c1: client }, script, { seed, followsLinux });
+  return reply.replace(/[*$]\d+\r\n|\r\n$/g, "").replaceAll("\r\n", " ");
+}
+
+const MEMBERS = ["SADD s a b c d e f g h", "SMEMBERS s"];
+/** Counts the keys that stay and are found, while the others grow in number and then go. */
+const SCAN = `local seen, found, pages, cursor = {}, 0, 0, 0 for i = 1, 200 do redis.call('set', 'k' .. i, 1) end
+  repeat local page = redis.call('scan', cursor, 'match', 'k*') cursor, pages = page[1], pages + 1
+    for _, key in ipairs(page[2]) do found = found + (seen[key] or 1) seen[key] = 0 end
+    for i = 1, 400 do if pages % 2 == 0 then redis.call('del', i) else redis.call('set', i, 1) end end
+  until cursor == '0' return {found, pages}`;
+
+test.each([
+  ["CLIENT SETINFO", "followsLinux", ["CLIENT SETINFO LIB-NAME mine"], /^\+OK$/, /^-ERR unknown subcommand 'SETINFO'/],
+  ["a scan", "followsRedis", [commandOf(["EVAL", SCAN, "0"])], /^:200 :\d\d$/, /^:200 :1$/],
+  ["a set", "followsRedis", MEMBERS, /^(?!a b c)[a-h ]{15}$/, /^a b c d e f g h$/],
+  ["TIME", "followsRedis", ["TIME\r\nTIME"], /^(\d+ \d+) (?!\1)/, /^(\d+ \d*0) \1$/],
+  ["expiry under load", "followsRedis", ["SET k v PX 10", "PING", "PING", "DBSIZE"], /:0/, /:1/],
+  ["a cyclic reply", "followsRedis", ["EVAL ARGV[1]=ARGV;return(ARGV) 0"], /stack limit/, /^\$-1$/],
+])("%s is as in Redis, except in repros without %s", async (_, setting, commands, expected, older) => {
+  expect(await ask(commands)).toMatch(expected);
+  expect(await ask(commands, { [setting]: false })).toMatch(older);
+});
+
+test("orders depend on the seed and not on the boot, and the store of episodes gets that of insertion", async () => {
+  expect(await ask(MEMBERS, { seed: "2" })).not.toBe(await ask(MEMBERS));
+  expect(await ask(MEMBERS, { boots: 3 })).toBe(await ask(MEMBERS));
+  expect(await ask(["MSET a 1 b 1 c 1 d 1", "CLIENT SETNAME seedbed-store\r\nKEYS *"])).toBe("+OK a b c d");
 });

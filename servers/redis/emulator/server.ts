@@ -13,7 +13,7 @@ import { Redis } from "./redis.ts";
 import { encode, errorReply, type Reply } from "./reply.ts";
 import { RequestReader } from "./requests.ts";
 import { RedisError } from "./errors.ts";
-import { VERSION } from "./version.ts";
+import { IS_OLDER_REPRO, VERSION } from "./version.ts";
 
 const log = (line: string): void => console.log(line);
 const options = readOptions();
@@ -42,7 +42,8 @@ const redis = new Redis({
   onTimeToLive,
   onExpire,
   // Set for repros of 0.4.0, whose clients got errors for these.
-  lacks: process.env["SEEDBED_OLDER_REPRO"] ? ["client|setinfo", "client|no-evict", "client|no-touch"] : [],
+  lacks:
+    process.env["SEEDBED_FOLLOWS_LINUX"] === "false" ? ["client|setinfo", "client|no-evict", "client|no-touch"] : [],
 });
 const file = options.appendonly === "yes" ? load() : null;
 
@@ -111,6 +112,7 @@ function settle(): void {
 }
 
 let timer: NodeJS.Timeout | null = null;
+let tickedMs = 0;
 
 function schedule(): void {
   const hasWork = file?.isBehind === true || redis.databases.some(({ volatileSize }) => volatileSize > 0);
@@ -122,6 +124,7 @@ function schedule(): void {
 
 function tick(): void {
   redis.tick();
+  tickedMs = redis.nowMs();
   settle();
 }
 
@@ -176,7 +179,9 @@ function serve(socket: Socket): void {
   socket.on("data", (chunk) => {
     reader.push(String(chunk));
     run();
-    settle();
+    // Each command postpones the timer, so a busy server does that work here.
+    if (Math.abs(redis.nowMs() - tickedMs) >= TICK_MS && !IS_OLDER_REPRO) tick();
+    else settle();
   });
 }
 

@@ -1,6 +1,7 @@
 /** Arguments that several families of commands read in the same way. */
 import { RedisError, syntaxError, wrongArity } from "../errors.ts";
 import { doubleOf, integerOf, parseInteger } from "../numbers.ts";
+import { IS_OLDER_REPRO } from "../version.ts";
 
 /** `name` is the command that an odd number of arguments is reported for. */
 export function pairsOf(args: readonly string[], name: string): (readonly [string, string])[] {
@@ -15,10 +16,10 @@ export function keywordOf<const T extends string>(text: string | undefined, keyw
   return found;
 }
 
-/** An integer from `min` on; anything else is answered with the message. */
-export function integerFrom(min: number, text: string, message: string): number {
+/** An integer from `min` on and below `end`; anything else is answered with the message. */
+export function integerFrom(min: number, text: string, message: string, end: number = Infinity): number {
   const value = parseInteger(text);
-  if (value === null || value < min) throw new RedisError(`ERR ${message}`);
+  if (value === null || value < min || (value >= end && !IS_OLDER_REPRO)) throw new RedisError(`ERR ${message}`);
   return value;
 }
 
@@ -34,7 +35,8 @@ export function indexRangeOf(from: string, to: string): (length: number) => [num
 /** The timeout of a blocking command, given in seconds. */
 export function timeoutMsOf(text: string): number {
   const seconds = doubleOf(text, () => new RedisError("ERR timeout is not a float or out of range"));
-  if (seconds < 0) throw new RedisError("ERR timeout is negative");
+  // Milliseconds beyond 64 bits wrap around in Redis.
+  if (seconds < 0 || (seconds * 1000 >= 2 ** 63 && !IS_OLDER_REPRO)) throw new RedisError("ERR timeout is negative");
   return Math.ceil(seconds * 1000);
 }
 

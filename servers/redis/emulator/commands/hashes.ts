@@ -1,8 +1,10 @@
-/** Hashes. Fields keep the order of their insertion, as in a small hash of Redis. */
+/** Hashes. Only a small one keeps its fields in the order of their insertion. */
+import { STORE_CLIENT } from "../client.ts";
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError } from "../errors.ts";
 import { addLongDoubles } from "../long-double.ts";
 import { addIntegers, doubleOf, parseBigInteger, parseDouble } from "../numbers.ts";
+import { inCompactOrder, inHashOrder } from "../order.ts";
 import { OK } from "../reply.ts";
 import { pairsOf } from "./arguments.ts";
 import { scanMembers } from "./keys.ts";
@@ -20,9 +22,9 @@ export const HASHES: Commands = {
   ),
   hget: reads(3, ({ db }, [key, field]) => db.view("hash", key!).get(field!) ?? null),
   hmget: reads(-3, ({ db }, [key, ...fields]) => fields.map((field) => db.view("hash", key!).get(field) ?? null)),
-  hgetall: reads(2, ({ db }, [key]) => ({ kind: "map", pairs: [...db.view("hash", key!)] })),
-  hkeys: reads(2, ({ db }, [key]) => [...db.view("hash", key!).keys()]),
-  hvals: reads(2, ({ db }, [key]) => [...db.view("hash", key!).values()]),
+  hgetall: reads(2, (call, [key]) => ({ kind: "map", pairs: listed(call, key!) })),
+  hkeys: reads(2, (call, [key]) => listed(call, key!).map(([field]) => field)),
+  hvals: reads(2, (call, [key]) => listed(call, key!).map(([, value]) => value)),
   hlen: reads(2, ({ db }, [key]) => db.view("hash", key!).size),
   hexists: reads(3, ({ db }, [key, field]) => Number(db.view("hash", key!).has(field!))),
   hstrlen: reads(3, ({ db }, [key, field]) => db.view("hash", key!).get(field!)?.length ?? 0),
@@ -45,8 +47,13 @@ export const HASHES: Commands = {
     return sum;
   }),
   hrandfield: reads(-2, ({ db }, [key, ...rest]) => samplePairs(rest, "withvalues", () => db.view("hash", key!))),
-  hscan: reads(-3, ({ db }, [key, ...rest]) => scanMembers(rest, () => [...db.view("hash", key!)])),
+  hscan: reads(-3, ({ db }, [key, ...rest]) => scanMembers("hash", rest, () => [...db.view("hash", key!)])),
 };
+
+function listed({ db, client }: Call, key: string): [string, string][] {
+  const pairs = [...db.view("hash", key)];
+  return client.name === STORE_CLIENT ? pairs : (inCompactOrder("hash", pairs) ?? inHashOrder(pairs));
+}
 
 /** Returns how many of the fields are new. */
 function put({ db }: Call, key: string, pairs: readonly (readonly [string, string])[]): number {

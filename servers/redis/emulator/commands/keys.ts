@@ -1,8 +1,10 @@
 /** What works on keys of every type. */
+import { STORE_CLIENT } from "../client.ts";
 import { type Call, type Commands, reads, writes } from "../command.ts";
-import { type Type, typeOf, type Value } from "../database.ts";
+import { typeOf, type Value } from "../database.ts";
 import { noSuchKey, RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
+import { inCompactOrder, inHashOrder, pageOf, type Row } from "../order.ts";
 import { matches } from "../patterns.ts";
 import { OK, type Reply } from "../reply.ts";
 import { SortedSet } from "../sorted-set.ts";
@@ -47,7 +49,10 @@ export const KEYS: Commands = {
     db.expireAt(key!, null);
     return 1;
   }),
-  keys: reads(2, ({ db }, [pattern]) => db.keys().filter((key) => matches(pattern!, key))),
+  keys: reads(2, ({ db, client }, [pattern]) => {
+    const keys = db.keys().filter((key) => matches(pattern!, key));
+    return client.name === STORE_CLIENT ? keys : inHashOrder(keys);
+  }),
   randomkey: reads(1, ({ db }) => {
     const keys = db.keys();
     return keys[Math.floor(Math.random() * keys.length)] ?? null;
@@ -77,10 +82,11 @@ export const KEYS: Commands = {
     return 1;
   }),
   scan: reads(-2, ({ db }, [cursor, ...options]) => {
-    cursorOf(cursor!);
-    const { pattern, type } = scanOptions(options, ["type"]);
-    const keys = db.keys().filter((key) => pattern === null || matches(pattern, key));
-    return ["0", type === null ? keys : keys.filter((key) => typeOf(db.get(key)!) === type)]; // it is there
+    const [start, { pattern, type, count }] = [cursorOf(cursor!), scanOptions(options, ["type"])];
+    const rows = db.keys().map((key): Row => [key]);
+    const [next, page] = pageOf(rows, start, count);
+    const keys = page.flat().filter((key) => pattern === null || matches(pattern, key));
+    return [String(next), type === null ? keys : keys.filter((key) => typeOf(db.get(key)!) === type)]; // it is there
   }),
 };
 
@@ -151,31 +157,30 @@ function cloneOf(value: Value): Value {
   return value instanceof SortedSet ? SortedSet.from(value.ordered) : value.clone();
 }
 
-/** HSCAN, SSCAN and ZSCAN. Each row is a member, and perhaps its value. */
-export function scanMembers([cursor, ...options]: readonly string[], find: () => readonly string[][]): Reply {
-  cursorOf(cursor!);
-  const rows = find();
+/** HSCAN, SSCAN and ZSCAN. A compact collection is one page, unless it has shrunk to that size during the scan. */
+export function scanMembers(kind: "set" | "hash" | "zset", args: readonly string[], find: () => Row[]): Reply {
+  const [start, rows] = [cursorOf(args[0]!), find()];
   if (rows.length === 0) return ["0", []];
-  const { pattern } = scanOptions(options);
-  return ["0", rows.filter(([member]) => matches(pattern ?? "*", member!)).flat()];
+  const { pattern, count } = scanOptions(args.slice(1));
+  const whole = start === 0 ? inCompactOrder(kind, rows) : null;
+  const [next, page] = whole === null ? pageOf(rows, start, count) : [0, whole];
+  return [String(next), page.filter(([member]) => matches(pattern ?? "*", member)).flat()];
 }
 
-/** All is given at once, so that the only cursor is 0; clients go on with whatever other one they have. */
-function cursorOf(text: string): void {
+function cursorOf(text: string): number {
   if (!/^(?:[+-]?\d+)?$/.test(text)) throw new RedisError("ERR invalid cursor");
+  return Number(text) >>> 0;
 }
 
-type ScanOptions = { readonly pattern: string | null; readonly type: Type | string | null };
-
-function scanOptions(options: readonly string[], more: readonly string[] = []): ScanOptions {
-  const found = { pattern: null as string | null, type: null as string | null };
+function scanOptions(options: readonly string[], more: readonly string[] = []) {
+  const found = { pattern: null as string | null, type: null as string | null, count: 10 };
   for (let i = 0; i < options.length; i += 2) {
     const [name, value] = [options[i]!.toLowerCase(), options[i + 1]];
     if (value === undefined) throw syntaxError();
     if (name === "match") found.pattern = value;
     else if (name === "type" && more.includes(name)) found.type = value.toLowerCase();
-    else if (name !== "count") throw syntaxError();
-    else if (integerOf(value) < 1) throw syntaxError();
+    else if (name === "count" && integerOf(value) >= 1) found.count = integerOf(value);
+    else throw syntaxError();
   }
   return found;
 }

@@ -2,6 +2,7 @@
 import { publish } from "../channels.ts";
 import { type Call, type Commands, reads } from "../command.ts";
 import { badSubcommand } from "../errors.ts";
+import { inHashOrder } from "../order.ts";
 import { matches } from "../patterns.ts";
 import type { Reply } from "../reply.ts";
 
@@ -13,7 +14,7 @@ export const PUBLISHING: Commands = {
   publish: reads(3, ({ redis }, [channel, message]) => publish(redis.clients, channel!, message!)),
   "pubsub|channels": reads(-2, (call, [pattern = "*", extra]) => {
     if (extra !== undefined) throw badSubcommand("PUBSUB", "channels");
-    return [...new Set(subscriptions(call, "channels"))].filter((channel) => matches(pattern, channel));
+    return inHashOrder(new Set(subscriptions(call, "channels"))).filter((channel) => matches(pattern, channel));
   }),
   "pubsub|numpat": reads(2, (call) => new Set(subscriptions(call, "patterns")).size),
   "pubsub|numsub": reads(-2, (call, channels) =>
@@ -28,7 +29,7 @@ function subscriptions({ redis }: Call, kind: Kind): string[] {
 function subscribing(kind: Kind, prefix: string): Commands {
   const command = (name: string, arity: number, change: "add" | "delete"): Commands => {
     const run = ({ client }: Call, given: readonly string[]): Reply => {
-      const names = given.length > 0 ? given : [...client[kind]];
+      const names = given.length > 0 ? given : inHashOrder(client[kind]);
       const replies = (names.length > 0 ? names : [null]).map((each): Reply => {
         if (each !== null) client[kind][change](each);
         return { kind: "push", items: [name, each, client.channels.size + client.patterns.size] };

@@ -2,6 +2,7 @@
 import { RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
 import type { Reply } from "../reply.ts";
+import { integerFrom } from "./arguments.ts";
 
 const REPEATED_MAX = 1_000_000;
 
@@ -27,6 +28,7 @@ export function samplePairs(
   if (size === undefined) return sample(find(), 1)[0]?.[0] ?? null;
   const count = integerOf(size);
   if (rest.length > 0 && rest.join(" ").toLowerCase() !== keyword) throw syntaxError();
+  if (rest.length > 0) integerFrom(-Infinity, size, "value is out of range", 2 ** 62);
   const pairs = sample(find(), count);
   return rest.length > 0 ? { kind: "pairs", pairs } : pairs.map(([name]) => name);
 }

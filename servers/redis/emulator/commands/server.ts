@@ -3,9 +3,10 @@ import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
 import { parseSetting } from "../options.ts";
+import { inHashOrder } from "../order.ts";
 import { matches } from "../patterns.ts";
 import { OK, type Reply } from "../reply.ts";
-import { VERSION } from "../version.ts";
+import { IS_OLDER_REPRO, VERSION } from "../version.ts";
 
 /** Settings that clients ask for, and that are always so. */
 const FACTS: { readonly [name: string]: string } = {
@@ -26,7 +27,10 @@ export const SERVER: Commands = {
     if (first !== second) first.swapWith(second);
     return OK;
   }),
-  time: reads(1, ({ nowMs }) => [String(Math.floor(nowMs / 1000)), String((nowMs % 1000) * 1000)]),
+  time: reads(1, ({ redis, nowMs }) => {
+    const us = IS_OLDER_REPRO ? nowMs * 1000 : redis.readTimeUs();
+    return [String(Math.floor(us / 1_000_000)), String(us % 1_000_000)];
+  }),
   info: reads(-1, info),
   role: reads(1, () => ["master", 0, []]),
   "config|get": reads(
@@ -34,7 +38,7 @@ export const SERVER: Commands = {
     ({ redis }, patterns) => {
       const all = Object.entries({ ...FACTS, ...redis.options });
       const asked = all.filter(([name]) => patterns.some((pattern) => matches(pattern.toLowerCase(), name)));
-      return { kind: "map", pairs: asked.map(([name, value]) => [name, String(value)] as const) };
+      return { kind: "map", pairs: inHashOrder(asked.map(([name, value]) => [name, String(value)] as const)) };
     },
     "noscript",
   ),

@@ -1,7 +1,8 @@
-/** Sets. Redis promises no order of their members; here it is that of insertion. */
+/** Sets, listed as order.ts says. */
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
+import { inCompactOrder, inHashOrder, type Row } from "../order.ts";
 import type { Reply } from "../reply.ts";
 import { countOf, integerFrom } from "./arguments.ts";
 import { scanMembers } from "./keys.ts";
@@ -14,7 +15,7 @@ export const SETS: Commands = {
   sadd: writes(-3, (call, [key, ...members]) => add(call, key!, members)),
   srem: writes(-3, ({ db }, [key, ...members]) => db.deleteMembers("set", key!, members)),
   scard: reads(2, ({ db }, [key]) => db.view("set", key!).size),
-  smembers: reads(2, ({ db }, [key]) => ({ kind: "set", items: [...db.view("set", key!)] })),
+  smembers: reads(2, ({ db }, [key]) => listed(db.view("set", key!))),
   sismember: reads(3, ({ db }, [key, member]) => Number(db.view("set", key!).has(member!))),
   smismember: reads(-3, ({ db }, [key, ...members]) => members.map((each) => Number(db.view("set", key!).has(each)))),
   smove: writes(4, (call, [from, to, member]) => {
@@ -38,9 +39,7 @@ export const SETS: Commands = {
     const items = sample(db.view("set", key!), count);
     return size === undefined ? (items[0] ?? null) : items;
   }),
-  sscan: reads(-3, ({ db }, [key, ...rest]) =>
-    scanMembers(rest, () => [...db.view("set", key!)].map((each) => [each])),
-  ),
+  sscan: reads(-3, ({ db }, [key, ...rest]) => scanMembers("set", rest, () => rowsOf(db.view("set", key!)))),
   sintercard: reads(-3, intersectionSize),
   ...combining("union"),
   ...combining("inter"),
@@ -56,9 +55,15 @@ export function combine(how: Combination, all: readonly Members[]): string[] {
 
 const setsAt = ({ db }: Call, keys: readonly string[]): Members[] => keys.map((key) => db.view("set", key));
 
+const rowsOf = (members: Iterable<string>): Row[] => [...members].map((member) => [member]);
+
+function listed(members: Iterable<string>): Reply {
+  return { kind: "set", items: inCompactOrder("set", rowsOf(members))?.flat() ?? inHashOrder(members) };
+}
+
 function combining(how: Combination): Commands {
   return {
-    [`s${how}`]: reads(-2, (call, keys) => ({ kind: "set", items: combine(how, setsAt(call, keys)) })),
+    [`s${how}`]: reads(-2, (call, keys) => listed(combine(how, setsAt(call, keys)))),
     [`s${how}store`]: writes(-3, (call, [target, ...keys]) =>
       call.db.store(target!, new Set(combine(how, setsAt(call, keys)))),
     ),

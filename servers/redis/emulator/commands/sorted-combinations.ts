@@ -1,7 +1,7 @@
 /** Unions, intersections and differences of sorted sets. A plain set counts as one whose scores are 1. */
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
-import { doubleOf, integerOf } from "../numbers.ts";
+import { doubleInRangeOf, integerOf } from "../numbers.ts";
 import { SortedSet } from "../sorted-set.ts";
 import { integerFrom, keywordOf } from "./arguments.ts";
 import { type Combination, combine } from "./sets.ts";
@@ -53,7 +53,7 @@ function evaluate(call: Call, [size, ...rest]: readonly string[], how: Combinati
     if (word === "weights" && isWeighted && rest.length >= count)
       weights = rest
         .splice(0, count)
-        .map((text) => doubleOf(text, () => new RedisError("ERR weight value is not a float")));
+        .map((text) => doubleInRangeOf(text, () => new RedisError("ERR weight value is not a float")));
     else if (word === "aggregate" && isWeighted) aggregate = AGGREGATES[keywordOf(rest.shift(), ["sum", "min", "max"])];
     else if (word === "withscores" && suffix === "") hasScores = true;
     else if (word === "limit" && suffix === "card" && rest.length > 0)

@@ -1,7 +1,7 @@
 /** Sorted sets: single members, and taking from the ends. */
 import { type Call, type Command, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
-import { doubleOf, formatDouble } from "../numbers.ts";
+import { doubleInRangeOf, formatDouble } from "../numbers.ts";
 import { double, type Reply } from "../reply.ts";
 import type { Scored } from "../sorted-set.ts";
 import { countOf, multiPopOf, pairsOf, timeoutMsOf } from "./arguments.ts";
@@ -27,11 +27,10 @@ export const SORTED_SETS: Commands = {
   zrandmember: reads(-2, ({ db }, [key, ...rest]) =>
     samplePairs(rest, "withscores", () => db.view("zset", key!).ordered.map(pairOf)),
   ),
-  zscan: reads(-3, ({ db }, [key, ...rest]) =>
-    scanMembers(rest, () => db.view("zset", key!).ordered.map(({ member, score }) => [member, formatDouble(score)])),
-  ),
+  zscan: reads(-3, ({ db }, [key, ...rest]) => scanMembers("zset", rest, () => db.view("zset", key!).ordered.map(row))),
 };
 
+const row = ({ member, score }: Scored): [string, string] => [member, formatDouble(score)];
 const pairOf = ({ member, score }: Scored): [string, Reply] => [member, double(score)];
 
 export const membersOf = (items: readonly Scored[]): string[] => items.map(({ member }) => member);
@@ -71,7 +70,7 @@ function takeFlags(args: string[]): ReadonlySet<string> {
 
 function add({ db }: Call, [key, ...rest]: readonly string[]): Reply {
   const flags = takeFlags(rest);
-  const items = pairsOf(rest, "zadd").map(([score, member]) => ({ member, given: doubleOf(score) }));
+  const items = pairsOf(rest, "zadd").map(([score, member]) => ({ member, given: doubleInRangeOf(score) }));
   let count = 0;
   let last: Reply = null;
   for (const { member, given } of items) {

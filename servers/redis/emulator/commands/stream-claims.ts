@@ -64,7 +64,8 @@ function claimIdle(call: Call, [key, name, consumer, idle, start, ...rest]: read
   while (rest.length > 0) {
     const word = rest.shift()!.toLowerCase();
     if (word === "justid") claim.isIdOnly = true;
-    else if (word === "count" && rest.length > 0) countMax = integerFrom(1, rest.shift()!, "COUNT must be > 0");
+    else if (word === "count" && rest.length > 0)
+      countMax = integerFrom(1, rest.shift()!, "COUNT must be > 0", 2 ** 59);
     else throw syntaxError();
   }
   const place = requireGroup(call, key!, name!);

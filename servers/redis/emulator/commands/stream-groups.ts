@@ -13,6 +13,7 @@ import {
   type Stream,
   type StreamId,
 } from "../stream.ts";
+import { IS_OLDER_REPRO } from "../version.ts";
 
 /** A group together with where it is. */
 export type GroupPlace = {
@@ -31,7 +32,8 @@ export const STREAM_GROUPS: Commands = {
     return 1;
   }),
   "xgroup|setid": changing("setid", -5, ({ stream, group }, id) => {
-    group.lastId = id === "$" ? stream.lastId : idOf(id);
+    if (/^[-+]$/.test(id) && !IS_OLDER_REPRO) group.lastId = boundOf(id, "start");
+    else group.lastId = id === "$" ? stream.lastId : idOf(id);
     return OK;
   }),
   "xgroup|createconsumer": changing("createconsumer", 5, ({ group: { consumers } }, consumer) => {

@@ -4,11 +4,13 @@ import { RedisError, syntaxError, wrongArity } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
 import { NO_ARRAY, type Reply } from "../reply.ts";
 import { boundOf, formatId, ID_MAX, idOf, type Stream, type StreamId } from "../stream.ts";
+import { IS_OLDER_REPRO } from "../version.ts";
 
 type Options = { lengthMax?: number; idMin?: StreamId; isRough?: boolean; limit?: number; mustExist?: boolean };
 
-/** Trimming with "~" removes only whole nodes, which hold this many small entries (stream-node-max-entries). */
+/** Trimming with "~" removes only whole nodes, which have these limits (stream-node-max-entries and -bytes). */
 const NODE_ENTRIES = 100;
+const NODE_BYTES = IS_OLDER_REPRO ? Infinity : 4096;
 
 export const STREAMS: Commands = {
   xadd: writes(-5, add),
@@ -72,9 +74,21 @@ function trim(stream: Stream, { lengthMax = Infinity, idMin, isRough, limit = 10
   const { entries } = stream;
   let count = idMin === undefined ? Math.max(0, entries.size - lengthMax) : stream.idsBetween(0n, idMin - 1n).length;
   if (isRough) count = Math.min(count, limit || Infinity);
-  if (isRough && count < entries.size) count -= count % NODE_ENTRIES;
+  if (isRough && count < entries.size) count = inWholeNodes(stream, count);
   if (count > 0) for (const id of [...entries.keys()].slice(0, count)) entries.delete(id);
   return count;
+}
+
+/** How many of the first `count` entries fill whole nodes. It estimates a listpack, which has the field names once. */
+function inWholeNodes({ entries }: Stream, count: number): number {
+  let [index, start, bytes] = [0, 0, 0];
+  for (const fields of entries.values()) {
+    if (index - start === NODE_ENTRIES || bytes + fields.join("").length >= NODE_BYTES) [start, bytes] = [index, 0];
+    const stored = fields.filter((_, i) => index === start || i % 2 === 1);
+    bytes += stored.reduce((sum, { length }) => sum + length + (length < 64 ? 2 : 4), index === start ? 23 : 8);
+    if (index++ === count) break;
+  }
+  return start;
 }
 
 function add({ db, nowMs, replicate }: Call, [key, ...rest]: readonly string[]): Reply {

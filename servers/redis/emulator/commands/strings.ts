@@ -6,6 +6,7 @@ import { addIntegers, integerOf, notAFloat, notAnInteger, parseBigInteger, parse
 import { OK, type Reply } from "../reply.ts";
 import { pairsOf } from "./arguments.ts";
 import { lastingTimeOf, type TimeUnit } from "./expiry.ts";
+import { IS_OLDER_REPRO } from "../version.ts";
 
 const BYTES_MAX = 512 * 1024 * 1024 - 1024; // the engine's longest string is just below Redis's, and a reply has a head
 
@@ -95,14 +96,15 @@ type SetOptions = {
   persist?: true;
 };
 
-/** Reads the options that follow; each at most once with those that it excludes. `allowed`: the words without a value. */
+/** Reads the options that follow, and refuses those that exclude each other. `allowed`: the words without a value. */
 function parseOptions(args: readonly string[], allowed: readonly (keyof SetOptions)[]): SetOptions {
   const options: SetOptions = {};
   for (let i = 0; i < args.length; i++) {
     const word = args[i]!.toLowerCase();
     const isTime = word === "ex" || word === "px" || word === "exat" || word === "pxat";
     const hasTime = options.time !== undefined || options.keepttl === true || options.persist === true;
-    if (isTime && !hasTime && i + 1 < args.length) options.time = [word, args[++i]!];
+    const isRepeated = options.time?.[0] === word && !IS_OLDER_REPRO;
+    if (isTime && (!hasTime || isRepeated) && i + 1 < args.length) options.time = [word, args[++i]!];
     else if (!allowed.includes(word as keyof SetOptions)) throw syntaxError();
     else if ((word === "nx" && options.xx) || (word === "xx" && options.nx)) throw syntaxError();
     else if ((word === "keepttl" || word === "persist") && options.time !== undefined) throw syntaxError();

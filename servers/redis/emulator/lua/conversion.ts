@@ -1,8 +1,10 @@
 /** Between replies and Lua's values (https://redis.io/docs/interact/programmability/lua-api). Scripts see RESP2. */
+import { RedisError } from "../errors.ts";
 import { formatDouble } from "../numbers.ts";
 import { double, errorReply, isList, type Reply } from "../reply.ts";
+import { IS_OLDER_REPRO } from "../version.ts";
 import { toInt64 } from "./integers.ts";
-import { itemsOf, type LuaValue, sequenceOf, tableOf } from "./values.ts";
+import { DEPTH_MAX, itemsOf, type LuaValue, sequenceOf, tableOf } from "./values.ts";
 
 export function toLua(reply: Reply): LuaValue {
   if (reply === null) return false;
@@ -16,7 +18,9 @@ export function toLua(reply: Reply): LuaValue {
   return reply.kind === "verbatim" ? reply.text : false;
 }
 
-export function toReply(value: LuaValue): Reply {
+export function toReply(value: LuaValue, depth: number = 0): Reply {
+  if (depth === DEPTH_MAX && !IS_OLDER_REPRO) throw new RedisError("ERR reached lua stack limit");
+  const inner = (item: LuaValue): Reply => toReply(item, depth + 1);
   if (typeof value === "string") return value;
   if (typeof value === "number") return toInt64(value);
   if (!(value instanceof Map)) return value === true ? 1 : null;
@@ -24,7 +28,7 @@ export function toReply(value: LuaValue): Reply {
   if (typeof error === "string") return errorReply(error);
   if (typeof status === "string") return { kind: "status", text: status.replace(/[\r\n]/g, " ") };
   if (typeof number === "number") return double(number);
-  if (map instanceof Map) return { kind: "map", pairs: [...map].map(([key, item]) => [toReply(key), toReply(item)]) };
-  if (set instanceof Map) return { kind: "set", items: [...set.keys()].map(toReply) };
-  return itemsOf(value).map(toReply);
+  if (map instanceof Map) return { kind: "map", pairs: [...map].map(([key, item]) => [inner(key), inner(item)]) };
+  if (set instanceof Map) return { kind: "set", items: [...set.keys()].map(inner) };
+  return itemsOf(value).map(inner);
 }

@@ -2,10 +2,11 @@
  * Lua 5.1, the version in Redis, compiled to WebAssembly (wasmoon-lua5.1). Its C API is called directly, because the
  * package's own bridge takes strings for UTF-8 and those of Redis are bytes.
  */
+import { IS_OLDER_REPRO } from "../version.ts";
 import { withSmallMemory } from "./memory.ts";
-import { JSON_NULL, LuaError, type LuaFunction, type LuaTable, type LuaValue, OPAQUE } from "./values.ts";
+import { DEPTH_MAX, JSON_NULL, LuaError, type LuaFunction, type LuaTable, type LuaValue, OPAQUE } from "./values.ts";
 
-type Reading = "type" | "gettop" | "toboolean" | "tonumber" | "tolstring" | "objlen" | "next";
+type Reading = "type" | "gettop" | "toboolean" | "tonumber" | "tolstring" | "topointer" | "objlen" | "next";
 type Pushing = `push${"nil" | "boolean" | "number" | "lstring" | "lightuserdata" | "cclosure" | "value"}`;
 type Other = "settop" | "checkstack" | "createtable" | "rawset" | "pcall" | "concat" | "error";
 type Export = `_lua_${Reading | Pushing | Other}` | `_luaL_${"newstate" | "openlibs" | "loadbuffer" | "where"}`;
@@ -19,8 +20,6 @@ export type Wasm = { readonly [name in Export | "_malloc" | "_free"]: (...args: 
 /** From lua.h. */
 const TYPE = { nil: 0, boolean: 1, lightUserdata: 2, number: 3, string: 4, table: 5 };
 const FIRST_UPVALUE = -10_003;
-/** Ends the copy of a table that contains itself. */
-const DEPTH_MAX = 1_000;
 
 /** Null when the package is missing: this server also runs as a copy outside of Seedbed. */
 export async function loadWasm(): Promise<Wasm | null> {
@@ -71,12 +70,16 @@ export class Engine {
   #dispatch(state: number): number {
     const wasm = this.#wasm;
     const args = Array.from({ length: wasm._lua_gettop(state) }, (_, i) => this.#read(state, i + 1));
+    // The arguments may have filled the stack.
+    wasm._lua_settop(state, 0);
     try {
       const results = this.#functions[wasm._lua_tonumber(state, FIRST_UPVALUE)]!(...args);
       for (const result of results) this.#push(state, result);
       return results.length;
-    } catch (error) {
+    } catch (thrown) {
+      const error = thrown instanceof RangeError ? new LuaError(thrown.message) : thrown;
       if (!(error instanceof LuaError)) throw error;
+      wasm._lua_settop(state, 0);
       wasm._luaL_where(state, 1);
       this.#push(state, error.value);
       if (typeof error.value === "string") wasm._lua_concat(state, 2);
@@ -84,8 +87,8 @@ export class Engine {
     }
   }
 
-  /** `index` counts from the bottom of the stack. */
-  #read(state: number, index: number, depth = 0): LuaValue {
+  /** `index` counts from the bottom of the stack. `copies` has the tables by address, because they can form cycles. */
+  #read(state: number, index: number, depth = 0, copies?: Map<number, LuaTable>): LuaValue {
     const wasm = this.#wasm;
     const type = wasm._lua_type(state, index);
     if (type === TYPE.nil) return null;
@@ -97,11 +100,14 @@ export class Engine {
       return Buffer.from(wasm.HEAPU8.buffer, pointer, wasm._lua_objlen(state, index)).toString("latin1");
     }
     if (type !== TYPE.table || depth > DEPTH_MAX || wasm._lua_checkstack(state, 2) === 0) return OPAQUE;
+    const address = wasm._lua_topointer(state, index);
+    if (copies?.has(address) && !IS_OLDER_REPRO) return copies.get(address)!;
     const table: LuaTable = new Map();
+    const known = (copies ?? new Map()).set(address, table);
     wasm._lua_pushnil(state);
     const key = wasm._lua_gettop(state);
     while (wasm._lua_next(state, index) !== 0) {
-      table.set(this.#read(state, key, depth + 1), this.#read(state, key + 1, depth + 1));
+      table.set(this.#read(state, key, depth + 1, known), this.#read(state, key + 1, depth + 1, known));
       wasm._lua_settop(state, key);
     }
     return table;

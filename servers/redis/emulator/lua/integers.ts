@@ -1,4 +1,5 @@
-/** Integers in scripts: the `bit` library (https://bitop.luajit.org/api.html), and `%d` with 64 bits. */
+/** Integers in scripts: the `bit` library (https://bitop.luajit.org/api.html), and conversions with 64 bits. */
+import { IS_OLDER_REPRO } from "../version.ts";
 import { type Library, type LuaFunction, numberAt } from "./values.ts";
 
 const OPERATIONS: { readonly [name: string]: (...values: number[]) => number | string } = {
@@ -40,11 +41,20 @@ export function toInt64(value: number): bigint {
   return Math.abs(value) < 2 ** 63 ? BigInt(Math.trunc(value)) : -(2n ** 63n);
 }
 
+/** C's strtoul, for a text that is valid in its base. */
+export const parseUnsigned: LuaFunction = (...args) => {
+  const [text, base] = args as [string, number];
+  const digits = text.replace(base === 16 ? /0x|\W/gi : /\W/g, "");
+  const value = [...digits].reduce((sum, digit) => sum * BigInt(base) + BigInt(Number.parseInt(digit, 36)), 0n);
+  return [value >= 2n ** 64n ? 2 ** 64 : Number(BigInt.asUintN(64, text.includes("-") ? -value : value))];
+};
+
 /** One integer conversion of C's printf. */
 export const formatInteger: LuaFunction = (...args) => {
   const [number, kind, flags, width, digitsMin] = args as [number, string, string, string, string];
   const isSigned = kind === "d" || kind === "i";
-  const value = isSigned ? toInt64(number) : BigInt.asUintN(64, toInt64(number));
+  const wrapped = number >= 2 ** 63 && !IS_OLDER_REPRO ? number - 2 ** 64 : number;
+  const value = isSigned ? toInt64(number) : BigInt.asUintN(64, toInt64(wrapped));
   const [radix, marker] = kind === "o" ? [8, "0"] : /x/i.test(kind) ? [16, "0x"] : [10, ""];
   const sign = value < 0n ? "-" : (["+", " "].find((flag) => flags.includes(flag)) ?? "");
   const prefix = isSigned ? sign : flags.includes("#") && value !== 0n ? marker : "";

@@ -3,22 +3,26 @@
  * chunk takes the libraries that are written in JavaScript, and returns the entry point `(action, …)`.
  */
 export const SANDBOX: string = `
-local visible, formatInteger = ...
+local visible, formatInteger, parseUnsigned, isOlderRepro = ...
 for name in ([[_VERSION assert collectgarbage coroutine error gcinfo getmetatable ipairs math next pairs rawequal
   rawget rawset select setmetatable string table tonumber tostring type unpack xpcall]]):gmatch("%S+") do
   visible[name] = _G[name]
 end
 
+local READONLY = "Attempt to modify a readonly table"
+local function refuse() error(READONLY, 2) end
 local globals = setmetatable({}, {
   __index = setmetatable(visible, {
     __index = function(_, name) error("Script attempted to access nonexistent global variable '" .. name .. "'", 2) end,
   }),
-  __newindex = function() error("Attempt to modify a readonly table", 2) end,
+  __newindex = refuse,
 })
 visible._G = globals
 
-function visible.loadstring(...)
-  local chunk, problem = loadstring(...)
+function visible.loadstring(source, name)
+  -- Redis loads no bytecode. After a space, Lua takes it for text.
+  if type(source) == "string" and source:byte() == 27 and not isOlderRepro then source = " " .. source end
+  local chunk, problem = loadstring(source, name)
   if chunk then return setfenv(chunk, globals) end
   return nil, problem
 end
@@ -67,6 +71,35 @@ function actions.run(hash, keys, args)
   local ok, result = xpcall(scripts[hash], locate)
   if ok then return { value = result } end
   return type(result) == "table" and result or { message = "ERR " .. result }
+end
+
+if not isOlderRepro then
+  getmetatable(globals).__metatable = setmetatable({}, { __newindex = refuse })
+  for name, change in pairs({ setmetatable = setmetatable, rawset = rawset }) do
+    visible[name] = function(target, ...)
+      if target == globals or target == getmetatable(globals) then error(READONLY, 0) end
+      return change(target, ...)
+    end
+  end
+
+  -- Numbers in other bases and positions in strings also have 64 bits in Redis.
+  function visible.tonumber(text, base)
+    local value = tonumber(text, base)
+    return value and base and tonumber(base) ~= 10 and parseUnsigned(tostring(text), math.floor(base)) or value
+  end
+  local function clamp(position)
+    local value = tonumber(position)
+    return value and value >= 2^31 and value < 2^63 and 2^31 - 1 or position
+  end
+  local sub, byte, find, match = string.sub, string.byte, string.find, string.match
+  function string.sub(text, first, last) return sub(text, clamp(first), clamp(last)) end
+  function string.byte(text, first, last) return byte(text, clamp(first), clamp(last)) end
+  function string.find(text, pattern, first, isPlain) return find(text, pattern, clamp(first), isPlain) end
+  function string.match(text, pattern, first) return match(text, pattern, clamp(first)) end
+  -- A bound such as 1e10 keeps its low 32 bits.
+  local random, tobit = math.random, visible.bit.tobit
+  local function low(...) if select("#", ...) > 0 then return tobit((math.modf(...))), low(select(2, ...)) end end
+  function math.random(...) return random(low(...)) end
 end
 return function(action, ...) return actions[action](...) end
 `;

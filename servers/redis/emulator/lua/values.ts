@@ -6,6 +6,9 @@ export const JSON_NULL: unique symbol = Symbol("userdata");
 /** A function, a coroutine, or a table that is nested too deeply: it stays in Lua. */
 export const OPAQUE: unique symbol = Symbol("function");
 
+/** How deeply tables may be nested outside of Lua. */
+export const DEPTH_MAX = 1_000;
+
 /** Null is nil. */
 export type LuaValue = null | boolean | number | string | LuaTable | LuaFunction | typeof JSON_NULL | typeof OPAQUE;
 export type LuaTable = Map<LuaValue, LuaValue>;
