@@ -6,6 +6,7 @@ import { exactJson } from "../marked-values.ts";
 import { readLines } from "./lines.ts";
 import { readOneValue } from "./nested-values.ts";
 
+const EVENT_TYPES: readonly EventType[] = ["invoke", "ok", "fail", "info"];
 const FIELDS = new Set(["index", "timeUs", "process", "type", "f", "key", "value", "result", "error"]);
 
 /**
@@ -92,7 +93,8 @@ function integer(
 
 /** Also for the formats of Jepsen, which use the same four words. */
 export function eventType(value: PlainJson | undefined, line: number): EventType {
-  if (value === "invoke" || value === "ok" || value === "fail" || value === "info") return value;
+  // The constant takes no memory, unlike the text that was read.
+  for (const type of EVENT_TYPES) if (value === type) return type;
   throw new HistoryError(line, "invoke, ok, fail or info as type", show(value));
 }
 

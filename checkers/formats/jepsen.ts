@@ -48,17 +48,16 @@ function toEvent(
   const timeNs = numberOf(time);
   // Events of history-jsonl that were saved as one array arrive here, and must keep their times and results.
   const isOwn = typeof timeUs === "number";
-  return {
-    index,
-    timeUs: timeNs === undefined ? (isOwn ? timeUs : -1) : Math.floor(timeNs / 1000),
-    process,
-    type: eventType(nameOf(fields["type"]) ?? fields["type"], line),
-    f: functionOf(fields["f"], value, line),
-    ...(key === undefined || key === null ? {} : { key: keyText(key) }),
-    value,
-    ...(isOwn && result !== undefined ? { result } : {}),
-    ...(error === undefined || error === null ? {} : { error: unmarked(error) }),
-  };
+  const timeAtUs = timeNs === undefined ? (isOwn ? timeUs : -1) : Math.floor(timeNs / 1000);
+  const type = eventType(nameOf(fields["type"]) ?? fields["type"], line);
+  const f = functionOf(fields["f"], value, line);
+  // An object that is built with spreads takes about twice the memory.
+  const event: HistoryEvent =
+    key === undefined || key === null
+      ? { index, timeUs: timeAtUs, process, type, f, value }
+      : { index, timeUs: timeAtUs, process, type, f, key: keyText(key), value };
+  if (isOwn && result !== undefined) Object.assign(event, { result });
+  return error === undefined || error === null ? event : { ...event, error: unmarked(error) };
 }
 
 /** A key as text: a string as it is, unless it reads as another value, and every other value in its canonical form. */

@@ -143,9 +143,12 @@ function readAs(format: FormatName, chunks: Iterable<string>, head: string): Rec
 /** Throws HistoryError at the first event beyond the limit. Some formats record completions only, so both are counted. */
 function collect(events: Iterable<HistoryEvent>): HistoryEvent[] {
   const all: HistoryEvent[] = [];
+  // Events share the few names of functions, of which each was read as a text of its own.
+  const names = new Map<string, string>();
   let invocations = 0;
   for (const event of events) {
-    all.push(event);
+    const f = names.get(event.f) ?? names.set(event.f, event.f).get(event.f)!;
+    all.push(Object.assign(event, { f }));
     if (event.type === "invoke") invocations += 1;
     requireOperationCount(Math.max(invocations, all.length - invocations));
   }

@@ -44,8 +44,8 @@ export type Problem = {
 /** What is open at one frontier. */
 export type Frontier = {
   /** Not pure, in the order in which they are tried: earliest return first, pending ones last. */
-  readonly candidates: Int32Array;
-  readonly pure: Int32Array;
+  readonly candidates: readonly number[];
+  readonly pure: readonly number[];
   /** Slots of blind operations. */
   readonly blindMask: Int32Array;
   /** Slots whose bits must agree for one configuration to stand in for another: completed and OTHER. */
@@ -164,14 +164,17 @@ function assignSlots(
   return { slotOf, slots };
 }
 
-/** What is open at each frontier, built when it is first asked for. */
+/** A search stays near its furthest frontier, so it needs few at a time. */
+const CACHED_FRONTIERS = 1024;
+const CHECKPOINT_EVERY = 32;
+
+/** What is open at each frontier, built from the checkpoint before it. A search skips frontiers, and comes back to them. */
 export class Frontiers {
   readonly #problem: Problem;
   readonly #meter: Meter;
-  readonly #known: (Frontier | undefined)[] = [];
-  /** Open operations of the frontier built last, in order of call: frontiers are mostly asked for one after another. */
-  #open: number[] = [];
-  #openAt = -1;
+  readonly #cached: (Frontier & { readonly at: number; readonly bytes: number })[] = [];
+  /** The operations that were opened before a checkpoint's frontier and are still open there, in order of call. */
+  readonly #checkpoints: (readonly number[])[] = [[]];
 
   constructor(problem: Problem, meter: Meter) {
     this.#problem = problem;
@@ -179,22 +182,28 @@ export class Frontiers {
   }
 
   at(frontier: number): Frontier {
-    return this.#known[frontier] ?? this.#build(frontier);
+    const cached = this.#cached[frontier % CACHED_FRONTIERS];
+    return cached?.at === frontier ? cached : this.#build(frontier, cached?.bytes ?? 0);
   }
 
-  #build(frontier: number): Frontier {
-    const { opensAt, returnsAt, kindOf, slotOf, words, openingStart, operations } = this.#problem;
-    if (frontier < this.#openAt) {
-      this.#open = [];
-      this.#openAt = -1;
+  /** Those of the first `count` operations that have not returned before a frontier at or after the checkpoint. */
+  #openAt(checkpoint: number, frontier: number, count: number): number[] {
+    const { returnsAt, openingStart } = this.#problem;
+    const open = this.#checkpoints[checkpoint]!.filter((operation) => returnsAt[operation]! >= frontier);
+    for (let operation = openingStart[checkpoint * CHECKPOINT_EVERY]!; operation < count; operation += 1)
+      if (returnsAt[operation]! >= frontier) open.push(operation);
+    return open;
+  }
+
+  #build(frontier: number, freedBytes: number): Frontier {
+    const { returnsAt, kindOf, slotOf, words, openingStart, operations } = this.#problem;
+    const checkpoint = Math.floor(frontier / CHECKPOINT_EVERY);
+    for (let next = this.#checkpoints.length; next <= checkpoint; next += 1) {
+      const carried = this.#openAt(next - 1, next * CHECKPOINT_EVERY, openingStart[next * CHECKPOINT_EVERY]!);
+      this.#meter.hold(carried.length * 8 + 50);
+      this.#checkpoints.push(carried);
     }
-    const open = this.#open.filter((operation) => returnsAt[operation]! >= frontier);
-    const from = this.#openAt < 0 ? 0 : openingStart[this.#openAt + 1]!;
-    for (let operation = from; operation < openingStart[frontier + 1]!; operation += 1) {
-      if (returnsAt[operation]! >= frontier && opensAt[operation]! <= frontier) open.push(operation);
-    }
-    this.#open = open;
-    this.#openAt = frontier;
+    const open = this.#openAt(checkpoint, frontier, openingStart[frontier + 1]!);
     const blindMask = new Int32Array(words);
     const exactMask = new Int32Array(words);
     const candidates: number[] = [];
@@ -208,9 +217,10 @@ export class Frontiers {
       else if (kindOf[operation] === OTHER && !isOptional(operations[operation]!)) exactMask[word]! |= bit;
     }
     candidates.sort((left, right) => returnsAt[left]! - returnsAt[right]! || left - right);
-    this.#meter.hold((open.length + 2 * words) * 4 + 100);
-    const built = { candidates: new Int32Array(candidates), pure: new Int32Array(pure), blindMask, exactMask };
-    this.#known[frontier] = built;
+    const bytes = (open.length + words) * 8 + 100;
+    this.#meter.hold(bytes - freedBytes);
+    const built = { candidates, pure, blindMask, exactMask, at: frontier, bytes };
+    this.#cached[frontier % CACHED_FRONTIERS] = built;
     return built;
   }
 }
