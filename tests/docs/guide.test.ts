@@ -1,5 +1,7 @@
 import * as path from "node:path";
 import { expect, test } from "vitest";
+import { selectScenarios } from "../../campaign/catalog.ts";
+import { CORE_SYSTEMS } from "../../cli/report/core-summary.ts";
 import { guidePages, isShownAs } from "./guide.ts";
 import { blocksOf, pageNames, readPage } from "./pages.ts";
 
@@ -18,6 +20,15 @@ test("the README's failure has commands and output that the guide's test verifie
   const shown = linesOf(blocks.slice(at, at + 2));
   expect(shown.length).toBeGreaterThan(4);
   expect(shown.filter((line) => !verified.some((each) => isShownAs(`${each}\n`, line)))).toEqual([]);
+});
+
+test("the README's commands reach every scenario of npm start", async () => {
+  const cells = [...readPage("README.md").matchAll(/\| `([^`]+)` \|$/gm)];
+  const selected = await selectScenarios({
+    arguments: cells.flatMap(([, cell]) => cell.replaceAll("'", "").split(" ")),
+  });
+  const names = selected.map(({ scenario }) => scenario.name);
+  expect(CORE_SYSTEMS.flatMap(({ scenarios }) => scenarios).filter((name) => !names.includes(name))).toEqual([]);
 });
 
 test("an excerpt of an output must mark its gaps, and may differ only in real times and digests", () => {
