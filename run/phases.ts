@@ -6,6 +6,7 @@ import { validVerdict, violatedVerdict } from "./checks.ts";
 import { remainingOperations, shortfallsOf } from "./clients/catch-up.ts";
 import { type Bound, completeAll, FINAL_US_MAX } from "./clients/completion.ts";
 import { around, type Wait } from "./extension.ts";
+import { noLeak, resourceBounds } from "./leaks.ts";
 import { chooseOutsiders } from "./outsiders.ts";
 import { chaosEndUs, WORKLOAD_START_US } from "./timeline.ts";
 import type { Run } from "./run.ts";
@@ -32,6 +33,14 @@ export async function goThroughPhases(run: Run): Promise<void> {
   await catchUp(run, remaining, reads);
   await finalReads(run, reads);
   if (run.goesOn) await run.stuck.wait();
+  if (!run.goesOn || !run.scenario.checksLeaks) return;
+  const bounds = resourceBounds(run.scenario, run.context);
+  await prove(
+    run,
+    [noLeak(run.control, bounds, run.limits.livenessUsMax)],
+    run.control.nowUs,
+    "faults or new operations",
+  );
 }
 
 /** Clients work while the nemesis injects the plan's faults. Returns the operations that are left for the catch-up. */

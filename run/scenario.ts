@@ -20,6 +20,7 @@ import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./definition/scenario-schema.ts";
 import type { Sentences } from "./definition/sentences.ts";
 import { type ReleasedFields, type Service, withReleasedFields } from "./service.ts";
+import type { ResourceBounds } from "./leaks.ts";
 import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
 import { withAbsoluteFolders } from "./specification/specification-files.ts";
 import type { StateReaders } from "./states.ts";
@@ -279,6 +280,11 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly uncaughtIsFailure?: boolean;
   /** If true, a datagram that is too large for UDP fails the run. By default it is delivered, with a warning. */
   readonly hasProductionLimits?: boolean;
+  /**
+   * At the end of a run, each host's open files, sockets and timers must fall to a bound within `limits.livenessUsMax`.
+   * `true` takes the default bounds. Default: false.
+   */
+  readonly checksLeaks?: boolean | ResourceBounds | ((context: ScenarioContext<S>) => ResourceBounds);
   /** If true, every third run of a campaign aims faults at the least-hit points (docs/simulation/strategies.md). */
   readonly aimsFaults?: boolean;
 };

@@ -59,4 +59,6 @@ export type HostGlobals = {
   readonly spreadsStalls?: boolean;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;
+  /** Registers the function that lists the durations of those timers while they are pending. */
+  readonly listTimersWith?: (delaysUs: () => readonly number[]) => void;
 };

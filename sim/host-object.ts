@@ -31,6 +31,7 @@ export class SimulatedHost {
   readonly #timers: PendingTimers = new PendingTimers();
   readonly #random: Random;
   readonly #buggifyVisits: Map<string, number> = new Map();
+  #guestDelaysUs: () => readonly number[] = () => [];
 
   constructor(parts: MachineParts, boot: Boot, { crashes, output }: Pick<Machine, "crashes" | "output">) {
     this.#parts = parts;
@@ -51,6 +52,11 @@ export class SimulatedHost {
       onStop: null,
       globals: this.#globals(boot),
     };
+  }
+
+  /** The delays with which the pending timers were set. */
+  timerDelaysUs(): number[] {
+    return [...this.#timers.list().map(({ delayUs }) => delayUs), ...this.#guestDelaysUs()];
   }
 
   end(): void {
@@ -161,7 +167,7 @@ export class SimulatedHost {
     const fault = clock.driftFaultOf(nowUs, delayUs, trueDelayUs);
     if (fault !== null) world.effect(fault);
     const timeUs = nowUs + trueDelayUs;
-    const pending = this.#timers.add(timeUs, clock.monotonicUs(nowUs) + delayUs, world.bindContext(callback));
+    const pending = this.#timers.add(timeUs, clock.monotonicUs(nowUs) + delayUs, delayUs, world.bindContext(callback));
     const owner = this.incarnation;
     const isSync = options?.sync === true;
     pending.eventId = world.at(timeUs, { owner, kind: TIMER, a: pending, b: this.#timers, isSync, tieKey: 0 });
@@ -258,6 +264,9 @@ export class SimulatedHost {
       note: (word) => this.#world.note(word),
       hasHost: this.#parts.hasHost,
       reportTimer: (delayUs) => this.#world.onTimer?.(this.#parts.name, delayUs, true),
+      listTimersWith: (delaysUs) => {
+        this.#guestDelaysUs = delaysUs;
+      },
       deny: (kind, what) =>
         this.#world.properties.deny({ kind, what, host: this.#parts.name, eventIndex: this.#world.eventCount }),
     };

@@ -113,6 +113,14 @@ export class Machine {
     return this.#incarnation === null ? null : this.#booted;
   }
 
+  /** A description of each resource of one sort that the running process holds. */
+  held(resource: "files" | "deletedFiles" | "sockets" | "timers"): readonly string[] {
+    if (this.#incarnation === null) return [];
+    if (resource === "sockets") return this.#parts.network.openSockets(this);
+    if (resource === "timers") return this.#host!.timerDelaysUs().map((delayUs) => `set to ${delayUs / 1000} ms`);
+    return this.disk.openFiles().flatMap(({ path, isDeleted }) => (isDeleted || resource === "files" ? path : []));
+  }
+
   /** Selects the version for later boots; a running process is not affected. Throws RangeError without an old program. */
   install(version: ProgramVersion): void {
     if (this.#installed === null) throw new RangeError(`the host ${JSON.stringify(this.name)} has only one version`);

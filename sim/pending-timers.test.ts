@@ -11,7 +11,7 @@ test("pending timers behave as a Set does", () => {
       if (step < added.length) expect(timers.delete(added[step]!)).toBe(model.delete(step));
       else {
         model.add(added.length);
-        added.push(timers.add(added.length, 0, () => {}));
+        added.push(timers.add(added.length, 0, 0, () => {}));
       }
       expect(timers.list().map(({ timeUs }) => timeUs)).toEqual([...model]);
     }

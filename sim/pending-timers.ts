@@ -4,6 +4,7 @@ export type PendingTimer = {
   eventId: number;
   timeUs: number;
   readonly dueUs: number;
+  readonly delayUs: number;
   readonly callback: () => void | Promise<void>;
   isPending: boolean;
   previous: PendingTimer | null;
@@ -14,9 +15,9 @@ export class PendingTimers {
   #last: PendingTimer | null = null;
 
   /** `timeUs` is true time, and `dueUs` the same moment on the host's monotonic clock. */
-  add(timeUs: number, dueUs: number, callback: PendingTimer["callback"]): PendingTimer {
+  add(timeUs: number, dueUs: number, delayUs: number, callback: PendingTimer["callback"]): PendingTimer {
     const previous = this.#last;
-    const timer: PendingTimer = { eventId: 0, timeUs, dueUs, callback, isPending: true, previous, next: null };
+    const timer: PendingTimer = { eventId: 0, timeUs, dueUs, delayUs, callback, isPending: true, previous, next: null };
     if (previous !== null) previous.next = timer;
     this.#last = timer;
     return timer;

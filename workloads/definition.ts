@@ -56,7 +56,17 @@ export type Survived = {
   readonly spared?: Spared;
 };
 
-const PASSED = ["name", "title", "settings", "limits", "network", "disk", "clocks", "uncaughtIsFailure"] as const;
+const PASSED = [
+  "name",
+  "title",
+  "settings",
+  "limits",
+  "network",
+  "disk",
+  "clocks",
+  "uncaughtIsFailure",
+  "checksLeaks",
+] as const;
 
 /** The fields that every workload takes. `Functions` are what its participant supplies. */
 export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[number]>> & {

@@ -13,6 +13,7 @@ import {
   scenario,
 } from "../scenario.ts";
 import { requireScenario } from "../definition/scenario-schema.ts";
+import { RESOURCES, resourceBounds } from "../leaks.ts";
 import type { Settings } from "../settings.ts";
 import { composeFaults, unite } from "./faults.ts";
 import { createNamer, Part } from "./part.ts";
@@ -29,6 +30,7 @@ const OWN = [
   "settings",
   "limits",
   "hasProductionLimits",
+  "checksLeaks",
   "aimsFaults",
   "checksNeedFinal",
   "optionalMonitors",
@@ -85,6 +87,12 @@ export function compose(composition: Definition): Scenario {
     limits: { ...unite(scenarios.map((it) => ({ ...LIMITS, ...it.limits }))), ...limits },
     uncaughtIsFailure: scenarios.some((it) => it.uncaughtIsFailure !== false),
     hasProductionLimits: scenarios.some((it) => it.hasProductionLimits === true),
+    ...(scenarios.some((it) => it.checksLeaks) && {
+      checksLeaks: (context) => {
+        const all = parts.map((part) => resourceBounds(part.scenario, part.context(context)));
+        return Object.fromEntries(RESOURCES.map((name) => [name, all.reduce((sum, each) => sum + each[name], 0)]));
+      },
+    }),
     aimsFaults: composition.plan === undefined && scenarios.every((it) => it.aimsFaults === true),
     ...sharedFields(parts, composition, refuse),
     ...own,

@@ -2,13 +2,15 @@
  * Wraps the functions of a scenario: what they throw becomes a ScenarioError that names them, and what they return is
  * checked (return-checks.ts). Everything that executes a scenario calls it through these wrappers.
  */
-import { isThenable } from "../../nemesis/issue.ts";
+import { isThenable, showValue } from "../../nemesis/issue.ts";
 import { DEFAULT_DISK_OPTIONS } from "../../sim/disk/options.ts";
 import { LINK_DEFAULT } from "../../sim/net/properties.ts";
 import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
 import * as checks from "./return-checks.ts";
 import type { Check, Eventually, FaultPolicy, RunEnd, Scenario, ScenarioContext, Watch } from "../scenario.ts";
 import { requireEpisodes, requireTiming } from "./fault-return-checks.ts";
+import { resourceBoundsSchema } from "./floors-schema.ts";
+import { RESOURCES, type ResourceBounds } from "../leaks.ts";
 import { isGiven } from "./optional-parts.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
@@ -43,7 +45,7 @@ function guard<A extends readonly unknown[], R>(
 
 /** The same scenario, guarded. */
 export function guarded(scenario: Scenario): Scenario {
-  const { node, upgrade, client, operations, watch, specification } = scenario;
+  const { node, upgrade, client, operations, watch, specification, checksLeaks } = scenario;
   return {
     ...scenario,
     node: guardedProgram("node", node),
@@ -68,9 +70,15 @@ export function guarded(scenario: Scenario): Scenario {
       : {
           specification: { ...specification, config: guard("specification.config()", specification.config) },
         }),
+    ...(typeof checksLeaks === "function" && { checksLeaks: guard("checksLeaks()", checksLeaks, requireBounds) }),
     ...guardedPlanning(scenario),
     ...guardedWorld(scenario),
   };
+}
+
+function requireBounds(bounds: ResourceBounds, part: string): ResourceBounds {
+  if (resourceBoundsSchema.safeParse(requireNow(bounds, part)).success) return bounds;
+  throw new ScenarioError(part, `expected counts of ${RESOURCES.join(", ")}, found ${showValue(bounds)}.`);
 }
 
 function guardedProgram(field: string, call: Scenario["node"]): Scenario["node"] {

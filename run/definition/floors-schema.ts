@@ -1,8 +1,13 @@
-/** The shapes of a scenario's `floors` and `limits`. */
+/** The shapes of a scenario's `floors`, `limits` and `checksLeaks`. */
 import { z } from "zod";
+import { RESOURCES } from "../leaks.ts";
 import { US_MAX } from "./setting-rules.ts";
 
 const count = z.int().min(1);
+
+export const resourceBoundsSchema: z.ZodObject = z.strictObject(
+  Object.fromEntries(RESOURCES.map((name) => [name, z.int().min(0).optional()])),
+);
 
 export const floorsSchema: z.ZodObject = z.strictObject({
   operationsMin: count,

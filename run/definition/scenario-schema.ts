@@ -7,7 +7,8 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../..
 import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
 import { anyFunction, faultsSchema, pointsSchema, requireFaults } from "./faults-schema.ts";
-import { floorsSchema, limitsSchema } from "./floors-schema.ts";
+import { floorsSchema, limitsSchema, resourceBoundsSchema } from "./floors-schema.ts";
+import { RESOURCES } from "../leaks.ts";
 import { missingPart } from "./optional-parts.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { requireUpgrade, upgradeSchema } from "../upgrade/upgrade-schema.ts";
@@ -103,6 +104,12 @@ const scenarioSchema = z.strictObject({
   groups: anyFunction.optional(),
   uncaughtIsFailure: z.boolean().optional(),
   hasProductionLimits: z.boolean().optional(),
+  checksLeaks: z
+    .union(
+      [z.boolean(), resourceBoundsSchema, anyFunction],
+      `expected true, a function, or counts of ${RESOURCES.join(", ")}`,
+    )
+    .optional(),
   aimsFaults: z.boolean().optional(),
 });
 

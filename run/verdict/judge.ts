@@ -13,6 +13,7 @@ import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "../definition/optional-parts.ts";
+import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "../scenario.ts";
 import { assertInvariant } from "../../sim/invariant.ts";
 import type { Properties } from "../../sim/properties.ts";
@@ -184,7 +185,9 @@ function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): Name
 
 /** Without a workload, the floor also counts what the monitors judged, and each condition that came true. */
 function tooLittle(evidence: Evidence, named: readonly NamedVerdict[], completed: number): NamedVerdict | null {
-  const { scenario, eventually } = evidence;
+  const { scenario } = evidence;
+  // A system that does nothing has no leak either.
+  const eventually = evidence.eventually.filter(({ checker }) => checker !== LEAK_PROPERTY);
   if (isGiven(scenario.operations)) return tooFewOperations(evidence, completed);
   const monitors = named.filter(({ monitor }) => monitor);
   const judged = monitors.reduce((sum, { verdict }) => sum + verdict.operations, completed + eventually.length);

@@ -37,6 +37,7 @@ export function timerDurationsOn(hostName: string): readonly number[] {
 /** `timers` is the boot's internal/timers. */
 export function startCensus(boot: Boot, timers: Internal): void {
   reportDurations(timers);
+  current()?.listTimersWith?.(() => [...eachTimer(timers)].map((timer) => timer["_idleTimeout"] * 1000));
   timersByHost.set(boot.host.name, timers);
   eventHooks().afterBoot.push(() => timersByHost.delete(boot.host.name));
   boot.beforeAccept = () => {

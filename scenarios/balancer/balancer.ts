@@ -55,6 +55,7 @@ function balancerScenario(variant: {
     name: variant.name,
     title: variant.title,
     ...BUILT_IN,
+    checksLeaks: { files: 1, sockets: 8, timers: 16 },
     settings: { ...BALANCER_SETTINGS, ...(!variant.isGrey && { hasSlowBackend }) },
     node: balancerNode,
     client: balancerClient,

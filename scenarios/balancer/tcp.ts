@@ -36,6 +36,7 @@ const DRAIN_US = 200_000;
 
 export const balancerTcp: Scenario = scenario({
   ...listed("balancer-tcp"),
+  checksLeaks: { files: 0, sockets: 2, timers: 2 },
   sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).balancerSentences(),
   settings: SETTINGS,
   node: (_name, context) => (host) => startNode(host, context),

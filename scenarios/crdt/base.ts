@@ -106,6 +106,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     name: family.name,
     title: family.title,
     ...BUILT_IN,
+    checksLeaks: { files: 2, sockets: 3, timers: 3 },
     settings: { ...crdtSettings(names), ...family.settings },
     node: (name, context) => (host) => {
       const tap = new Tap(host, REPLICA_PORT);

@@ -73,6 +73,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     name: variant.name,
     title: variant.title,
     ...BUILT_IN,
+    checksLeaks: ({ nodes }) => ({ files: 2, sockets: 2 + 2 * nodes.length, timers: 2 + nodes.length }),
     aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },

@@ -39,6 +39,7 @@ const codec: Codec<Request> = {
 
 export const kvStorage: Scenario = scenario({
   ...listed("kv-storage"),
+  checksLeaks: { files: 2 },
   settings: {
     nodes: { kind: "choice", of: [1], about: "hosts with a storage" },
     clients: { kind: "choice", of: [1], about: "client processes" },

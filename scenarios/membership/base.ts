@@ -76,6 +76,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     name: variant.name,
     title: variant.title,
     ...BUILT_IN,
+    checksLeaks: { files: 1, sockets: 7, timers: 16 },
     sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
     aimsFaults: variant.plan === undefined,
     default: variant.default ?? true,

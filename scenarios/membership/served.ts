@@ -44,6 +44,7 @@ const CLIENT_PORT = 7180;
 
 export const membershipServed: Scenario = scenario({
   ...listed("membership-served"),
+  checksLeaks: { files: 1, sockets: 3, timers: 16 },
   sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
   settings: SETTINGS,
   node: (_name, context) => (host) => startNode(host, context),

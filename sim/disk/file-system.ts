@@ -97,6 +97,10 @@ export class FileSystem {
     return file;
   }
 
+  get handles(): ReadonlySet<OpenFile> {
+    return this.#handles;
+  }
+
   /** Throws EBADF when the handle was closed. */
   require(file: OpenFile, verb: string): void {
     if (!file.isOpen) throw diskError("EBADF", verb, file.path);

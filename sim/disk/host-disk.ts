@@ -122,6 +122,11 @@ export class HostDisk {
     return this.#effects.durableVersion;
   }
 
+  /** The handles of the running process, each with the path under which it was opened. */
+  openFiles(): { readonly path: string; readonly isDeleted: boolean }[] {
+    return [...this.#files.handles].map(({ path, node }) => ({ path, isDeleted: !node.isLinked }));
+  }
+
   get usedBytes(): number {
     return this.#files.space.usedPages * this.#files.space.pageBytes;
   }

@@ -13,6 +13,7 @@ import { describedName, Datagrams, type Oversized } from "./datagrams.ts";
 import { withIsolation } from "./isolation.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
+import { PORT_DYNAMIC_MIN } from "./net-host.ts";
 import type { RuleOptions } from "./rule.ts";
 import type { StreamOptions } from "./segment.ts";
 import { Streams } from "./streams.ts";
@@ -117,6 +118,21 @@ export class Network {
   /** Bytes of datagrams that the host has sent so far, lost ones included. */
   datagramBytesSent(machine: { readonly index: number }): number {
     return this.#topology.hostAt(machine.index).datagramBytesSent;
+  }
+
+  /** A description of each socket that the process of the host has open, without the ports that the system chose. */
+  openSockets(machine: { readonly index: number }): string[] {
+    const { datagramPorts, listeners, endpoints } = this.#topology.hostAt(machine.index);
+    const connections = [...endpoints.values()].filter(
+      (each) => each.process !== null && each.closeError === undefined,
+    );
+    return [
+      ...[...datagramPorts.keys()].map((port) => `datagram socket${port < PORT_DYNAMIC_MIN ? ` on ${port}` : ""}`),
+      ...[...listeners.keys()].map((port) => `listener on ${port}`),
+      ...connections.map(({ start: { state, peer, localPort, remotePort } }) =>
+        state === "syn-sent" ? `to ${peer.name}:${remotePort}` : `from ${peer.name} on ${localPort}`,
+      ),
+    ];
   }
 
   /** Connections that the process of the host keeps open although their other end is gone. */

@@ -276,6 +276,12 @@ export class Storage {
     return Storage.#open(init, recovered, { segments, offset, batchNumber: lastBatch });
   }
 
+  /** For a process that opens the folder again. No write may be in progress. */
+  async close(): Promise<void> {
+    await this.#file.close();
+    await this.#extentFile.close();
+  }
+
   static async #open(
     init: StorageInit,
     { snapshot, entries }: RecoveredState,

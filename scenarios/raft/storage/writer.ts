@@ -67,6 +67,7 @@ class Writer {
     const host = this.#host;
     const expected = this.#expected;
     const init = { host, directory: DIRECTORY, nodeId: 1, segmentBytes: this.#segmentBytes };
+    await this.#storage?.close();
     const opened = await openStorage({ ...init, isClusterFirst: !expected.isFormatted, first: FIRST_STORED.snapshot });
     const found = textOf(opened);
     const state = [expected.written, expected.underWay].find((each) => each !== null && textOf(each) === found);

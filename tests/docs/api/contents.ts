@@ -19,7 +19,7 @@ export const PAGES: { readonly [name: string]: Page } = {
     exports: {
       "index.ts":
         "scenario ScenarioDefinition Scenario ScenarioContext Setting PlannedOperation Client Outcome FaultPolicy " +
-        "Floors Limits Check RunData linearizable satisfies validVerdict invalidVerdict unknownVerdict " +
+        "Floors Limits ResourceBounds Check RunData linearizable satisfies validVerdict invalidVerdict unknownVerdict " +
         "pairOperations Watch watchMonitors Monitor listenTo Random Sentences Specification Upgrade Verdict HistoryEvent Mismatch",
     },
   },

@@ -1,0 +1,61 @@
+/** `checksLeaks`: what a host may still hold at the end of a run. */
+import type { Control } from "../sim/control.ts";
+import type { Eventually, Scenario, ScenarioContext } from "./scenario.ts";
+
+export const LEAK_PROPERTY = "no-leak";
+
+/** How many of each resource one host may hold once all is quiet. */
+export type ResourceBounds = {
+  /** Open files. Default: 16. */
+  readonly files?: number;
+  /** Open files that have been deleted or replaced, and still take room. Default: 0. */
+  readonly deletedFiles?: number;
+  /** Datagram sockets, listeners and connections. Default: 4, and 2 more for each host of the run. */
+  readonly sockets?: number;
+  /** Pending timers, except those of Go programs. Default: 8, and 2 more for each host of the run. */
+  readonly timers?: number;
+};
+
+type Resource = keyof ResourceBounds;
+
+const NOUNS: { readonly [name in Resource]: string } = {
+  deletedFiles: "deleted files that are still open",
+  files: "open files",
+  sockets: "open sockets",
+  timers: "pending timers",
+};
+export const RESOURCES = Object.keys(NOUNS) as readonly Resource[];
+const EXAMPLES_MAX = 3;
+
+export function resourceBounds({ checksLeaks }: Scenario, context: ScenarioContext): Required<ResourceBounds> {
+  const given = typeof checksLeaks === "function" ? checksLeaks(context) : checksLeaks;
+  const hosts = new Set([...context.nodes, ...context.clients]).size;
+  const own = typeof given === "object" ? given : {};
+  const { files = 16, deletedFiles = 0, sockets = 4 + 2 * hosts, timers = 8 + 2 * hosts } = own;
+  return { files, deletedFiles, sockets, timers };
+}
+
+/** Background work comes and goes, so each count has to be within its bound once, and not all at the same time. */
+export function noLeak(control: Control, bounds: Required<ResourceBounds>, withinUs: number): Eventually {
+  let suspects = RESOURCES.flatMap((resource) => control.hosts.map((host) => ({ host, resource })));
+  return {
+    name: LEAK_PROPERTY,
+    withinUs,
+    pending: () => {
+      suspects = suspects.filter(({ host, resource }) => host.held(resource).length > bounds[resource]);
+      if (suspects.length === 0) return null;
+      const { host, resource } = suspects[0]!;
+      const held = host.held(resource);
+      return `${host.name} has too many ${NOUNS[resource]}: ${held.length}, where checksLeaks.${resource} allows ${bounds[resource]} (${mostFrequent(held)})`;
+    },
+    mismatch: () => ({ kinds: suspects.slice(0, 1).map(({ resource }) => `too many ${NOUNS[resource]}`) }),
+  };
+}
+
+function mostFrequent(names: readonly string[]): string {
+  const counts = new Map<string, number>();
+  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const sorted = [...counts].sort(([x, ofX], [y, ofY]) => ofY - ofX || (x < y ? -1 : 1));
+  const shown = sorted.slice(0, EXAMPLES_MAX).map(([name, count]) => (count === 1 ? name : `${name}: ${count} times`));
+  return [...shown, ...(sorted.length > EXAMPLES_MAX ? ["…"] : [])].join("; ");
+}
