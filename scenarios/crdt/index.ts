@@ -38,6 +38,12 @@ export const SCENARIOS: readonly Listed[] = [
     default: true,
     load: async () => (await import("./merkle.ts")).crdtMerkle,
   },
+  {
+    name: "crdt-document",
+    title: "a document of several types, saved and synchronized by difference",
+    default: true,
+    load: async () => (await import("./document.ts")).crdtDocument,
+  },
 ];
 
 export const listed: (name: string) => Listing = listingIn(SCENARIOS);

@@ -94,6 +94,7 @@ export const TYPE_TAG = {
   moveTree: 21,
   merkleRegister: 22,
   context: 23,
+  record: 24,
 } as const;
 
 const MAGIC = 0xc7;

@@ -1,10 +1,22 @@
 /** Nodes of different releases talk to each other, so the snapshot of this test may only gain lines. */
 import { expect, test } from "vitest";
+import { CrdtDocument, crdtRecord, fugueList, jsonValueCodec, pnCounter } from "../../systems/crdt/index.ts";
 import { WIRE_SAMPLES } from "./wire-samples.ts";
 
 test.each(Object.keys(WIRE_SAMPLES))("the encoding of %s is the released one", (name) => {
   const [codec, messages] = WIRE_SAMPLES[name];
   const encoded = messages.map((message) => codec.encode(message));
   expect(encoded.map((bytes) => codec.decode(bytes))).toEqual(messages);
+  expect(encoded.map((bytes) => Buffer.from(bytes).toString("hex")).join("\n")).toMatchSnapshot();
+});
+
+test("the encodings of a CRDT document are the released ones", () => {
+  const type = crdtRecord({ list: fugueList(jsonValueCodec), count: pnCounter });
+  const [a, b] = [1, 2].map((n) => new CrdtDocument(type, { random: { uint32: () => n } }));
+  a.fields.list.push([{ b: [1.5, null], a: "é\ud800" }]);
+  b.receive(a.save());
+  b.fields.count.add(-2);
+  const encoded = [b.version(), b.changesSince(new CrdtDocument(type).version()), b.save()];
+  for (const bytes of encoded.slice(1)) expect(CrdtDocument.load(type, bytes).read()).toEqual(b.read());
   expect(encoded.map((bytes) => Buffer.from(bytes).toString("hex")).join("\n")).toMatchSnapshot();
 });

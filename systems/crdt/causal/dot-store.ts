@@ -13,11 +13,16 @@ import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Actor, Clock, type Dot } from "./clock.ts";
 import type { CrdtType } from "../crdt.ts";
 import { DotContext } from "./dot-context.ts";
+import type { ValueCodec } from "../value-codec.ts";
 import { type Violation, violation } from "../violation.ts";
 
 export type DotStore<T, O> = {
   readonly name: string;
   readonly signature: readonly number[];
+  /** The codec of its keys, members or values. A document needs it to edit the store. */
+  readonly codec?: ValueCodec<unknown>;
+  /** The store of a map's values. */
+  readonly nested?: DotStore<unknown, unknown>;
   create(): T;
   /** True if the store has no live dot, and `seen` covers all of its deferred removes. */
   isEmpty(store: T, seen: DotContext): boolean;

@@ -26,6 +26,7 @@ export function mvStore<T>(
   kind: { readonly name: string; readonly tag: number },
 ): DotStore<MvStore<T>, MvOp<T>> {
   return {
+    codec,
     name: kind.name,
     signature: [kind.tag, codec.tag],
     create: () => ({ entries: [], deferred: new Clock() }),

@@ -107,6 +107,8 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
     return op.kind === "touch" ? op.dot : nested.dotOf(op.op);
   };
   return {
+    codec,
+    nested,
     name: `map(${codec.name}, ${nested.name})`,
     signature: [TYPE_TAG.map, codec.tag, ...nested.signature],
     create: () => ({ entries: new Map(), deferred: new Map() }),

@@ -96,6 +96,7 @@ export function orSet<T>(codec: ValueCodec<T>): OrSetType<T> {
 
 function orSetStore<T>(codec: ValueCodec<T>): DotStore<OrSetStore<T>, OrSetOp<T>> {
   return {
+    codec,
     name: `or-set(${codec.name})`,
     signature: [TYPE_TAG.orSet, codec.tag],
     create: () => ({ entries: new Map(), deferred: new Map() }),

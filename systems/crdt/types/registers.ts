@@ -99,8 +99,8 @@ function flag(name: string, tag: number, isEnabled: (store: MvStore<boolean>) =>
 
 export type Counter = Causal<MvStore<number>>;
 export type CounterType = CrdtType<Counter, MvOp<number>> & {
-  /** Pass this to `crdtMap` for a map of counters. */
-  readonly store: DotStore<MvStore<number>, MvOp<number>>;
+  /** Pass this to `crdtMap` for a map of counters. `isCounter` only tells its type from a register's. */
+  readonly store: DotStore<MvStore<number> & { readonly isCounter?: never }, MvOp<number>>;
   /** Prepares a change by a whole amount. For a counter in a map, pass the map's context. */
   add(seen: DotContext, actor: Actor, amount: number): MvOp<number>;
   /** Returns the sum of the changes. */

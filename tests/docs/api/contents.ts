@@ -71,7 +71,7 @@ export const PAGES: { readonly [name: string]: Page } = {
         enableWinsFlag disableWinsFlag crdtMap counter fugueList fugueText rgaList rgaText identifierList identifierText
         growList moveTree TREE_ROOT TREE_TRASH versionVector causalContext Replica OpReplica KeyedReplica ValueCodec
         textCodec integerCodec numberCodec booleanCodec bytesCodec Clock DotContext ReadContext CrdtError DecodeError
-        checkLaws`,
+        checkLaws CrdtDocument crdtRecord jsonValueCodec ListEditor CounterEditor ValueEditor SetEditor MapEditor`,
     },
   },
   membership: {
@@ -97,4 +97,4 @@ export const OPAQUE: readonly string[] = `
   KvTransport ByteWriter ByteReader IdentifierRun OriginRun Level Column Path TreeNode ModeKind ModeParts Mode Contents
   LoadedContents LogEntry MvEntry MapEntry OrSetEntry DeferredRemoves Trimmer RaftNode OriginList IdentifierList OriginOp
   IdentifierOp ListInsert IdentifierInsert DotStore MoveTree MerkleRegister ValuesOf Optional Evidence Progress Invoke
-  RateRules`.split(/\s+/);
+  RateRules EditorOf`.split(/\s+/);

@@ -1,0 +1,132 @@
+/** Each node edits a document, journals its events and relays them. One field lists the updates, to check the rest. */
+import { listenTo } from "../../run/monitors.ts";
+import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
+import type { Codec, Host } from "../../sim/host.ts";
+import * as crdt from "../../systems/crdt/index.ts";
+import { Journal } from "../../systems/kit/journal.ts";
+import { openLarge } from "../../systems/kit/large-datagrams.ts";
+import { floorsOf } from "../floors.ts";
+import { listed } from "./index.ts";
+
+const PORT = 7100;
+const TEXTS = ["", "a", "__proto__", "\ud83d", "\ude00\0", "é😀", "long".repeat(50)];
+/** `after` is an update that its writer had seen. */
+type Update = { id: number; text: string; after: number | null };
+type Records = { "document.view": () => string; "document.stored": number };
+const TYPE = crdt.crdtRecord({
+  updates: crdt.fugueList(crdt.jsonValueCodec as crdt.ValueCodec<Update>),
+  text: crdt.fugueText,
+  counts: crdt.crdtMap(crdt.textCodec, crdt.counter.store),
+  open: crdt.orSet(crdt.integerCodec),
+});
+
+export const crdtDocument: Scenario = scenario({
+  ...listed("crdt-document"),
+  settings: {
+    healing: { kind: "choice", of: ["all"], about: "all nodes are healed, because all must converge" },
+    logBytesMax: { kind: "choice", of: [0, 500, 65_536], about: "bytes of recent updates that are kept" },
+  },
+  nodesAreClients: true,
+  node: () => () => {},
+  client: (host, { nodes, settings }) => {
+    const started = start(host, nodes, settings.logBytesMax);
+    return { invoke: async (operation) => (await started).invoke(operation) };
+  },
+  operations: (random, { nodes, settings }) =>
+    Array.from({ length: 16 * nodes.length }, (_, id) => ({
+      process: id % nodes.length,
+      afterUs: random.pick([0, random.below(settings.chaosUs >> 2)]),
+      f: random.pick(["edit", "edit", "edit", "edit-badly"]),
+      value: id,
+    })),
+  faults: { kinds: ["partition", "loss", "duplicate", "reorder", "corrupt", "pause", "kill", "power-loss"] },
+  watch: (control, { nodes }) => {
+    const [views, stored] = [new Map<string, () => string>(), new Set<number>()];
+    listenTo<Records>(control, {
+      "document.view": (view, { host }) => void views.set(host, view),
+      "document.stored": (id) => void stored.add(id),
+      "host.down": (host) => void views.delete(host),
+    });
+    const pending = (): string | null => {
+      const [first, ...others] = nodes.map((node) => views.get(node)?.());
+      if (first === undefined || others.some((view) => view !== first)) return "the nodes have different documents";
+      const lost = [...stored].find((id) => !first.includes(`"id":${id},`));
+      return lost === undefined ? null : `the acknowledged update ${lost} is lost`;
+    };
+    const eventually = [{ name: "crdt-converged", withinUs: 5_000_000, pending }];
+    return { silently: eventually, eventually };
+  },
+  floors: floorsOf(10),
+});
+
+async function start(host: Host, nodes: readonly string[], logBytesMax: number): Promise<Client> {
+  const { random } = host;
+  const document = new crdt.CrdtDocument(TYPE, { random, logBytesMax });
+  const files = { folder: "/document", name: "document", bytesMax: 2000, snapshot: () => [document.save()] };
+  const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
+  const changes = openChannel(host, PORT, "changes", (bytes) => document.receive(bytes));
+  const versions = openChannel(host, PORT + 1, "version", (bytes, from) => changes(from, document.changesSince(bytes)));
+  let stored = Promise.resolve();
+  document.subscribe((event) => {
+    check(host, document);
+    stored = journal.append(event.changes);
+    changes(random.pick(nodes), event.changes);
+  });
+  host.observe("document.view", () => () => JSON.stringify(document.read()));
+  host.spawn("sync", async () => {
+    for (let i = 0; ; await host.timers.sleep(100_000)) versions(nodes[i++ % nodes.length]!, document.version());
+  });
+  return {
+    invoke: async ({ f, value }) => {
+      const after = random.pick([null, ...document.fields.open.read()]);
+      const update = { id: value as number, text: random.pick(TEXTS), after };
+      try {
+        document.update(({ updates, text, counts, open }) => {
+          text.insert(random.between(0, text.length), update.text);
+          counts.at(update.text).add(1);
+          open.add(update.id);
+          if (after !== null) open.delete(after);
+          updates.insert(random.between(0, updates.length), [f === "edit" ? update : { ...update, id: NaN }]);
+        });
+      } catch (error) {
+        host.always(f !== "edit", "document-accepts", () => String(error));
+        return { type: "fail", error: String(error) };
+      }
+      await stored;
+      host.observe("document.stored", () => update.id);
+      return { type: "ok" };
+    },
+  };
+}
+
+/** Returns the function that sends. Damaged bytes reach the document, which must refuse them by their checksum. */
+function openChannel(host: Host, port: number, type: string, take: (bytes: Uint8Array, from: string) => void) {
+  const codec: Codec<Uint8Array> = { typeOf: () => type, encode: (bytes) => bytes, decode: (bytes) => bytes };
+  const onMessage = (bytes: Uint8Array, from: { host: string }): void => {
+    try {
+      take(bytes, from.host);
+    } catch (error) {
+      if (!(error instanceof crdt.DecodeError && error.offset === 0)) throw error;
+    }
+  };
+  const socket = openLarge(host, { port, codec, onMessage });
+  return (to: string, bytes: Uint8Array): void => socket.send({ host: to, port }, bytes);
+}
+
+function check(host: Host, document: crdt.CrdtDocument<typeof TYPE.fields>): void {
+  const { updates, text, counts, open } = document.read();
+  const [ids, closed] = [new Set(updates.map(({ id }) => id)), new Set(updates.flatMap(({ after }) => after ?? []))];
+  const missing = [...closed].filter((id) => !ids.has(id));
+  host.always(missing.length === 0, "document-causal", () => ({ missing }));
+  const actual = {
+    length: text.length,
+    counts: TEXTS.map((key) => (Object.hasOwn(counts, key) ? counts[key]! : 0)),
+    open,
+  };
+  const expected = {
+    length: updates.reduce((sum, update) => sum + update.text.length, 0),
+    counts: TEXTS.map((key) => updates.filter((update) => update.text === key).length),
+    open: [...ids].filter((id) => !closed.has(id)).sort((a, b) => a - b),
+  };
+  host.always(JSON.stringify(actual) === JSON.stringify(expected), "document-fields", () => ({ actual, expected }));
+}

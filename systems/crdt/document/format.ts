@@ -1,0 +1,90 @@
+/**
+ * The bytes of a document. All begin with a CRC-32, the format's version, a CRC-32 of the schema and a kind. Then
+ * comes a clock, or a list of changes, or a snapshot with the latest of the changes that it contains.
+ */
+import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
+import { CHECKSUM_BYTES, crc32, openChecksum, sealChecksum } from "../../kit/checksum.ts";
+import { Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
+import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
+
+export type Encoded = { readonly actor: string; readonly sequence: number; readonly bytes: Uint8Array };
+/** One update. It follows its actor's previous update, and those of `needs`. */
+export type Change = Encoded & { readonly needs: Clock; readonly ops: readonly RecordOp[] };
+/** `heads` are the updates of `version` that no other one follows. */
+export type Snapshot = { readonly version: Clock; readonly heads: Clock; readonly state: RecordState };
+
+const FORMAT = 1;
+const KIND = { version: 0, changes: 1, snapshot: 2 } as const;
+
+export function changeOf(type: RecordType, dot: Dot, needs: Clock, ops: readonly RecordOp[]): Change {
+  const writer = new ByteWriter();
+  writeDot(writer, dot);
+  needs.write(writer);
+  for (const op of ops) type.writeOp(writer, op);
+  return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes: writer.finish() };
+}
+
+export function encodeVersion(type: RecordType, version: Clock): Uint8Array {
+  const writer = begin(type, KIND.version);
+  version.write(writer);
+  return sealChecksum(writer.finish());
+}
+
+export function decodeVersion(type: RecordType, bytes: Uint8Array | ArrayBuffer): Clock {
+  const reader = open(type, bytes);
+  if (reader.byte() !== KIND.version) reader.failBefore("expected the result of version().");
+  const version = Clock.read(reader);
+  reader.end();
+  return version;
+}
+
+export function encodeChanges(type: RecordType, changes: readonly Encoded[], snapshot?: Snapshot): Uint8Array {
+  const writer = begin(type, snapshot === undefined ? KIND.changes : KIND.snapshot);
+  if (snapshot !== undefined) {
+    snapshot.version.write(writer);
+    snapshot.heads.write(writer);
+    type.writeState(writer, snapshot.state);
+  }
+  for (const { bytes } of changes) writer.blob(bytes);
+  return sealChecksum(writer.finish());
+}
+
+export function decodeChanges(type: RecordType, bytes: Uint8Array | ArrayBuffer): [Change[], Snapshot?] {
+  const reader = open(type, bytes);
+  const kind = reader.byte();
+  if (kind === KIND.changes) return [readChanges(type, reader)];
+  if (kind !== KIND.snapshot) reader.failBefore("expected the result of changesSince() or save().");
+  const snapshot = { version: Clock.read(reader), heads: Clock.read(reader), state: type.readState(reader) };
+  return [readChanges(type, reader), snapshot];
+}
+
+function readChanges(type: RecordType, outer: ByteReader): Change[] {
+  const changes: Change[] = [];
+  while (outer.remaining > 0) {
+    const bytes = outer.blob("a change");
+    const reader = new ByteReader(bytes);
+    const ops: RecordOp[] = [];
+    const { actor, counter: sequence } = readDot(reader);
+    changes.push({ actor, sequence, needs: Clock.read(reader), ops, bytes });
+    while (reader.remaining > 0) ops.push(type.readOp(reader));
+  }
+  return changes;
+}
+
+function begin(type: RecordType, kind: number): ByteWriter {
+  const writer = new ByteWriter();
+  writer.skip(CHECKSUM_BYTES);
+  writer.byte(FORMAT);
+  writer.u32(crc32(new Uint8Array(type.signature)));
+  writer.byte(kind);
+  return writer;
+}
+
+function open(type: RecordType, bytes: Uint8Array | ArrayBuffer): ByteReader {
+  if (typeof bytes?.byteLength !== "number") throw new TypeError("Expected a Uint8Array or an ArrayBuffer.");
+  const reader = openChecksum(new Uint8Array(bytes));
+  const format = reader.byte("the format");
+  if (format !== FORMAT) reader.failBefore(`the document has format ${format}; this library reads format ${FORMAT}.`);
+  if (reader.u32() !== crc32(new Uint8Array(type.signature))) reader.fail(`the schema is not ${type.name}.`);
+  return reader;
+}

@@ -1,0 +1,59 @@
+/** The product of several types: each field has a state of its own, and each operation belongs to one field. */
+import { ByteWriter } from "../../kit/bytes.ts";
+import { compareText } from "../../kit/text.ts";
+import { type CrdtType, TYPE_TAG } from "../crdt.ts";
+import { type Violation, violation } from "../violation.ts";
+
+/** The type of each field of a record. */
+export type RecordFields = { readonly [field: string]: CrdtType<unknown, unknown> };
+export type RecordState<F extends RecordFields = RecordFields> = {
+  -readonly [K in keyof F]: ReturnType<F[K]["create"]>;
+};
+export type RecordOp<F extends RecordFields = RecordFields> = {
+  [K in keyof F & string]: { readonly field: K; readonly op: ReturnType<F[K]["readOp"]> };
+}[keyof F & string];
+export type RecordType<F extends RecordFields = RecordFields> = CrdtType<RecordState<F>, RecordOp<F>> & {
+  /** The type of each field. */
+  readonly fields: F;
+};
+
+/** A record of other types, for a `CrdtDocument` or a replica. The order of the fields does not matter. */
+export function crdtRecord<F extends RecordFields>(fields: F): RecordType<F>;
+export function crdtRecord(fields: RecordFields): RecordType {
+  const names = Object.keys(fields).sort(compareText);
+  const signature = new ByteWriter();
+  signature.uint(names.length);
+  for (const name of names) {
+    if (typeof fields[name]?.merge !== "function")
+      throw new TypeError(`The field "${name}" needs a CRDT type, such as fugueText or orSet(textCodec).`);
+    signature.text(name);
+    signature.blob(Uint8Array.from(fields[name].signature));
+  }
+  const each = (call: (type: CrdtType<unknown, unknown>, name: string) => unknown): RecordState =>
+    Object.fromEntries(names.map((name) => [name, call(fields[name]!, name)]));
+  return {
+    fields,
+    name: `record(${names.map((name) => `${name}: ${fields[name]!.name}`).join(", ")})`,
+    signature: [TYPE_TAG.record, ...signature.finish()],
+    create: () => each((type) => type.create()),
+    validateMerge: (state, other) =>
+      names.reduce<Violation | null>((found, at) => found ?? fields[at]!.validateMerge(state[at], other[at]), null),
+    merge: (state, other) => void each((type, name) => type.merge(state[name], other[name])),
+    validateOp: (state, { field, op }) =>
+      names.includes(field)
+        ? fields[field]!.validateOp(state[field], op)
+        : violation("out-of-range", `the record has no field "${field}".`),
+    apply: (state, { field, op }) => fields[field]!.apply(state[field], op),
+    deltaOf: (state, { field, op }) => each((type, at) => (at === field ? type.deltaOf(state[at], op) : type.create())),
+    writeState: (writer, state) => void each((type, name) => type.writeState(writer, state[name])),
+    readState: (reader) => each((type) => type.readState(reader)),
+    writeOp: (writer, { field, op }) => {
+      writer.uint(names.indexOf(field));
+      fields[field]!.writeOp(writer, op);
+    },
+    readOp: (reader) => {
+      const field = names[reader.uint("a field")] ?? reader.fail("the record has no such field.");
+      return { field, op: fields[field]!.readOp(reader) };
+    },
+  };
+}
