@@ -81,7 +81,7 @@ export function syncRules(node: NodeModel, limits: SyncLimits, { summaries, isNe
         type: "digest",
         after: endOf(i - 1) ?? "",
         through: i === pages.length - 1 ? null : endOf(i),
-        versions,
+        versions: versions.map(({ node, epoch, clock }) => ({ node, epoch, clock })),
       },
     }));
   };

@@ -15,7 +15,7 @@ export type GmMessage =
   | { readonly type: "summary"; readonly summary: Summary; readonly isAnswer: boolean }
   /**
    * The versions of all records that the sender has of nodes above `after`, up to and with `through` (null: to the
-   * end). Records go as they are; the encoding holds their versions.
+   * end).
    */
   | {
       readonly type: "digest";

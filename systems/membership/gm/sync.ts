@@ -94,7 +94,7 @@ export class Sync {
     const lastUs = this.#digestUs.get(peer);
     if (lastUs !== undefined && nowUs - lastUs < options.digestUs) return;
     this.#digestUs.set(peer, nowUs);
-    const versions = table.records();
+    const versions = table.records().map(({ node, epoch, clock }) => ({ node, epoch, clock }));
     let after = "";
     for (let start = 0; start < versions.length; start += options.versionsPerMessageMax) {
       const part = versions.slice(start, start + options.versionsPerMessageMax);

@@ -148,7 +148,8 @@ export class Repair {
 
   #sendNames(peer: string, type: "have" | "graft", names: readonly PacketName[]): void {
     for (let start = 0; start < names.length; start += NAMES_MAX) {
-      this.#parts.send(peer, { type, names: names.slice(start, start + NAMES_MAX) });
+      const part = names.slice(start, start + NAMES_MAX).map(({ origin, boot, number }) => ({ origin, boot, number }));
+      this.#parts.send(peer, { type, names: part });
     }
   }
 }
