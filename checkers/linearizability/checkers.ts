@@ -14,7 +14,7 @@ import { kvAppendModelFor } from "./models/kv-append.ts";
 import { mutexModel, reentrantMutexModel, semaphoreModel } from "./models/locks.ts";
 import { logModel } from "./models/log.ts";
 import { multiRegisterModel, registersNamed } from "./models/multi-register.ts";
-import { setModel } from "./models/set.ts";
+import { setModelFor } from "./models/set.ts";
 import { booleanOption, type CheckerOptions, integerOption, OptionError } from "../named-checker.ts";
 import { CAS_REGISTER, KV, REGISTER } from "./registers.ts";
 import { counterByValues } from "./special/counter.ts";
@@ -83,7 +83,7 @@ export const LINEARIZABLE_CHECKERS: readonly HistoryChecker[] = [
     },
   ),
   linearizable("set", "linearizable set: add, remove, contains, read", {}, (_, operations) => ({
-    model: setModel(operations.some((operation) => operation.f === "read")),
+    model: setModelFor(operations),
   })),
   linearizable("queue", "linearizable queue: enq, deq, peek", {}, (_, operations) => ({
     model: queueModel(),

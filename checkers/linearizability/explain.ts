@@ -175,15 +175,16 @@ function relax(operation: Operation): Operation {
 
 class Attempts<S> {
   readonly #model: Model<S>;
-  readonly #meter = new Meter({ stepsMax: SHRINK_STEPS_MAX, bytesMax: Number.MAX_SAFE_INTEGER });
+  readonly #meter: Meter;
   #operations = 0;
 
   constructor(model: Model<S>) {
     this.#model = model;
+    this.#meter = new Meter({ stepsMax: model.shrinkStepsMax ?? SHRINK_STEPS_MAX, bytesMax: Number.MAX_SAFE_INTEGER });
   }
 
   get isSpent(): boolean {
-    return this.#operations >= SHRINK_OPERATIONS_MAX || this.#meter.steps >= SHRINK_STEPS_MAX;
+    return this.#operations >= SHRINK_OPERATIONS_MAX || this.#meter.steps >= this.#meter.budget.stepsMax;
   }
 
   isImpossible(operations: readonly Operation[]): boolean {

@@ -42,6 +42,8 @@ export type Model<S> = {
   describeState(state: S): string;
   /** Names what is wrong in the operations of one key, given those that prove that they are not linearizable. */
   anomalyIn?(operations: readonly Operation[], proof: readonly Operation[]): Anomaly | undefined;
+  /** Limits the search for a smaller counterexample, for a model whose steps are costly. */
+  readonly shrinkStepsMax?: number;
 
   /** True only if the operation never changes the state: in every state it is illegal or a no-op. */
   isPure?(operation: Operation): boolean;

@@ -12,7 +12,7 @@ import { mutexModel, reentrantMutexModel, semaphoreModel } from "./models/locks.
 import { logModel } from "./models/log.ts";
 import { multiRegisterModel } from "./models/multi-register.ts";
 import { casRegisterModel, kvModel, refineRegister, registerModel } from "./models/register.ts";
-import { setModel } from "./models/set.ts";
+import { setModel, setModelFor } from "./models/set.ts";
 import type { Call, RandomHistoryOptions } from "./random-history.fixture.ts";
 import { counterByValues } from "./special/counter.ts";
 import { dequeByValues } from "./special/deque.ts";
@@ -169,6 +169,7 @@ export const CASES: readonly Case[] = [
   {
     name: "set",
     model: widen(setModel(true)),
+    refine: (operations) => widen(operations.some(({ f }) => f === "read") ? setModelFor(operations) : setModel(true)),
     call: calls(["add", small], ["remove", small], ["contains", small], ["read", nothing]),
     options: { answers: (state, { f }) => (f === "read" ? [(state as readonly string[]).map(Number)] : [true, false]) },
   },

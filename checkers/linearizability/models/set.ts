@@ -29,6 +29,27 @@ export function setModel(isWhole: boolean): Model<Elements> {
   return isWhole ? model : { ...model, keyOf: (operation) => `${elementOf(operation)} ${operation.key ?? ""}` };
 }
 
+/**
+ * A pending add doubles the states of a whole set. If no operation ever found its element, every legal order is also
+ * legal without it, so this model gives it no effect.
+ */
+export function setModelFor(operations: readonly Operation[]): Model<Elements> {
+  if (!operations.some(({ f }) => f === "read")) return setModel(false);
+  const [model, found] = [setModel(true), new Set<string>()];
+  for (const operation of operations) {
+    const { f, output } = operation;
+    if (f === "read" && Array.isArray(output)) for (const item of output) found.add(`${keyOfValue(item)}`);
+    else if (output === (f !== "add")) found.add(elementOf(operation));
+  }
+  const isUnseen = (each: Operation): boolean => each.isPending && each.f === "add" && !found.has(elementOf(each));
+  return {
+    ...model,
+    shrinkStepsMax: 30_000,
+    step: (elements, operation) => (isUnseen(operation) ? [elements] : step(elements, operation)),
+    isPure: (operation) => isUnseen(operation) || model.isPure!(operation),
+  };
+}
+
 /** An add or remove that is known to have changed nothing. */
 function isUnchanged(operation: Operation): boolean {
   return !operation.isPending && operation.output === false;
