@@ -22,6 +22,8 @@ const LENIENT_DISKS: readonly (readonly [HostDiskOptions, RegExp])[] = [
 ];
 /** For a check whose every failure is a kind of its own. */
 const DISK_CONTROLS_MAX = 20;
+/** A lenient disk may keep an unsynced write by luck, so the same plan and workload must also pass with other seeds. */
+const OTHER_SEEDS = [1, 2, 3, 4, 5, 6];
 
 export class Controls {
   readonly findings: ControlFinding[] = [];
@@ -65,7 +67,7 @@ export class Controls {
     if (!hadNone && this.#rerunWithoutFaults.has(ref.name)) return null;
     this.#rerunWithoutFaults.add(ref.name);
     const input = { ...result.input, plan: { format: 1, faults: [] }, choices: [] };
-    const properties = violated(hadNone ? result : await this.#run({ scenario: ref }, input));
+    const properties = (hadNone ? [result] : await this.#run({ scenario: ref }, [input])).flatMap(violated);
     return properties.length === 0 ? null : { properties };
   }
 
@@ -75,14 +77,18 @@ export class Controls {
     const key = JSON.stringify([ref.name, kindsOfLine(line)]);
     if (disks.length === 0 || this.#rerunOnDisks.has(key) || this.#rerunOnDisks.size >= DISK_CONTROLS_MAX) return null;
     this.#rerunOnDisks.add(key);
+    const [{ input }, properties] = [details.result, violated(line)];
+    const variants = OTHER_SEEDS.map((i) => ({ ...input, seed: `${input.seed}/disk-${i}` }));
     for (const disk of disks.length === 1 ? disks : [...disks, Object.assign({}, ...disks) as HostDiskOptions]) {
-      const summary = await this.#run({ scenario: ref, disk }, details.result.input);
-      if (summary?.verdict === "held") return { properties: violated(line), disk };
+      const [summary] = await this.#run({ scenario: ref, disk }, [input]);
+      if (summary?.verdict !== "held") continue;
+      const others = await this.#run({ scenario: ref, disk }, variants);
+      if (!others.flatMap(violated).some((name) => properties.includes(name))) return { properties, disk };
     }
     return null;
   }
 
-  async #run(as: RunsAs, input: RunInput): Promise<RunSummary | undefined> {
+  async #run(as: RunsAs, inputs: readonly RunInput[]): Promise<RunSummary[]> {
     // If this failure ends the campaign, its runner is free after this turn, and has the scenario compiled.
     await setImmediate();
     const laboratory = new RunnerLaboratory({
@@ -91,8 +97,7 @@ export class Controls {
       ...(this.#signal && { signal: this.#signal }),
     });
     try {
-      const [result] = await laboratory.run(as, [input]);
-      return result?.type === "done" ? result.summary : undefined;
+      return (await laboratory.run(as, inputs)).flatMap((result) => (result?.type === "done" ? result.summary : []));
     } finally {
       laboratory.close();
     }
@@ -101,6 +106,6 @@ export class Controls {
 
 type Found = Pick<ControlFinding, "properties" | "disk">;
 
-function violated(run: Pick<RunSummary, "properties"> | undefined): string[] {
-  return run?.properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : [])) ?? [];
+function violated(run: Pick<RunSummary, "properties">): string[] {
+  return run.properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));
 }

@@ -114,14 +114,16 @@ test("a campaign whose runs nearly all end in a known failure is unknown", async
 });
 
 test("a failure that needs a name to be lost after a sync names the disk option, with which the scenario holds", async () => {
-  const source = (disk) => `export default {
+  const source = (disk, bytes = 0) => `export default {
     name: "names", title: "syncs a file, but not its directory", ${disk}
     settings: { nodes: { kind: "choice", of: [1], about: "nodes" } },
     faults: { kinds: ["power-loss"] },
     node: () => async (host) => {
       const isThere = (await host.disk.list("/")).length > 0;
-      host.always(isThere || host.boot.incarnation === 1, "file-survives");
-      await (await host.disk.open("/file", { create: true })).sync();
+      const file = await host.disk.open("/file", { create: true });
+      host.always((isThere && (await file.size()) === ${bytes}) || host.boot.incarnation === 1, "file-survives");
+      await file.sync();
+      if (${bytes} > 0) await file.write(0, new Uint8Array(${bytes}));
     },
     client: () => ({ invoke: async () => ({ type: "ok" }) }),
     operations: () => [{ process: 0, afterUs: 1000, f: "write", value: 1 }],
@@ -134,6 +136,9 @@ test("a failure that needs a name to be lost after a sync names the disk option,
   );
   fs.writeFileSync(path.join(cwd, "two.mjs"), source("disk: { syncCommitsNames: true },"));
   expect((await campaign("--seeds 1..10")).code).toBe(0);
+  // With this seed, the lenient disk keeps an unsynced write by luck.
+  fs.writeFileSync(path.join(cwd, "two.mjs"), source("", 1));
+  expect(await campaign("--seeds 9..9")).toMatchObject({ code: 1, stdout: expect.not.stringContaining("strict disk") });
 });
 
 test("an entry that cannot run gives exit code 64 and the command that removes it, and the rest runs", async () => {
