@@ -155,7 +155,8 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: { node-version: 24, cache: "\${{ hashFiles('${lock}') != '' && 'npm' || '' }}"${lockPath} }
+        # Runs of unmodified Node programs replay only on the exact version, so keep this one equal to yours.
+        with: { node-version: ${process.versions.node}, package-manager-cache: false, cache: "\${{ hashFiles('${lock}') != '' && 'npm' || '' }}"${lockPath} }
       # package.json must name seedbed: a git URL, or a tarball that is committed.
       - run: if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes pnpm install; else npm install; fi${within(project)}
       # Repros in corpus/${name}.jsonl run first. To add one: npx seedbed keep path/to/repro.json [--known "reason"]

@@ -36,7 +36,7 @@ test("every file that is written is named, and what to do next", () => {
     Next: cd FOLDER && npx seedbed campaign register.scenario.ts --seeds 50
     "
   `);
-  expect(fs.readFileSync(path.join(folder, ".gitignore"), "utf8")).toBe(".seedbed/\nnode_modules/\n");
+  expect(fs.readFileSync(path.join(folder, ".gitignore"), "utf8")).toBe(".seedbed/\nnode_modules/\nseedbed-results/\n");
 });
 
 test("the workflow installs what is locked, is bounded in time, may only read, and runs the corpus", () => {
@@ -65,7 +65,9 @@ test("settings of a compiler above and lines of .gitignore stay as they are", ()
   fs.mkdirSync(folder, { recursive: true });
   fs.writeFileSync(path.join(folder, ".gitignore"), "dist\nnode_modules");
   expect(printed(folder)).not.toContain("tsconfig.json");
-  expect(fs.readFileSync(path.join(folder, ".gitignore"), "utf8")).toBe("dist\nnode_modules\n.seedbed/\n");
+  expect(fs.readFileSync(path.join(folder, ".gitignore"), "utf8")).toBe(
+    "dist\nnode_modules\n.seedbed/\nseedbed-results/\n",
+  );
 });
 
 test.each([
@@ -112,6 +114,7 @@ test("in a repository, the workflow goes to the root and runs in the starter's f
     { "working-directory": "app/tests", run: expect.stringContaining("lock.scenario.mjs") },
     { with: { path: "app/tests/seedbed-results" } },
   ]);
+  expect(steps[1].with).toMatchObject({ "node-version": process.versions.node, "package-manager-cache": false });
   expect(printed(folder, "keyValue")).toContain("wrote key-value.server.mjs");
   expect(() => printed(folder, "locks")).toThrow('Did you mean "lock"?');
 });

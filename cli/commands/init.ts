@@ -77,7 +77,7 @@ function goPackagesFrom(folder: string): string {
     .join("/");
 }
 
-const IGNORED = [".seedbed/", "node_modules/"];
+const IGNORED = [".seedbed/", "node_modules/", "seedbed-results/"];
 
 /** Results of campaigns and packages do not belong into git. Says whether there was anything to add. */
 function ignoreStore(folder: string): boolean {
