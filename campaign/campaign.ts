@@ -32,7 +32,6 @@ import { sharedStateOf } from "./verify.ts";
 
 /** So many runs wait for a second chance before that is done in the midst of a campaign. */
 const SECOND_CHANCES_MAX = 1_000;
-const TWICE = "twice, the second time alone";
 const DEADLY = "together with its worker, repeatedly, even when run alone";
 
 export class Campaign {
@@ -101,6 +100,7 @@ export class Campaign {
       plan: this.#plan,
       aggregate: this.aggregate,
       stopReason: this.#stopReason,
+      setAside: this.#secondChances.filter(({ index }) => !this.#counted.has(index)),
       hasBug: this.#hasBug || this.#repeats.hasBug,
       wallMs: performance.now() - startMs,
       residentBytesPeak: this.#crew.residentBytesPeak,
@@ -195,12 +195,10 @@ export class Campaign {
   }
 
   #stop(reason: StopReason): void {
-    this.#stopReason ??= reason;
+    if (this.#stopReason === null || reason === "interrupted") this.#stopReason = reason;
     this.#options.elsewhere?.stop(reason);
-    if (reason === "interrupted") {
-      this.#stopReason = reason;
-      this.#crew.close();
-    } else this.#crew.dropWaiting();
+    if (reason === "interrupted") this.#crew.close();
+    else this.#crew.dropWaiting();
   }
 
   /** The machine may have been busy, so a run that was killed gets a second chance, alone. */
@@ -291,10 +289,11 @@ export class Campaign {
   /** Each may take as long as a run can, so none begins after the time limit. */
   async #secondChance(): Promise<void> {
     const alone = { workers: 1, measurement: this.#options.measurement };
-    const take = (task: Task, result: PoolResult): void =>
-      result.type === "killed" ? this.#recordKilled(task, result, TWICE) : this.#take(task, result);
-    for (const task of this.#secondChances.splice(0))
+    const take = (task: Task, got: PoolResult): void =>
+      got.type === "killed" ? this.#recordKilled(task, got, "twice, the second time alone") : this.#take(task, got);
+    for (const task of this.#secondChances)
       if (this.#timeLimit.isOver) this.#recordKilled(task, task.killed, "with no time to try again");
       else await this.#crew.runRounds(alone, [[task]], take);
+    if (this.#stopReason !== "interrupted") this.#secondChances.length = 0;
   }
 }

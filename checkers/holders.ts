@@ -63,8 +63,11 @@ export function firstOverlap(tenures: readonly Tenure[], rules: HolderRules): Ho
   return firstOf(found);
 }
 
+export const SAME_TOKEN = "two holders got the same token";
+export const SAME_TERM = "two leaders in one term";
+
 /** Two holders never have the same fencing token, and a grant that is certainly later has a higher one. */
-export function firstBadToken(tenures: readonly Tenure[]): HolderViolation | null {
+export function firstBadToken(tenures: readonly Tenure[], isElection = false): HolderViolation | null {
   const fenced = tenures.filter(({ token }) => token !== undefined);
   const found: HolderViolation[] = [];
   for (const [i, later] of fenced.entries()) {
@@ -72,8 +75,11 @@ export function firstBadToken(tenures: readonly Tenure[]): HolderViolation | nul
       each.token === later.token ? each.holder !== later.holder : isAfter(later, each) && later.token! < each.token!;
     const earlier = fenced.slice(0, i).findLast(isBroken);
     if (earlier === undefined) continue;
-    const sentence = `${later.holder} got the fencing token ${later.token} at ${ms(later.startUs)}, after ${earlier.holder} had got ${earlier.token} at ${ms(earlier.startUs)}.`;
-    const kinds = [earlier.token === later.token ? "two holders got the same token" : "a later token is lower"];
+    const [got, had, same] = isElection
+      ? ["led in term", "led in term", SAME_TERM]
+      : ["got the fencing token", "got", SAME_TOKEN];
+    const sentence = `${later.holder} ${got} ${later.token} at ${ms(later.startUs)}, after ${earlier.holder} had ${had} ${earlier.token} at ${ms(earlier.startUs)}.`;
+    const kinds = [earlier.token === later.token ? same : "a later token is lower"];
     found.push({ sentence, timeUs: later.startUs, tenures: [earlier, later], kinds });
   }
   return firstOf(found);

@@ -22,6 +22,7 @@ import { demandSpecification, hasOwnSpecification } from "./specification/specif
 import { excusingUsualLoops, type Simulated } from "./stuck/usual-loops.ts";
 import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
+import { watchFractions } from "./warnings.ts";
 
 /**
  * Runs a scenario once. Throws SettingError, PlanError or UsageError for invalid input. An error in the scenario's own
@@ -59,7 +60,8 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   });
 
   // Draw the settings, the plan and the workload. A stored input has all three, and runs as it was recorded.
-  const { parts, runError } = resolveParts(scenario, input);
+  const warnings = new Set<string>();
+  const { parts, runError } = resolveWatched(scenario, input, warnings);
   noteSettings(input.seed, parts.settings);
   if (runError !== null) return unstarted(parts, runError);
   const { workload: _, ...withoutWorkload } = parts;
@@ -72,10 +74,11 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
     ? (await import("./specification/validate.ts")).validateRun.bind(null, options.mayBatch ?? false)
     : null;
   const describeWrite = options.isTracing ? (await import("../servers/traffic.ts")).trafficDecoder() : undefined;
-  const provided = { extensions: extensionsOf(scenario), validate, describeWrite, aim: input.aim };
+  const provided = { extensions: extensionsOf(scenario), validate, describeWrite, aim: input.aim, warnings };
 
   return withNodeEngine(engineOptionsOf(options), async (engine) => {
     let made: Run | undefined;
+    const unwatch = watchFractions(warnings);
     try {
       made = new Run(scenario, parts as WholeInput, options, { ...provided, engine });
       await goThroughPhases(made);
@@ -84,9 +87,20 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
       if (error === null) throw thrown;
       if (made === undefined) return unstarted(parts, error);
       made.error = error;
+    } finally {
+      unwatch();
     }
     return { outcome: takeOutcome(made), loops: made.stuck.loops.judged };
   });
+}
+
+function resolveWatched(scenario: Scenario, input: RunInput, warnings: Set<string>): ReturnType<typeof resolveParts> {
+  const unwatch = watchFractions(warnings);
+  try {
+    return resolveParts(scenario, input);
+  } finally {
+    unwatch();
+  }
 }
 
 function engineOptionsOf(options: RunOptions): Parameters<typeof withNodeEngine>[0] {

@@ -179,7 +179,8 @@ async function complete(run: Run, operations: readonly PlannedOperation[], bound
   assertInvariant(run.nemesis.isOver, "an operation must succeed only after the faults have ended");
   const isLiveness = bound.name === "liveness";
   const startUs = control.nowUs - (bound.silentUs ?? 0);
-  const verdict = await completeAll({ control, workload, nodes: context.nodes, runUntil }, operations, bound);
+  const backsOff = context.settings["backsOffRetries"] === true;
+  const verdict = await completeAll({ control, workload, nodes: context.nodes, backsOff, runUntil }, operations, bound);
   if (verdict?.kind === "invalid" || isLiveness) run.liveness = verdict;
   if (verdict?.kind !== "invalid") return;
   const pending = (): string | null => (workload.isIdle ? null : (workload.waiting()[0] ?? ""));

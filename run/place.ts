@@ -27,6 +27,13 @@ export function placeOf(error: Error): string | null {
   return found === undefined ? null : `${shownPath(found.file)}:${found.line}:${found.column}`;
 }
 
+/** For a listener of the simulator: the place that called the simulator, or null unless that is the user's code. */
+export function callingUserCode(): string | null {
+  const isSimulator = (frame?: Frame): boolean => frame !== undefined && nameOf(frame).startsWith("sim/");
+  const caller = framesOf(new Error()).find((frame, i, all) => isSimulator(all[i - 1]) && !isSimulator(frame));
+  return caller !== undefined && isOfUser(caller) ? `${shownPath(caller.file)}:${caller.line}` : null;
+}
+
 /** A system sends through a layer or two of its own: the innermost frame alone would always be the same. */
 const CALLERS_SHOWN = 3;
 /** Below the code of a guest lie its packages and the library of Node. */

@@ -113,7 +113,7 @@ export type RunResult = {
   /** Only for a run that held without a successful write: how many writes it invoked. */
   readonly failedWrites?: number;
   readonly happened?: Happened;
-  /** Only for a run that held: one sentence for each loop that never waited. Other runs have them in their reason. */
+  /** Warnings about codecs and random draws. A run that held also names here each loop that never waited. */
   readonly notes?: readonly string[];
   /** Only for a run of episodes: what it covered and found. */
   readonly episodes?: EpisodeReport;

@@ -12,6 +12,7 @@ import { Random } from "../sim/random.ts";
 import { simulatedClients } from "./clients/client-stage.ts";
 import { FINAL_US_MAX } from "./clients/completion.ts";
 import { Workload } from "./clients/workload.ts";
+import { checkCodecs } from "./codecs.ts";
 import { callScenario } from "./definition/checked-scenario.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
 import { environmentOf } from "./environment.ts";
@@ -45,6 +46,7 @@ type Provided = {
   readonly describeWrite: DescribeWrite | undefined;
   /** Only for an aimed run, which adds faults at the points that it reaches (nemesis/aiming.ts). */
   readonly aim: PairHits | undefined;
+  readonly warnings: Set<string>;
 };
 
 export class Run {
@@ -76,6 +78,7 @@ export class Run {
   /** Of the liveness operations, or of the final reads if those have failed. */
   liveness: Verdict | null = null;
   readonly eventually: Map<string, Verdict> = new Map();
+  readonly warnings: Set<string>;
   hasReadFinally = false;
 
   // Why the run ends before its last phase.
@@ -98,6 +101,7 @@ export class Run {
     this.input = input;
     this.options = options;
     this.extensions = provided.extensions;
+    this.warnings = provided.warnings;
     this.context = context;
     this.limits = { ...limits, eventsMax: Math.min(limits.eventsMax, options.eventsMax ?? limits.eventsMax) };
     this.untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
@@ -119,6 +123,7 @@ export class Run {
     world.spreadsStalls = context.settings["spreadsStalls"] === true;
     this.undecided = watchUndecided(control, this.#stopEarly);
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
+    if (context.settings["checksCodecs"] === true) checkCodecs(this);
     this.stuck = new StuckPrograms(this);
     const stage = { ...simulatedClients(control), retryUsMin: () => this.stuck.retryUsMin() };
     this.workload = new Workload(stage, context.clients);

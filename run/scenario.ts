@@ -278,7 +278,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */
   readonly uncaughtIsFailure?: boolean;
-  /** If true, a datagram that is too large for UDP fails the run. By default it is delivered, with a warning. */
+  /** If true, a datagram that UDP or its codec cannot carry fails the run. By default it only causes a warning. */
   readonly hasProductionLimits?: boolean;
   /**
    * At the end of a run, each host's open files, sockets and timers must fall to a bound within `limits.livenessUsMax`.

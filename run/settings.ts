@@ -124,6 +124,18 @@ export const COMMON_SETTINGS = {
     inOlderRepros: false,
     about: "the Redis emulator pages its scans and orders sets by the seed; off in repros of 0.5.0",
   },
+  backsOffRetries: {
+    kind: "boolean",
+    truePerMillion: 1_000_000,
+    inOlderRepros: false,
+    about: "after healing, the pauses between a client's retries grow; off in repros of 0.5.0",
+  },
+  checksCodecs: {
+    kind: "boolean",
+    truePerMillion: 1_000_000,
+    inOlderRepros: false,
+    about: "a sample of the datagrams must survive encoding and decoding; off in repros of 0.5.0",
+  },
 } as const;
 
 /** The values that a declared setting can have. `--set` may hold a choice of numbers at another number. */
@@ -139,7 +151,12 @@ type ValuesOf<S extends SettingsSpec> = { readonly [Name in keyof S]: ValueOf<S[
 
 /** The values of the settings declared in `S`, and of the common settings that a scenario may need. */
 export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> &
-  ValuesOf<Omit<typeof COMMON_SETTINGS, "findsStuck" | "followsLinux" | "spreadsStalls" | "followsRedis">>;
+  ValuesOf<
+    Omit<
+      typeof COMMON_SETTINGS,
+      "findsStuck" | "followsLinux" | "spreadsStalls" | "followsRedis" | "backsOffRetries" | "checksCodecs"
+    >
+  >;
 
 /** The settings of a scenario that declares none of its own. */
 export type NoSettings = { readonly [name in never]: Setting };

@@ -19,6 +19,11 @@ export function shuffled<T>(items: readonly T[], below: (bound: number) => numbe
   return result;
 }
 
+/** The current run listens here for arguments that are not integers. To refuse them would break stored repros. */
+export const fractions: { listener: ((stream: string, method: string, ...values: number[]) => void) | null } = {
+  listener: null,
+};
+
 /** A named stream of random numbers, which the seed determines. */
 export class Random implements HostRandom {
   #seed: string;
@@ -57,6 +62,11 @@ export class Random implements HostRandom {
 
   /** Returns an integer from 0 to bound - 1. */
   below(bound: number): number {
+    if (!Number.isInteger(bound)) fractions.listener?.(this.#name, "below", bound);
+    return this.#below(bound);
+  }
+
+  #below(bound: number): number {
     if (!(bound >= 1 && bound <= Number.MAX_SAFE_INTEGER)) {
       throw new RangeError(`random.below(${bound}): the bound must be an integer from 1 on`);
     }
@@ -68,12 +78,14 @@ export class Random implements HostRandom {
   /** Returns an integer from min to max, both included. */
   between(min: number, max: number): number {
     if (!(max >= min)) throw new RangeError(`random.between(${min}, ${max}): max is below min`);
-    return min + this.below(max - min + 1);
+    if (!Number.isInteger(min) || !Number.isInteger(max)) fractions.listener?.(this.#name, "between", min, max);
+    return min + this.#below(max - min + 1);
   }
 
   /** Returns true with a probability in parts per million. */
   chance(perMillion: number): boolean {
-    return this.below(1_000_000) < perMillion;
+    if (!Number.isInteger(perMillion)) fractions.listener?.(this.#name, "chance", perMillion);
+    return this.#below(1_000_000) < perMillion;
   }
 
   /** Returns one of the items. Throws RangeError if there is none. */
@@ -89,15 +101,17 @@ export class Random implements HostRandom {
 
   /** Returns an exponentially distributed integer with this mean, capped at 20 times the mean. */
   exponentialUs(meanUs: number): number {
+    if (!(meanUs >= 1 || meanUs === 0)) fractions.listener?.(this.#name, "exponentialUs", meanUs);
     return exponentialUs(this.uint32(), meanUs);
   }
 
   /** Returns a log-uniform integer from min to max: each order of magnitude is equally likely. */
   logarithmic(min: number, max: number): number {
     if (!(min >= 1 && max >= min)) throw new RangeError(`random.logarithmic(${min}, ${max}): needs 1 <= min <= max`);
+    if (!Number.isInteger(min) || !Number.isInteger(max)) fractions.listener?.(this.#name, "logarithmic", min, max);
     let octaves = 0;
     while (min * (1 << (octaves + 1)) <= max && octaves < 30) octaves++;
     const low = min * (1 << this.below(octaves + 1));
-    return this.between(low, Math.min(max, low * 2 - 1));
+    return low + this.#below(Math.min(max, low * 2 - 1) - low + 1);
   }
 }

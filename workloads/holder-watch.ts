@@ -115,7 +115,7 @@ export function watchHolders(
   const blindTimesOf = (host: string): Interval[] => blindTimes(control, context, host, rules);
   const all = [
     monitor(rules.name, () => inEachLock(tenures, (own) => firstOverlap(own, { ...rules, blindTimesOf }))),
-    monitor("fencing-tokens", () => inEachLock(grants, firstBadToken)),
+    monitor("fencing-tokens", () => inEachLock(grants, (own) => firstBadToken(own, rules.name === "one-leader"))),
   ];
   const holders = (): string[] => [...open.keys()].sort();
   const monitors = rules.hasMonitors ? all : [];

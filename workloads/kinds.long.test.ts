@@ -44,6 +44,8 @@ test("a job that no worker got differs from one that was abandoned", async () =>
     "a job was never delivered",
     "a job was started and never finished",
   ]);
+  const starting = queue({ participant, withinUs, jobUs: 2_000_000_000, guarantee: "started-at-least-once" });
+  expect(await kindsOf(starting)).toEqual(["a job was never delivered"]);
 });
 
 test("a monitor's violation has its kind", async () => {
@@ -64,7 +66,7 @@ test("the number of leaders is not part of a kind", async () => {
   expect(await kindsOf(election({ participant, withinUs, overlapUs: 100_000 }))).toEqual([
     "several leaders",
     "too many holders at once",
-    "two holders got the same token",
+    "two leaders in one term",
   ]);
 });
 

@@ -94,5 +94,5 @@ test("the overtime of a busy system ends at its limit on events", async () => {
     return { enqueue: () => {}, work: tick };
   };
   const { lines } = evidenceOf(await execute(queue({ participant, participants: 1 }), INPUT));
-  expect(lines[1]).toMatch(/^It had not recovered after [34]\d\d s, when .* the limit on events ended the run/);
+  expect(lines[1]).toMatch(/^It had not recovered after [34]\d\d s, when the limit on events after a missed deadline/);
 });

@@ -66,6 +66,8 @@ test("five such runs end a campaign, unless an operation has succeeded or faults
   };
   const times = (count: number, line: object): object[] => new Array(count).fill(line);
   expect([ends(...times(4, broken)), ends(...times(5, broken))]).toEqual([false, true]);
+  const unloadable = await runOf(uniqueIds({ participant: () => JSON.parse("") }));
+  expect(ends(...times(5, unloadable))).toBe(true);
   expect([ends(working, ...times(9, broken)), ends(...times(9, faulted))]).toEqual([false, false]);
 });
 

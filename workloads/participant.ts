@@ -70,7 +70,7 @@ export class Participant<Functions> {
     } catch (error) {
       this.#notReady = `${name}() threw ${describe(error)}`;
       this.host.log(this.#notReady);
-      this.host.timers.after(RESTART_US, () => this.host.exit(`${name}() threw`));
+      this.host.timers.after(RESTART_US, () => this.host.exit(this.#notReady));
       return false;
     }
   }

@@ -18,7 +18,7 @@ export type QueueFunctions = {
   readonly work: (handle: (job: string) => Promise<void>, name?: string) => unknown;
 };
 
-const GUARANTEES = ["at-least-once", "at-most-once", "exactly-once"] as const;
+const GUARANTEES = ["at-least-once", "at-most-once", "exactly-once", "started-at-least-once"] as const;
 
 export type QueueDefinition = Definition<QueueFunctions> &
   Names & {
@@ -28,6 +28,7 @@ export type QueueDefinition = Definition<QueueFunctions> &
      *   Duplicates are allowed.
      * - "exactly-once": The same, and no job finishes twice. Participants are not killed by default.
      * - "at-most-once": No job starts twice, and jobs are handled again after healing.
+     * - "started-at-least-once": Every acknowledged job starts. It suits a queue that forgets a job when a worker takes it.
      */
     readonly guarantee?: (typeof GUARANTEES)[number];
     /** The longest time that a job takes. Default: 1 s. */
@@ -84,7 +85,7 @@ export function queue(definition: QueueDefinition): Scenario {
     loadMax: 32,
     invoker: (participant, context) => invoker(participant, context, namesIn(definition, context), jobUs),
     scenario: withNames("queue", definition, {
-      title: `each job is handled ${guarantee.replaceAll("-", " ")}`,
+      title: `each job is ${guarantee.startsWith("started") ? "" : "handled "}${guarantee.replaceAll("-", " ")}`,
       // Healthy workers hide one that is stuck, so some runs have only one.
       settings: {
         ...(hasServers(definition ?? {}) && definition.participants === undefined && { clients: WORKERS }),
@@ -221,7 +222,8 @@ class Jobs implements Monitor<{ job: Event }> {
   }
 
   #open(): (readonly [job: string, stages: Stages])[] {
-    return [...this.#jobs].filter(([, { enqueued, finished }]) => enqueued && !finished);
+    const goal = this.name === "started-at-least-once" ? "started" : "finished";
+    return [...this.#jobs].filter(([, stages]) => stages.enqueued && !stages[goal]);
   }
 
   #hear({ job, stage, queue }: Event, moment: Moment): void {

@@ -4,13 +4,14 @@ import { neighbourOf, type Origin } from "./neighbours.ts";
 import { brokenOperation } from "./operations.ts";
 import type { Task } from "../workers/crew.ts";
 import type { PoolResult } from "../workers/pool.ts";
+import { type Kinds, namesOf } from "../failures/kinds.ts";
 import type { Repro } from "../failures/repro.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 
 /** `index` is -1 for a known entry whose result this campaign does not record, such as one of another shard. */
 export type PlacedEntry = { readonly index: number; readonly run: PlannedRun & { readonly kept: Repro } };
 
-export type Attempt = { readonly task: Task; readonly result: PoolResult; readonly kinds: readonly string[] };
+export type Attempt = Kinds & { readonly task: Task; readonly result: PoolResult; readonly kinds: readonly string[] };
 
 export type Search = Pick<PlacedEntry, "run"> & {
   index: number;
@@ -53,5 +54,10 @@ export function isKnownEntry({ run }: PlacedEntry): boolean {
 }
 
 export function firstWith(search: Search, kind: string): number | undefined {
-  return firstOf(search, ({ kinds }) => kinds.includes(kind));
+  return firstOf(search, (attempt) => shownAs(attempt, kind).length > 0);
+}
+
+/** Returns the kinds of a run that a stored kind stands for. */
+export function shownAs(attempt: Attempt | undefined, stored: string): string[] {
+  return attempt?.kinds.filter((kind) => namesOf(attempt, kind).includes(stored)) ?? [];
 }

@@ -1,7 +1,7 @@
 /** Which runs the known entries of the corpus excuse (docs/campaigns/ci.md). */
 import type { ResolvedInput } from "../../run/result.ts";
 import { isNeighbour } from "./neighbours.ts";
-import { isKindOf, isKnown } from "../failures/kinds.ts";
+import { isKindOf, isKnown, type Kinds, namesOf } from "../failures/kinds.ts";
 import { inputsOf, type Repro } from "../failures/repro.ts";
 import type { RunLine } from "../store/run-line.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
@@ -9,8 +9,8 @@ import type { PlannedRun } from "../runs/run-plan.ts";
 /** The property of a run that only an unconfirmed entry would excuse. */
 export const UNCONFIRMED_PROPERTY = "known-failure";
 
-/** `isConfirmed`: the entry has shown the kind in this campaign. */
-type Excuse = { readonly repro: Repro; readonly kind: string; readonly isConfirmed: boolean };
+/** `shownAs` has today's names of the stored kind. It is empty unless the entry has shown it in this campaign. */
+type Excuse = { readonly repro: Repro; readonly kind: string; readonly shownAs: readonly string[] };
 type Reasons = NonNullable<RunLine["known"]>;
 
 export class KnownFailures {
@@ -24,23 +24,20 @@ export class KnownFailures {
    * The reasons of the known ones among the kinds of a run. An ordinary entry's own kind is not known, because its bug
    * may be back, unless the run is a neighbour, and another of its neighbours was kept as a known failure.
    */
-  reasons(
-    run: Omit<PlannedRun, "input">,
-    kinds: readonly string[],
-    counts = (_excuse: Excuse): boolean => true,
-  ): Reasons {
+  reasons(run: Omit<PlannedRun, "input">, found: Kinds, counts = (_excuse: Excuse): boolean => true): Reasons {
     const { entry, kept } = run;
-    const applies = ({ repro, kind }: Excuse): boolean =>
+    const applies = ({ repro, kind }: Excuse, names: readonly string[]): boolean =>
       kept === undefined ||
       kept.kept?.known !== undefined ||
-      !isOwnKind(kept, kind) ||
+      ![kind, ...names].some((name) => isOwnKind(kept, name)) ||
       (run.isNeighbour === true && repro.input.seed === kept.input.seed && inputsOf(repro).some(isNeighbour));
-    const own = this.#excuses.filter(
-      ({ repro, kind }) => repro.scenario === entry.scenario.name && kinds.includes(kind),
-    );
-    return Object.fromEntries(
-      own.filter((each) => applies(each) && counts(each)).map(({ repro, kind }) => [kind, repro.kept!.known!]),
-    );
+    const own = this.#excuses.filter((each) => each.repro.scenario === entry.scenario.name && counts(each));
+    const reasons = (found.kinds ?? []).flatMap((kind) => {
+      const names = namesOf(found, kind);
+      const matching = own.filter((each) => names.includes(each.kind) || each.shownAs.includes(kind));
+      return matching.filter((each) => applies(each, names)).map(({ repro }) => [kind, repro.kept!.known!]);
+    });
+    return Object.fromEntries(reasons);
   }
 
   /** The line with what is known of it. */
@@ -48,14 +45,14 @@ export class KnownFailures {
     const { kinds = [] } = line;
     const hasFaults = run.isCorpus || Object.keys(line.faults).length + (run.input.choices?.length ?? 0) > 0;
     const fits = ({ repro, kind }: Excuse): boolean => hasFaults || !needsFaults(repro, kind);
-    const known = this.reasons(run, kinds, fits);
-    const denied = Object.entries(this.reasons(run, kinds)).filter(([kind]) => !Object.hasOwn(known, kind));
+    const known = this.reasons(run, line, fits);
+    const denied = Object.entries(this.reasons(run, line)).filter(([kind]) => !Object.hasOwn(known, kind));
     const marked = {
       ...line,
       ...(Object.keys(known).length > 0 && { known }),
       ...(denied.length > 0 && { knownWithFaults: Object.fromEntries(denied) }),
     };
-    const confirmed = this.reasons(run, kinds, (each) => fits(each) && each.isConfirmed);
+    const confirmed = this.reasons(run, line, (each) => fits(each) && each.shownAs.length > 0);
     const doubted = kinds.find((kind) => !Object.hasOwn(confirmed, kind));
     if (!isKnown(marked) || doubted === undefined) return marked;
     const reason = `it fails with "${doubted}", and the known entry of that kind did not reproduce in the time it had`;

@@ -152,3 +152,9 @@ test("an interrupted search leaves its entry without a result, so that a resumed
     a: { nearRuns: 0, kinds: ["p: own"] },
   });
 });
+
+test("a known entry with the former name of a kind excuses that kind", () => {
+  const [now, former] = ["p: two leaders in one term", "p: two holders got the same token"];
+  const { entries } = search([kept("a", [[now]], { known: "open", kinds: [former] })]);
+  expect(entries.a).toMatchObject({ known: "open", excused: { [now]: "open" } });
+});

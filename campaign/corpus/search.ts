@@ -17,6 +17,7 @@ import {
   type PlacedEntry,
   runOf,
   type Search,
+  shownAs,
 } from "./attempts.ts";
 import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
 import type { Task } from "../workers/crew.ts";
@@ -24,7 +25,8 @@ import { isOwnKind, KnownFailures } from "./known-failures.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import type { EntryResult } from "../store/run-line.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
-import { describeKinds } from "../failures/signature.ts";
+import { namesOf } from "../failures/kinds.ts";
+import { describeKinds, formerKindsOf } from "../failures/signature.ts";
 
 export type SearchOptions = {
   /** The budget of neighbours for each entry. Default: what the entry says, or else NEIGHBOURS_DEFAULT. */
@@ -93,9 +95,10 @@ export class CorpusSearch {
     this.#inHand.delete(task.job.id);
     search.results++;
     if (result.type === "done") this.#wallMs += result.wallMs;
-    const kinds = result.type === "done" && result.details !== null ? describeKinds(result.details) : [];
+    const details = result.type === "done" ? result.details : null;
+    const found = details === null ? { kinds: [] } : { kinds: describeKinds(details), ...formerKindsOf(details) };
     const hasHeld = result.type === "done" && result.summary.verdict === "held";
-    if (!hasHeld || number < search.recorded.length) search.attempts.set(number, { task, result, kinds });
+    if (!hasHeld || number < search.recorded.length) search.attempts.set(number, { task, result, ...found });
     return true;
   }
 
@@ -181,8 +184,8 @@ export class CorpusSearch {
     return end === Infinity ? undefined : end;
   }
 
-  #isNew({ task, kinds }: Attempt): boolean {
-    return Object.keys(this.known.reasons(task.run, kinds)).length < kinds.length;
+  #isNew(attempt: Attempt): boolean {
+    return Object.keys(this.known.reasons(attempt.task.run, attempt)).length < attempt.kinds.length;
   }
 
   #isExhausted(search: Search): boolean {
@@ -199,7 +202,8 @@ export class CorpusSearch {
     const repro = search.run.kept;
     const gone = this.#goneKinds(search);
     for (const kind of repro.kinds ?? [])
-      if (!gone.includes(kind)) this.known.add({ repro, kind, isConfirmed: firstWith(search, kind) !== undefined });
+      if (!gone.includes(kind))
+        this.known.add({ repro, kind, shownAs: shownAs(search.attempts.get(firstWith(search, kind) ?? 0), kind) });
   }
 
   #knownResult(search: Search): Pick<EntryResult, "known" | "goneKinds"> {
@@ -212,16 +216,16 @@ export class CorpusSearch {
   #relation(search: Search, number: number, runs: number): Pick<EntryResult, "isOtherKind" | "isSuspended" | "reason"> {
     const { entry, kept } = search.run;
     const attempt = search.attempts.get(number)!;
-    const hasOwn = ({ kinds }: Attempt): boolean => kinds.some((kind) => isOwnKind(kept, kind));
-    const hasSame =
-      kept.kinds === undefined ? hasOwn(attempt) : attempt.kinds.some((kind) => kept.kinds!.includes(kind));
+    const hasOwn = (each: Attempt): boolean =>
+      each.kinds.flatMap((kind) => namesOf(each, kind)).some((kind) => isOwnKind(kept, kind));
+    const hasSame = kept.kinds?.some((kind) => shownAs(attempt, kind).length > 0) ?? hasOwn(attempt);
     const isOtherKind = this.#isNew(attempt) && kept.verdict === "failed" && !hasSame;
     // If a recorded run has a known kind, that may be its own under a new description.
     const isExcused = [...search.attempts].some(
       ([at, each]) =>
         at < runs && each.kinds.length > 0 && !this.#isNew(each) && (at < search.recorded.length || hasOwn(each)),
     );
-    const reasons = Object.values(this.known.reasons({ entry, isCorpus: false }, attempt.kinds));
+    const reasons = Object.values(this.known.reasons({ entry, isCorpus: false }, attempt));
     const isKnownNear = number >= search.recorded.length && reasons.length === attempt.kinds.length;
     const reason = kept.kept?.known ?? (isKnownNear ? reasons[0] : undefined);
     return {

@@ -60,6 +60,11 @@ test("a kind is gone only after enough runs have held", () => {
   });
 });
 
+test("a baseline may have the former name of a kind", () => {
+  const { failureKinds, baseline } = compared([failed(1, ["old"])], [failed(1, ["a"], { formerKinds: { a: "old" } })]);
+  expect([failureKinds[0].status, baseline.absentKinds]).toEqual(["persisting", []]);
+});
+
 test("the signatures in the baseline of an earlier release stand for the kinds of today's runs", () => {
   const { failureKinds: _, ...report } = reportOf([line("s", "1", "failed", { signature: "p: old words" })]);
   const now = reportOf([failed(1, ["p: a"], { signature: "p: old words" })]);

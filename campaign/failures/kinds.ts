@@ -6,6 +6,7 @@ import { compareSeeds } from "../runs/seed-order.ts";
 /** The failures of one kind in one scenario. */
 export type FailureKind = {
   readonly kind: string;
+  readonly formerKinds?: readonly string[];
   /** The example: a run with a repro and with as few other kinds as possible; of those, the first by seed. */
   readonly first: RunLine;
   readonly runs: number;
@@ -20,6 +21,8 @@ export type FailureKindReport = {
   readonly scenario: string;
   /** The property, followed by the anomaly if the property has several. */
   readonly kind: string;
+  /** The other names that 0.5.0 gave these failures. */
+  readonly formerKinds?: readonly string[];
   readonly property: string;
   /** The number of runs with this kind, and how many of them are entries of the corpus. */
   readonly count: number;
@@ -63,9 +66,19 @@ export function knownReason({ known }: Pick<RunLine, "known">, kind: string): st
   return known !== undefined && Object.hasOwn(known, kind) ? known[kind] : undefined;
 }
 
+export type Kinds = Pick<RunLine, "kinds" | "formerKinds">;
+
+/** Returns the names under which a corpus or a baseline may have one of a run's kinds, today's first. */
+export function namesOf({ formerKinds = {} }: Kinds, kind: string): string[] {
+  return Object.hasOwn(formerKinds, kind) ? [kind, formerKinds[kind]!] : [kind];
+}
+
 export function isKindOf(kind: string, property: string): boolean {
   return kind === property || kind.startsWith(`${property}: `);
 }
+
+/** A former name may contain an id, and so differ in every run. */
+const FORMER_KINDS_MAX = 100;
 
 /** Sorts failures by kind as they come, in any order. It keeps one line for each kind. */
 export class FailureKinds {
@@ -75,8 +88,10 @@ export class FailureKinds {
     for (const kind of kindsOfLine(line)) {
       const before = this.#kinds.get(keyOf(line, kind));
       const known = knownReason(line, kind);
+      const former = new Set([...(before?.formerKinds ?? []), ...namesOf(line, kind).slice(1)]);
       this.#kinds.set(keyOf(line, kind), {
         kind,
+        ...(former.size > 0 && { formerKinds: [...former].sort().slice(0, FORMER_KINDS_MAX) }),
         first: before === undefined || isBetter(line, before.first) ? line : before.first,
         runs: (before?.runs ?? 0) + 1,
         corpusRuns: (before?.corpusRuns ?? 0) + Number(line.isCorpus),

@@ -2,6 +2,7 @@
  * Recognizes a scenario that is broken for most seeds in the same way, or in which no operation ever succeeds. More of its
  * runs would show nothing new.
  */
+import { WORKLOAD_START_US } from "../../run/timeline.ts";
 import { UNANSWERED } from "../../run/verdict/connections.ts";
 import { SCENARIO_PROPERTY } from "../../run/verdict/run-error.ts";
 import { isKnown } from "./kinds.ts";
@@ -34,7 +35,10 @@ export class RepeatedError {
 /** Faults alone can leave a run unknown, and then other seeds may still find a failure. */
 function isFruitless(line: RunLine): boolean {
   const { operations, verdict, faults, properties, episodes } = line;
-  if (operations.ok > 0 || operations.fail + operations.info === 0 || episodes !== undefined) return false;
+  // A program that throws while it loads ends its run before the first operation and the first fault.
+  const cannotStart = line.virtualUs < WORKLOAD_START_US && properties.some(({ name }) => name === "no-uncaught-error");
+  if (operations.ok > 0 || (operations.fail + operations.info === 0 && !cannotStart) || episodes !== undefined)
+    return false;
   if (verdict !== "unknown") return verdict === "failed" && !isKnown(line);
   const isCalm = Object.values(faults).every(({ effective }) => effective === 0);
   return isCalm || properties.some(({ reason }) => reason.includes(UNANSWERED));

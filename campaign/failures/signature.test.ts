@@ -4,7 +4,8 @@ import { invalidVerdict, unknownVerdict, validVerdict, violatedVerdict } from ".
 import { linearizable } from "../../run/named-checks.ts";
 import { contextOf } from "../../run/resolve.ts";
 import { resolveSettings } from "../../run/settings.ts";
-import { describeSignature, isSameSignature, type JudgedRun, signaturesOf } from "./signature.ts";
+import { summarizeStack, withErrors } from "../../run/verdict/errors.ts";
+import { describeKinds, describeSignature, isSameSignature, type JudgedRun, signaturesOf } from "./signature.ts";
 
 /** A run in which the named properties came to these verdicts. */
 function judged(
@@ -157,4 +158,26 @@ test("the monitor that has stopped a run comes before what clients had seen by t
     { name: "monitor", lines: ["y"], monitor: true },
   ]);
   expect(signaturesOf(run).map(({ property }) => property)).toEqual(["monitor", "check"]);
+});
+
+const TORN = ["", '{"a', '{"a":', '{"a":1', "{}x", "\0\0", "x\ny", "[-", '"\\x', "undefined"];
+const recover = (text: string) => JSON.parse(text);
+const torn = await Promise.all(
+  TORN.map((text) =>
+    Promise.resolve(text)
+      .then(recover)
+      .catch((error) => error),
+  ),
+);
+
+test.each([
+  ["SyntaxError at recover (signature.test.ts)", torn.map(({ stack }) => stack)],
+  ["cannot load: invalid JSON", torn.map(({ message }) => `cannot load: ${message}`)],
+  ["ENOENT: can't open …", ["'/a/b c'", "/data/log", "wal-7.tmp"].map((path) => `ENOENT: can't open ${path}`)],
+  ["session … is gone", ["9f-e1", "fedcab", "undefined", "`x`", "-1.5"].map((id) => `session ${id} is gone`)],
+  ["bad record", ["", '{"k":"ab', "[1,2]", "x\0y z"].map((data) => `bad record: ${data}`)],
+])("errors whose words vary have the one kind %s", (kind, stacks) => {
+  const verdict = withErrors(invalidVerdict("p", 0, []), stacks.map(summarizeStack));
+  const run = { ...judged([{ name: "p", lines: [] }]), verdicts: [{ name: "p", verdict }] };
+  expect(describeKinds(run)).toEqual([`p: ${kind}`]);
 });

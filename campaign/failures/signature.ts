@@ -1,6 +1,6 @@
 /**
  * The signature of a failure: which property failed, and in which way. It is the failure's kind unless the evidence
- * names kinds of its own.
+ * names kinds or errors. Earlier releases have stored signatures as kinds, so their words must not change.
  *
  * It has no names of hosts, no keys, values, times or counts, so that it stays what it is when a run is made smaller. A
  * claim of the system is an invariant, and its name says all; a monitor has the name of its rule, or else what its
@@ -8,6 +8,7 @@
  * an error that nobody caught has the place that it came from.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
+import { SAME_TERM, SAME_TOKEN } from "../../checkers/holders.ts";
 import { type Evidence, sentencesOf, type Verdict } from "../../checkers/verdict.ts";
 import type { PropertyResult } from "../../run/result.ts";
 
@@ -29,7 +30,7 @@ export type JudgedRun = {
  * the run, and whether a client had seen something by then is chance.
  */
 export function signaturesOf({ result, verdicts, history }: JudgedRun): readonly Signature[] {
-  const keys = new Set(history.flatMap(({ key }) => (key === undefined ? [] : [key])));
+  const keys = new Set(history.flatMap(({ key }) => key ?? []));
   const ordered = [...result.properties.entries()].sort(([, x], [, y]) => Number(y.monitor) - Number(x.monitor));
   return ordered.flatMap(([i, judged]) => {
     if (judged.verdict !== "invalid") return [];
@@ -44,12 +45,25 @@ export function signaturesOf({ result, verdicts, history }: JudgedRun): readonly
  * group and excuse failures by kind, and the shrinker keeps it.
  */
 export function kindsOf(run: JudgedRun): readonly Signature[] {
-  return signaturesOf(run).flatMap((signature) => {
-    const { verdict } = run.verdicts.find(
-      ({ name, verdict }) => name === signature.property && verdict.kind === "invalid",
-    )!;
-    const { kinds = [] } = verdict.kind === "invalid" ? verdict.evidence : {};
-    return kinds.length === 0 ? signature : kinds.map((anomaly) => ({ property: signature.property, anomaly }));
+  return namedKinds(run).map(({ property, anomaly }) => ({ property, anomaly }));
+}
+
+/** Maps each kind to the name that 0.5.0 gave it in this run, if that differs. Corpora and baselines may have it. */
+export function formerKindsOf(run: JudgedRun): { readonly formerKinds?: { readonly [kind: string]: string } } {
+  const pairs = namedKinds(run)
+    .filter(({ anomaly, former }) => anomaly !== former)
+    .map((each) => [describeSignature(each), describeSignature({ ...each, anomaly: each.former })]);
+  return pairs.length === 0 ? {} : { formerKinds: Object.fromEntries(pairs) };
+}
+
+function namedKinds(run: JudgedRun): (Signature & { readonly former: string })[] {
+  return signaturesOf(run).flatMap(({ property, anomaly: former }) => {
+    const { verdict } = run.verdicts.find(({ name, verdict }) => name === property && verdict.kind === "invalid")!;
+    const { kinds = [], errors = [] } = verdict.kind === "invalid" ? verdict.evidence : {};
+    if (kinds.length > 0)
+      return kinds.map((anomaly) => ({ property, anomaly, former: anomaly === SAME_TERM ? SAME_TOKEN : anomaly }));
+    const anomalies = errors.length === 0 ? [former] : errors.map((error) => errorKind(error, run.history));
+    return [...new Set(anomalies)].map((anomaly) => ({ property, anomaly, former }));
   });
 }
 
@@ -88,6 +102,29 @@ function placeKind(frame: string): string {
 }
 
 const ANY = "…";
+/** A long message may have been cut, at a place that depends on the length of its data. */
+const ERROR_WORDS_MAX = 18;
+/** V8 has about twenty sentences for invalid JSON, and programs quote them in errors of their own. */
+const INVALID_JSON =
+  /(?:Unexpected token '|\b(?:Unexpected|Expected|Unterminated|Bad|No number|Exponent) (?:(?!: ).)*JSON (?:at position|input)|".*is not valid JSON).*/;
+
+/** A message of the system may have more than Seedbed's sentences: paths, ids, other quotes, and damaged data. */
+function errorKind(error: string, history: readonly HistoryEvent[]): string {
+  const [message = "", frame = ""] = error.split("\n");
+  // A short value may also be an ordinary word.
+  const values = history.flatMap(({ value }) => (typeof value === "string" && value.length > 3 ? value : []));
+  const bare = message
+    .replace(INVALID_JSON, "invalid JSON")
+    .replace(/[^ ]*(?!\t)[\p{Cc}\uFFFD].*/su, ANY)
+    .replace(/"(?:[^"\\]|\\.)*"|(?<!\w)(['`]).*?\1(?!\w)/g, ANY)
+    .replace(/[^\s(]*[\\/][^\s),]*|(?<=\w=)[^\s),]+|\b(?:undefined|NaN|Infinity|[a-f]{6,})\b/g, ANY);
+  const words = sentenceKind(bare, new Set([...history.flatMap(({ key }) => key ?? []), ...values]))
+    .replace(/(?:["[{]|(?<!\w)').*/, ANY)
+    .replace(/[\w.+…-]*…(?:[\w.+…-]|: …)*/g, ANY)
+    .replace(/:[ …]*$/, "")
+    .split(" ", ERROR_WORDS_MAX);
+  return [...words, ...(/^\s+at /.test(frame) ? [placeKind(frame)] : [])].join(" ");
+}
 
 /**
  * A sentence without what is peculiar to one run: quoted texts, numbers, hosts, keys, and remarks in parentheses about

@@ -9,7 +9,7 @@ import { failureRepro, Provenance, type Repro } from "../failures/repro.ts";
 import type { RunLine } from "./run-line.ts";
 import type { RunName } from "../runs/run-name.ts";
 import { nameOf, type PlannedRun } from "../runs/run-plan.ts";
-import { describeKinds, describeSignature, signaturesOf } from "../failures/signature.ts";
+import { describeKinds, describeSignature, formerKindsOf, signaturesOf } from "../failures/signature.ts";
 import type { Store } from "./store.ts";
 import { FAILURE_FILES } from "./store-files.ts";
 import { StoredFailure } from "./stored-failure.ts";
@@ -152,9 +152,10 @@ function originOf(run: PlannedRun): Pick<RunLine, "isCorpus" | "isAdded" | "corp
   };
 }
 
-function signatureOf(details: FailureDetails | null): Pick<RunLine, "signature" | "kinds"> {
+function signatureOf(details: FailureDetails | null): Pick<RunLine, "signature" | "kinds" | "formerKinds"> {
   const [first] = details === null ? [] : signaturesOf(details);
-  return first === undefined ? {} : { signature: describeSignature(first), kinds: describeKinds(details!) };
+  if (first === undefined) return {};
+  return { signature: describeSignature(first), kinds: describeKinds(details!), ...formerKindsOf(details!) };
 }
 
 function countsBy(words: readonly string[]): { readonly [word: string]: number } {

@@ -63,6 +63,8 @@ export type RunLine = {
   readonly signature?: string;
   /** The kinds of its failure. */
   readonly kinds?: readonly string[];
+  /** The name that 0.5.0 gave each of them, if that differs. */
+  readonly formerKinds?: { readonly [kind: string]: string };
   /** The reason for each of its kinds that is known. If all are, the run does not fail its campaign. */
   readonly known?: { readonly [kind: string]: string };
   /** The same for the kinds that are known only in runs with faults, if this run had none. */
@@ -166,6 +168,7 @@ const lineSchema = z.looseObject({
   repro: z.string().nullable(),
   signature: z.string().optional(),
   kinds: z.array(z.string()).optional(),
+  formerKinds: z.record(z.string(), z.string()).optional(),
   known: z.record(z.string(), z.string()).optional(),
   knownWithFaults: z.record(z.string(), z.string()).optional(),
   entry: z

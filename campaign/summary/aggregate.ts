@@ -1,4 +1,5 @@
 /** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
+import { warningsAmong } from "../../run/warnings.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { FaultCounts } from "../../run/result.ts";
 import { FaultEvidence } from "../runs/added-seeds.ts";
@@ -92,6 +93,8 @@ export type ScenarioReport = {
   readonly never?: NeverReport;
   /** Its remaining runs were left out, because most had the same `scenario-error`. */
   readonly hasRepeatedError?: true;
+  /** Fractions that were passed to random streams, and messages that their codec cannot carry. */
+  readonly warnings?: readonly string[];
   /** Only if every run held without a successful write, although it had writes: how many were invoked. */
   readonly failedWrites?: number;
   /** How often each host exited or crashed by itself; absent if none did. */
@@ -144,6 +147,7 @@ export type CampaignTotals = {
 };
 
 type Sum = {
+  warnings?: readonly string[];
   lines: number;
   corpusRuns: number;
   held: number;
@@ -207,6 +211,7 @@ export class Aggregate {
     else sum.lines++;
     sum[isKnown(line) ? "known" : line.verdict]++;
     this.kinds.add(line);
+    if (line.notes !== undefined) sum.warnings = warningsAmong([...(sum.warnings ?? []), ...line.notes]);
     if (line.isCorpus) this.corpusLines.push(line);
     sum.events += line.events;
     sum.virtualUs += line.virtualUs;
@@ -290,6 +295,7 @@ export class Aggregate {
       ...sum.untested.report(),
       ...sum.never.report(),
       ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
+      ...(sum.warnings?.length && { warnings: sum.warnings }),
       ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
       ...(sum.specification === null ? {} : { specification: specificationOf(sum.specification) }),
     }));
@@ -297,7 +303,7 @@ export class Aggregate {
 
   failureKinds(): FailureKindReport[] {
     const all = this.kinds.list();
-    return all.map(({ kind, first, runs, corpusRuns, known }) => {
+    return all.map(({ kind, formerKinds, first, runs, corpusRuns, known }) => {
       const { scenario, seed, repro, properties, signature } = first;
       const found = properties.find(({ name, verdict }) => verdict === "invalid" && isKindOf(kind, name));
       const { property, reason } = failureOf(found === undefined ? first : { ...first, properties: [found] });
@@ -309,7 +315,17 @@ export class Aggregate {
         ...(isAlsoKnown && corpusRuns > 0 && { isRegression: true as const }),
       };
       const state = known === undefined ? open : { known, ...(signature !== undefined && { signature }) };
-      return { scenario, kind, property, ...counts, seed, reason, repro, ...state };
+      return {
+        scenario,
+        kind,
+        ...(formerKinds && { formerKinds }),
+        property,
+        ...counts,
+        seed,
+        reason,
+        repro,
+        ...state,
+      };
     });
   }
 

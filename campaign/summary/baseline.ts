@@ -49,9 +49,10 @@ export function runsNeeded({ count, runs }: { readonly count: number; readonly r
 
 export function withBaseline(report: CampaignReport, flags: StoredFlags, baseline: Baseline): CampaignReport {
   const otherFlags = RUN_FLAGS.filter((name) => JSON.stringify(flags[name]) !== JSON.stringify(baseline.flags[name]));
-  const earlier = earlierKinds(baseline.report, report);
+  const stored = withCurrentNames(baseline.report, report);
+  const earlier = earlierKinds(stored, report);
   const earlierShare = ({ scenario, kind }: Named): Share | undefined =>
-    otherFlags.length > 0 ? undefined : shareIn(baseline.report, scenario, kind);
+    otherFlags.length > 0 ? undefined : shareIn(stored, scenario, kind);
   const now = withHigherShares(report, "shareInBaseline", earlierShare).failureKinds ?? [];
   const has = (kinds: readonly Named[], { scenario, kind }: Named): boolean =>
     kinds.some((each) => each.scenario === scenario && each.kind === kind);
@@ -92,6 +93,16 @@ export function withBaseline(report: CampaignReport, flags: StoredFlags, baselin
 
 type Named = Pick<FailureKindReport, "scenario" | "kind">;
 type Counted = Pick<FailureKindReport, "scenario" | "kind" | "count" | "corpusCount">;
+
+function withCurrentNames(stored: StoredReport, { failureKinds: now = [] }: CampaignReport): StoredReport {
+  const failureKinds = stored.failureKinds?.flatMap((row) => {
+    const same = now.filter(
+      (each) => each.scenario === row.scenario && [each.kind, ...(each.formerKinds ?? [])].includes(row.kind),
+    );
+    return same.length === 0 ? row : [...new Set(same.map(({ kind }) => kind))].map((kind) => ({ ...row, kind }));
+  });
+  return { ...stored, ...(failureKinds && { failureKinds }) };
+}
 
 /** A report of an earlier release has only signatures. Each stands for the kinds of today's runs that have it. */
 function earlierKinds({ failureKinds, scenarios }: StoredReport, now: CampaignReport): readonly Counted[] {

@@ -15,7 +15,10 @@ import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
 import type { Unreached } from "./reachability.ts";
 import { idleMonitors } from "./unexercised.ts";
 import { mostlyUntested } from "./untested.ts";
-import type { PlannedRun, RunPlan } from "../runs/run-plan.ts";
+import { nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
+import { shownRun } from "../store/run-line.ts";
+import type { Task } from "../workers/crew.ts";
+import type { Killed } from "../workers/pool.ts";
 import { type Share, withHigherShares } from "../corpus/known-shares.ts";
 
 /** The result of a campaign, as stored in report.json. */
@@ -41,6 +44,8 @@ export type CampaignReport = {
   /** Why some planned runs were not executed; absent if all were. */
   readonly stopped?: StopReason;
   readonly interrupted?: true;
+  /** The runs that were killed once, and whose second attempt the interruption prevented. */
+  readonly setAside?: readonly string[];
   /** The shards that `merge --partial` did not have, such as "2/4"; absent if it had all. */
   readonly missingShards?: readonly string[];
   /** The failures by scenario and kind, known ones included. Absent in reports of earlier releases. */
@@ -98,6 +103,7 @@ export type Conclusion = {
   readonly plan: RunPlan;
   readonly aggregate: Aggregate;
   readonly stopReason: StopReason | null;
+  readonly setAside?: readonly (Task & { readonly killed: Killed })[];
   readonly lacksShards?: boolean;
   readonly hasMonitors?: boolean;
   readonly validation?: unknown;
@@ -142,6 +148,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const isUnknown =
     isUnsound || totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
   const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
+  const setAside = (conclusion.setAside ?? []).map(({ run, killed }) => `${shownRun(nameOf(run))} (${killed.reason})`);
   const report: CampaignReport = {
     tool: "seedbed",
     version: toolVersion(),
@@ -157,6 +164,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
     ...(vacuous.length === 0 ? {} : { vacuous }),
     ...((missing > 0 || isEndless) && stopReason !== null ? { stopped: stopReason } : {}),
     ...(isInterrupted ? { interrupted: true as const } : {}),
+    ...(setAside.length > 0 && { setAside }),
     failureKinds: aggregate.failureKinds(),
     corpus,
     ...(aimed.length === 0 ? {} : { aimedSkipped: aimed }),
@@ -180,8 +188,12 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
 }
 
 /** The highest one, if several entries have the kind. */
-function shareAtKeep({ corpus = [] }: Conclusion, { scenario, kind }: FailureKindReport): Share | undefined {
-  const shares = corpus.flatMap(({ kept }) => (kept?.scenario === scenario ? (kept.kept?.shares?.[kind] ?? []) : []));
+function shareAtKeep({ corpus = [] }: Conclusion, row: FailureKindReport): Share | undefined {
+  // The share of one former name among several is not comparable.
+  const names = [row.kind, ...(row.formerKinds?.length === 1 ? row.formerKinds : [])];
+  const shares = corpus.flatMap(({ kept }) =>
+    kept?.scenario === row.scenario ? names.flatMap((name) => kept.kept?.shares?.[name] ?? []) : [],
+  );
   return shares.sort((x, y) => y.count / y.runs - x.count / x.runs)[0];
 }
 

@@ -5,7 +5,7 @@ import { shortId } from "../../campaign/corpus/file.ts";
 import { needsFaults, withoutFaults } from "../../campaign/corpus/known-failures.ts";
 import { inputsOf, type Repro } from "../../campaign/failures/repro.ts";
 import { shareIn } from "../../campaign/corpus/known-shares.ts";
-import { describeKinds } from "../../campaign/failures/signature.ts";
+import { describeKinds, formerKindsOf } from "../../campaign/failures/signature.ts";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
@@ -69,8 +69,11 @@ async function kindsOf(file: string, inputs: readonly Repro["input"][]): Promise
   const { openRepro, recordedOptions } = await import("../open-repro.ts");
   const opened = await openRepro(file, undefined, () => {});
   const kinds: string[] = [];
-  for (const input of inputs)
-    kinds.push(...describeKinds(await opened.execute(opened.entry.scenario, input, recordedOptions(opened))));
+  for (const input of inputs) {
+    const run = await opened.execute(opened.entry.scenario, input, recordedOptions(opened));
+    const former = Object.values(formerKindsOf(run).formerKinds ?? {});
+    kinds.push(...describeKinds(run), ...former.filter((kind) => opened.repro.kinds?.includes(kind)));
+  }
   return kinds;
 }
 

@@ -51,7 +51,9 @@ export class CampaignProgress {
 
   #left(elapsedMs: number): string[] {
     const limitMs = this.#timeLimitMs - elapsedMs;
-    if (this.#runs.done >= this.#runs.total || limitMs <= 0) return ["finishing"];
+    const repeated = this.#failed > 0 ? "failures for their traces" : "a sample to check determinism";
+    if (this.#runs.done >= this.#runs.total) return [`repeating ${repeated}`];
+    if (limitMs <= 0) return [`finishing the last runs, and repeating ${repeated}`];
     const estimateMs = this.#estimateMs(elapsedMs);
     const leftMs = Math.min(estimateMs, limitMs);
     return leftMs >= DAY_MS ? [] : [`${leftMs < limitMs ? "about" : "at most"} ${Math.ceil(leftMs / 1000)} s left`];

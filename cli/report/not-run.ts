@@ -1,6 +1,7 @@
 /** The lines of a campaign's summary about the runs that it left out. */
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { REPEATED_ERRORS_MIN } from "../../campaign/failures/repeated-error.ts";
+import { SCENARIO_PROPERTY } from "../../run/verdict/run-error.ts";
 import { counted, grouped } from "./style.ts";
 
 const SHARDS_SHOWN_MAX = 10;
@@ -13,7 +14,7 @@ const STOPPED_BY = {
 };
 
 /** What was asked for and not run; nothing when all was. */
-export function notRunLines({ stopped, scenarios, totals, verdict, seeds }: CampaignReport): string[] {
+export function notRunLines({ stopped, scenarios, totals, verdict, seeds, setAside }: CampaignReport): string[] {
   // What --until leaves out was not wanted, unless it was asked for by name.
   if (stopped === undefined || (stopped === "novelty" && verdict !== "unknown")) return [];
   if (totals.notRun === 0)
@@ -27,12 +28,16 @@ export function notRunLines({ stopped, scenarios, totals, verdict, seeds }: Camp
   );
   const broken = cut.filter(({ hasRepeatedError }) => hasRepeatedError).length;
   const isFruitless = cut.some(
-    ({ hasRepeatedError, operations: { ok, fail, info } }) => hasRepeatedError && ok === 0 && fail + info > 0,
+    ({ hasRepeatedError, operations: { ok }, failures }) =>
+      hasRepeatedError && ok === 0 && failures[0]?.property !== SCENARIO_PROPERTY,
   );
   const repeated = `after ${REPEATED_ERRORS_MIN} ${isFruitless ? "runs without a successful operation" : "identical scenario errors"}`;
   const why =
     broken === cut.length ? `stopped ${repeated}` : STOPPED_BY[stopped] + (broken > 0 ? `, or ${repeated}` : "");
-  return [`${why}: ${grouped(totals.notRun)} of ${counted(planned, "run")} were not run (${parts.join(", ")})`];
+  return [
+    `${why}: ${grouped(totals.notRun)} of ${counted(planned, "run")} ${setAside ? "have no result" : "were not run"} (${parts.join(", ")})`,
+    ...(setAside ? [`set aside for a second attempt: ${setAside.join("; ")}`] : []),
+  ];
 }
 
 /** The shards that a merge lacks, and what the choice of seeds left out, with the flag that includes it. */

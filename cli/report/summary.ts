@@ -78,8 +78,8 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
     ...notRunLines(report),
     ...skippedLines(report),
     ...(isPlanGiven === true && !isVerbose ? scenarios.flatMap(notInjectedLine) : []),
-    ...scenarios.flatMap(({ name, marks, specification }) =>
-      [...limitWarnings(marks), ...(specification?.warnings ?? [])].map((line) => `${name}: ${line}`),
+    ...scenarios.flatMap(({ name, marks, specification, warnings = [] }) =>
+      [...warnings, ...limitWarnings(marks), ...(specification?.warnings ?? [])].map((line) => `${name}: ${line}`),
     ),
     ...untestedLines(scenarios, isVerbose),
     ...neverLines(scenarios),

@@ -20,9 +20,14 @@ export type ClientStage = {
 };
 
 const RETRY_PAUSE_US = 20_000;
+/** A client may need many attempts to go through its servers, or a pool of dead connections. */
+const PROMPT_RETRIES = 50;
 
-export function retryPauseUs(stage: ClientStage): number {
-  return Math.max(RETRY_PAUSE_US, stage.retryUsMin?.() ?? 0);
+/** With a deadline, the pause grows. It shrinks again before that, so that a recovery just in time still counts. */
+export function retryPauseUs(stage: ClientStage, retries: number, deadlineUs: number | undefined): number {
+  const excess = deadlineUs === undefined ? 0 : Math.max(0, retries - PROMPT_RETRIES);
+  const backOffUs = Math.min(excess * excess * 1_000, Math.floor(Math.abs((deadlineUs ?? 0) - stage.nowUs()) / 4));
+  return Math.max(RETRY_PAUSE_US, backOffUs, stage.retryUsMin?.() ?? 0);
 }
 
 const INVOKE: EventKind = { name: "client.invoke", sync: false, run: (invoke: () => void) => invoke() };

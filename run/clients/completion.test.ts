@@ -96,3 +96,12 @@ test("a check that needs the final operations is unknown without them, and any o
   );
   expect(linearizable("register").needsFinal).toBe(false);
 });
+
+test("retries back off, notice a recovery just before the deadline, and report the last error", async () => {
+  const more = { livenessOperations: read(0), limits: { livenessUsMax: 100 * SECOND } };
+  const { verdict, operations } = await run(replica(101.4 * SECOND, more), { seed });
+  expect([verdict, operations.fail < 200]).toEqual(["held", true]);
+  const client = () => ({ invoke: () => Promise.reject(new Error("locked")) });
+  const { verdicts } = await execute(replica(0, { ...more, client }), { seed });
+  expect(verdicts.at(-1)).toMatchObject({ verdict: { evidence: { errors: ["last error: Error: locked"] } } });
+});

@@ -3,6 +3,7 @@ import type { Verdict } from "../../checkers/verdict.ts";
 import type { Control } from "../../sim/control.ts";
 import { invalidVerdict, validVerdict } from "../checks.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
+import { withErrors } from "../verdict/errors.ts";
 import type { Workload } from "./workload.ts";
 
 export const FINAL_US_MAX = 10_000_000;
@@ -19,6 +20,7 @@ type Stage = {
   readonly control: Control;
   readonly workload: Workload;
   readonly nodes: readonly string[];
+  readonly backsOff: boolean;
   /** Resolves to false if the run has ended. */
   readonly runUntil: (timeUs: number) => Promise<boolean>;
 };
@@ -41,7 +43,7 @@ export function hasFinalOperations({ finalOperations }: Scenario, context: Scena
 
 /** Null if the run ended for another reason. */
 export async function completeAll(
-  { control, workload, nodes, runUntil }: Stage,
+  { control, workload, nodes, backsOff, runUntil }: Stage,
   operations: readonly PlannedOperation[],
   { name, withinUs, silentUs = 0 }: Bound,
 ): Promise<Verdict | null> {
@@ -51,16 +53,19 @@ export async function completeAll(
   workload.onIdle = () => {
     if (workload.isIdle) control.world.pause();
   };
-  workload.assign(operations, { mustSucceed: true, deadlineUs: isFinal ? endUs : undefined });
+  const backOffUntilUs = backsOff ? endUs : undefined;
+  workload.assign(operations, { mustSucceed: true, deadlineUs: isFinal ? endUs : undefined, backOffUntilUs });
   let goesOn = true;
   while (goesOn && !workload.isIdle && control.nowUs < endUs) goesOn = await runUntil(endUs);
   workload.onIdle = null;
   if (!goesOn) return null;
   if (workload.isIdle) return validVerdict(name, operations.length);
   const states = nodes.map((node) => `${node} ${control.stateOf(node)}`).join(", ");
-  return invalidVerdict(name, operations.length, [
+  const errors = workload.lastErrors().map((error) => `last error: ${error}`);
+  const verdict = invalidVerdict(name, operations.length, [
     `After ${(silentUs + withinUs + pausesUs) / 1000} ms without faults, client operations have still not completed (${states}).`,
     ...workload.waiting().slice(0, 6),
     ...(isFinal ? ["If the system needs longer, raise limits.finalUsMax."] : []),
   ]);
+  return withErrors(verdict, errors.length > 0 ? errors : ["an operation did not complete"]);
 }

@@ -11,35 +11,16 @@ import { requireOutcome } from "../definition/return-checks.ts";
 import type { Client, GivenOutcome, Outcome, PlannedOperation } from "../scenario.ts";
 import { type ClientStage, retryPauseUs } from "./client-stage.ts";
 import { LateAnswers } from "./late-answers.ts";
+import { type Call, describeWait, isIdle, type Slot } from "./slot.ts";
 import { ThrownErrors } from "./thrown.ts";
-
-/** An outstanding operation. */
-type Call = { readonly operation: PlannedOperation; readonly process: number };
-
-type Slot = {
-  readonly host: string;
-  readonly place: number;
-  client: Client | null;
-  /** The process number in the history; it is replaced after an `info`. */
-  process: number;
-  /** The highest number that this client has used. */
-  processMax: number;
-  queue: readonly PlannedOperation[];
-  next: number;
-  mustSucceed: boolean;
-  readonly outstanding: Set<Call>;
-  invokedUs: number;
-  /** The error of its last operation, if that did not succeed. */
-  lastError: string | null;
-  /** The end of its current pause. */
-  dueUs: number;
-};
 
 type Assignment = {
   /** An operation is tried again until it is `ok`. */
   readonly mustSucceed: boolean;
   /** For the final operations, whose pauses are kept in full, and shortened only for a retry. */
   readonly deadlineUs?: number | undefined;
+  /** The deadline for retries that back off. */
+  readonly backOffUntilUs?: number | undefined;
 };
 
 /**
@@ -47,8 +28,6 @@ type Assignment = {
  * repeated once another client has completed one with the same function and key.
  */
 export const REFUSED = "refused by the participant";
-
-const isIdle = (slot: Slot): boolean => slot.outstanding.size === 0 && slot.next >= slot.queue.length;
 
 export class Workload {
   readonly late: LateAnswers = new LateAnswers();
@@ -58,6 +37,7 @@ export class Workload {
   readonly #slots: Slot[];
   readonly #events: HistoryEvent[] = [];
   #deadlineUs: number | undefined;
+  #backOffUntilUs: number | undefined;
   /** The functions and keys of the operations that had to succeed and did, since the last assignment. */
   readonly #succeeded: Set<string> = new Set();
   /** The shared operations that no process has taken, the next one last. */
@@ -83,6 +63,7 @@ export class Workload {
       outstanding: new Set(),
       invokedUs: 0,
       lastError: null,
+      retries: 0,
       dueUs: 0,
     }));
   }
@@ -105,6 +86,7 @@ export class Workload {
   /** Gives each process its next operations. */
   assign(operations: readonly PlannedOperation[], options: Assignment): void {
     this.#deadlineUs = options.deadlineUs;
+    this.#backOffUntilUs = options.backOffUntilUs;
     this.#succeeded.clear();
     const queues: PlannedOperation[][] = this.#slots.map(() => []);
     for (const each of operations) if (!each.isShared) queues[each.process % this.#slots.length]!.push(each);
@@ -143,16 +125,13 @@ export class Workload {
 
   /** Who waits for what, for a run that is stuck. */
   waiting(): string[] {
-    return this.#slots
-      .filter((slot) => !isIdle(slot))
-      .map((slot) => {
-        const [call] = slot.outstanding;
-        const operation = call?.operation ?? slot.queue[slot.next]!;
-        const what = `${operation.f}${operation.key === undefined ? "" : ` ${operation.key}`}`;
-        const last = slot.lastError === null ? "" : `; last error: ${slot.lastError}`;
-        if (call === undefined) return `client ${slot.host} could not complete ${what}${last}`;
-        return `client ${slot.host} waits for ${what} since ${(slot.invokedUs / 1000).toFixed(3)} ms${last}`;
-      });
+    return this.#slots.filter((slot) => !isIdle(slot)).map(describeWait);
+  }
+
+  /** The errors with which operations keep failing. An error from an earlier phase says nothing about a call that hangs. */
+  lastErrors(): string[] {
+    const errors = this.#slots.flatMap(({ retries, lastError }) => (retries > 0 && lastError) || []);
+    return errors.every((error) => error === REFUSED) ? errors : errors.filter((error) => error !== REFUSED);
   }
 
   #scheduleNext(slot: Slot, isRetry = false): void {
@@ -164,7 +143,9 @@ export class Workload {
     const nowUs = this.#stage.nowUs();
     // A retry repeats the pause, but a long one must leave time for the attempt.
     const halfLeftUs = Math.max(0, Math.floor(((this.#deadlineUs ?? Number.POSITIVE_INFINITY) - nowUs) / 2));
-    const pauseUs = isRetry ? Math.min(operation.afterUs, halfLeftUs) + retryPauseUs(this.#stage) : operation.afterUs;
+    const pauseUs = isRetry
+      ? Math.min(operation.afterUs, halfLeftUs) + retryPauseUs(this.#stage, slot.retries, this.#backOffUntilUs)
+      : operation.afterUs;
     const isFinal = this.#deadlineUs !== undefined;
     slot.dueUs = isRetry ? 0 : nowUs + pauseUs;
     this.#stage.schedule(slot.host, pauseUs, () => {
@@ -202,6 +183,7 @@ export class Workload {
     }
     const lost = (error: unknown): Outcome => {
       this.thrown.add(error);
+      call.thrown = String(error).split("\n", 1).join();
       return { type: "info", error: error instanceof Error ? error.name : String(error) };
     };
     let answer: Promise<Outcome>;
@@ -251,7 +233,7 @@ export class Workload {
   #complete(slot: Slot, call: Call, outcome: GivenOutcome): void {
     const { operation } = call;
     slot.outstanding.delete(call);
-    slot.lastError = outcome.type === "ok" ? null : (outcome.error ?? null);
+    slot.lastError = outcome.type === "ok" ? null : (call.thrown ?? outcome.error ?? null);
     this.#recordOutcome(slot, call, outcome);
     if ("late" in outcome && outcome.late !== undefined) this.#expectLate(slot, call, outcome.type, outcome.late);
     if (outcome.type === "info" && call.process === slot.process) slot.process = this.#newProcess(slot);
@@ -259,6 +241,7 @@ export class Workload {
     const isAgain =
       slot.mustSucceed && slot.queue[slot.next - 1] === operation && !this.#isDone(slot, operation, outcome.type);
     if (isAgain) slot.next--;
+    slot.retries = isAgain ? slot.retries + 1 : 0;
     this.#scheduleNext(slot, isAgain);
     this.#offerShared();
   }

@@ -33,4 +33,6 @@ export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
   followsLinux: BOOLEAN,
   spreadsStalls: BOOLEAN,
   followsRedis: BOOLEAN,
+  backsOffRetries: BOOLEAN,
+  checksCodecs: BOOLEAN,
 };

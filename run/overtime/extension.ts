@@ -1,6 +1,6 @@
 /** Lets a run with `limits.overtimeUs` go on after a deadline (overtime.ts). */
 import type { Extension } from "../extension.ts";
-import { LIMITS } from "../run.ts";
+import { LIMITS, type Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
 import { takeOutcome } from "../verdict/outcome.ts";
 import { Overtime } from "./overtime.ts";
@@ -21,6 +21,16 @@ export function overtime({ limits }: Scenario): Extension | null {
       begun ??= new Overtime(takeOutcome(run), missed, stage);
       return begun.extend(wait);
     },
-    outcome: (run, take) => begun?.outcome(run.error !== null || (!run.goesOn && !run.isOverdue)) ?? take(),
+    outcome: (run, take) => begun?.outcome(causeOfEnd(run)) ?? take(),
   };
+}
+
+function causeOfEnd({ error, goesOn, isOverdue, isOutOfEvents, control, scenario }: Run): string | null {
+  if (error === null && (goesOn || isOverdue)) return null;
+  const { eventsMax, properties } = control.world;
+  const isOwn = eventsMax === (scenario.limits?.eventsMax ?? LIMITS.eventsMax);
+  if (isOutOfEvents) return isOwn ? `limits.eventsMax (${eventsMax})` : "the limit on events after a missed deadline";
+  const uncaught = scenario.uncaughtIsFailure === false ? undefined : properties.uncaught[0]?.error.split("\n")[0];
+  const detail = error?.lines[0] ?? uncaught;
+  return `another failure${detail === undefined ? "" : ` (${detail})`}`;
 }

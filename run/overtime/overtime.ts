@@ -71,13 +71,13 @@ export class Overtime {
     return false;
   }
 
-  /** `isCut`: something other than a deadline has ended the overtime. */
-  outcome(isCut: boolean): RunOutcome {
+  /** `cause` names what has ended the overtime, unless a deadline has. */
+  outcome(cause: string | null): RunOutcome {
     const { result, verdicts } = this.#outcome;
     const missed = this.#missed;
     const at = verdicts.findIndex(({ verdict }) => verdict === missed);
     if (missed.kind !== "invalid" || at < 0) return this.#outcome;
-    const evidence = this.#amended(missed.evidence, isCut);
+    const evidence = this.#amended(missed.evidence, cause);
     const property = result.properties[at]!; // the two lists are made together
     const notes = property.reason.slice(missed.evidence.lines.join("\n").length);
     const properties = result.properties.with(at, { ...property, reason: evidence.lines.join("\n") + notes });
@@ -85,15 +85,17 @@ export class Overtime {
     return { ...this.#outcome, result: { ...result, properties }, verdicts: amended };
   }
 
-  #amended(evidence: Evidence, isCut: boolean): Evidence {
-    const cut = "another failure or the limit on events ended the run";
+  #amended(evidence: Evidence, cause: string | null): Evidence {
+    const [isCut, cut] = [cause !== null, `${cause} ended the run`];
     if (this.#unmet !== null) {
       const { tookUs, reason, kinds } = this.#unmet;
       const end = isCut ? `, when ${cut}` : "";
       const isSaid = evidence.lines.some((line) => line.endsWith(reason));
-      const line = `It had not recovered after ${seconds(tookUs)}${end}${isSaid ? "." : `: ${reason}`}`;
+      const line = `It had not recovered after ${seconds(tookUs)}${end}`;
+      // Reports cut long lines, and a reason ends with its error.
+      const added = isSaid ? [`${line}.`] : isCut ? [`${line}:`, reason] : [`${line}: ${reason}`];
       // Reports expect the differences right after the first line.
-      const lines = evidence.lines.toSpliced(1 + (evidence.differences?.length ?? 0), 0, line);
+      const lines = evidence.lines.toSpliced(1 + (evidence.differences?.length ?? 0), 0, ...added);
       return { ...evidence, lines, ...(kinds?.length && { kinds: [...new Set(kinds)] }) };
     }
     const { tookUs, wait } = this.#longest!; // no wait is unmet, and there was one

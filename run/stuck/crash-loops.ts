@@ -3,6 +3,7 @@ import type { Control } from "../../sim/control.ts";
 import { RESTART_US_MAX } from "../../sim/crashes.ts";
 import type { Machine } from "../../sim/machine.ts";
 import { unknownVerdict } from "../checks.ts";
+import { withErrors } from "../verdict/errors.ts";
 import { faultBefore, type Stuck, stuckVerdict } from "./stuck.ts";
 
 export const CRASH_LOOP_PROPERTY = "no-crash-loop";
@@ -70,11 +71,15 @@ function cannotRestart(control: Control, { name, crashes }: Machine): Stuck["ver
   const words = lines[at] ?? status;
   const start = Math.max(0, Math.min(at, lines.length - LINES_SHOWN));
   const shown = lines.length > 1 ? lines.slice(start, start + LINES_SHOWN) : [];
-  return stuckVerdict(CRASH_LOOP_PROPERTY, `exits at every start: ${words.replace(/^[\d/:.TZ -]+/, "")}`, [
+  const kind = `exits at every start: ${words.replace(/^[\d/:.TZ -]+/, "")}`;
+  // Stored signatures lack the error of a participant's function.
+  const signature = words === status ? kind.replace(/(?<=^[^:]*: \w+\(\) threw) .*/, "") : kind;
+  const verdict = stuckVerdict(CRASH_LOOP_PROPERTY, signature, [
     `${name} exits at every start${fault === null ? ", without any fault" : ` since ${fault}`}: ${words}`,
     `It ended ${crashes.count} times in a row, last with ${status}${shown.length > 0 ? ", after this output:" : "."}`,
     ...shown.map((line) => `  | ${line}`),
   ]);
+  return withErrors(verdict, [kind]);
 }
 
 function looping(control: Control, nodes: readonly string[]): Machine[] {

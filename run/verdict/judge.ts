@@ -11,6 +11,7 @@ import type { Undecided } from "../../runtime/undecided.ts";
 import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
+import { summarizeStack, withErrors } from "./errors.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
@@ -161,7 +162,7 @@ function catching<T>(runErrors: RunError[], ask: () => T): T | null {
 }
 
 function verdictOfError({ property, lines }: RunError): NamedVerdict {
-  return { name: property, verdict: invalidVerdict(property, 0, lines), monitor: false };
+  return { name: property, verdict: withErrors(invalidVerdict(property, 0, lines), lines.slice(0, 1)), monitor: false };
 }
 
 /** What makes a pass vacuous: no property at all, no successful write, a plan without effect, or an unused extension. */
@@ -266,7 +267,8 @@ function claims(evidence: Evidence): NamedVerdict[] {
     const where = `${uncaught.host} at ${(uncaught.timeUs / 1000).toFixed(3)} ms (event ${uncaught.eventIndex})`;
     const origin = uncaughtOrigins.get(bootKey(uncaught.host, uncaught.incarnation)) ?? [];
     const lines = [`${where} did not catch an error.`, ...uncaught.error.split("\n").slice(0, 3), ...origin];
-    named.push({ name: "no-uncaught-error", verdict: invalidVerdict("no-uncaught-error", 0, lines), monitor: true });
+    const verdict = withErrors(invalidVerdict("no-uncaught-error", 0, lines), [summarizeStack(uncaught.error)]);
+    named.push({ name: "no-uncaught-error", verdict, monitor: true });
   }
   return named;
 }

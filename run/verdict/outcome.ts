@@ -7,7 +7,9 @@ import type { NodeState, ResolvedInput, RunOutcome, RunResult } from "../result.
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
 import type { Stuck } from "../stuck/stuck.ts";
+import { warningsAmong } from "../warnings.ts";
 import { halfOpenNotes, unansweredNotes } from "./connections.ts";
+import { withErrors } from "./errors.ts";
 import { exercisedIn } from "./exercised.ts";
 import { type Judgement, judge } from "./judge.ts";
 import type { RunError } from "./run-error.ts";
@@ -77,7 +79,10 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
   const { world } = control;
   const { verdict, verdicts } = judged;
   const plan = nemesis.resolved();
-  const notes = verdict === "held" ? stuck.flatMap((each) => each.notes) : [];
+  const notes = [
+    ...warningsAmong([...run.warnings]),
+    ...(verdict === "held" ? stuck.flatMap((each) => each.notes) : []),
+  ];
   return {
     scenario: scenario.name,
     seed: input.seed,
@@ -146,7 +151,7 @@ function nodeStates({ context, control }: Run): readonly NodeState[] {
 
 /** The outcome of a run that could not begin. */
 export function outcomeWithout(scenario: Scenario, input: ResolvedInput, { property, lines }: RunError): RunOutcome {
-  const verdict = invalidVerdict(property, 0, lines);
+  const verdict = withErrors(invalidVerdict(property, 0, lines), lines.slice(0, 1));
   const result: RunResult = {
     scenario: scenario.name,
     seed: input.seed,

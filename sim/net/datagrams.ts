@@ -29,9 +29,12 @@ export const OVERSIZED_MARK = "net.oversized-datagram";
 
 export type Oversized = { readonly host: string; readonly type: string; readonly sizeBytes: number };
 
+export type OnDelivery = (host: string, type: string, sent: unknown, from: Codec<unknown>, to: Codec<unknown>) => void;
+
 export class Datagrams implements Protocol {
   /** If set, a datagram above DATAGRAM_BYTES_MAX is reported here and not sent. */
   onOversized: ((datagram: Oversized) => void) | null = null;
+  onDelivery: OnDelivery | null = null;
   /** The datagram that the triggers are being offered, if its codec describes it. */
   offered: Packet | null = null;
   readonly #kernel: Kernel;
@@ -222,6 +225,7 @@ export class Datagrams implements Protocol {
       message = garbled.message;
     }
     const type = packet.isDamaged ? "damaged" : packet.sender!.codec.typeOf(message); // a datagram has a sender
+    if (!packet.isDamaged) this.onDelivery?.(packet.flow.link.to.name, type, message, packet.sender!.codec, port.codec);
     if (!packet.isOffered) {
       packet.isOffered = true;
       const { effective } = packet.flow.link;

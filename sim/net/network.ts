@@ -9,7 +9,7 @@ import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import type { BreakOptions } from "./breaks.ts";
 import { type HalfOpen, halfOpenOf, type Unanswered, unansweredOf } from "./contacts.ts";
 import { keepingContexts } from "./contexts.ts";
-import { describedName, Datagrams, type Oversized } from "./datagrams.ts";
+import { describedName, Datagrams, type OnDelivery, type Oversized } from "./datagrams.ts";
 import { withIsolation } from "./isolation.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
@@ -103,6 +103,11 @@ export class Network {
   /** Delivers what was buffered while the incarnation was paused. Call it on resume. */
   resumed(incarnation: Incarnation): void {
     this.#datagrams.resume(this.#hostOf(incarnation));
+  }
+
+  /** Calls back for each undamaged datagram that reaches a socket, with the codecs of its sender and its receiver. */
+  watchDatagrams(onDelivery: OnDelivery): void {
+    this.#datagrams.onDelivery = onDelivery;
   }
 
   /** Drops every datagram that is too large for UDP, and calls back for each. */

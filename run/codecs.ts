@@ -1,0 +1,102 @@
+/** The simulator passes datagrams by reference. This checks that production would deliver the same messages. */
+import { showCompactly } from "../checkers/differences.ts";
+import { compareText } from "../checkers/values.ts";
+import type { Run } from "./run.ts";
+
+/** Besides those with a new form, one message in this many is checked. A prime does not fall in step with a protocol. */
+const SAMPLE_PERIOD = 101;
+const FORM_DEPTH = 4;
+
+export function checkCodecs({ control: { network, world }, scenario, warnings }: Run): void {
+  // An older version drops new fields by design.
+  if (scenario.upgrade !== undefined) return;
+  /** By type of message; null once the type has been reported. */
+  const known = new Map<string, Set<number> | null>();
+  let count = 0;
+  network.watchDatagrams((host, type, message, sender, receiver) => {
+    if (!known.has(type)) known.set(type, new Set());
+    const forms = known.get(type);
+    if (!forms) return;
+    const before = forms.size;
+    addForms(forms, message, 0, FORM_DEPTH);
+    if (++count % SAMPLE_PERIOD !== 0 && forms.size === before) return;
+    let change: string | null;
+    try {
+      const bytes = sender.encode(message);
+      change = bytes === message ? null : changeIn(message, receiver.decode(new Uint8Array(bytes)), []);
+    } catch (error) {
+      change = ` makes it throw ${error}`;
+    }
+    if (change === null) return;
+    known.set(type, null);
+    const details = `the codec cannot carry a message of type ${type}: message${change}`;
+    if (scenario.hasProductionLimits !== true) return void warnings.add(details);
+    const property = "codec-round-trip";
+    world.trace("property.violated", host, { property, details });
+    // The run goes on, so that the check does not change its digest.
+    world.properties.violations.push({ property, host, timeUs: world.nowUs, eventIndex: world.eventCount, details });
+  });
+}
+
+/** Adds a hash of each field's place, type and magnitude. That costs far less than to encode the message. */
+function addForms(forms: Set<number>, value: unknown, place: number, depth: number): void {
+  forms.add((place + formOf(value)) & 0xfff_ffff);
+  if (typeof value !== "object" || value === null || depth === 0 || ArrayBuffer.isView(value)) return;
+  const inner = (step: number): number => Math.imul(place + step, 0x9e37_79b1);
+  if (Array.isArray(value)) addForms(forms, value.at(-1), inner(1), depth - 1);
+  else
+    for (const key in value)
+      addForms(forms, Object(value)[key], inner(key.length * 128 + key.charCodeAt(0)), depth - 1);
+}
+
+function formOf(value: unknown): number {
+  if (typeof value === "string") return Math.clz32(value.length) >> 3;
+  if (typeof value !== "number")
+    return value === undefined ? 5 : value === null ? 6 : 16 + (value.constructor?.name?.length ?? 0);
+  return value === value >>> 0
+    ? 7 + (Math.clz32(value) >> 3)
+    : Number.isInteger(value)
+      ? 12
+      : Number.isFinite(value)
+        ? 13
+        : 14;
+}
+
+/** Describes the first field that does not arrive as it was sent. A decoder may add fields, such as defaults. */
+function changeIn(sent: unknown, got: unknown, parents: readonly unknown[]): string | null {
+  if (sent === got || Object.is(sent, got) || parents.includes(sent)) return null;
+  const changed = (): string => ` is ${shown(sent)}, but production delivers ${shown(got)}`;
+  if (typeof sent !== "object" || sent === null || tagOf(sent) !== tagOf(got)) return changed();
+  if (tagOf(sent) === "[object Object]") {
+    const [from, to, path] = [Object(sent), Object(got), [...parents, sent]];
+    for (const key of Object.keys(from)) {
+      const change = changeIn(from[key], to[key], path);
+      if (change !== null) return `.${key}${change}`;
+    }
+    const methods = from.constructor?.name === "Object" ? {} : (Object.getPrototypeOf(from) ?? {});
+    return Object.getOwnPropertyNames(methods).every((name) => name in to) ? null : changed();
+  }
+  const [from, to, path] = [itemsOf(sent), itemsOf(Object(got)), [...parents, sent]];
+  if (from.length !== to.length) return changed();
+  for (let i = 0; i < from.length; i++) {
+    const change = changeIn(from[i], to[i], path);
+    if (change !== null) return Array.isArray(sent) ? `[${i}]${change}` : changed();
+  }
+  return null;
+}
+
+/** A codec may sort the entries of a set or a map. */
+function itemsOf(value: object): ArrayLike<unknown> {
+  if ("length" in value) return value as ArrayLike<unknown>;
+  if (value instanceof ArrayBuffer) return new Uint8Array(value);
+  const text = (item: unknown): string => showCompactly(item, Number.POSITIVE_INFINITY);
+  if (!(Symbol.iterator in value)) return [text(value)];
+  return [...(value as Iterable<unknown>)].sort((x, y) => compareText(text(x), text(y)));
+}
+
+const tagOf = (value: unknown): string => Object.prototype.toString.call(value);
+
+function shown(value: unknown): string {
+  const name = typeof value === "object" && value !== null ? `${value.constructor?.name ?? "Object"} ` : "";
+  return value === undefined ? "undefined" : name + showCompactly(value, 20) + (typeof value === "bigint" ? "n" : "");
+}

@@ -1,0 +1,29 @@
+/** Warnings about mistakes that make a run test something other than its author meant. They are among its notes. */
+import { fractions } from "../sim/random.ts";
+import { callingUserCode } from "./place.ts";
+
+/** Names the fractions that the user's code passes to random streams, until the returned function is called. */
+export function watchFractions(warnings: Set<string>): () => void {
+  const [before, seen] = [fractions.listener, new Set<string>()];
+  fractions.listener = (stream, method, ...values) => {
+    // A stack is too costly to take at every draw.
+    if (seen.has(`${stream} ${method}`)) return;
+    seen.add(`${stream} ${method}`);
+    const place = callingUserCode();
+    if (place === null) return;
+    const meant = Math.round(values[0]! * (values[0]! < 1 ? 1_000_000 : 1));
+    const remedy = meant > 0 ? `, such as ${String(meant).replace(/\B(?=(\d{3})+$)/g, "_")}` : "";
+    const needs = method === "chance" ? `whole parts per million${remedy}` : "integers";
+    warnings.add(`the draw at ${place}: random.${method}(${values.map(String).join(", ")}) needs ${needs}`);
+  };
+  return () => void (fractions.listener = before);
+}
+
+const WARNINGS_MAX = 5;
+
+/** Keeps one warning for each draw and each type of message (codecs.ts), whatever the order of the notes. */
+export function warningsAmong(notes: readonly string[]): string[] {
+  const subjectOf = (note = ""): string | undefined => /^the (draw at|codec) .*?: /.exec(note)?.[0];
+  const sorted = notes.filter((note) => subjectOf(note) !== undefined).sort();
+  return sorted.filter((note, i) => subjectOf(note) !== subjectOf(sorted[i - 1])).slice(0, WARNINGS_MAX);
+}
