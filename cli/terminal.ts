@@ -7,7 +7,7 @@ import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { markedStyle, restoreMarked } from "./marked-style.ts";
 import { toolCommand } from "./tool-command.ts";
 
-export type Looks = {
+export type TerminalOptions = {
   readonly color?: boolean | undefined;
   readonly quiet?: boolean | undefined;
   readonly verbose?: boolean | undefined;
@@ -15,19 +15,19 @@ export type Looks = {
   readonly strategy?: string | undefined;
 };
 
-export function makeTerminal(looks: Looks): Terminal {
+export function makeTerminal(options: TerminalOptions): Terminal {
   const { stdout, stderr, env } = process;
-  const strategy = looks.strategy === undefined ? "" : ` --strategy ${looks.strategy}`;
+  const strategy = options.strategy === undefined ? "" : ` --strategy ${options.strategy}`;
   const isCi = env["CI"] !== undefined && env["CI"] !== "" && env["CI"] !== "false";
   return {
     out: (text) => void stdout.write(restoreMarked(printable(text))),
     err: (text) => void stderr.write(restoreMarked(printable(text))),
     status: (text) => void stderr.write(`\r\u001b[K${restoreMarked(printable(text))}`),
-    // Failures go to stderr and results to stdout: colour only where both can show it, so that a pipe stays plain.
-    style: markedStyle(makeStyle(looks.color, stdout.isTTY === true && stderr.isTTY === true, env)),
+    // Both streams share one style, so it has colour only if neither is a pipe.
+    style: markedStyle(makeStyle(options.color, stdout.isTTY === true && stderr.isTTY === true, env)),
     isLive: stderr.isTTY === true && !isCi && env["TERM"] !== "dumb",
-    isQuiet: looks.quiet ?? false,
-    isVerbose: looks.verbose ?? false,
+    isQuiet: options.quiet ?? false,
+    isVerbose: options.verbose ?? false,
     command: (words) => `${toolCommand()} ${words}`,
     replayCommand: (repro, scenario, seed) =>
       `${toolCommand()} replay ${repro === null ? `${shellPath(scenario)} ${shellFlag("--seed", seed)}${strategy}` : shellPath(shortPath(repro))}`,

@@ -19,7 +19,7 @@ import { Run } from "./run.ts";
 import type { Scenario } from "./scenario.ts";
 import { batchedThenExact } from "./specification/batching.ts";
 import { demandSpecification, hasOwnSpecification } from "./specification/specification-files.ts";
-import { excusingUsualLoops, type Simulated } from "./stuck/usual-loops.ts";
+import { ignoreLoopsSeenWithoutFaults, type Simulated } from "./stuck/usual-loops.ts";
 import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { watchFractions } from "./warnings.ts";
@@ -39,12 +39,12 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
     const outcome = extension.execute?.(input, options, execute);
     if (outcome) return outcome;
   }
-  // Held over the whole of it: to install them costs milliseconds.
+  // The guards are installed once for each run, because that takes milliseconds.
   const removeGuards = installGuards();
   try {
     // This is one call of `simulate`, unless a violation of the specification or an endless loop has to be confirmed.
     return await batchedThenExact(scenario, options, (mayBatch) =>
-      excusingUsualLoops(simulate, scenario, input, { ...options, mayBatch }),
+      ignoreLoopsSeenWithoutFaults(simulate, scenario, input, { ...options, mayBatch }),
     );
   } finally {
     removeGuards();

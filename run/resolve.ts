@@ -90,7 +90,7 @@ export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   }
 }
 
-/** The plan that the input holds, which the user answers for; or one that is drawn, which the scenario does. */
+/** An invalid given plan is a usage error, and an invalid generated one is an error of the scenario. */
 function planOf(scenario: Scenario, input: RunInput, context: ScenarioContext): Plan {
   const known = planContext(scenario, context);
   if (input.plan !== undefined) return parsePlan(input.plan, known);

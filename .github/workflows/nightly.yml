@@ -9,6 +9,17 @@ jobs:
   tests:
     uses: ./.github/workflows/ci.yml
     with: { all: true }
+  # A built package, which installs without compiling.
+  package:
+    needs: tests
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with: { node-version: 24, cache: npm }
+      - run: npm ci && npm pack
+      - uses: actions/upload-artifact@v7
+        with: { name: package, path: seedbed-*.tgz }
   campaign:
     runs-on: ubuntu-latest
     timeout-minutes: 75

@@ -1,6 +1,6 @@
 /**
- * Each bug of the museum has a witness: a script of its historic schedule. On the sources the invariant holds; on the
- * mutant it breaks, and in the way that the entry says.
+ * Each catalogued bug has a directed case: a script of the schedule that shows it. The case holds on the sources, and
+ * fails on the patched copy in the way that its entry says.
  */
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -28,7 +28,7 @@ afterAll(() => {
   fs.rmSync(parent, { recursive: true, force: true });
 });
 
-test("every bug of the museum has a witness", () => {
+test("every catalogued bug has a directed case", () => {
   expect(Object.keys(CASES)).toEqual(BUGS.map(({ id }) => id));
 });
 

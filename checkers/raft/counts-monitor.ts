@@ -2,14 +2,14 @@
  * Watches what members of a Raft group count: votes, acknowledgements, and answers to the rounds of heartbeats that
  * confirm reads.
  *
- * Each of them was said, to who counts it, in the term in which it is counted. What a message of an earlier term is
- * taken for does no harm until several coincide; the miscount itself can be seen at once.
+ * A node may count only replies that were sent to it in the current term. A miscounted reply does no harm until several
+ * coincide, but this monitor sees the first.
  */
 
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { RaftRecords, RaftStepRecord } from "./record.ts";
 
-/** Steps that say something, and at the same place those that count it. */
+/** The steps that send a reply, and at the same index those that count it. */
 const SAID: readonly string[] = ["send-vote", "send-ack", "answer-round"];
 const COUNTED: readonly string[] = ["count-vote", "receive-ack", "count-round"];
 /** Messages have two bytes for the id of a member. */
@@ -20,7 +20,7 @@ export class RaftCountsMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.counts-what-was-said";
   readonly listens: Listeners<RaftRecords> = { "raft.step": (record) => this.observe(record) };
   readonly violations: Violation[] = [];
-  /** The most that was said: by term and what, then by sender and receiver. */
+  /** The highest value that was sent: by term and step, then by sender and receiver. */
   readonly #said: Map<number, Map<number, number>> = new Map();
 
   /** In the order of the steps. */

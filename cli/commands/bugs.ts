@@ -1,7 +1,7 @@
 /** `seedbed bugs`: lists the bug catalogue. */
 import { BUGS } from "../../scenarios/bugs.ts";
 import { demandSources, patchText } from "../../campaign/bugs/mutant.ts";
-import { museumLines } from "../report/bugs.ts";
+import { catalogueLines } from "../report/bugs.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { makeTerminal } from "../terminal.ts";
 
@@ -14,6 +14,6 @@ export function bugsListCommand(args: BugsListArguments): number {
     terminal.out(`${JSON.stringify({ bugs: BUGS.map((bug) => ({ ...bug, patch: patchText(bug) })) }, null, 2)}\n`);
     return EXIT.held;
   }
-  for (const line of museumLines(BUGS)) terminal.out(`${line}\n`);
+  for (const line of catalogueLines(BUGS)) terminal.out(`${line}\n`);
   return EXIT.held;
 }

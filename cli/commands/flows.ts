@@ -12,13 +12,13 @@ import { existingFile, projectOf } from "../../services/project/project.ts";
 import { oneScenario, timed } from "../input.ts";
 import { type FlowsReport, flowsLines } from "../try/flows-report.ts";
 import type { Terminal } from "../report/reporters.ts";
-import { type Looks, makeTerminal, printData } from "../terminal.ts";
+import { type TerminalOptions, makeTerminal, printData } from "../terminal.ts";
 import { EngineChoice } from "../try/engine.ts";
 import { addFlows } from "../try/generated-files.ts";
 import { prepare } from "../try/prepare.ts";
 import type { TryArguments } from "./try.ts";
 
-type FlowsArguments = Looks &
+type FlowsArguments = TerminalOptions &
   Pick<TryArguments, "env" | "setup" | "files" | "engine" | "isolation"> & {
     readonly targets: readonly string[];
     readonly flow: readonly string[];

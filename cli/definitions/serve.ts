@@ -26,7 +26,7 @@ const SYSTEMS: readonly { readonly SERVER?: Command; readonly COMMAND?: Command 
 ];
 
 export const SERVING: CommandGroup = {
-  title: "Run in production",
+  title: "Run as real servers (experimental)",
   commands: [
     {
       name: "serve",

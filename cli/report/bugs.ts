@@ -9,7 +9,7 @@ export function huntLines(results: readonly HuntResult[], by: HuntJudge): string
 }
 
 /** The bug catalogue: titles, how hard each bug is to find, and the scenario that finds it. */
-export function museumLines(bugs: readonly Bug[]): string[] {
+export function catalogueLines(bugs: readonly Bug[]): string[] {
   return table(bugs.map((bug) => [`${bug.id}  ${bug.title}`, bug.difficulty, bug.scenario]));
 }
 

@@ -10,7 +10,7 @@ export type Simulated = { readonly outcome: RunOutcome; readonly loops: readonly
 
 type Simulate = (scenario: Scenario, input: RunInput, options: SimulationOptions) => Promise<Simulated>;
 
-export async function excusingUsualLoops(
+export async function ignoreLoopsSeenWithoutFaults(
   simulate: Simulate,
   scenario: Scenario,
   input: RunInput,

@@ -103,7 +103,7 @@ type CrdtSettings = typeof OWN_SETTINGS & {
 
 export type CrdtContext = ScenarioContext<CrdtSettings>;
 
-/** `types`: the names of the types of a family, each as often as it weighs. */
+/** `types`: the names of the types of a family. Repeat a name to make it likelier. */
 export function crdtSettings(types: readonly string[]): CrdtSettings {
   return {
     ...OWN_SETTINGS,

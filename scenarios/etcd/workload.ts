@@ -128,7 +128,7 @@ function readInstead({ f, value }: PlannedOperation): Pick<PlannedOperation, "f"
   return f === "watch" || f === "kv/range" ? { f, value } : { f: "kv/range", value: ALL_KEYS };
 }
 
-/** Each kind as often as it weighs. */
+/** A kind is repeated to make it likelier. */
 function drawKinds(random: Random, { settings }: EtcdContext): readonly Kind[] {
   const kinds = KINDS.flatMap((kind) => {
     const factor = random.pick([0, 1, 1, 1, 2]);

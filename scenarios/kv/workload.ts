@@ -75,7 +75,7 @@ function argumentOf(kind: Kind, value: string, before: string | null): PlannedOp
   return kind === "put" ? value : null;
 }
 
-/** Each kind as often as it weighs. */
+/** A kind is repeated to make it likelier. */
 function drawKinds(random: Random): readonly Kind[] {
   const weights = { ...WEIGHTS };
   for (const kind of KINDS) weights[kind] *= random.pick([0, 1, 1, 1, 2]);

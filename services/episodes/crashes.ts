@@ -80,7 +80,7 @@ async function killAcknowledged(context: Context, point: CrashPoint): Promise<vo
   if (mismatch === null) return;
   if (point.isComplete === true) {
     if (mismatch.references[0]!.difference.missing.length === 0) return;
-  } else if (await isOfRestart(context, execution, "after")) return;
+  } else if (await isExplainedByRestart(context, execution, "after")) return;
   const isRepeated =
     mismatch.references[0]!.difference.missing.length === 0 ||
     messagesOf(execution).some(({ from }) => from !== messagesOf(execution)[0]!.from);
@@ -96,7 +96,11 @@ async function killAcknowledged(context: Context, point: CrashPoint): Promise<vo
 }
 
 /** Whether a restart before or after a whole A has the same effect, because the program changes data when it starts. */
-async function isOfRestart(context: Context, execution: Execution, when: "before" | "after"): Promise<boolean> {
+async function isExplainedByRestart(
+  context: Context,
+  execution: Execution,
+  when: "before" | "after",
+): Promise<boolean> {
   const [{ bench }, restart, comparison] = [context, restartOf(context, when), comparisonAfter("a fault", context)];
   // Learning the noise of a restart takes time, and most restarts change nothing.
   const plain = bench.lab.pace.rules.triesPlainRestart && (await bench.reference(restart));
@@ -178,7 +182,7 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
     return context.onNote(
       `a kill in the middle of ${route} leaves a part of its work. A retry was not tested: any restart makes it fail, as with a session in memory`,
     );
-  if (await isOfRestart(context, execution, "before")) return;
+  if (await isExplainedByRestart(context, execution, "before")) return;
   const call = repeatedCallIn(mismatch, bench.step);
   if (call !== undefined) return report(`a retry makes ${call} twice`, mismatch, CALL_REMEDY);
   const retry = execution.sent[1]!;

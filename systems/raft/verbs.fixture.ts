@@ -1,4 +1,4 @@
-/** What scripts do with a cluster of cores: the verbs of the golden scripts, and of the witnesses of the museum. */
+/** What scripts do with a cluster of cores: the verbs of the golden scripts, and of the directed cases. */
 import type { TestCluster, TestNode } from "./cluster.fixture.ts";
 import type { Message, NodeId } from "./message.ts";
 

@@ -1,4 +1,4 @@
-/** The store of one member of any root, with a watch: what the museum's scripts of the etcd store stand on. */
+/** The store of one member of any root, with a watch: the set-up of the etcd store's directed cases. */
 import type { Host } from "../../../sim/host.ts";
 import type { InstantEngine } from "../../../systems/storage/engine.ts";
 import type { Group, Handler } from "../../../systems/etcd/handler.ts";
