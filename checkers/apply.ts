@@ -82,6 +82,7 @@ export function emptyVerdict(history: RecordedHistory, checker: string, cause: s
     checker,
     operations,
     reason: `${cause}, so there is nothing to check`,
+    isThin: true,
     progress: { operationsPassed: 0, steps: 0, bytes: 0, widest: 0 },
   };
 }

@@ -61,12 +61,14 @@ export type Evidence = {
   readonly details?: PlainJson;
 };
 
+/** With `isThin`, there was too little to check. A campaign tolerates one such run in ten. */
 export type Unknown = {
   readonly kind: "unknown";
   readonly checker: string;
   readonly operations: number;
   readonly reason: string;
   readonly progress: Progress;
+  readonly isThin?: true;
 };
 
 export type Progress = {
@@ -97,10 +99,16 @@ export function sentencesOf({ lines, differences = [] }: Evidence): readonly str
   return lines.filter((line) => !differences.some(({ text }) => text === line));
 }
 
+/** Marks an unknown verdict as one that had too little to check. */
+export function thin(verdict: Verdict): Verdict {
+  return verdict.kind === "unknown" ? { ...verdict, isThin: true } : verdict;
+}
+
 /** The worst of several verdicts: invalid before unknown before valid; the first among equals. */
 export function worstVerdict(verdicts: readonly Verdict[]): Verdict | undefined {
   return (
     verdicts.find((verdict) => verdict.kind === "invalid") ??
+    verdicts.find((verdict) => verdict.kind === "unknown" && !verdict.isThin) ??
     verdicts.find((verdict) => verdict.kind === "unknown") ??
     verdicts[0]
   );

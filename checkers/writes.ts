@@ -21,9 +21,13 @@ const READS = /^(r|read|get|head|options|scan|range|list|select|query|contains|p
 const NAMES_MAX = 4;
 
 /** `declared` names the functions that write. By default they are recognized. */
+export function writeTest(calls: readonly Call[], declared?: readonly string[]): IsWrite {
+  return declared === undefined ? recognizer(calls) : ({ f }) => declared.includes(f);
+}
+
 export function writesOf(events: readonly HistoryEvent[], declared?: readonly string[]): Writes {
   const calls = events.filter(({ type }) => type === "invoke");
-  const isWrite: IsWrite = declared === undefined ? recognizer(calls) : ({ f }) => declared.includes(f);
+  const isWrite = writeTest(calls, declared);
   const writes = calls.filter(isWrite);
   // A completion need not repeat the argument, which decides for a transaction.
   const isWriting = new Map<number, boolean>();

@@ -145,10 +145,10 @@ export class Nemesis {
     return stats;
   }
 
-  /** Returns when each fault was active. The window of a fault that is still active ends now. */
-  windows(): readonly FaultWindow[] {
-    return this.#strikes.flatMap(({ fault, struck, state, endUs }) => {
-      if (struck === null) return [];
+  /** Returns when each fault, or each effective one, was active. The window of one that is still active ends now. */
+  windows({ isEffective = false }: { readonly isEffective?: boolean } = {}): readonly FaultWindow[] {
+    return this.#strikes.flatMap(({ fault, struck, state, endUs, active }) => {
+      if (struck === null || (isEffective && active.effects === 0)) return [];
       const { hosts = [], timeUs: startUs } = struck;
       return [{ kind: fault.kind, hosts, startUs, endUs: state === "active" ? this.#stage.nowUs() : endUs }];
     });

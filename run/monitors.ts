@@ -1,7 +1,7 @@
 /** Hands the records of a run to monitors, stops the run at a violation, and makes verdicts of what they found. */
 import { type Comparison, compare } from "../checkers/differences.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
-import type { Verdict } from "../checkers/verdict.ts";
+import { thin, type Verdict } from "../checkers/verdict.ts";
 import type { Control } from "../sim/control.ts";
 import type { Machine } from "../sim/machine.ts";
 import { unknownVerdict, validVerdict, violatedVerdict } from "./checks.ts";
@@ -163,7 +163,7 @@ function verdictOf(
     return isEarlier ? { ...verdict, evidence: { ...verdict.evidence, timeUs: first.timeUs! } } : verdict;
   }
   const idle = monitor.idle?.() ?? null;
-  return idle === null ? validVerdict(name, judged) : unknownVerdict(name, judged, idle);
+  return idle === null ? validVerdict(name, judged) : thin(unknownVerdict(name, judged, idle));
 }
 
 /** The sentence, with whatever the violation says of itself besides: its numbers, its time, or its rule and host. */

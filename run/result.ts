@@ -80,6 +80,43 @@ export type Happened = {
   readonly inapplicable?: readonly string[];
 };
 
+export type Counts = { readonly [name: string]: number };
+
+/** The calls of one `f` by the workload, without liveness and final operations. */
+export type OperationRow = {
+  readonly planned: number;
+  readonly invoked: number;
+  readonly succeeded: number;
+  readonly duringFaults: number;
+  readonly threw: number;
+  /** If none succeeded: the usual error, and in a campaign's report a seed that has it. */
+  readonly error?: string;
+  readonly seed?: string;
+};
+
+/** What became of all that a scenario declares (docs/simulation/scenarios.md#the-account). A campaign adds it up. */
+export type Tested = {
+  readonly operations: { readonly [f: string]: OperationRow };
+  /** The successful writes of the workload, and the successful reads of all phases. */
+  readonly writes: number;
+  readonly reads: number;
+  /** The runs that had a fault, and those that had one between the workload's first call and its last. */
+  readonly runsWithFaults: number;
+  readonly runsWithOverlap: number;
+  /** By kind: the faults in that period that had an effect. */
+  readonly faults: { readonly nodes: Counts; readonly clients: Counts };
+  /** The power losses of each host that synced a file. */
+  readonly disks: Counts;
+  /** For each declared property: the runs in which it had something to check. */
+  readonly properties: Counts;
+  /** What a guarantee allowed: the counts of `watch` whose names begin with "excused". */
+  readonly excused: Counts;
+  /** The runs that are unknown only because they had too little to check. */
+  readonly thinRuns: number;
+  /** What operations threw in runs without faults, the most frequent first. */
+  readonly errors: readonly { readonly f: string; readonly error: string; readonly times: number }[];
+};
+
 export type RunResult = {
   readonly scenario: string;
   readonly seed: string;
@@ -113,6 +150,8 @@ export type RunResult = {
   /** Only for a run that held without a successful write: how many writes it invoked. */
   readonly failedWrites?: number;
   readonly happened?: Happened;
+  /** Absent if the run could not begin, or used real processes. */
+  readonly tested?: Tested;
   /** Warnings about codecs and random draws. A run that held also names here each loop that never waited. */
   readonly notes?: readonly string[];
   /** Only for a run of episodes: what it covered and found. */

@@ -55,11 +55,16 @@ export type PlannedOperation = {
  * The outcome of an operation. Use `fail` only if it certainly had no effect and never will, and `info` if that is
  * unknown, as after a timeout. `value` is what a read returned, and defaults to the argument. `result` is the return
  * value of an operation that also has an argument, such as compare-and-set. After a timeout, `late` may resolve to the
- * real outcome, which then replaces this one in the history.
+ * real outcome, which then replaces this one in the history. `isThrown` marks an exception that the client has caught.
  */
 export type Outcome =
   | { readonly type: "ok"; readonly value?: PlainJson; readonly result?: PlainJson }
-  | { readonly type: "fail" | "info"; readonly error: string; readonly late?: Promise<Outcome> };
+  | {
+      readonly type: "fail" | "info";
+      readonly error: string;
+      readonly late?: Promise<Outcome>;
+      readonly isThrown?: true;
+    };
 
 /** What the client of a scenario definition may resolve to: `error` is optional. */
 export type GivenOutcome = Outcome | { readonly type: "fail" | "info"; readonly error?: undefined };
@@ -251,6 +256,11 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly checksNeedFinal?: boolean;
   /** The monitors that may check nothing in a whole campaign, or true for all. Any other makes it unknown. */
   readonly optionalMonitors?: readonly string[] | true;
+  /**
+   * The gaps that are intended (docs/simulation/scenarios.md#the-account), such as "writes" for a read-only test,
+   * "crashes", or "crashes: db" for one host. They get no remark, and do not make a campaign unknown.
+   */
+  readonly acceptedGaps?: readonly string[];
   /**
    * What the scenario could test and does not, or only in the runs where the Boolean setting `unless` is true, or the
    * monitor of that name has checked something. A campaign's summary lists what no run has tested.

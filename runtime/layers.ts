@@ -158,6 +158,7 @@ export const LAYERS: readonly Layer[] = [
       "campaign/failures/control-findings.ts",
       "cli/report/corpus.ts",
       "cli/report/kinds.ts",
+      "cli/report/untested.ts",
     ],
     ...TOOL,
   },

@@ -18,7 +18,7 @@ import {
   TIMEOUT_US,
   WITHIN_US,
 } from "./definition.ts";
-import { faultsOf, isRedis, type Kills, testsOnlyClients } from "./faults.ts";
+import { faultsOf, isRedis, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
 import { allowingBacklog, type Loaded, loadSettings } from "./load.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
@@ -118,6 +118,9 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       ...(parts.scenario.leftOut ?? []),
     ],
     ...given,
+    acceptedGaps: providedHosts(definition)
+      .map((host) => `crashes: ${host}`)
+      .concat(given.acceptedGaps ?? []),
     settings: {
       nodes: only(isCluster ? participants : typeof servers === "number" ? servers : programs.size, "number of nodes"),
       clients: only(participants, "number of participants"),

@@ -65,6 +65,7 @@ const PASSED = [
   "disk",
   "clocks",
   "uncaughtIsFailure",
+  "acceptedGaps",
   "checksLeaks",
 ] as const;
 

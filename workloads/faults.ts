@@ -68,6 +68,13 @@ export function testsOnlyClients({ server, servers }: Pick<Definition<never>, "s
   return all.length > 0 && all.every((each) => isRedis(each) || keepsData(each));
 }
 
+/** The hosts of Seedbed's own servers, whose durability is not under test. */
+export function providedHosts({ server, servers = 1 }: Pick<Definition<never>, "server" | "servers">): string[] {
+  const numbered = (length: number) => Array.from({ length }, (_, i) => [`n${i + 1}`, server] as const);
+  const all = typeof servers === "object" ? Object.entries(servers) : numbered(servers);
+  return all.flatMap(([name, each]) => (isRedis(each) || keepsData(each) ? name : []));
+}
+
 /** Compares paths, because a scenario may have the URL from another copy of the module. */
 export function isRedis(server: Server | undefined): boolean {
   return server instanceof URL && server.href === redisServer.href;

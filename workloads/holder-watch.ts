@@ -9,7 +9,7 @@ import {
   type Tenure,
 } from "../checkers/holders.ts";
 import type { Moment } from "../checkers/monitor.ts";
-import { type Verdict, withMismatch } from "../checkers/verdict.ts";
+import { thin, type Verdict, withMismatch } from "../checkers/verdict.ts";
 import { type InjectedFault, injectedFaults } from "../nemesis/injected.ts";
 import { familyOf } from "../nemesis/kinds/registry.ts";
 import { unknownVerdict, validVerdict } from "../run/checks.ts";
@@ -106,7 +106,7 @@ export function watchHolders(
     name,
     verdict: () => {
       for (const tenure of open.values()) tenure.endUs = control.nowUs;
-      if (tenures.length === 0) return unknownVerdict(name, 0, "no participant ever held");
+      if (tenures.length === 0) return thin(unknownVerdict(name, 0, "no participant ever held"));
       const found = find();
       const judged = tenures.filter(({ token }) => name === rules.name || token !== undefined).length;
       return found === null ? validVerdict(name, judged) : violated(name, judged, found);

@@ -202,7 +202,8 @@ function turnTaker<Grant>(
       turn ??= takeSoon(functions, Number(value)).finally(() => (turn = null));
       return turn;
     }, Number(value) + patienceUs);
-    if (answer.type === "info") return { type: "info", error: `${step}(): ${answer.error}` };
+    if (answer.type === "info")
+      return { type: "info", error: `${step}(): ${answer.error}`, ...(answer.isThrown && { isThrown: true }) };
     if (answer.type !== "ok") return answer;
     return answer.value && lock === nameOf(names, key)
       ? { type: "ok" }

@@ -15,7 +15,7 @@ import type { Loader } from "./programs.ts";
  */
 export type Signatures = { readonly [name: string]: string };
 
-export type Failure = { readonly type: "fail" | "info"; readonly error: string };
+export type Failure = { readonly type: "fail" | "info"; readonly error: string; readonly isThrown?: true };
 /** With `hasLateAnswers`, a timeout has `late`: the answer that may follow. */
 export type Answer<T> = { readonly type: "ok"; readonly value: T } | (Failure & { readonly late?: Promise<Answer<T>> });
 
@@ -96,7 +96,7 @@ export class Participant<Functions> {
           resolve(value === "refused" ? { type: "fail", error: REFUSED } : { type: "ok", value: value as never });
         } catch (error) {
           if (error instanceof ScenarioError) this.host.spawn("mistake", () => Promise.reject(error));
-          resolve({ type: "info", error: describe(error) });
+          resolve({ type: "info", error: describe(error), isThrown: true });
         }
         timer.cancel();
       });
@@ -168,8 +168,9 @@ export function outcomeOf<T, const Ok>(
   otherwise?: "fail",
 ): Converted<Ok> {
   if (answer.type === "ok") return convert(answer.value);
-  const late = answer.late?.then((each) => outcomeOf(each, convert, otherwise));
-  return { type: otherwise ?? answer.type, error: answer.error, ...(late && { late }) };
+  const { late: given, ...failure } = answer;
+  const late = given?.then((each) => outcomeOf(each, convert, otherwise));
+  return { ...failure, type: otherwise ?? answer.type, ...(late && { late }) };
 }
 
 /** A copy as JSON. Bytes become text, and a missing value null. */

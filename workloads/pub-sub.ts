@@ -115,7 +115,11 @@ export function pubSub(definition: PubSubDefinition): Scenario {
           pending: () => topics.loss()?.text ?? null,
           mismatch: () => topics.loss() ?? {},
         };
-        return { monitors, eventually, silently: mayLose ? [] : [allArrive] };
+        const counts = () => ({
+          excusedRepeats: topics.repeats,
+          excusedLosses: mayLose ? [...topics.losses()].length : 0,
+        });
+        return { monitors, counts, eventually, silently: mayLose ? [] : [allArrive] };
       },
       sentences: () => ({
         message: ({ message, stage, topic }: Event, host) =>
@@ -182,6 +186,7 @@ class Topics implements Monitor<{ message: Event }> {
   readonly #isOrdered: boolean;
   #position = 0;
   #heard = 0;
+  repeats = 0;
 
   constructor(guarantee: (typeof GUARANTEES)[number], isOrdered: boolean) {
     this.name = guarantee;
@@ -216,17 +221,20 @@ class Topics implements Monitor<{ message: Event }> {
   }
 
   loss(): Problem | null {
+    return this.losses().next().value ?? null;
+  }
+
+  *losses(): Generator<Problem, undefined> {
     const messages = [...this.#messages.values()].filter((each) => each.isQueued || each.acknowledged !== undefined);
     for (const { host, topic, since, heard } of this.#subscribers.values()) {
-      const isOwed = ({ by }: Message): boolean => by.host !== host || [...heard].some((each) => each.by.host === host);
-      const lost = messages.find(
-        (each) => each.topic === topic && each.offered > since && !heard.has(each) && isOwed(each),
-      );
-      if (lost === undefined) continue;
-      const text = `${host} was subscribed${naming("to", topic)}, and has not heard "${lost.name}", ${origin(lost)}.`;
-      return { text, about: [`"${lost.name}"`, host], kinds: ["a subscriber missed a message"] };
+      const hasEcho = [...heard].some(({ by }) => by.host === host);
+      for (const lost of messages) {
+        if (lost.topic !== topic || lost.offered <= since || heard.has(lost) || (lost.by.host === host && !hasEcho))
+          continue;
+        const text = `${host} was subscribed${naming("to", topic)}, and has not heard "${lost.name}", ${origin(lost)}.`;
+        yield { text, about: [`"${lost.name}"`, host], kinds: ["a subscriber missed a message"] };
+      }
     }
-    return null;
   }
 
   #acknowledged(): Message[] {
@@ -261,7 +269,8 @@ class Topics implements Monitor<{ message: Event }> {
     const publisher = `${message.by.host} ${message.by.incarnation}`;
     const latest: Message = subscriber.latest.get(publisher) ?? message;
     if (subscriber.heard.has(message)) {
-      if (!this.#mayRepeat) violate(" twice", "a message was heard twice");
+      if (this.#mayRepeat) this.repeats++;
+      else violate(" twice", "a message was heard twice");
     } else if (this.#isOrdered && (message.acknowledged ?? Number.POSITIVE_INFINITY) < latest.offered)
       violate(
         ` after "${latest.name}", which ${latest.by.host} had published later`,

@@ -113,14 +113,15 @@ export function queue(definition: QueueDefinition): Scenario {
           mismatch: () => jobs.stuck(),
         };
         const conditions = [{ ...allFinish, lateReason: () => jobs.unfinished("unfinished") }];
-        if (guarantee !== "at-most-once") return { monitors, silently: conditions, eventually: conditions };
+        const counts = () => jobs.excused();
+        if (guarantee !== "at-most-once") return { monitors, counts, silently: conditions, eventually: conditions };
         const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
         const pending = (): string | null => {
           const reason = jobs.standstill(namesIn(definition, context));
           // The count shows that a backlog still moves.
           return reason && loadOf(context) > 1 ? `${reason} Workers have started ${jobs.judged()} others.` : reason;
         };
-        return { monitors, eventually: [{ ...allFinish, pending, mismatch }] };
+        return { monitors, counts, eventually: [{ ...allFinish, pending, mismatch }] };
       },
       sentences: () => ({
         job: ({ job, stage, queue }: Event) =>
@@ -185,6 +186,11 @@ class Jobs implements Monitor<{ job: Event }> {
 
   judged(): number {
     return this.#started;
+  }
+
+  excused(): { readonly [name: string]: number } {
+    if (this.#once === "started") return { excusedLosses: this.#open().length };
+    return { excusedRepeats: this.#started - [...this.#jobs.values()].filter(({ started }) => started).length };
   }
 
   idle(): string | null {

@@ -119,6 +119,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
       livenessOperations: (process) => stepsOf(process, { f: "edit", value: `last${process + 1}` }),
       watch: (control, context) => {
         const ledger = ledgerOf(context);
+        let excusedEdits = 0;
         const listeners = {
           "replica.edit": ({ item, action, stage }: Edit, { host, timeUs }: Omit<Entry, "isCertain">): void => {
             const entries = ledger[action].get(item) ?? [];
@@ -131,14 +132,16 @@ export function replicas(definition: ReplicasDefinition): Scenario {
             if (isDurable) return;
             const entries = [...ledger.add.values(), ...ledger.remove.values()].flat();
             const untilUs = durableAfterUs === undefined ? -1 : storedUntilUs(control, context, host, durableAfterUs);
-            for (const entry of entries) if (entry.host === host && entry.timeUs > untilUs) entry.isCertain = false;
+            const atRisk = entries.filter((entry) => entry.isCertain && entry.host === host && entry.timeUs > untilUs);
+            for (const entry of atRisk) entry.isCertain = false;
+            excusedEdits += atRisk.length;
           },
         };
         listenTo(control, listeners, context.clients);
         const ask = reportOf.bind(null, context.settings["updatesItems"] === true);
         const poll = { name: "replicas-converge", ask, problemWith: problemWith.bind(null, ledger) };
         const stage = { control, context, definition };
-        return { silently: [polled(stage, poll)], eventually: [polled(stage, poll)] };
+        return { silently: [polled(stage, poll)], eventually: [polled(stage, poll)], counts: () => ({ excusedEdits }) };
       },
       sentences: () => ({
         "replica.update": ({ key, item }: { key: string; item: string }) => ({

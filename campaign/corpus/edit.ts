@@ -15,7 +15,7 @@ import {
   shortId,
   writeLines,
 } from "./file.ts";
-import { allCorpusFolders, corpusFilesFor } from "./folders.ts";
+import { corpusFilesFor, reachableCorpusFolders } from "./folders.ts";
 import { FORMAT_VERSIONS } from "../store/formats.ts";
 import { hashJson, inputsOf, type Kept, type Repro, readRepro } from "../failures/repro.ts";
 import { FAILURE_FILES, FAILURES_FOLDER } from "../store/store-files.ts";
@@ -124,7 +124,7 @@ export type ListedEntry = CorpusEntry & { readonly file: string };
 /** Every entry of every scenario. Throws UsageError for a line that is not a repro. */
 export function listCorpus(): ListedEntry[] {
   const isListed = (file: string): boolean => path.dirname(file) === CORPUS_FOLDER || hasRepros(file);
-  return corpusFiles(allCorpusFolders()).filter(isListed).flatMap(listFile);
+  return corpusFiles(reachableCorpusFolders(".")).filter(isListed).flatMap(listFile);
 }
 
 function listFile(file: string): ListedEntry[] {

@@ -18,8 +18,8 @@ export function corpusFoldersOf(file: string | null): string[] {
 export function corpusFilesFor(name: string, file: string | null): string[] {
   const near = corpusFoldersOf(file);
   // It may have moved into a package of a larger repository.
-  const around = file === null ? [] : [...allCorpusFolders(), ...withOthers(upTo([".git"], path.resolve(file, "..")))];
-  const far = [...new Set(around)].filter((folder) => !near.includes(folder));
+  const around = file === null ? [] : reachableCorpusFolders(path.dirname(file));
+  const far = around.filter((folder) => !near.includes(folder));
   const isLeftBehind = (corpus: string): boolean =>
     hasRepros(corpus) && recordedFilesOf(corpus).every((each) => fs.realpathSync(each) === fs.realpathSync(file!));
   return [...corpusFilesOf(name, near), ...corpusFilesOf(name, far).filter(isLeftBehind)];
@@ -45,6 +45,11 @@ export function projectOf(start: string): string {
 /** The working folder's corpus, and all others of its project. */
 export function allCorpusFolders(): string[] {
   return withOthers(isSeedbed(".") ? [] : projectFolders(".").map(({ folder }) => folder));
+}
+
+/** Those, and the ones above the project in its repository, from which a campaign reads what was left behind. */
+export function reachableCorpusFolders(start: string): string[] {
+  return [...new Set([...allCorpusFolders(), ...withOthers(upTo([".git"], path.resolve(start)))])];
 }
 
 /** The folders of the project around `start`, breadth first, with the names of their files. */

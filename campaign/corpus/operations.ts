@@ -1,7 +1,9 @@
 /** Finds the operations of an entry that no longer work. Such an entry holds, and tests nothing. */
+import { acceptsGap } from "../../run/definition/floors.ts";
 import { resolveParts } from "../../run/resolve.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
+import { alwaysThrows } from "../../run/verdict/tested.ts";
 import { quoted } from "../../runtime/errors.ts";
 import type { RunSummary } from "../workers/protocol.ts";
 
@@ -14,18 +16,10 @@ const CALLS_MIN = 5;
 const WORKLOADS = 50;
 
 /** The operations of the workload that were called, and never succeeded. */
-export function failedOperations({ result, history, faultWindows }: RunOutcome): FailedOperation[] {
-  const planned = (result.input.workload ?? []).map(({ f }) => f);
-  const isCalm = (us: number): boolean => !faultWindows.some(({ startUs, endUs }) => startUs <= us && us <= endUs);
-  return [...new Set(planned)].flatMap((f) => {
-    // Later calls are the scenario's own, such as those that check liveness.
-    const count = planned.filter((each) => each === f).length;
-    const ends = history.filter((event) => event.f === f && event.type !== "invoke").slice(0, count);
-    if (ends.length === 0 || ends.some(({ type }) => type === "ok")) return [];
-    const [thrown] = result.thrown;
-    const isLost =
-      ends.every(({ type }) => type === "info") && ends.filter((end) => isCalm(end.timeUs)).length >= CALLS_MIN;
-    return { f, ...(isLost && thrown !== undefined && { error: thrown.error.split("\n")[0]! }) };
+export function failedOperations({ result }: RunOutcome): FailedOperation[] {
+  return Object.entries(result.tested?.operations ?? {}).flatMap(([f, row]) => {
+    const { error, invoked, duringFaults } = row;
+    return error === undefined ? [] : { f, ...(alwaysThrows(row) && invoked - duringFaults >= CALLS_MIN && { error }) };
   });
 }
 
@@ -42,7 +36,8 @@ export function brokenOperation(
       // Shrinking simplifies values.
       if (!isShrunk && !isGenerated(scenario, input, (each) => each.f === f && shapes.has(shapeOf(each.value))))
         return `no ${quoted(f)} succeeds, and the scenario now gives it another type of value.`;
-      if (error !== undefined) return `every ${quoted(f)} throws (${error}).`;
+      if (error !== undefined && !acceptsGap(scenario, "operations", f))
+        return `every ${quoted(f)} throws (${error}). If new seeds throw that too, fix the client first.`;
     }
   return runs.flatMap(({ input, isShrunk }) => (isShrunk ? [] : (replacedIn(scenario, input) ?? [])))[0];
 }

@@ -10,13 +10,17 @@ import { type Cataloged, SCENARIO_FILE, scenariosIn } from "../catalog.ts";
 import { corpusFiles, corpusFilesOf, entriesIn, hasRepros, scenarioOf } from "./file.ts";
 import { allCorpusFolders, corpusFoldersOf, projectFolders, projectOf, recordedFilesOf } from "./folders.ts";
 
-/** One sentence for each such file, with the command that repairs it. Throws UsageError for a damaged corpus. */
-export async function orphansOf(selected: readonly Cataloged[]): Promise<string[]> {
+/**
+ * One sentence for each such file, with its remedy. Another job may run those that have `moved`.
+ * Throws UsageError for a damaged corpus.
+ */
+export async function orphansOf(selected: readonly Cataloged[]): Promise<{ orphans: string[]; moved: string[] }> {
   const near = selected.flatMap(({ ref }) => corpusFoldersOf(ref.file));
   const others = selected.some(({ ref }) => ref.file !== null) ? allCorpusFolders() : [];
   const folders = [...new Set([...near, ...others.filter((folder) => projectOf(folder) === projectOf("."))])];
   const taken = new Set([...selected.map(({ ref }) => ref), ...LISTED].map(({ name }) => name));
-  const sentences: string[] = [];
+  const orphans: string[] = [];
+  const moved: string[] = [];
   for (const file of corpusFiles(folders).filter((each) => !taken.has(scenarioOf(each)) && hasRepros(each))) {
     const [name, parent] = [scenarioOf(file), path.dirname(path.dirname(file))];
     const recorded = recordedFilesOf(file);
@@ -26,7 +30,14 @@ export async function orphansOf(selected: readonly Cataloged[]): Promise<string[
     // A file that cannot be loaded fails its own campaign.
     if (there.includes(name) || there.includes(null)) continue;
     const places = entriesIn(file).flatMap(({ repro }) => repro.file ?? []);
-    const elsewhere = await namesIn(candidatesFor(name, parent, places));
+    const elsewhere: (string | null)[] = [];
+    for (const candidate of candidatesFor(name, parent, places)) {
+      elsewhere.push(...(await namesIn([candidate])));
+      if (!elsewhere.includes(name)) continue;
+      const remedy = 'Add that file to the campaign, or if another job runs it, update "file" in the entries';
+      moved.push(`${file} did not run: ${name} has moved to ${path.relative(".", candidate)}. ${remedy}`);
+      break;
+    }
     if (elsewhere.includes(name)) continue;
     const own = selected.flatMap(({ ref }) => (ref.file === null ? [] : ref.name));
     const heirs = [there, [...own, ...elsewhere]]
@@ -34,9 +45,9 @@ export async function orphansOf(selected: readonly Cataloged[]): Promise<string[
       .find((names) => names.length === 1);
     const [from, to] = [file, path.join(path.dirname(file), `${heirs?.[0] ?? "NEW-NAME"}.jsonl`)].map(shellPath);
     const command = heirs === undefined ? `cat ${from} >> ${to} && rm ${from}` : `mv ${from} ${to}`;
-    sentences.push(`no scenario is called ${name}, so ${file} never runs. Delete it, or after a rename: ${command}`);
+    orphans.push(`no scenario is called ${name}, so ${file} never runs. Delete it, or after a rename: ${command}`);
   }
-  return sentences;
+  return { orphans, moved };
 }
 
 /** Null stands for a file that cannot be loaded. */

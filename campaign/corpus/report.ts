@@ -2,10 +2,15 @@
 import { compareText } from "../../checkers/values.ts";
 import { shortId } from "./file.ts";
 import { isKnown } from "../failures/kinds.ts";
+import type { Repro } from "../failures/repro.ts";
+import type { PlannedRun } from "../runs/run-plan.ts";
 import type { RunLine } from "../store/run-line.ts";
 
 /** The property of an entry that its scenario cannot run. Such an entry gives exit code 64. */
 export const ENTRY_PROPERTY = "corpus-entry";
+
+/** The properties that 0.5.0 checked without a declaration. */
+const IMPLICIT = /^((scenario|system|no-uncaught)-error|(no-crash|endless)-loop|bounded|final-reads|specification)$/;
 
 /** An entry, as `corpus list` names it. */
 export type EntryName = { readonly scenario: string; readonly id: string };
@@ -30,6 +35,10 @@ export type CorpusReport = {
   readonly unconfirmed?: readonly EntryName[];
   /** The ordinary entries whose bug a known failure may hide; absent if none. */
   readonly suspended?: readonly EntryName[];
+  /** The entries whose property the scenario no longer checks; absent if none. */
+  readonly unchecked?: readonly (EntryName & { readonly property: string })[];
+  /** A sentence for each file of entries whose scenario has moved to a file outside the campaign; absent if none. */
+  readonly moved?: readonly string[];
   /** The entries that their scenario cannot run. */
   readonly refused: readonly (EntryName & { readonly reason: string })[];
   /** The entries that were left out, and the flag that left them out. */
@@ -43,7 +52,11 @@ export function refusalOf({ properties }: RunLine): string | undefined {
 }
 
 /** `all`: the lines of the entries, in any order. */
-export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["skipped"]): CorpusReport {
+export function corpusReport(
+  all: readonly RunLine[],
+  skipped: CorpusReport["skipped"],
+  entries: readonly PlannedRun[] = [],
+): CorpusReport {
   const nameOf = ({ scenario, corpusId = "" }: RunLine): EntryName => ({ scenario, id: shortId(corpusId) });
   const lines = all.toSorted(
     (x, y) => compareText(x.scenario, y.scenario) || compareText(x.corpusId ?? "", y.corpusId ?? ""),
@@ -54,6 +67,9 @@ export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["ski
   const suspended = lines.filter(({ entry }) => entry?.isSuspended).map(nameOf);
   const repairOf = ({ repro, entry }: RunLine): Repair =>
     repro === null || entry?.reason === undefined ? {} : { repro, known: entry.reason };
+  const unchecked = lines.flatMap((line) =>
+    lostProperty(line, entries).map((property) => ({ ...nameOf(line), property })),
+  );
   return {
     entries: sum((line) => refusalOf(line) === undefined),
     known: sum(({ entry }) => entry?.known !== undefined),
@@ -69,12 +85,14 @@ export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["ski
         ...(line.entry?.isOtherKind && { isOtherKind: true as const }),
       })),
     gone: lines.flatMap((line) => {
+      if (lostProperty(line, entries).length > 0) return [];
       const { known, goneKinds: kinds } = line.entry ?? {};
       return known === "gone" || kinds !== undefined
         ? { ...nameOf(line), ...(kinds && { kinds, ...repairOf(line) }) }
         : [];
     }),
     ...(unconfirmed.length > 0 && { unconfirmed }),
+    ...(unchecked.length > 0 && { unchecked }),
     ...(suspended.length > 0 && { suspended }),
     refused: lines.flatMap((line) => {
       const reason = refusalOf(line);
@@ -82,6 +100,26 @@ export function corpusReport(all: readonly RunLine[], skipped: CorpusReport["ski
     }),
     ...(skipped === undefined ? {} : { skipped }),
   };
+}
+
+/** A failure is news, whatever else is wrong with the entry. */
+function lostProperty(line: RunLine, entries: readonly PlannedRun[]): string[] {
+  const { kept } =
+    entries.find((each) => each.corpusId === line.corpusId && each.kept?.scenario === line.scenario) ?? {};
+  if (!kept?.property || line.tested === undefined || (line.verdict === "failed" && !isKnown(line))) return [];
+  return wasDeclared(kept) && !Object.hasOwn(line.tested.properties, kept.property) ? [kept.property] : [];
+}
+
+/** A repro of 0.5.0 or earlier does not say. There, the kind of a system's assertion has nothing after its name. */
+function wasDeclared({ isDeclared, property, kinds = [] }: Repro): boolean {
+  return isDeclared ?? (!IMPLICIT.test(`${property}`) && kinds.some((kind) => kind.startsWith(`${property}: `)));
+}
+
+export function uncheckedEntries({ unchecked = [] }: CorpusReport): string[] {
+  return unchecked.map(
+    ({ id, scenario, property }) =>
+      `entry ${id} was kept for ${property}, which ${scenario} no longer checks. Restore that check, rename it in the entry too, or remove the entry: npx seedbed corpus remove ${id}`,
+  );
 }
 
 /** A known entry must change with the fix: it would excuse the bug again if that came back. */

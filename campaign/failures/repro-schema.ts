@@ -51,6 +51,7 @@ export const reproSchema: z.ZodType = z.strictObject({
   verdict,
   /** The property that failed first. */
   property: z.string().nullable(),
+  isDeclared: z.boolean().optional(),
   kinds: z.array(z.string()).optional(),
   /** The run was validated against its specification, which ends it at the first mismatch. */
   isValidated: z.boolean().optional(),

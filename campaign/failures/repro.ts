@@ -28,6 +28,8 @@ export type Repro = {
   readonly digest: string | null;
   readonly verdict: RunVerdict;
   readonly property: string | null;
+  /** The scenario declared that property. An assertion of the system, in contrast, shows only when it fails. */
+  readonly isDeclared?: boolean;
   /** The kinds of its failure; absent in repros of earlier releases, and in those of `makeRepro`. */
   readonly kinds?: readonly string[];
   readonly isValidated?: boolean;
@@ -111,6 +113,7 @@ export function makeRepro(
 ): Repro {
   const { commit, sources } =
     from instanceof Provenance ? { commit: from.commit(), sources: from.sources(ref.file) } : from;
+  const property = firstInvalid(result);
   const repro: Repro = {
     format: FORMAT_VERSIONS.repro,
     tool: toolVersion(),
@@ -122,7 +125,8 @@ export function makeRepro(
     input: result.input,
     digest: result.digest,
     verdict: result.verdict,
-    property: firstInvalid(result),
+    property,
+    ...(property !== null && result.tested && { isDeclared: Object.hasOwn(result.tested.properties, property) }),
     ...(result.specification === undefined ? {} : { isValidated: true }),
     ...(result.specification?.hash === undefined ? {} : { specificationHash: result.specification.hash }),
     ...(result.programs === undefined ? {} : { programs: result.programs }),

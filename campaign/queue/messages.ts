@@ -1,5 +1,6 @@
 /** What a coordinator and its workers exchange through Redis. Each reader validates it before use. */
 import { z } from "zod";
+import { testedSchema } from "../store/stored-schemas.ts";
 import { aimedCoverageSchema, pairHitsSchema } from "../../nemesis/aiming.ts";
 import { formatPath } from "../../nemesis/issue.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
@@ -137,6 +138,7 @@ const summary = z
       })
       .optional(),
     programs: hashes.optional(),
+    tested: testedSchema.optional(),
     failedOperations: z.array(z.looseObject({ f: z.string(), error: z.string().optional() })).optional(),
   })
   .refine((run) => run.verdict !== "held" || run.properties.every((property) => property.verdict !== "invalid"));

@@ -22,22 +22,20 @@ const NUMBERS_MAX = 100_000_000;
 /** What the runs of one scenario say about its faults. */
 export class FaultEvidence {
   #hasSeeds = false;
-  #isSettled = false;
+  #hasEffect = false;
   addedRuns = 0;
 
-  add({ isCorpus, isAdded, episodes, faults, verdict }: RunLine, isKnown: boolean): void {
+  add({ isCorpus, isAdded, episodes, faults, verdict }: RunLine): void {
     if (isAdded === true) this.addedRuns++;
-    // The scenario cannot pass any more.
-    this.#isSettled ||= verdict !== "held" && !isKnown;
     // The corpus repeats old faults, and episodes have no plan.
     if (isCorpus || episodes !== undefined) return;
     this.#hasSeeds = true;
-    this.#isSettled ||= Object.values(faults).some(({ effective }) => effective > 0);
+    this.#hasEffect ||= verdict !== "unknown" && Object.values(faults).some(({ effective }) => effective > 0);
   }
 
-  /** The scenario would pass, although no fault had an effect in its seeds. */
+  /** No fault had an effect in the seeds that have a verdict. */
   get isMissing(): boolean {
-    return this.#hasSeeds && !this.#isSettled;
+    return this.#hasSeeds && !this.#hasEffect;
   }
 }
 

@@ -112,7 +112,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   for (const entry of selected)
     await checkTheme(entry.scenario, choice.settings, seedList, (seed) => input(entry, seed), notice);
   const { corpus, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
-  const orphans = isWhole ? await orphansOf(selected) : [];
+  const orphans = isWhole ? await orphansOf(selected) : {};
   const first = [...corpus];
   if (isWhole) {
     first.push(...episodeRuns(selected, choice.episodes, choice.isExhaustive));
@@ -143,7 +143,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   return {
     ...{ selected, runs, base: usedBase, text, isEndless, isExact: seeds.kind === "exact", corpus },
     ...(isDefault ? { corpusRunsMax: CORPUS_RUNS_SHARED } : {}),
-    leftOut: { ...leftOut, orphans, aimed: aimed.map(({ ref }) => ref.name), defaultSeeds },
+    leftOut: { ...leftOut, ...orphans, aimed: aimed.map(({ ref }) => ref.name), defaultSeeds },
   };
 }
 

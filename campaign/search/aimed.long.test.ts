@@ -31,6 +31,7 @@ const SOURCE = `export const narrow = {
     }
   },
   client: () => ({ invoke: async () => ({ type: "ok" }) }),
+  acceptedGaps: ["overlap", "writes"],
   operations: () => [{ process: 0, afterUs: 1000, f: "read", value: null }],
   checks: [{ name: "none", check: () => ({ checker: "none", operations: 1, kind: "valid" }) }],
 };`;

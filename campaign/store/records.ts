@@ -52,6 +52,7 @@ export class Records {
       ...(summary.untested === undefined ? {} : { untested: summary.untested }),
       ...(summary.failedWrites === undefined ? {} : { failedWrites: summary.failedWrites }),
       ...(summary.happened === undefined ? {} : { happened: summary.happened }),
+      ...(summary.tested === undefined ? {} : { tested: summary.tested }),
       ...(summary.notes === undefined ? {} : { notes: summary.notes }),
       ...(summary.episodes === undefined ? {} : { episodes: summary.episodes }),
       marks: summary.marks,

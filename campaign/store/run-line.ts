@@ -16,7 +16,7 @@ import type { EpisodeReport } from "../../run/episodes/episodes.ts";
 import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdict } from "../../run/result.ts";
 import type { StateVisit } from "../../run/states.ts";
 import type { ValidationResult } from "../../run/specification/validation.ts";
-import { episodesSchema } from "./stored-schemas.ts";
+import { episodesSchema, testedSchema } from "./stored-schemas.ts";
 
 /** The result of one run: a line of results.jsonl. */
 export type RunLine = {
@@ -40,6 +40,7 @@ export type RunLine = {
   readonly untested?: NonNullable<RunResult["untested"]>;
   readonly failedWrites?: number;
   readonly happened?: NonNullable<RunResult["happened"]>;
+  readonly tested?: NonNullable<RunResult["tested"]>;
   readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };
   /** Only in a guided campaign, and with --until. */
@@ -140,6 +141,7 @@ const lineSchema = z.looseObject({
       inapplicable: z.array(z.string()).optional(),
     })
     .optional(),
+  tested: testedSchema.optional(),
   episodes: episodesSchema.optional(),
   marks: counts,
   states: z.array(z.tuple([count, count, count])).optional(),

@@ -55,6 +55,16 @@ export const episodesSchema: z.ZodType = z.looseObject({
   ),
 });
 
+const counts = z.record(z.string(), z.number());
+const calls = { planned: count, invoked: count, succeeded: count, duringFaults: count, threw: count };
+
+export const testedSchema: z.ZodType = z.looseObject({
+  ...{ writes: count, reads: count, runsWithFaults: count, runsWithOverlap: count, thinRuns: count },
+  ...{ disks: counts, properties: counts, excused: counts, faults: z.looseObject({ nodes: counts, clients: counts }) },
+  operations: z.record(z.string(), z.looseObject({ ...calls, error: z.string().optional() })),
+  errors: z.array(z.looseObject({ f: z.string(), error: z.string(), times: count })),
+});
+
 const run = { seed: z.string(), property: z.string(), repro: z.string().nullable() };
 
 const scenario = z.looseObject({
@@ -75,6 +85,8 @@ const scenario = z.looseObject({
     infoPerCent: count,
     effectiveFaultsMedian: count,
   }),
+  gaps: z.array(z.looseObject({ text: z.string(), isUnknown: z.boolean() })).optional(),
+  untested: z.looseObject({ reasons: counts }).optional(),
   never: z.looseObject({ monitors: texts.optional(), channels: texts.optional(), notes: texts.optional() }).optional(),
   episodes: episodesSchema.optional(),
   account: z
@@ -119,7 +131,9 @@ export const reportSchema: z.ZodType = z.looseObject({
     )
     .optional(),
   controlFindings: z.array(z.looseObject({ scenario: z.string(), seed: z.string(), properties: texts })).optional(),
-  corpus: z.looseObject({ entries: count, failed: entries, gone: entries, refused: entries }).optional(),
+  corpus: z
+    .looseObject({ entries: count, failed: entries, gone: entries, refused: entries, moved: texts.optional() })
+    .optional(),
   aimedSkipped: texts.optional(),
   missingShards: texts.optional(),
   baseline: z

@@ -2,6 +2,7 @@
 import { warningsAmong } from "../../run/warnings.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { FaultCounts } from "../../run/result.ts";
+import { quoted } from "../../runtime/errors.ts";
 import { FaultEvidence } from "../runs/added-seeds.ts";
 import { type AimedReport, PairCoverage } from "../search/aimed.ts";
 import type { Account } from "../../run/service.ts";
@@ -19,6 +20,7 @@ import { Reachability } from "./reachability.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 import { Tally } from "./tally.ts";
+import { type TestedReport, TestedSum } from "./tested.ts";
 import { Never, type NeverReport } from "./unexercised.ts";
 import { RepeatedError } from "../failures/repeated-error.ts";
 import { Untested, type UntestedReport } from "./untested.ts";
@@ -54,6 +56,9 @@ export type UnknownReport = {
 /** How many faults were planned for a scenario, and how many were never injected, by reason. */
 export type PlansReport = { readonly faults: number; readonly unstruck: { readonly [code: string]: number } };
 
+/** Something that a scenario declares, and that its runs did not test. Without `isUnknown`, it is only a remark. */
+export type Gap = { readonly text: string; readonly isUnknown: boolean };
+
 export type ScenarioReport = {
   readonly name: string;
   readonly runs: number;
@@ -87,6 +92,9 @@ export type ScenarioReport = {
   readonly novelty: NoveltyReport;
   /** Only if it had aimed runs. */
   readonly aimed?: AimedReport;
+  /** Its account, and the gaps in it, the gravest first. Absent in reports of earlier releases. */
+  readonly tested?: TestedReport;
+  readonly gaps?: readonly Gap[];
   /** The runs that held although they tested little; absent if there are none. */
   readonly untested?: UntestedReport;
   /** What happened in none of its runs; absent if there is nothing to report. */
@@ -179,6 +187,7 @@ type Sum = {
   unknownRuns: FailureReport[];
   readonly novelty: Novelty;
   readonly pairs: PairCoverage;
+  readonly tested: TestedSum;
   readonly untested: Untested;
   readonly faultEvidence: FaultEvidence;
   readonly never: Never;
@@ -233,8 +242,9 @@ export class Aggregate {
     this.reachability.add(line);
     sum.novelty.add(line);
     sum.pairs.add(line);
+    sum.tested.add(line);
     sum.untested.add(line);
-    sum.faultEvidence.add(line, isKnown(line));
+    sum.faultEvidence.add(line);
     sum.never.add(line);
     sum.repeatedError.add(line);
     if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
@@ -248,7 +258,8 @@ export class Aggregate {
 
   /** The scenarios that would pass, although no fault had an effect in their seeds. */
   withoutFault(): string[] {
-    return [...this.#sums].flatMap(([name, { faultEvidence }]) => (faultEvidence.isMissing ? name : []));
+    const mayPass = (sum: Sum): boolean => sum.failed === 0 && (sum.unknown === 0 || hasFewThinRuns(sum));
+    return [...this.#sums].flatMap(([name, sum]) => (sum.faultEvidence.isMissing && mayPass(sum) ? name : []));
   }
 
   addedRuns(name: string): number {
@@ -292,7 +303,9 @@ export class Aggregate {
       marks: sorted(sum.marks),
       novelty: sum.novelty.report(),
       ...(sum.pairs.runs === 0 ? {} : { aimed: sum.pairs.report() }),
+      ...sum.tested.report(),
       ...sum.untested.report(),
+      ...(hasFewThinRuns(sum) && withThinRunsHeld(sum)),
       ...sum.never.report(),
       ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
       ...(sum.warnings?.length && { warnings: sum.warnings }),
@@ -346,7 +359,7 @@ export class Aggregate {
     return {
       runs: total((sum) => sum.lines),
       failed: total((sum) => sum.failed),
-      unknown: total((sum) => sum.unknown),
+      unknown: total((sum) => (hasFewThinRuns(sum) ? 0 : sum.unknown)),
       notRun,
       events: total((sum) => sum.events),
       wallMs: Math.round(wallMs),
@@ -366,6 +379,21 @@ export class Aggregate {
     }
     sum.effective.add(effective);
   }
+}
+
+/** Faults can leave a run of a correct system with too little to check. One such run in ten is only a remark. */
+function hasFewThinRuns({ unknown, tested, lines }: Sum): boolean {
+  return unknown > 0 && unknown === tested.thinRuns && unknown * 10 <= lines;
+}
+
+function withThinRunsHeld({ held, unknown, unknowns, untested }: Sum): Partial<ScenarioReport> {
+  const before = untested.report().untested ?? { runs: 0, reasons: {}, isStrict: false };
+  const thin = [...unknowns.values()].map(
+    ({ property, reason, seed, runs }) =>
+      [`${property}: ${reason.split("\n")[0]} (seed ${quoted(seed)})`, runs] as const,
+  );
+  const little = { ...before, runs: before.runs + unknown, reasons: { ...before.reasons, ...sorted(new Map(thin)) } };
+  return { held: held + unknown, unknown: 0, unknowns: [], unknownRuns: [], untested: little };
 }
 
 /** Lines come in any order: the first by seed stay, the same for any number of workers. */
@@ -467,6 +495,7 @@ function emptySum(): Sum {
     unknownRuns: [],
     novelty: new Novelty(),
     pairs: new PairCoverage(),
+    tested: new TestedSum(),
     untested: new Untested(),
     faultEvidence: new FaultEvidence(),
     never: new Never(),

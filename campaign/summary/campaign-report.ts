@@ -2,19 +2,16 @@
 import { assertInvariant } from "../../sim/invariant.ts";
 import { EXIT, exitOfVerdict, worstExit } from "../../runtime/errors.ts";
 import { toolVersion } from "../../runtime/version.ts";
-import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { BaselineReport } from "./baseline.ts";
 import type { ControlFinding } from "../failures/control-findings.ts";
-import { type CorpusReport, corpusReport, outdatedKnown } from "../corpus/report.ts";
+import { type CorpusReport, corpusReport, outdatedKnown, uncheckedEntries } from "../corpus/report.ts";
 import type { CodeCoverage } from "../coverage/summary.ts";
 import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
 import { FORMAT_VERSIONS } from "../store/formats.ts";
-import { type FailureKindReport, isKnown } from "../failures/kinds.ts";
-import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
+import type { FailureKindReport } from "../failures/kinds.ts";
 import type { Unreached } from "./reachability.ts";
-import { idleMonitors } from "./unexercised.ts";
-import { mostlyUntested } from "./untested.ts";
+import { gapsOf } from "./gaps.ts";
 import { nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
 import { shownRun } from "../store/run-line.ts";
 import type { Task } from "../workers/crew.ts";
@@ -78,13 +75,11 @@ export type LeftOut = {
   readonly corpus?: CorpusReport["skipped"];
   /** A sentence for each file of the corpus that belongs to no scenario. */
   readonly orphans?: readonly string[];
+  readonly moved?: CorpusReport["moved"];
   readonly aimed?: readonly string[];
   /** The number of seeds, if it is the default. */
   readonly defaultSeeds?: number | undefined;
 };
-
-/** Runs with a known failure may be the majority if at least this many others held. */
-const HELD_MIN = 100;
 
 export type Conclusion = {
   readonly base: string | null;
@@ -123,26 +118,29 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
   const scenarios = aggregate
     .scenarios(notRun, (name) => episodesPlanned(plan, name))
-    .map((each) => withAccount(withoutAdvice(each, plan), conclusion));
+    .map((each) => withAccount(withoutAdvice(each, plan), conclusion))
+    .map((each) => ({ ...each, gaps: gapsOf(each, conclusion) }));
   const stopReason = conclusion.stopReason ?? (scenarios.some((each) => each.hasRepeatedError) ? "failures" : null);
   const totals = aggregate.totals(conclusion.wallMs, missing);
   const { determinism } = aggregate;
   const unreached = aggregate.reachability.missed();
   const isInterrupted = stopReason === "interrupted";
-  const idle = scenarios.flatMap((each) => (conclusion.isPlanGiven ? idlePlan(each) : withoutFault(each, conclusion)));
   const objections =
     totals.failed > 0 || isInterrupted
       ? []
       : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...(each.account?.objections ?? [])]);
-  const thin = [mostlyUntested, idleMonitors].flatMap((reasonsOf) => scenarios.flatMap(reasonsOf));
-  const { corpus: skipped, orphans = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
-  const known = scenarios.flatMap((each) => mostlyKnown(each, aggregate));
+  const { corpus: skipped, orphans = [], moved = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
   const inOtherShards = (conclusion.corpus?.length ?? 0) - plan.corpusLength;
-  const corpus = { ...corpusReport(aggregate.corpusLines, skipped), ...(inOtherShards > 0 && { inOtherShards }) };
-  // Without its monitors or its specification, a known entry may only look fixed.
-  const outdated = conclusion.hasMonitors === false || conclusion.validation === "none" ? [] : outdatedKnown(corpus);
-  const ofCorpus = [...scenarios.flatMap(unconfirmed), ...entriesNotRun(conclusion), ...outdated, ...orphans];
-  const vacuous = [...idle, ...thin, ...known, ...objections, ...ofCorpus];
+  // Without its monitors or its specification, an entry may only look fixed, or its property gone.
+  const checksAll = conclusion.hasMonitors !== false && conclusion.validation !== "none";
+  const corpus = {
+    ...corpusReport(aggregate.corpusLines, skipped, conclusion.hasMonitors === false ? [] : conclusion.corpus),
+    ...(inOtherShards > 0 && { inOtherShards }),
+    ...(moved.length > 0 && { moved }),
+  };
+  const outdated = [...uncheckedEntries(corpus), ...(checksAll ? outdatedKnown(corpus) : [])];
+  const gaps = scenarios.flatMap(({ gaps }) => gaps.flatMap(({ text, isUnknown }) => (isUnknown ? text : [])));
+  const vacuous = [...gaps, ...objections, ...entriesNotRun(conclusion), ...outdated, ...orphans];
   const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
   const isUnsound = determinism.differed > 0 || conclusion.hasBug;
   const isUnknown =
@@ -197,27 +195,11 @@ function shareAtKeep({ corpus = [] }: Conclusion, row: FailureKindReport): Share
   return shares.sort((x, y) => y.count / y.runs - x.count / x.runs)[0];
 }
 
-function unconfirmed({ name, unknowns }: ScenarioReport): string[] {
-  if (!unknowns.some(({ property }) => property === UNCONFIRMED_PROPERTY)) return [];
-  return [`a known entry of ${name} did not reproduce in time, so runs of its kind are unknown: raise --time-limit`];
-}
-
 function entriesNotRun({ plan, aggregate, stopReason, lacksShards }: Conclusion): string[] {
   const count = plan.corpusLength - aggregate.corpusLines.length;
   if (count <= 0 || !(lacksShards || stopReason === "time")) return [];
   const why = lacksShards ? "a shard is missing" : "the time limit came first";
   return [`${count === 1 ? "1 entry" : `${count} entries`} of the corpus did not run: ${why}`];
-}
-
-/** A known failure ends its run or hides what else is wrong in it, so only the other runs are evidence. */
-function mostlyKnown({ name, runs, known = 0, held, failed }: ScenarioReport, { corpusLines }: Aggregate): string[] {
-  const entries = corpusLines.filter(({ scenario }) => scenario === name);
-  const knownRuns = known - entries.filter(isKnown).length;
-  const heldRuns = held - entries.filter(({ verdict }) => verdict === "held").length;
-  if (failed > 0 || knownRuns <= heldRuns || heldRuns >= HELD_MIN) return [];
-  return [
-    `${knownRuns} of ${runs} runs of ${name} ended in a known failure, and ${heldRuns} held. A pass needs at least as many runs that hold, or ${HELD_MIN} of them: run more seeds, or fix the failure`,
-  ];
 }
 
 /** What never happened is advice to the author of a scenario, and a user cannot follow it for a built-in one. */
@@ -246,28 +228,4 @@ function isPromiseOpen({ plan, isExact }: Conclusion, missing: number, scenarios
   if (missing > 0 && isExact === true) return true;
   if (scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, 0) < plan.corpusLength) return true;
   return scenarios.some(({ runs, notRun }) => runs === 0 && notRun > 0);
-}
-
-function withoutFault(report: ScenarioReport, { plan, aggregate }: Conclusion): string[] {
-  const { name, runs, addedRuns } = report;
-  // With `floors.mustTest`, the reason is there already.
-  if (!aggregate.withoutFault().includes(name) || mostlyUntested(report).length > 0) return [];
-  if ((plan.addable?.(name) ?? []).length === 0) return [];
-  const which = runs === 1 ? "the one run" : `any of the ${runs} runs`;
-  const next =
-    addedRuns === undefined || addedRuns < ADDED_SEEDS_MAX
-      ? "the campaign ended too early"
-      : "check its faults, or test without them with --set hasFaults=false";
-  return [`no fault had an effect in ${which} of ${name}: ${next}`];
-}
-
-/** A sentence where the runs of a scenario had faults planned and none of them ever struck. */
-function idlePlan({ name, plans }: ScenarioReport): string[] {
-  const unstruck = Object.values(plans.unstruck).reduce((sum, count) => sum + count, 0);
-  if (plans.faults === 0 || unstruck < plans.faults) return [];
-  const reasons = Object.entries(plans.unstruck).map(([code, count]) => `${count} ${code}`);
-  const why = reasons.join(", ");
-  return plans.faults === 1
-    ? [`the one fault planned for ${name} was never injected (${why})`]
-    : [`none of the ${plans.faults} faults planned for ${name} was injected (${why})`];
 }

@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { untestedLines } from "../../cli/report/untested.ts";
 import { run } from "../../run/execute.ts";
 import { scenario } from "../../run/scenario.ts";
-import { mostlyUntested, Untested } from "./untested.ts";
+import { belowFloors } from "./gaps.ts";
+import { Untested } from "./untested.ts";
 
 const crashing = (mustTest) =>
   scenario({
@@ -32,7 +33,7 @@ test("a crash loop, faults without effect and a check without data are reported 
     'tested little: in 2 runs, the check "blind" saw no data',
   ]);
   expect(Object.keys(report.restarts)).toEqual(["db"]);
-  expect(mostlyUntested(report)).toEqual([]);
+  expect(belowFloors(report)).toEqual([]);
 });
 
 /** Returns the lines about db, which throws from `fromUs` until 4 s, and whose disk is wiped at `wipeUs`. */
@@ -84,10 +85,10 @@ test("a loop that began before the damage is always reported, with its error and
 });
 
 test("with mustTest, they make a campaign unknown if they are most of its runs", async () => {
-  expect(mostlyUntested(await reportOf(true, 1))).toEqual([
+  expect(belowFloors(await reportOf(true, 1))).toEqual([
     expect.stringMatching(/^2 of 3 runs of crashing tested too little: db/),
   ]);
-  expect(mostlyUntested(await reportOf(true, 2))).toEqual([]);
+  expect(belowFloors(await reportOf(true, 2))).toEqual([]);
 });
 
 test("an exit after SIGTERM is not counted as a restart, but a crash then is", async () => {
@@ -122,7 +123,7 @@ test("a campaign is unknown if writes were invoked and no run had a successful o
   const reasons = (...results) => {
     const sum = new Untested();
     for (const result of results) sum.add({ ...result, isCorpus: false });
-    return mostlyUntested({ name: "typo", runs: results.length, ...sum.report() });
+    return belowFloors({ name: "typo", runs: results.length, ...sum.report() });
   };
   const [failed, readOnly] = [await runOf("put", "info"), await runOf("read", "ok")];
   expect(failed.verdict).toBe("held");

@@ -33,11 +33,13 @@ export class Untested {
   /** Null once a run has written, or has not held. */
   #failedWrites: number | null = 0;
 
-  add({ seed, untested, failedWrites, restarts = {}, isCorpus }: RunLine): void {
+  add({ seed, untested, failedWrites, restarts = {}, isCorpus, tested }: RunLine): void {
     for (const [host, count] of Object.entries(restarts))
       this.#restarts.set(host, (this.#restarts.get(host) ?? 0) + count);
     // A repro of the corpus is shrunk to what one failure needed.
     if (isCorpus) return;
+    // A thin run is no evidence of a write.
+    if (tested?.thinRuns === 1) return;
     if (this.#failedWrites !== null)
       this.#failedWrites = failedWrites === undefined ? null : this.#failedWrites + failedWrites;
     if (untested === undefined) return;
@@ -62,18 +64,8 @@ export class Untested {
   }
 }
 
-/** Why a campaign is unknown: most runs of a strict scenario tested little, or no run had a successful write. */
-export function mostlyUntested(scenario: UntestedPart & { readonly name: string; readonly runs: number }): string[] {
-  const { name, runs, untested, failedWrites } = scenario;
-  if (untested?.isStrict === true && untested.runs * 2 > runs)
-    return [
-      `${untested.runs} of ${runs} runs of ${name} tested too little: ${Object.keys(untested.reasons).join("; ")}`,
-    ];
-  return failedWrites === undefined ? [] : [`no write succeeded in any run of ${name} (${failedWrites} invoked)`];
-}
-
 /** The choice does not depend on the order in which runs finish. Aimed runs come last, as `--seed` refuses them. */
-function isBetterExample(seed: string, other: string): boolean {
+export function isBetterExample(seed: string, other: string): boolean {
   return (Number(isAimedRun(seed)) - Number(isAimedRun(other)) || compareSeeds(seed, other)) < 0;
 }
 

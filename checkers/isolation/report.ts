@@ -3,7 +3,7 @@
  */
 import { BudgetSpent } from "../budget.ts";
 import { HistoryError, type PlainJson } from "../history.ts";
-import type { Verdict } from "../verdict.ts";
+import { thin, type Verdict } from "../verdict.ts";
 import type { Analysis } from "./analysis.ts";
 import { lostAppendIn } from "./lost-append.ts";
 import { type CycleWords, tellCycle, tellCycleBriefly } from "./sentences.ts";
@@ -18,7 +18,8 @@ export function toVerdict(checker: string, analysis: Analysis, words: CycleWords
   if (analysis.validity === true) return { kind: "valid", checker, operations, details };
   if (analysis.validity === "unknown") {
     const reasons = analysis.statuses.map((status) => REASONS[status] ?? status);
-    return unknownVerdict(checker, reasons.join("; "), analysis.records.okCount, operations);
+    const verdict = unknownVerdict(checker, reasons.join("; "), analysis.records.okCount, operations);
+    return analysis.statuses.join() === "empty-transaction-graph" ? thin(verdict) : verdict;
   }
   const types = analysis.anomalyTypes.filter((type) => !analysis.statuses.includes(type));
   const property = `${types.slice(0, 4).join(", ")}${types.length > 4 ? ", ..." : ""}`;

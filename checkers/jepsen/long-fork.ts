@@ -8,7 +8,7 @@
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
-import { type Call, conclude, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
+import { type Call, conclude, unknownOf, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
 
 const OPTIONS = { "group-size": "the number of keys that each read must cover; 0: any number (0)" };
 
@@ -53,6 +53,8 @@ function checkForks(calls: readonly Call[], groupSize: number): Verdict {
     if (clash !== undefined) unknown = clash;
     findForks(group, violations);
   }
+  if (unknown !== undefined && reads > 0 && violations.length === 0)
+    return unknownOf("long-fork", calls.length, unknown);
   if (reads === 0) unknown = "no read completed";
   const details = { reads, groups: groups.size, forks: violations.length };
   return conclude({ checker: "long-fork", property: "one order of writes", calls, violations, unknown, details });

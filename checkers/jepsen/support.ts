@@ -7,7 +7,7 @@ import { numberOf } from "../marked-values.ts";
 import type { NamedChecker } from "../named-checker.ts";
 import { isQuery } from "../results.ts";
 import { canonicalText } from "../values.ts";
-import type { Verdict } from "../verdict.ts";
+import { thin, type Verdict } from "../verdict.ts";
 
 export type Outcome = "ok" | "fail" | "info";
 
@@ -129,7 +129,7 @@ export function conclude({ checker, property, calls, violations, unknown, detail
     const named = violations.every(({ kind }) => kind !== undefined) && { kinds };
     return { kind: "invalid", checker, operations, evidence: { property, lines, ...named, proof: inOrder, details } };
   }
-  if (unknown !== undefined) return unknownOf(checker, operations, unknown);
+  if (unknown !== undefined) return thin(unknownOf(checker, operations, unknown));
   return { kind: "valid", checker, operations, details };
 }
 
@@ -147,7 +147,7 @@ export function onCalls(
   try {
     const calls = pairCalls(history);
     const hasAnswer = calls.some((call) => call.outcome !== "info");
-    if (!hasAnswer) return unknownOf(checker, calls.length, "no operation completed");
+    if (!hasAnswer) return thin(unknownOf(checker, calls.length, "no operation completed"));
     return run(calls);
   } catch (error) {
     if (error instanceof HistoryError) return unknownOf(checker, 0, `the history is malformed: ${error.message}`);

@@ -77,6 +77,7 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
   const hasChanged = (id: string): boolean =>
     gone.some((each) => each.id === id) && failed.some((each) => each.id === id && each.isOtherKind && !each.isNear);
   const lines = [
+    ...(corpus?.moved ?? []).map((sentence) => `corpus: ${sentence}`),
     ...refused.map(
       ({ scenario, id, reason }) =>
         `corpus: ${scenario} cannot run entry ${id}: ${reason.replace(/\s*\n\s*/g, " ")} Edit the entry, or remove it: ${command(`corpus remove ${id}`)}`,

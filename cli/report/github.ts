@@ -15,7 +15,7 @@ import { counted, grouped } from "./style.ts";
 import { notRunLines, skippedLines } from "./not-run.ts";
 import { unreachedLines } from "./statistics.ts";
 import { countsLine } from "./verdict.ts";
-import { neverLines } from "./untested.ts";
+import { gapRemarks } from "./untested.ts";
 
 export type GithubWish = {
   /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
@@ -130,7 +130,7 @@ function concernsOf(report: CampaignReport, { command }: GithubWish): string[] {
     ...skippedLines(report),
     ...corpusConcerns(report, command),
     ...(report.vacuous ?? []).map((reason) => `unknown: ${reason}`),
-    ...neverLines(report.scenarios),
+    ...gapRemarks(report.scenarios),
     ...unreachedLines(report),
     ...unknowns,
   ];

@@ -13,6 +13,7 @@ import { remarkLines } from "./account.ts";
 import { failureKinds, kindTable } from "./kinds.ts";
 import { skippedLines } from "./not-run.ts";
 import { counted } from "./style.ts";
+import { gapRemarks } from "./untested.ts";
 
 type Counts = { readonly tests: number; readonly failures: number; readonly errors: number; readonly skipped: number };
 
@@ -84,7 +85,12 @@ function suite(scenario: ScenarioReport, counts: Counts, report: CampaignReport)
     const message = escapeAttribute([...new Set(kinds.flatMap((kind) => kind.known ?? []))].join("; "));
     cases.push(plain(`${counted(known, "run")} with known failures`, `<skipped message="${message}"/>`, 0));
   }
-  const output = [...kindTable(kinds, ({ replay = "" }) => replay), ...skippedLines(report)].join("\n");
+  const output = [
+    ...kindTable(kinds, ({ replay = "" }) => replay),
+    ...skippedLines(report),
+    ...(report.corpus?.moved ?? []),
+    ...gapRemarks([scenario]),
+  ].join("\n");
   if (output !== "") cases.push(`    <system-out>${escapeText(output)}</system-out>\n`);
   return (
     `  <testsuite name="${escapeAttribute(name)}" ${attributes(counts)} time="${seconds(wallMs)}">\n` +

@@ -18,7 +18,7 @@ import { notRunLines, skippedLines } from "./not-run.ts";
 import { faultCounts, MISS_REASONS, statisticsLines } from "./statistics.ts";
 import { counted, grouped } from "./style.ts";
 import { unknownLines } from "./unknowns.ts";
-import { neverLines, untestedLines } from "./untested.ts";
+import { gapRemarks } from "./untested.ts";
 import { verdictLines } from "./verdict.ts";
 
 export type SummaryWish = {
@@ -37,6 +37,7 @@ export type SummaryWish = {
 };
 
 const WIDTH_MAX = 100;
+const IDLE_SCENARIOS_MAX = 3;
 
 export function formatSummary(report: CampaignReport, style: ChalkInstance, wish: SummaryWish): string[] {
   const { isVerbose, replayCommand, blocks = [], places = [] } = wish;
@@ -81,8 +82,7 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
     ...scenarios.flatMap(({ name, marks, specification, warnings = [] }) =>
       [...warnings, ...limitWarnings(marks), ...(specification?.warnings ?? [])].map((line) => `${name}: ${line}`),
     ),
-    ...untestedLines(scenarios, isVerbose),
-    ...neverLines(scenarios),
+    ...gapRemarks(scenarios, isVerbose),
     ...(unreached.length === 0 || isVerbose
       ? []
       : [`untested: ${counted(unreached.length, "rare situation")} that no run reached (see --verbose)`]),
@@ -103,11 +103,15 @@ function testedLine(scenario: ScenarioReport): string {
   const { name, runs, corpusRuns, addedRuns, failed, unknown, operations, faults } = scenario;
   const effective = Object.values(faults).reduce((sum, each) => sum + each.effective, 0);
   const added = addedRuns === undefined ? "" : ` (${grouped(addedRuns)} added until a fault had an effect)`;
+  // A few large runs can make up most of the sum.
+  const { completedMedian } = scenario.floors;
+  const isSkewed = runs >= 5 && operations.ok > 3 * Math.max(1, completedMedian) * (runs + corpusRuns);
   return `tested ${name}: ${[
     counted(runs + corpusRuns, "run") + added,
     ...(failed === 0 ? [] : [`${grouped(failed)} failed`]),
     ...(unknown === 0 ? [] : [`${grouped(unknown)} unknown`]),
-    counted(operations.ok, "successful operation"),
+    counted(operations.ok, "successful operation") +
+      (isSkewed ? ` (${grouped(completedMedian)} in the median run)` : ""),
     `${counted(effective, "fault")} with an effect`,
   ].join(", ")}`;
 }
@@ -117,9 +121,19 @@ function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
   const kinds = [...faultCounts(scenarios)].sort(([, x], [, y]) => y.effective - x.effective);
   const named = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? [] : `${grouped(effective)} ${kind}`));
   const idle = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? kind : []));
+  // The effect of a kind in one scenario says nothing about another.
+  const ofOne = scenarios
+    .map(({ name, faults }) => ({
+      name,
+      own: Object.keys(faults).filter((kind) => faults[kind]!.effective === 0 && !idle.includes(kind)),
+    }))
+    .sort((x, y) => y.own.length - x.own.length)
+    .flatMap(({ name, own }) => (own.length === 0 ? [] : `without effect in ${name}: ${fitted(own, "kinds")}`));
   const parts = [
     ...(named.length === 0 ? [] : [fitted(named, "kinds")]),
     ...(idle.length === 0 ? [] : [`without effect: ${fitted(idle, "kinds")}`]),
+    ...ofOne.slice(0, IDLE_SCENARIOS_MAX),
+    ...(ofOne.length > IDLE_SCENARIOS_MAX ? ["more in report.json"] : []),
   ];
   return parts.length === 0 ? [] : [`faults: ${parts.join("; ")}`];
 }

@@ -7,8 +7,24 @@ import { counted, grouped } from "./style.ts";
 const REASONS_MAX = 4;
 const HOSTS_MAX = 8;
 
+export type Remarked = Pick<ScenarioReport, "name" | "runs" | "failed" | "gaps" | "untested" | "never">;
+
+/** The gaps that leave the verdict as it is, the gravest first. Every kind of report prints these lines. */
+export function gapRemarks(scenarios: readonly Remarked[], hasAll = false): string[] {
+  const lines = scenarios.flatMap(({ name, gaps = [] }) => {
+    const texts = gaps.flatMap(({ text, isUnknown }) => (isUnknown ? [] : text));
+    const more = hasAll ? 0 : texts.length - REASONS_MAX;
+    return more > 1 ? [...texts.slice(0, REASONS_MAX), `${more} more gaps of ${name}, in report.json`] : texts;
+  });
+  return [
+    ...lines.map((text) => `tested little: ${text}`),
+    ...untestedLines(scenarios, hasAll),
+    ...neverLines(scenarios),
+  ];
+}
+
 /** A reason that is expected in some runs is a gap only if most runs have it. With `hasAll`, it is always reported. */
-export function untestedLines(scenarios: readonly ScenarioReport[], hasAll = false): string[] {
+export function untestedLines(scenarios: readonly Remarked[], hasAll = false): string[] {
   const byReason = new Map<string, { runs: number; names: string[] }>();
   for (const { name, untested, runs: all } of scenarios)
     for (const [reason, runs] of Object.entries(untested?.reasons ?? {})) {
@@ -30,8 +46,8 @@ export function untestedLines(scenarios: readonly ScenarioReport[], hasAll = fal
 }
 
 /** One line for each thing that never happened, with the scenarios in which it did not. */
-export function neverLines(scenarios: readonly Pick<ScenarioReport, "name" | "failed" | "never">[]): string[] {
-  const linesOf = (label: string, sentencesOf: (scenario: (typeof scenarios)[number]) => readonly string[]) => {
+function neverLines(scenarios: readonly Remarked[]): string[] {
+  const linesOf = (label: string, sentencesOf: (scenario: Remarked) => readonly string[]) => {
     const names = new Map<string, string[]>();
     for (const scenario of scenarios)
       for (const sentence of sentencesOf(scenario))

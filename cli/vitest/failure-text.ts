@@ -6,6 +6,7 @@ import { episodeNumber } from "../../run/episodes/episodes.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
 import { corpusConcerns, corpusLine } from "../report/corpus.ts";
 import { kindTable } from "../report/kinds.ts";
+import { gapRemarks, type Remarked } from "../report/untested.ts";
 import { runTool, type ToolContext } from "./tool.ts";
 import { shellPath } from "../../runtime/shell.ts";
 
@@ -14,15 +15,13 @@ export type CampaignDocument = Pick<StoredReport, "corpus" | "failureKinds" | "c
   readonly base: string | null;
   readonly determinism: { readonly differed: number };
   readonly vacuous?: readonly string[];
-  readonly scenarios: readonly {
-    readonly runs: number;
+  readonly scenarios: readonly (Remarked & {
     readonly corpusRuns: number;
     readonly notRun: number;
     readonly specification?: { readonly warnings?: readonly string[] };
-    readonly failed: number;
     readonly failures: readonly { readonly seed: string; readonly reason: string; readonly repro: string | null }[];
     readonly unknowns: readonly { readonly seed: string; readonly reason: string; readonly runs: number }[];
-  }[];
+  })[];
 };
 
 const LINES_MAX = 13;
@@ -30,12 +29,13 @@ const HEAD_LINES_MAX = 8;
 /** The first line of a step of an explanation. */
 const STEP = /^ *[\d.]+ ms {2}/;
 
-/** What a test that passes must not hide: known failures, and entries of the corpus that were skipped or need care. */
+/** What a test that passes must not hide: gaps, known failures, and entries of the corpus that were skipped or need care. */
 export function warningsOf(document: CampaignDocument): string[] {
   const known = kindTable(document.failureKinds?.filter((each) => each.known !== undefined) ?? [], () => "");
   return [
     ...(document.corpus?.skipped === undefined ? [] : corpusLine(document)),
     ...corpusConcerns(document, (words) => `npx seedbed ${words}`),
+    ...gapRemarks(document.scenarios),
     ...(known.length === 0 ? [] : [known.join("\n")]),
   ];
 }

@@ -52,7 +52,7 @@ export async function otherDigest(
   if (result === null) return null;
   const { seed, digest } = result;
   const here = await run(scenario, { seed, settings });
-  if (here.digest === digest && here.verdict === "held") return null;
+  if (here.digest === digest && here.verdict === result.verdict) return null;
   return `seed ${quoted(seed)} runs differently under vitest: a plugin, define, a spy or a setup file changes the code of ${quoted(scenario.name)}. ${ADVICE}`;
 }
 

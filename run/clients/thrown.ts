@@ -8,11 +8,13 @@ const THROWN_MAX = 20;
 export class ThrownErrors {
   readonly #errors: Map<string, { readonly error: string; times: number }> = new Map();
 
-  add(error: unknown): void {
-    if (this.#errors.size >= THROWN_MAX && !this.#errors.has(String(error))) return;
+  /** Returns its description. */
+  add(error: unknown): string {
+    if (this.#errors.size >= THROWN_MAX && !this.#errors.has(String(error))) return String(error);
     const entry = this.#errors.get(String(error)) ?? { error: describeThrown(error), times: 0 };
     this.#errors.set(String(error), entry);
     entry.times++;
+    return entry.error;
   }
 
   /** Each error once, the most frequent first. */

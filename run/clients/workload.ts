@@ -9,6 +9,7 @@ import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { resemblesResult } from "../../checkers/results.ts";
 import { requireOutcome } from "../definition/return-checks.ts";
 import type { Client, GivenOutcome, Outcome, PlannedOperation } from "../scenario.ts";
+import { type CallFate, settle } from "./call-fates.ts";
 import { type ClientStage, retryPauseUs } from "./client-stage.ts";
 import { LateAnswers } from "./late-answers.ts";
 import { type Call, describeWait, isIdle, type Slot } from "./slot.ts";
@@ -32,6 +33,7 @@ export const REFUSED = "refused by the participant";
 export class Workload {
   readonly late: LateAnswers = new LateAnswers();
   readonly thrown: ThrownErrors = new ThrownErrors();
+  readonly fates: CallFate[] = [];
   readonly counts: { ok: number; fail: number; info: number } = { ok: 0, fail: 0, info: 0 };
   readonly #stage: ClientStage;
   readonly #slots: Slot[];
@@ -171,8 +173,10 @@ export class Workload {
     return slot.processMax;
   }
 
-  #call(slot: Slot, call: Call, isInterrupted: () => boolean): void {
-    const { operation } = call;
+  #call(slot: Slot, { operation, process }: Omit<Call, "fate">, isInterrupted: () => boolean): void {
+    const fate = { operation, isOfWorkload: !slot.mustSucceed, startUs: slot.invokedUs, endUs: slot.invokedUs };
+    const call: Call = { operation, process, fate };
+    this.fates.push(fate);
     slot.next++;
     slot.outstanding.add(call);
     this.#record(slot, call, "invoke", operation.value);
@@ -182,7 +186,7 @@ export class Workload {
       this.#offerShared();
     }
     const lost = (error: unknown): Outcome => {
-      this.thrown.add(error);
+      Object.assign(fate, { isThrown: true, error: this.thrown.add(error) });
       call.thrown = String(error).split("\n", 1).join();
       return { type: "info", error: error instanceof Error ? error.name : String(error) };
     };
@@ -248,6 +252,7 @@ export class Workload {
 
   #recordOutcome(slot: Slot, call: Call, outcome: GivenOutcome): void {
     this.counts[outcome.type]++;
+    settle(call.fate, outcome, this.#stage.nowUs());
     if (outcome.type === "ok") this.#record(slot, call, "ok", outcome.value, outcome.result);
     else this.#record(slot, call, outcome.type, call.operation.value, undefined, outcome.error);
   }

@@ -34,6 +34,7 @@ const OWN = [
   "aimsFaults",
   "checksNeedFinal",
   "optionalMonitors",
+  "acceptedGaps",
 ] as const;
 
 /** The argument of `compose`. Its optional fields replace what is derived from the parts. */
@@ -83,6 +84,9 @@ export function compose(composition: Definition): Scenario {
       sentences: async () => Object.assign({}, ...(await Promise.all(scenarios.map((it) => it.sentences?.())))),
     }),
     optionalMonitors: optionalMonitorsOf(parts),
+    acceptedGaps: parts.flatMap(({ prefix, scenario: { acceptedGaps = [] } }) =>
+      acceptedGaps.map((gap) => gap.replace(/^(operations|errors): /, `$&${prefix}`)),
+    ),
     floors: floorsOf(parts),
     limits: { ...unite(scenarios.map((it) => ({ ...LIMITS, ...it.limits }))), ...limits },
     uncaughtIsFailure: scenarios.some((it) => it.uncaughtIsFailure !== false),

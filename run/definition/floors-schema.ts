@@ -1,4 +1,4 @@
-/** The shapes of a scenario's `floors`, `limits` and `checksLeaks`. */
+/** The shapes of a scenario's `floors`, `acceptedGaps`, `limits` and `checksLeaks`. */
 import { z } from "zod";
 import { RESOURCES } from "../leaks.ts";
 import { US_MAX } from "./setting-rules.ts";
@@ -17,6 +17,10 @@ export const floorsSchema: z.ZodObject = z.strictObject({
   gap: z.custom((value) => typeof value === "function").optional(),
   byPrefix: z.record(z.string().min(1), count).optional(),
 });
+
+const GAP = /^(workload|writes|reads|overlap|(operations|errors|crashes|faults)(: .+)?)$/;
+const GAPS = 'workload, writes, reads, overlap, operations, errors, crashes or faults, as in "writes" or "crashes: db"';
+export const gapsSchema: z.ZodType = z.array(z.string().regex(GAP, `is not one of ${GAPS}`));
 
 export const limitsSchema: z.ZodObject = z.strictObject({
   eventsMax: count.optional(),

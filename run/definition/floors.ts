@@ -1,6 +1,13 @@
 /** How little a run may do and still pass, and how much it may take. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 
+/** What `acceptedGaps` can name. The last four may have a subject, as in "crashes: db". */
+export type GapKind = "workload" | "writes" | "reads" | "overlap" | "operations" | "errors" | "crashes" | "faults";
+
+export function acceptsGap(scenario: { acceptedGaps?: readonly string[] }, kind: GapKind, subject?: string): boolean {
+  return scenario.acceptedGaps?.some((each) => each === kind || each === `${kind}: ${subject}`) ?? false;
+}
+
 /** The minimum amount of work that a run must do to pass. */
 export type Floors = {
   /**

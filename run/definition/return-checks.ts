@@ -81,10 +81,14 @@ export function requireOutcome(value: unknown, part: string): GivenOutcome {
     return copy;
   }
   if (type !== "fail" && type !== "info") return complain(`${part}.type`, '"ok", "fail" or "info"', type);
-  requireFields(found, part, ["type", "error", "late"]);
-  const { error, late } = found;
+  requireFields(found, part, ["type", "error", "late", "isThrown"]);
+  const { error, late, isThrown } = found;
+  if (isThrown !== undefined && isThrown !== true) complain(`${part}.isThrown`, "true", isThrown);
   if (late !== undefined && typeof Object(late).then !== "function") complain(`${part}.late`, "a promise", late);
-  const rest = late === undefined ? {} : { late: late as Promise<Outcome> };
+  const rest = {
+    ...(late !== undefined && { late: late as Promise<Outcome> }),
+    ...(isThrown === true && ({ isThrown } as const)),
+  };
   if (error === undefined) return { type, ...rest };
   return { type, error: typeof error === "string" ? error : complain(`${part}.error`, "a string", error), ...rest };
 }

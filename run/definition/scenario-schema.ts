@@ -7,7 +7,7 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../..
 import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
 import { anyFunction, faultsSchema, pointsSchema, requireFaults } from "./faults-schema.ts";
-import { floorsSchema, limitsSchema, resourceBoundsSchema } from "./floors-schema.ts";
+import { floorsSchema, gapsSchema, limitsSchema, resourceBoundsSchema } from "./floors-schema.ts";
 import { RESOURCES } from "../leaks.ts";
 import { missingPart } from "./optional-parts.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
@@ -88,6 +88,7 @@ const scenarioSchema = z.strictObject({
   watch: anyFunction.optional(),
   checks: z.array(check).optional(),
   checksNeedFinal: z.boolean().optional(),
+  acceptedGaps: gapsSchema.optional(),
   optionalMonitors: z.union([z.literal(true), texts], "expected true or a list of names").optional(),
   leftOut: z.array(z.strictObject({ what: text, unless: text.optional() })).optional(),
   specification: specification.optional(),

@@ -4,7 +4,7 @@
  */
 import type { Mismatch } from "../../checkers/differences.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
-import type { Verdict } from "../../checkers/verdict.ts";
+import { thin, type Verdict } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { bootKey, doubtOfSharing, uncaughtOrigins } from "../../runtime/event-hooks.ts";
 import type { Undecided } from "../../runtime/undecided.ts";
@@ -99,10 +99,14 @@ export function judge(evidence: Evidence): Judgement {
     return { ...judgedBy([{ name, verdict, monitor: false }]), counts, sometimes };
   }
   if (soleProperty !== null && !hasFailed) return { ...judgedBy([soleNamed(named, soleProperty)]), counts, sometimes };
-  const thin = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
+  const little = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
   if (!hasFailed) {
     // First, as the root of what the checks could not say.
-    named.unshift(...stuckIn(evidence, "unknown"), ...(thin === null ? [] : [thin]), ...whatIsVacuous(evidence, named));
+    named.unshift(
+      ...stuckIn(evidence, "unknown"),
+      ...(little === null ? [] : [little]),
+      ...whatIsVacuous(evidence, named),
+    );
   }
   const stuckNotes = (evidence.stuck ?? []).flatMap((each) => each.notes);
   const notes = [...denialNotes(evidence.properties), ...stuckNotes, ...(evidence.notes ?? [])];
@@ -196,7 +200,7 @@ function tooLittle(evidence: Evidence, named: readonly NamedVerdict[], completed
   if (named.length === 0 || judged >= floor) return null;
   const name = "enough-operations";
   const reason = `the scenario has no operations, and its monitors checked ${judged === 0 ? "nothing" : `only ${judged}`}; a pass requires at least ${floor}`;
-  return { name, verdict: unknownVerdict(name, judged, reason), monitor: false };
+  return { name, verdict: thin(unknownVerdict(name, judged, reason)), monitor: false };
 }
 
 function tooFewOperations({ scenario, history, thrown }: Evidence, total: number): NamedVerdict | null {
@@ -205,7 +209,7 @@ function tooFewOperations({ scenario, history, thrown }: Evidence, total: number
   const { prefix, completed, floor } = shortfallsOf(scenario.floors, history)[0] ?? whole;
   if (completed >= floor) return null;
   const reason = `only ${completed} ${prefix && `${prefix}* `}operation${completed === 1 ? "" : "s"} completed; a pass requires at least ${floor}${firstThrown(thrown)}`;
-  return { name, verdict: unknownVerdict(name, completed, reason), monitor: false };
+  return { name, verdict: thin(unknownVerdict(name, completed, reason)), monitor: false };
 }
 
 function firstThrown([first]: readonly Thrown[]): string {

@@ -13,6 +13,7 @@ import { withErrors } from "./errors.ts";
 import { exercisedIn } from "./exercised.ts";
 import { type Judgement, judge } from "./judge.ts";
 import type { RunError } from "./run-error.ts";
+import { testedIn } from "./tested.ts";
 import { untestedIn } from "./untested.ts";
 
 /** Taken once, since a history with late answers is copied at each access. */
@@ -110,6 +111,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
       counts: judged.counts,
     }),
     ...exercisedIn(scenario, { control, context, watch, topics, verdicts }),
+    tested: testedIn(run, judged, windows),
     marks: Object.fromEntries(world.properties.marks),
     sometimes: judged.sometimes,
     ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),

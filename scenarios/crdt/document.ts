@@ -22,6 +22,8 @@ const TYPE = crdt.crdtRecord({
 
 export const crdtDocument: Scenario = scenario({
   ...listed("crdt-document"),
+  // These edits are invalid on purpose, and must be refused.
+  acceptedGaps: ["operations: edit-badly", "errors: edit-badly"],
   settings: {
     healing: { kind: "choice", of: ["all"], about: "all nodes are healed, because all must converge" },
     logBytesMax: { kind: "choice", of: [0, 500, 65_536], about: "bytes of recent updates that are kept" },

@@ -38,6 +38,7 @@ export class DiskEffects {
   readonly #faults: ActiveDiskFaults;
   /** Counts what may have changed the durable state. */
   durableVersion = 0;
+  hasSynced = false;
   /** True while an operation is done that nobody will hear of: faults that strike it make no observed difference. */
   isUnseen = false;
 
@@ -155,6 +156,7 @@ export class DiskEffects {
 
   sync(operation: Operation, file: OpenFile): void {
     this.#files.require(file, "sync");
+    this.hasSynced = true;
     if (!this.#faults.isEmpty && this.losesSync(operation, file)) return;
     this.#makeStable(file.node.data);
     this.#commitNames();

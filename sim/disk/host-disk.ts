@@ -103,6 +103,11 @@ export class HostDisk {
     return this.#faults.harmDone;
   }
 
+  /** Whether a program has synced a file. */
+  get hasSynced(): boolean {
+    return this.#effects.hasSynced;
+  }
+
   get hasLastingHarm(): boolean {
     return this.#faults.harmDone.length > 0;
   }

@@ -38,6 +38,7 @@ export class LinuxFiles {
     const { path, node } = file;
     const { data } = node;
     files.require(file, "sync");
+    this.#effects.hasSynced = true;
     const commitNames = this.#namesOf(node, scope);
     const flush = beginFlush(data, scope);
     return () => {

@@ -46,6 +46,7 @@ export const own = {
       }),
     };
   },
+  acceptedGaps: ["overlap"],
   operations: (random) => Array.from({ length: 8 }, (_, i) => ({
     process: i % 2, afterUs: 20000, ...(i % 2 === 0 ? { f: "write", value: random.below(8) } : { f: "read", value: null }),
   })),

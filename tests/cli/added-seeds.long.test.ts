@@ -11,6 +11,7 @@ const define = (name, faults, { hasFaults = { kind: "boolean", truePerMillion: 9
   settings: { nodes: only(1), chaosUs: only(2000000), hasFaults },
   node: () => () => {},
   client: () => ({ invoke: async ({ value }) => ({ type: "ok", value }) }),
+  acceptedGaps: ["overlap"],
   operations: () => [{ process: 0, afterUs: 1000, f: "write", value: 1 }],
   checks: [{ name: "sound", check: () => ({ checker: "sound", operations: 1, kind: "valid" }) }],
   ...more,

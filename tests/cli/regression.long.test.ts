@@ -16,6 +16,7 @@ export const two = {
   faults: { kinds: (process.env.FAULTS ?? "pause,kill").split(","), intensityPerMille: 20000 },
   node: () => () => {},
   client: () => ({ invoke: async ({ value }) => ({ type: "ok", value }) }),
+  acceptedGaps: ["overlap", "reads"],
   operations: (random) => [{ process: 0, afterUs: 1000, f: "write", value: random.below(20) }],
   checks: [{
     name: "sound",
@@ -126,6 +127,7 @@ test("a failure that needs a name to be lost after a sync names the disk option,
       if (${bytes} > 0) await file.write(0, new Uint8Array(${bytes}));
     },
     client: () => ({ invoke: async () => ({ type: "ok" }) }),
+    acceptedGaps: ["overlap", "reads"],
     operations: () => [{ process: 0, afterUs: 1000, f: "write", value: 1 }],
     checks: [{ name: "none", check: () => ({ kind: "valid", checker: "none", operations: 1 }) }],
   };`;
@@ -195,6 +197,8 @@ test("a corpus that a scenario left behind still counts, unless another scenario
     cwd: `${cwd}/new`,
   });
   expect(JSON.parse(inPackage.stdout).corpus.failed).toHaveLength(1);
+  const [{ id }] = JSON.parse(inPackage.stdout).corpus.failed;
+  expect((await seedbed(["corpus", "list"], { cwd: `${cwd}/new` })).stdout).toContain(id);
   shell("mv corpus old");
   edit("new/two.mjs", '"two"', '"three"');
   expect((await run()).vacuous.join()).toMatch(/mv old.corpus.two.jsonl old.corpus.three.jsonl/);
@@ -212,6 +216,15 @@ test("an entry whose check was renamed is not excused by a known failure of its 
     code: 1,
     corpus: { failed: [{ isNear: false }] },
   });
+});
+
+test("a known entry whose check was replaced is not called fixed, even if an earlier release kept it", async () => {
+  await keep("often", " --known bug");
+  edit("corpus/two.jsonl", '"isDeclared":true,', "");
+  edit("two.mjs", '"sound"', '"sane"');
+  const { code, stdout } = await campaign("--seeds 1 --base b", { BUGS: "" });
+  expect([code, stdout]).toEqual([2, expect.stringContaining("was kept for sound, which two no longer checks")]);
+  expect(stdout).not.toContain("corpus fixed");
 });
 
 test.each([

@@ -19,7 +19,7 @@ beforeAll(async () => {
 }, 120_000);
 
 /** Their fields are names, of kinds of faults and the like. */
-const NAMED = new Set(["faults", "unstruck", "counts", "marks"]);
+const NAMED = new Set(["faults", "unstruck", "counts", "marks", "tested"]);
 
 /** Paths of all fields; a list counts by its first entry. */
 function fieldsOf(value: unknown, where = ""): string[] {

@@ -1,5 +1,5 @@
 /** The data of a campaign's page, from its report. */
-import { neverLines } from "../untested.ts";
+import { gapRemarks } from "../untested.ts";
 import type { EpisodesReport } from "../../../campaign/summary/episodes.ts";
 import type { StoredReport, StoredScenario } from "../../../campaign/store/stored-campaign.ts";
 import { controlText } from "../../../campaign/failures/control-findings.ts";
@@ -49,7 +49,7 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
       episodes === undefined ? [] : [episodesPart(name, episodes, stored.replayOf)],
     ),
     accounts: scenarios.flatMap(({ name, account, episodes }) => accountPart(name, account, episodes)),
-    vacuous: [...(report.controlFindings ?? []).map(controlText), ...(report.vacuous ?? []), ...neverLines(scenarios)],
+    vacuous: [...(report.controlFindings ?? []).map(controlText), ...(report.vacuous ?? []), ...gapRemarks(scenarios)],
     notes: [
       ...baselineLines(report),
       ...corpusLine(report),

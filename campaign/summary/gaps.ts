@@ -1,0 +1,191 @@
+/**
+ * The rule for a scenario's account (docs/simulation/scenarios.md#the-account). Each row finds one kind of gap. A gap
+ * makes the campaign unknown if it leaves a pass without meaning, and chance cannot explain it. Any other is a remark.
+ */
+import { writeTest } from "../../checkers/writes.ts";
+import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
+import { isSpared } from "../../nemesis/reach.ts";
+import { acceptsGap, type GapKind } from "../../run/definition/floors.ts";
+import { isGiven } from "../../run/definition/optional-parts.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import { alwaysThrows } from "../../run/verdict/tested.ts";
+import { quoted } from "../../runtime/errors.ts";
+import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
+import { isKnown } from "../failures/kinds.ts";
+import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
+import type { Gap, ScenarioReport } from "./aggregate.ts";
+import type { Conclusion } from "./campaign-report.ts";
+import type { TestedReport } from "./tested.ts";
+import { idleMonitors } from "./unexercised.ts";
+
+type Account = ScenarioReport & {
+  readonly tested: TestedReport;
+  readonly scenario: Scenario;
+  /** False if the scenario accepts this gap. */
+  readonly minds: (kind: GapKind, subject?: string) => boolean;
+};
+
+/** Fewer runs, or fewer calls outside faults, can all miss something by chance. */
+const RUNS_MIN = 8;
+const CALLS_MIN = 10;
+/** A short workload may miss the faults in every second run. */
+const RUNS_FOR_OVERLAP_MIN = 12;
+/** A run draws only some of the fault kinds. */
+const RUNS_FOR_KINDS_MIN = 20;
+/** Runs with a known failure may be the majority if at least this many others held. */
+const HELD_MIN = 100;
+
+/** The gravest first. */
+export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
+  const gaps = [
+    ...[...idleFaults(report, conclusion), ...belowFloors(report), ...idleMonitors(report)].map(grave),
+    ...knownFailures(report, conclusion),
+  ];
+  const { scenario, ref } = conclusion.plan.entries?.find((each) => each.scenario.name === report.name) ?? {};
+  const { tested, failed, unknownRuns } = report;
+  // An application has its account of routes.
+  if (tested === undefined || scenario === undefined || scenario.service !== undefined) return gaps;
+  const minds: Account["minds"] = (kind, subject) => !acceptsGap(scenario, kind, subject);
+  const account = { ...report, tested, scenario, minds };
+  // A run that fails or reaches a limit ends early, so what it left out means nothing.
+  const isCut = failed > 0 || unknownRuns.filter(({ isCorpus }) => !isCorpus).length > tested.thinRuns;
+  const ofFaults = conclusion.isPlanGiven ? [] : [disks, faultKinds];
+  const rows = isCut ? [errors] : [workload, operations, errors, thinRuns, ...ofFaults];
+  // A remark is advice to the author of a scenario, and a user cannot follow it for a built-in one.
+  const own = rows.flatMap((row) => row(account)).filter(({ isUnknown }) => isUnknown || ref?.file !== null);
+  return [...gaps, ...own].sort((x, y) => Number(y.isUnknown) - Number(x.isUnknown));
+}
+
+const grave = (text: string): Gap => ({ text, isUnknown: true });
+
+function gap(what: string, remedy: string, accept: string, isUnknown = false): Gap {
+  const next = `${remedy}, or add ${JSON.stringify(accept)} to acceptedGaps`;
+  return { text: isUnknown ? `${what}. ${next[0]!.toUpperCase()}${next.slice(1)}` : `${what} (${next})`, isUnknown };
+}
+
+function workload({ name, runs, tested, scenario, minds, failedWrites }: Account): Gap[] {
+  if (!isGiven(scenario.operations)) return [];
+  const { writes, reads, runsWithFaults: all, runsWithOverlap: some } = tested;
+  const rows = Object.values(tested.operations);
+  const lack = (kind: GapKind, what: string, remedy: string, isUnknown = false): Gap[] =>
+    minds(kind) ? [gap(`the workload of ${name} ${what}`, remedy, kind, isUnknown)] : [];
+  if (rows.length === 0) return lack("workload", "is empty", "check what operations() returns", true);
+  const pauses = "spread its pauses (afterUs, in microseconds) over chaosUs";
+  if (rows.every(({ invoked }) => invoked === 0)) return lack("workload", "never began", pauses, runs >= RUNS_MIN);
+  const missed = `ran only before or after the faults in ${all - some} of ${all} runs with faults`;
+  const hasChecks = scenario.checks.length > 0;
+  const lacksWrites = hasChecks && writes === 0 && failedWrites === undefined && scenario.floors?.writes?.length !== 0;
+  const toWrite = "check operations(), name its writes in floors.writes";
+  return [
+    ...(lacksWrites ? lack("writes", "had no successful write", toWrite, runs >= RUNS_MIN) : []),
+    ...(some * 4 < all ? lack("overlap", missed, pauses, some * 20 < all && all >= RUNS_FOR_OVERLAP_MIN) : []),
+    ...(hasChecks && reads === 0 && writes > 0 ? lack("reads", "had no successful read", "check operations()") : []),
+  ];
+}
+
+function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
+  const declared = scenario.floors?.writes;
+  const absent = (declared ?? []).filter((f) => !Object.hasOwn(tested.operations, f));
+  const unused = { planned: 0, invoked: 0, succeeded: 0, duringFaults: 0, threw: 0 };
+  const rows = Object.entries({ ...Object.fromEntries(absent.map((f) => [f, unused])), ...tested.operations });
+  return rows.flatMap(([f, row]: [string, TestedReport["operations"][string]]) => {
+    const { invoked, succeeded, duringFaults, error, seed } = row;
+    const isMeantToFail = declared?.length === 0 && writeTest([])({ f, value: null });
+    if (isMeantToFail || !minds("operations", f)) return [];
+    const never = (what: string, remedy: string, isUnknown = false): Gap =>
+      gap(`no ${quoted(f)} of ${name} ${what}`, remedy, `operations: ${f}`, isUnknown);
+    const isSure = invoked - duringFaults >= CALLS_MIN || (runs >= RUNS_MIN && invoked >= RUNS_MIN);
+    const cause = error === undefined ? "" : `; seed ${quoted(seed!)}: ${error}`;
+    if (succeeded === 0 && (isSure || row.threw > 0))
+      return never(`succeeded (${invoked} invoked${cause})`, "fix that operation", isSure && alwaysThrows(row));
+    if (tested.runsWithOverlap < RUNS_MIN) return [];
+    if (invoked === 0) return never("was invoked by the workload", "check operations()");
+    return duringFaults === 0 && invoked >= 2 * runs ? never("overlapped a fault", "spread it over chaosUs") : [];
+  });
+}
+
+function errors({ name, tested, minds }: Account): Gap[] {
+  return tested.errors
+    .filter(({ f }) => minds("errors", f))
+    .map(({ f, error, times, seed }) => ({
+      text: `${quoted(f)} of ${name} threw ${times === 1 ? "once" : `${times} times`} in runs without faults (seed ${quoted(seed)}: ${error})`,
+      isUnknown: false,
+    }));
+}
+
+/** If they are few, the aggregate has counted them as held, with their reasons. */
+function thinRuns({ name, runs, tested: { thinRuns: count } }: Account): Gap[] {
+  const remedy = "add a read to finalOperations, set floors.catchUpUsMax, or run more seeds";
+  const text = `${count} of ${runs} runs of ${name} had too little to check, and a pass allows one in ten (${remedy})`;
+  return count * 10 <= runs ? [] : [{ text, isUnknown: false }];
+}
+
+/** A kill keeps the page cache, so only a power loss tests a sync. */
+function disks({ name, tested, scenario: { faults }, minds }: Account): Gap[] {
+  const isDeclared = [...faults.kinds, ...(faults.clientKinds ?? [])].includes("power-loss");
+  if (tested.runsWithFaults < (isDeclared ? RUNS_FOR_KINDS_MIN : 1)) return [];
+  const hosts = Object.keys(tested.disks).filter(
+    (host) => tested.disks[host] === 0 && minds("crashes", host) && !isSpared(faults.spared, "power-loss", host),
+  );
+  const what = `${hosts.join(", ")} of ${name} synced a disk, and never crashed with a power loss`;
+  return hosts.length === 0 ? [] : [gap(what, 'give these hosts the fault "power-loss"', "crashes")];
+}
+
+function faultKinds({ name, tested, faults: injected, scenario: { faults, plan }, minds }: Account): Gap[] {
+  if (tested.runsWithOverlap < RUNS_FOR_KINDS_MIN || plan !== undefined) return [];
+  // The summary has the kinds that were injected without any effect. Learned timing omits those that can have none.
+  const isNews = (kind: FaultKind): boolean =>
+    injected[kind]?.effective !== 0 && !(faults.learnsTiming && ["network", "disk"].includes(familyOf(kind)));
+  return (["nodes", "clients"] as const).flatMap((role) => {
+    const declared = role === "nodes" ? faults.kinds : (faults.clientKinds ?? []);
+    const idle = declared.filter((kind) => !tested.faults[role][kind] && isNews(kind) && minds("faults", kind));
+    const what = `${idle.join(", ")} had no effect on the ${role} of ${name} during the workload`;
+    return idle.length === 0 ? [] : gap(what, "run more seeds", "faults");
+  });
+}
+
+export function belowFloors({ name, runs, untested, failedWrites }: ScenarioReport): string[] {
+  const reasons = Object.keys(untested?.reasons ?? {}).join("; ");
+  if (untested?.isStrict === true && untested.runs * 2 > runs)
+    return [`${untested.runs} of ${runs} runs of ${name} tested too little: ${reasons}`];
+  return failedWrites === undefined ? [] : [`no write succeeded in any run of ${name} (${failedWrites} invoked)`];
+}
+
+function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Conclusion): string[] {
+  const { name, runs, addedRuns = 0 } = report;
+  if (isPlanGiven) return idlePlan(report);
+  // With `floors.mustTest`, the reason is there already.
+  if (!aggregate.withoutFault().includes(name) || belowFloors(report).length > 0) return [];
+  if ((plan.addable?.(name) ?? []).length === 0) return [];
+  const which = runs === 1 ? "the one run" : `any of the ${runs} runs`;
+  const advice = "check its faults, or test without them with --set hasFaults=false";
+  const next = addedRuns < ADDED_SEEDS_MAX ? "the campaign ended too early" : advice;
+  return [`no fault had an effect in ${which} of ${name}: ${next}`];
+}
+
+/** A sentence where the runs of a scenario had faults planned and none of them ever struck. */
+function idlePlan({ name, plans }: ScenarioReport): string[] {
+  const unstruck = Object.values(plans.unstruck).reduce((sum, count) => sum + count, 0);
+  if (plans.faults === 0 || unstruck < plans.faults) return [];
+  const reasons = Object.entries(plans.unstruck).map(([code, count]) => `${count} ${code}`);
+  const why = reasons.join(", ");
+  return plans.faults === 1
+    ? [`the one fault planned for ${name} was never injected (${why})`]
+    : [`none of the ${plans.faults} faults planned for ${name} was injected (${why})`];
+}
+
+/** A known failure ends its run or hides what else is wrong in it, so only the other runs are evidence. */
+function knownFailures(report: ScenarioReport, { aggregate }: Conclusion): Gap[] {
+  const { name, runs, known = 0, held, failed, unknowns } = report;
+  const late = `a known entry of ${name} did not reproduce in time, so runs of its kind are unknown: raise --time-limit`;
+  if (unknowns.some(({ property }) => property === UNCONFIRMED_PROPERTY)) return [grave(late)];
+  const entries = aggregate.corpusLines.filter(({ scenario }) => scenario === name);
+  const knownRuns = known - entries.filter(isKnown).length;
+  const heldRuns = held - entries.filter(({ verdict }) => verdict === "held").length;
+  if (failed > 0 || knownRuns <= heldRuns) return [];
+  const what = `${knownRuns} of ${runs} runs of ${name} ended in a known failure`;
+  if (heldRuns >= HELD_MIN) return [{ text: `${what}, which may hide a second bug of its kind`, isUnknown: false }];
+  const remedy =
+    "Fix the failure. If it used to be rarer, look for a second bug of its kind, which more seeds would hide";
+  return [grave(`${what}, and ${heldRuns} held. A pass needs as many that hold, or ${HELD_MIN}. ${remedy}`)];
+}

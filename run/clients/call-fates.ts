@@ -1,0 +1,30 @@
+/** What became of each call. A history tells neither the phase of a call, nor whether it threw. */
+import type { GivenOutcome, PlannedOperation } from "../scenario.ts";
+
+export type CallFate = {
+  readonly operation: PlannedOperation;
+  /** False for a liveness or final operation. */
+  readonly isOfWorkload: boolean;
+  readonly startUs: number;
+  endUs: number;
+  isOk?: boolean;
+  hasResult?: boolean;
+  isThrown?: boolean;
+  error?: string;
+};
+
+/** How an error begins that a client has caught, and returns as text. */
+const CAUGHT = /^\w*Error\b/;
+
+/** A late answer settles a call for the second time. */
+export function settle(fate: CallFate, outcome: GivenOutcome, nowUs: number): void {
+  fate.endUs = nowUs;
+  fate.isOk = outcome.type === "ok";
+  if (outcome.type === "ok") {
+    const { value = fate.operation.value, result } = outcome;
+    fate.hasResult = result !== undefined || value !== fate.operation.value;
+  } else if (!fate.isThrown) {
+    fate.error = outcome.error ?? outcome.type;
+    fate.isThrown = ("isThrown" in outcome && outcome.isThrown) || CAUGHT.test(fate.error);
+  }
+}
