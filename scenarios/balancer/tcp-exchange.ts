@@ -90,6 +90,8 @@ function readHeader(bytes: Uint8Array): Exchange | null {
 
 export function serveExchanges(host: Host, port: number): void {
   host.net.listen(port, (connection): ConnectionHandlers => {
+    // A proxy that loses power, or whose reset is lost, leaves this end open. The wait is far above its idle timeout.
+    connection.setKeepAlive({ idleUs: 6_000_000, intervalUs: 1_000_000, probesMax: 5 });
     let head: Uint8Array = new Uint8Array(0);
     let known: { readonly exchange: Exchange; readonly upload: Reader } | null = null;
     const answer = ({ id, downBytes }: Exchange): void => {
