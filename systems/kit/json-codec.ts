@@ -14,7 +14,8 @@ export function jsonCodec<M extends { readonly type: string }>(): Codec<M> {
   const encoder = new TextEncoder();
   const decoder = new TextDecoder("utf-8", { fatal: true });
   return {
-    typeOf: (message) => message.type,
+    // A caller in JavaScript may leave the type out.
+    typeOf: (message) => (typeof message?.type === "string" ? message.type : "message"),
     sizeOf: (message) => CHECKSUM_BYTES + utf8Length(JSON.stringify(message)),
     encode: (message) => {
       const body = encoder.encode(JSON.stringify(message));
