@@ -27,7 +27,7 @@ export async function goThroughPhases(run: Run): Promise<void> {
   if (run.goesOn) await silence(run);
   const silenceEndUs = run.control.nowUs;
   if (run.goesOn) await liveness(run);
-  if (run.goesOn) await prove(run, run.watch.eventually ?? [], silenceEndUs);
+  if (run.goesOn) await awaitConditions(run, run.watch.eventually ?? [], silenceEndUs);
   if (!run.goesOn) return;
   const reads = run.scenario.finalOperations?.(run.context) ?? [];
   await catchUp(run, remaining, reads);
@@ -35,7 +35,7 @@ export async function goThroughPhases(run: Run): Promise<void> {
   if (run.goesOn) await run.stuck.wait();
   if (!run.goesOn || !run.scenario.checksLeaks) return;
   const bounds = resourceBounds(run.scenario, run.context);
-  await prove(
+  await awaitConditions(
     run,
     [noLeak(run.control, bounds, run.limits.livenessUsMax)],
     run.control.nowUs,
@@ -72,7 +72,7 @@ async function silence(run: Run): Promise<void> {
   const endUs = control.nowUs + limits.livenessUsMax;
   workload.assign([], { mustSucceed: false });
   while (run.goesOn && !workload.isIdle && control.nowUs < endUs) await run.runUntil(control.nowUs + POLL_US);
-  await prove(run, conditions, control.nowUs, "faults or new operations");
+  await awaitConditions(run, conditions, control.nowUs, "faults or new operations");
 }
 
 /** Every client must complete its liveness operations before a deadline. */
@@ -91,7 +91,12 @@ async function liveness(run: Run): Promise<void> {
 }
 
 /** The conditions must all be true at one time. Their deadlines count from `startUs`. */
-async function prove(run: Run, all: readonly Eventually[], startUs: number, absent = "faults"): Promise<void> {
+async function awaitConditions(
+  run: Run,
+  all: readonly Eventually[],
+  startUs: number,
+  absent = "faults",
+): Promise<void> {
   const { control, eventually, hasMonitors } = run;
   assertInvariant(run.nemesis.isOver, "a condition has a deadline only after the faults have ended");
   const conditions = all.filter((condition) => condition.applies?.() !== false);
@@ -159,7 +164,7 @@ async function catchUp(
   // The final reads expect a quiet system: outstanding operations end, and what they changed settles.
   workload.assign([], { mustSucceed: false });
   await runWhile(() => true);
-  await prove(run, run.watch.eventually ?? [], control.nowUs);
+  await awaitConditions(run, run.watch.eventually ?? [], control.nowUs);
 }
 
 /** The clients read the final state. Answers to operations that have timed out may arrive before and after that. */

@@ -102,7 +102,7 @@ function oneLine(lines: readonly string[]): string[] {
 function testedLine(scenario: ScenarioReport): string {
   const { name, runs, corpusRuns, addedRuns, failed, unknown, operations, faults } = scenario;
   const effective = Object.values(faults).reduce((sum, each) => sum + each.effective, 0);
-  const added = addedRuns === undefined ? "" : ` (${grouped(addedRuns)} added until a fault had an effect)`;
+  const added = addedRuns === undefined ? "" : ` (${grouped(addedRuns)} added in search of an effective fault)`;
   // A few large runs can make up most of the sum.
   const { completedMedian } = scenario.floors;
   const isSkewed = runs >= 5 && operations.ok > 3 * Math.max(1, completedMedian) * (runs + corpusRuns);
@@ -140,8 +140,10 @@ function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
 
 function checkedLine({ scenarios, determinism }: CampaignReport, { checked = [], isVerbose }: SummaryWish): string[] {
   const compared = scenarios.reduce((sum, { specification }) => sum + (specification?.runs ?? 0), 0);
+  // A name with a dot is a detail of a protocol.
+  const plainFirst = checked.toSorted((x, y) => Number(x.includes(".")) - Number(y.includes(".")));
   const parts = [
-    ...(checked.length === 0 ? [] : [isVerbose ? checked.join(", ") : fitted(checked, "properties")]),
+    ...(checked.length === 0 ? [] : [isVerbose ? checked.join(", ") : fitted(plainFirst, "properties")]),
     ...(compared === 0 ? [] : [`TLA+ conformance in ${counted(compared, "run")}`]),
     ...(determinism.checked === 0 ? [] : [`determinism in ${counted(determinism.checked, "run")}`]),
   ];

@@ -52,7 +52,7 @@ type Evidence = {
   readonly isSpecificationAlone: boolean;
   /** What ended the run: then nothing was seen to its end, and no check is asked. */
   readonly runError: RunError | null;
-  /** Why none of the faults of a plan that must strike did; null when one did, or none has to. */
+  /** Why the given plan injected no fault, or null. */
   readonly idlePlan: string | null;
   /** The unknown verdicts of the run's extensions. */
   readonly untested?: readonly Verdict[];

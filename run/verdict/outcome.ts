@@ -124,7 +124,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
   };
 }
 
-/** Why a plan that must strike did not; null when it did, or does not have to. */
+/** Returns why the given plan injected no fault, or null if it did or does not have to. */
 function idlePlan({ nemesis, input, options }: Run): string | null {
   const unstruck = nemesis.notInjected();
   const { length } = input.plan.faults;
