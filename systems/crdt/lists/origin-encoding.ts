@@ -58,17 +58,17 @@ export function writeOriginList<C>(writer: ByteWriter, list: OriginList<C>): voi
   const numbers = new Map(order.map((actor, i) => [actor, i]));
   writer.uint(order.length);
   for (const actor of order) writer.name(names[actor]!);
-  const flat = (run: FlatRun): FlatRun => ({
-    ...run,
-    actor: numbers.get(run.actor)!,
-    leftActor: numbers.get(run.leftActor) ?? -1,
-    rightActor: numbers.get(run.rightActor) ?? -1,
-  });
-  writeRuns(writer, runs.map(flat), list.rule);
+  // The joined runs are copies.
+  for (const run of [...runs, ...waiting]) {
+    run.actor = numbers.get(run.actor)!;
+    run.leftActor = numbers.get(run.leftActor) ?? -1;
+    run.rightActor = numbers.get(run.rightActor) ?? -1;
+  }
+  writeRuns(writer, runs, list.rule);
   list.deleted.write(writer);
   list.kind.write(writer, list.read());
   writer.uint(waiting.length);
-  for (const run of waiting) writeWaiting(writer, flat(run), list.rule);
+  for (const run of waiting) writeWaiting(writer, run, list.rule);
   list.kind.write(writer, list.kind.join(liveContents(list, list.pending(), names)));
 }
 
@@ -100,12 +100,13 @@ function liveParts(deleted: DotContext, actor: Actor, counter: number, length: n
 }
 
 /** Copies of the runs in which those that belong together are one. */
-function joined<C>(runs: Iterable<OriginRun<C>>, rule: OriginRule): OriginRun<C>[] {
-  const result: OriginRun<C>[] = [];
+function joined<C>(runs: Iterable<OriginRun<C>>, rule: OriginRule): FlatRun[] {
+  const result: FlatRun[] = [];
   for (const run of runs) {
+    const { actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp } = run;
     const last = result[result.length - 1];
     if (last !== undefined && continues(last, run, rule)) last.length += run.length;
-    else result.push({ ...run, leaf: null });
+    else result.push({ actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp });
   }
   return result;
 }
