@@ -12,7 +12,7 @@
  * throw on a well-formed input. Operations and other states are never changed and nothing of them is shared afterwards.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
-import { CrdtError, type Violation } from "./violation.ts";
+import { CrdtError, type Violation, violation } from "./violation.ts";
 
 /** What all types have in common. `S` is the state, which is changed in place, and `O` an operation. */
 export type CrdtType<S, O> = {
@@ -184,21 +184,29 @@ export function addToDelta<S, O>(type: CrdtType<S, O>, delta: S, state: S, op: O
   else type.merge(delta, type.deltaOf(state, op));
 }
 
-/** Applies an operation, or throws CrdtError and leaves the state as it was. */
-export function applyValidated<S, O>(type: CrdtType<S, O>, state: S, op: O): void {
+/** Applies an operation, or throws CrdtError and leaves the state as it was. Null changes nothing. */
+export function applyValidated<S, O>(type: CrdtType<S, O>, state: S, op: O | null): void {
+  if (op === null) return;
   const found = type.validateOp(state, op);
   if (found !== null) throw new CrdtError(found);
   type.apply(state, op);
 }
 
 /**
- * Validates a replica's own operation before it is applied. Throws CrdtError for a value that cannot be encoded, which
- * would make the journal unreadable. With `isCausal`, also throws if the operation depends on updates that the state
- * lacks, because no peer could deliver it.
+ * Validates a replica's own operation before it is applied. Throws CrdtError if it cannot be encoded and decoded, which
+ * would make the journal unreadable, or contradicts the state. With `isCausal`, also throws if it depends on updates
+ * that the state lacks, because no peer could deliver it.
  */
 export function demandFit<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): void {
+  try {
+    decodeOp(type, encodeOp(type, op));
+  } catch (error) {
+    if (error instanceof CrdtError) throw error;
+    throw new CrdtError(violation("out-of-range", `this cannot be stored as an operation of ${type.name}: ${error}`));
+  }
   const found = type.validateOp(state, op);
-  if (found?.code === "out-of-range" || (isCausal && found?.code === "missing-dots")) throw new CrdtError(found);
+  const isEarly = found?.code === "missing-dots" || found?.code === "unknown-member";
+  if (found !== null && (isCausal || !isEarly)) throw new CrdtError(found);
 }
 
 /** Merges another state, or throws CrdtError and leaves the state as it was. */

@@ -7,7 +7,9 @@
  */
 import type { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { compareText } from "../kit/text.ts";
-import { CrdtError, type Violation, violation } from "./violation.ts";
+import { CrdtError, type Violation } from "./violation.ts";
+import { isBytes, refuse } from "./arguments.ts";
+import { bytesOfArray } from "../kit/byte-string.ts";
 
 export type ValueKey = string | number;
 
@@ -28,10 +30,17 @@ export type ValueCodec<T> = {
   read(reader: ByteReader): T;
 };
 
+/** Returns the value. Throws CrdtError "out-of-range" if the codec cannot encode it. */
+export function demandValue<T>(codec: ValueCodec<T>, value: T): T {
+  // The key of a byte array is as long as the array, and costly to build.
+  if (codec !== bytesCodec || !isBytes(value)) codec.keyOf(value);
+  return value;
+}
+
 /** Returns null if the codec can encode the value, or else the violation. */
 export function validateValue<T>(codec: ValueCodec<T>, value: T): Violation | null {
   try {
-    codec.keyOf(value);
+    demandValue(codec, value);
     return null;
   } catch (error) {
     if (error instanceof CrdtError) return error.violation;
@@ -49,7 +58,7 @@ export function compareKeys(a: ValueKey, b: ValueKey): number {
 export const textCodec: ValueCodec<string> = {
   name: "text",
   tag: 1,
-  keyOf: (value) => value,
+  keyOf: (value) => (typeof value === "string" ? value : refuse(value, "a string")),
   write: (writer, value) => writer.text(value),
   read: (reader) => reader.text("a text"),
 };
@@ -62,7 +71,7 @@ export const integerCodec: ValueCodec<number> = {
   tag: 2,
   keyOf: (value) => {
     if (Number.isInteger(value) && Math.abs(value) <= INTEGER_MAGNITUDE_MAX) return value === 0 ? 0 : value;
-    throw new CrdtError(violation("out-of-range", `${value} is not an integer of magnitude below 2^52.`));
+    return refuse(value, "an integer of magnitude below 2^52");
   },
   write: (writer, value) => writer.int(value),
   read: (reader) => {
@@ -78,9 +87,9 @@ export const numberCodec: ValueCodec<number> = {
   tag: 3,
   keyOf: (value) => {
     if (Number.isFinite(value)) return value === 0 ? 0 : value;
-    throw new CrdtError(violation("out-of-range", `${value} is not a finite number.`));
+    return refuse(value, "a finite number");
   },
-  write: (writer, value) => writer.float(value === 0 ? 0 : value),
+  write: (writer, value) => writer.float(numberCodec.keyOf(value) as number),
   read: (reader) => {
     const value = reader.float("a number");
     if (!Number.isFinite(value) || Object.is(value, -0)) reader.fail("a number is not finite, or -0.");
@@ -92,8 +101,8 @@ export const numberCodec: ValueCodec<number> = {
 export const booleanCodec: ValueCodec<boolean> = {
   name: "boolean",
   tag: 4,
-  keyOf: (value) => (value ? 1 : 0),
-  write: (writer, value) => writer.byte(value ? 1 : 0),
+  keyOf: (value) => (typeof value === "boolean" ? Number(value) : refuse(value, "a boolean")),
+  write: (writer, value) => writer.byte(booleanCodec.keyOf(value) as number),
   read: (reader) => {
     const value = reader.byte("a boolean");
     if (value > 1) reader.fail(`a boolean is ${value}, expected 0 or 1.`);
@@ -105,11 +114,7 @@ export const booleanCodec: ValueCodec<boolean> = {
 export const bytesCodec: ValueCodec<Uint8Array> = {
   name: "bytes",
   tag: 5,
-  keyOf: (value) => {
-    const units: string[] = [];
-    for (const byte of value) units.push(String.fromCharCode(byte));
-    return units.join("");
-  },
-  write: (writer, value) => writer.blob(value),
+  keyOf: (value) => (isBytes(value) ? bytesOfArray(value) : refuse(value, "a Uint8Array")),
+  write: (writer, value) => writer.blob(demandValue(bytesCodec, value)),
   read: (reader) => reader.blob("a byte array"),
 };

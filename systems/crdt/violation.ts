@@ -48,5 +48,6 @@ export class CrdtError extends Error {
 /** Throws unless the value is an integer from min to 2^53 - 1. */
 export function assertWhole(value: number, min: number, what: string): void {
   if (Number.isSafeInteger(value) && value >= min) return;
-  throw new CrdtError(violation("out-of-range", `${what} is ${value}, expected an integer from ${min} to 2^53 - 1.`));
+  const found = typeof value === "number" ? value : `of type ${typeof value}`;
+  throw new CrdtError(violation("out-of-range", `${what} is ${found}, expected an integer from ${min} to 2^53 - 1.`));
 }

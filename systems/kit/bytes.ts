@@ -73,8 +73,9 @@ export class ByteWriter {
     this.u32(value >>> 0);
   }
 
-  /** An integer from 0 to 2^53 - 1. */
+  /** An integer from 0 to 2^53 - 1. Throws RangeError for a larger number. */
   uint(value: number): void {
+    if (value > Number.MAX_SAFE_INTEGER) throw new RangeError(`${value} does not fit into 53 bits.`);
     if (this.#length + VARINT_BYTES_MAX > this.#bytes.length) this.#reserve(sizeOfUint(value));
     let rest = value;
     while (rest >= 0x80000000) {
@@ -88,8 +89,9 @@ export class ByteWriter {
     this.#bytes[this.#length++] = rest;
   }
 
-  /** An integer of magnitude below 2^52. */
+  /** An integer of magnitude below 2^52. Throws RangeError for another value. */
   int(value: number): void {
+    if (!Number.isInteger(value)) throw new RangeError(`${value} is not an integer.`);
     this.uint(value < 0 ? -value * 2 - 1 : value * 2);
   }
 
@@ -157,6 +159,7 @@ export class ByteWriter {
   }
 
   #text(value: string, size: number): void {
+    if (typeof value !== "string") throw new TypeError(`Expected a string, found a value of type ${typeof value}.`);
     this.#reserve(size);
     this.#length = writeText(this.#bytes, this.#length, value);
   }
@@ -174,7 +177,8 @@ export class ByteWriter {
   }
 
   #grow(needed: number): void {
-    const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
+    // Without spare room, the few bytes after a large value would copy it again.
+    const grown = new Uint8Array(Math.max(needed + (needed >>> 12), this.#bytes.length * 2));
     grown.set(this.#bytes);
     this.#bytes = grown;
     this.#view = null;
@@ -290,7 +294,8 @@ export class ByteReader {
   /** A copy, so that a small part does not keep a large buffer alive. */
   raw(length: number, what: string = "a part"): Uint8Array {
     if (this.remaining < length) this.fail(`${what} needs ${length} bytes, but only ${this.remaining} follow.`);
-    const bytes = this.#bytes.slice(this.#offset, this.#offset + length);
+    // The `slice` of a Buffer does not copy.
+    const bytes = Uint8Array.prototype.slice.call(this.#bytes, this.#offset, this.#offset + length);
     this.#offset += length;
     return bytes;
   }

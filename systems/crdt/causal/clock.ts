@@ -9,6 +9,7 @@
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { DotContext } from "./dot-context.ts";
+import { demandActor } from "../arguments.ts";
 
 /** The name of a writer. No two replicas may write under the same name. */
 export type Actor = string;
@@ -189,7 +190,7 @@ export class Clock {
 
   /** Returns the dot for the actor's next update, without changing the clock. */
   next(actor: Actor): Dot {
-    return { actor, counter: this.get(actor) + 1 };
+    return { actor: demandActor(actor), counter: this.get(actor) + 1 };
   }
 
   /** Returns an independent copy. */

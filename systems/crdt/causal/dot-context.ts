@@ -9,6 +9,7 @@
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { type Actor, Clock, type Dot, SCANNED_MAX } from "./clock.ts";
+import { demandActor } from "../arguments.ts";
 
 /** A causal context: a set of dots that may have gaps, stored as intervals per actor. */
 export class DotContext {
@@ -83,7 +84,7 @@ export class DotContext {
 
   /** Returns the dot for the actor's next update, without changing the context. */
   next(actor: Actor): Dot {
-    return { actor, counter: this.max(actor) + 1 };
+    return { actor: demandActor(actor), counter: this.max(actor) + 1 };
   }
 
   /** Adds one dot. Returns true if the actor's gapless prefix grew. */

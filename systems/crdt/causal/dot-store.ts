@@ -15,6 +15,9 @@ import type { CrdtType } from "../crdt.ts";
 import { DotContext } from "./dot-context.ts";
 import type { ValueCodec } from "../value-codec.ts";
 import { type Violation, violation } from "../violation.ts";
+import { validateCount } from "../arguments.ts";
+import { missingBefore } from "./version-vector.ts";
+import type { ValueKey } from "../value-codec.ts";
 
 export type DotStore<T, O> = {
   readonly name: string;
@@ -71,6 +74,8 @@ export function causal<T, O>(store: DotStore<T, O>): CrdtType<Causal<T>, O> {
       return (dot === null ? null : validateDot(dot, state.seen)) ?? store.validateOp(state.store, state.seen, op);
     },
     apply: (state, op) => {
+      // The remove of something absent is null.
+      if (op === null) return;
       store.apply(state.store, state.seen, op);
       const dot = store.dotOf(op);
       if (dot !== null && state.seen.add(dot.actor, dot.counter)) store.settle(state.store, state.seen);
@@ -143,14 +148,8 @@ export function readDeferred(reader: ByteReader, seen: DotContext): Clock {
 }
 
 function validateDot(dot: Dot, seen: DotContext): Violation | null {
-  const have = seen.contiguous(dot.actor);
-  if (dot.counter < 1)
-    return violation("out-of-range", `the dot of "${dot.actor}" is ${dot.counter}; dots start at 1.`);
-  if (dot.counter <= have + 1 || seen.has(dot.actor, dot.counter)) return null;
-  return violation(
-    "missing-dots",
-    `dot ${dot.counter} of "${dot.actor}" came before ${have + 1} to ${dot.counter - 1}.`,
-  );
+  const unfit = validateCount(dot.actor, dot.counter);
+  return unfit !== null || seen.has(dot.actor, dot.counter) ? unfit : missingBefore(dot, seen.contiguous(dot.actor));
 }
 
 /** A violation when the clock of a remove names updates that have not arrived: it would be deferred. */
@@ -188,14 +187,50 @@ export class DotOwners<K> {
     }
   }
 
-  /** A violation when one of the dots is live under another key. */
-  conflict(dots: Clock, key: K): Violation | null {
+  /** A violation when one of the dots is live under another key. `liveOf` is needed if dots were removed since. */
+  conflict(dots: Clock, key: K, liveOf?: (key: K) => Clock | undefined): Violation | null {
     for (const { actor, counter } of dots.entries) {
       const owner = this.#owners.get(actor)?.get(counter);
       if (owner === undefined || owner === key) continue;
+      if (liveOf !== undefined && liveOf(owner)?.get(actor) !== counter) continue;
       const names = `dot ${counter} of "${actor}" names two updates: of ${owner} and of ${key}.`;
       return violation("double-spent-dot", names);
     }
     return null;
+  }
+}
+
+/**
+ * Caches the DotOwners of sets or maps, so that a redelivered update costs no visit of all entries. An index is built
+ * on first use. It keeps removed dots, so it is dropped when it has doubled.
+ */
+export class OwnerCache<E> {
+  readonly #indexes: WeakMap<object, { readonly owners: DotOwners<ValueKey>; room: number }> = new WeakMap();
+  readonly #dotsOf: (entry: E) => Clock;
+
+  constructor(dotsOf: (entry: E) => Clock) {
+    this.#dotsOf = dotsOf;
+  }
+
+  /** Must be called after these keys may have gained dots. */
+  update(entries: Map<ValueKey, E>, ids: Iterable<ValueKey>): void {
+    const index = this.#indexes.get(entries);
+    if (index === undefined) return;
+    for (const id of ids) {
+      if (entries.has(id)) index.owners.add(this.#dotsOf(entries.get(id)!), id);
+      index.room -= 1;
+    }
+    if (index.room < 0) this.#indexes.delete(entries);
+  }
+
+  /** A violation when one of the dots, which were seen before, is live under another key than `id`. */
+  conflict(entries: Map<ValueKey, E>, id: ValueKey, dots: Clock): Violation | null {
+    if (dots.isEmpty) return null;
+    if (!this.#indexes.has(entries)) {
+      this.#indexes.set(entries, { owners: new DotOwners(), room: 2 * entries.size });
+      this.update(entries, entries.keys());
+    }
+    const liveOf = (key: ValueKey) => (entries.has(key) ? this.#dotsOf(entries.get(key)!) : undefined);
+    return this.#indexes.get(entries)!.owners.conflict(dots, id, liveOf);
   }
 }

@@ -9,6 +9,7 @@ import { Clock, type Dot, readDot, writeDot } from "./clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { DotContext } from "./dot-context.ts";
 import { type Violation, violation } from "../violation.ts";
+import { validateCount } from "../arguments.ts";
 
 /** A version vector as a CRDT. A merge takes the pointwise maximum. */
 export const versionVector: CrdtType<Clock, Dot> = {
@@ -33,10 +34,7 @@ export const causalContext: CrdtType<DotContext, Dot> = {
   create: () => new DotContext(),
   validateMerge: () => null,
   merge: (state, other) => state.merge(other),
-  validateOp: (_state, dot) =>
-    dot.counter >= 1
-      ? null
-      : violation("out-of-range", `the dot of "${dot.actor}" is ${dot.counter}; dots start at 1.`),
+  validateOp: (_state, dot) => validateCount(dot.actor, dot.counter),
   apply: (state, dot) => state.add(dot.actor, dot.counter),
   deltaOf: (_state, dot) => {
     const delta = new DotContext();
@@ -51,9 +49,8 @@ export const causalContext: CrdtType<DotContext, Dot> = {
 
 /** A violation when the dot is not the next one of its actor, nor one already seen. */
 export function missingBefore(dot: Dot, have: number): Violation | null {
-  if (dot.counter < 1)
-    return violation("out-of-range", `the dot of "${dot.actor}" is ${dot.counter}; dots start at 1.`);
-  if (dot.counter <= have + 1) return null;
+  const unfit = validateCount(dot.actor, dot.counter);
+  if (unfit !== null || dot.counter <= have + 1) return unfit;
   return violation(
     "missing-dots",
     `dot ${dot.counter} of "${dot.actor}" came before ${have + 1} to ${dot.counter - 1}.`,

@@ -1,6 +1,7 @@
 /** What a list is a list of: any values (arrays), or the UTF-16 units of a text (strings). */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
-import type { ValueCodec } from "../value-codec.ts";
+import { demandValue, textCodec, type ValueCodec } from "../value-codec.ts";
+import { refuse } from "../arguments.ts";
 
 export type ContentKind<C> = {
   readonly name: string;
@@ -53,7 +54,7 @@ export const textContent: ContentKind<string> = {
   append: (owned, more) => owned + more,
   join: (parts) => parts.join(""),
   isEqual: (a, b) => a === b,
-  check: () => undefined,
+  check: (content) => void textCodec.keyOf(content),
   write: (writer, content) => writer.text(content),
   read: (reader, length) => {
     const content = reader.text("the content");
@@ -77,7 +78,8 @@ export function valuesContent<T>(codec: ValueCodec<T>): ContentKind<T[]> {
     join: (parts) => parts.flat() as T[],
     isEqual: (a, b) => a.length === b.length && a.every((value, i) => codec.keyOf(value) === codec.keyOf(b[i]!)),
     check: (content) => {
-      for (const value of content) codec.keyOf(value);
+      if (!Array.isArray(content)) refuse(content, "an array of elements");
+      for (const value of content) demandValue(codec, value);
     },
     write: (writer, content) => {
       for (const value of content) codec.write(writer, value);

@@ -22,6 +22,7 @@ import type { DotRange } from "./origin-run.ts";
 import { RunIndex } from "./run-index.ts";
 import { RunTree } from "./run-tree.ts";
 import { type Violation, violation } from "../violation.ts";
+import { validateCount } from "../arguments.ts";
 
 /** 2^51: encodings hold differences of digits, which must stay below 2^52. */
 const DIGIT_MAX = 2_251_799_813_685_248;
@@ -176,7 +177,7 @@ export class IdentifierList<C> {
     const length = this.kind.lengthOf(op.content);
     const digits = [op.digit + length, ...op.prefix.map((level) => level.digit)];
     const isInRange = (digit: number): boolean => Number.isInteger(digit) && Math.abs(digit) <= DIGIT_MAX;
-    if (length === 0 || dot.counter < 1 || !digits.every(isInRange)) {
+    if (length === 0 || validateCount(dot.actor, dot.counter) !== null || !digits.every(isInRange)) {
       return violation("out-of-range", "an insert holds no element, or its dot or a digit is out of range.");
     }
     const have = this.seen.contiguous(dot.actor);

@@ -18,10 +18,11 @@ import { OriginList } from "./origin-list.ts";
 import type { ListInsert, OriginOp, OriginRule } from "./origin-run.ts";
 import type { ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
+import { demandActor, unshared } from "../arguments.ts";
 
 /** A list type. `I` is the type of its inserts, and `O` the type of all its operations. */
 export type ListType<S, O, C, I extends O = O> = CrdtType<S, O> & {
-  /** Prepares an insert before `position`. Throws CrdtError "out-of-range". */
+  /** Prepares an insert before `position`. Throws CrdtError "out-of-range", also for empty content. */
   insert(state: S, actor: Actor, position: number, content: C): I;
   /** Prepares the deletion of `range.count` elements. Throws CrdtError "out-of-range". */
   delete(state: S, range: { readonly position: number; readonly count: number }): O;
@@ -68,13 +69,13 @@ function originList<C>(rule: OriginRule, kind: ContentKind<C>): OriginListType<C
     readOp: (reader) => readOriginOp(reader, rule, kind),
     insert: (state, actor, position, content) => {
       checkInsert(kind, position, state.length, content);
-      return state.prepareInsert(actor, position, content);
+      return state.prepareInsert(demandActor(actor), position, copyOf(content));
     },
     delete: (state, { position, count }) => {
       checkRange(position, count, state.length);
       return { kind: "delete", ranges: state.rangesAt(position, count) };
     },
-    read: (state) => state.read(),
+    read: (state) => copyOf(state.read()),
     lengthOf: (state) => state.length,
   };
 }
@@ -109,13 +110,13 @@ function identifiers<C>(kind: ContentKind<C>): IdentifierListType<C> {
     readOp: (reader) => readIdentifierOp(reader, kind),
     insert: (state, actor, position, content) => {
       checkInsert(kind, position, state.length, content);
-      return state.prepareInsert(actor, position, content);
+      return state.prepareInsert(demandActor(actor), position, copyOf(content));
     },
     delete: (state, { position, count }) => {
       checkRange(position, count, state.length);
       return { kind: "delete", ranges: state.rangesAt(position, count) };
     },
-    read: (state) => state.read(),
+    read: (state) => copyOf(state.read()),
     lengthOf: (state) => state.length,
   };
 }
@@ -136,7 +137,7 @@ export function growList<T>(codec: ValueCodec<T>): GrowListType<T> {
     },
     insert: (state, actor, position, content) => {
       checkInsert(state.kind, position, state.length, content);
-      return state.prepareInsert(actor, position, content);
+      return state.prepareInsert(demandActor(actor), position, copyOf(content));
     },
     readOp: (reader) => {
       const op = list.readOp(reader);
@@ -147,9 +148,13 @@ export function growList<T>(codec: ValueCodec<T>): GrowListType<T> {
 
 function checkInsert<C>(kind: ContentKind<C>, position: number, length: number, content: C): void {
   checkRange(position, 0, length);
+  kind.check(content);
   if (kind.lengthOf(content) === 0)
     throw new CrdtError(violation("out-of-range", "an insert needs at least one element."));
-  kind.check(content);
+}
+
+function copyOf<C>(content: C): C {
+  return Array.isArray(content) ? (content.map(unshared) as C) : content;
 }
 
 /** Throws CrdtError "out-of-range" unless the range lies in a list of this length. */

@@ -25,6 +25,7 @@ import {
 import { RunIndex } from "./run-index.ts";
 import { RunTree } from "./run-tree.ts";
 import { type Violation, violation } from "../violation.ts";
+import { validateCount } from "../arguments.ts";
 
 /** The state of a Fugue or RGA list. */
 export class OriginList<C> {
@@ -159,8 +160,8 @@ export class OriginList<C> {
     const { dot, left, right } = op;
     const length = this.kind.lengthOf(op.content);
     this.kind.check(op.content);
-    if (length === 0 || dot.counter < 1)
-      return violation("out-of-range", "an insert holds no element, or its dot is not positive.");
+    if (length === 0 || validateCount(dot.actor, dot.counter) !== null)
+      return violation("out-of-range", "an insert holds no element, or its dot is out of range.");
     if (op.stamp + length > STAMP_MAX) return violation("out-of-range", `the stamp ${op.stamp} is above 2^52.`);
     if (this.rule === "rga" ? right !== null || op.stamp < 1 : op.stamp !== 0) {
       return violation("inconsistent", `the insert does not belong to a list of rule ${this.rule}.`);
@@ -477,21 +478,30 @@ export class OriginList<C> {
   }
 
   /**
-   * Places what has become ready, until nothing more is. What was placed is cut off once, at the end: actors may take
-   * turns.
+   * Places what has become ready. It follows each run to the neighbour that it waits for, since passes over all actors
+   * would take quadratic time. What was placed is cut off once, at the end: actors may take turns.
    */
   #drain(): void {
     const placed = new Map<number, number>();
-    let isProgress = true;
-    while (isProgress) {
-      isProgress = false;
-      for (const [actor, waiting] of this.#pending) {
-        const from = placed.get(actor) ?? 0;
-        let at = from;
-        while (at < waiting.length && this.#isReady(waiting[at]!)) this.#integrate(waiting[at++]!);
-        if (at === from) continue;
-        isProgress = true;
-        placed.set(actor, at);
+    /** Actors that are among the goals, or can get no further. */
+    const blocked = new Set<number>();
+    for (const first of this.#pending.keys()) {
+      const goals: (readonly [actor: number, count: number])[] = [[first, Infinity]];
+      for (;;) {
+        const [actor, count] = goals.at(-1)!; // the first goal is never reached
+        const at = placed.get(actor) ?? 0;
+        const run = this.#pending.get(actor)?.[at];
+        blocked.add(actor);
+        if (this.#counts[actor]! >= count) blocked.delete(goals.pop()![0]);
+        else if (run?.counter !== this.#counts[actor]! + 1) break;
+        else if (this.#isReady(run)) {
+          this.#integrate(run);
+          placed.set(actor, at + 1);
+        } else {
+          const lacksLeft = run.leftActor >= 0 && run.leftCounter > this.#counts[run.leftActor]!;
+          goals.push(lacksLeft ? [run.leftActor, run.leftCounter] : [run.rightActor, run.rightCounter]);
+          if (blocked.has(goals.at(-1)![0])) break;
+        }
       }
     }
     for (const [actor, count] of placed) {

@@ -18,12 +18,10 @@ import { observeReplica, type ReplicaRecord } from "./observation.ts";
 import type { Peers } from "./peers.ts";
 import { decodeRecord, encodeRecord, JOURNAL, type OperationRecord, raise, type StoreRecord } from "./record.ts";
 import { checkTrimmable, Trimmer, type TrimmingOptions } from "./trimmer.ts";
+import type { BaseOptions } from "./options.ts";
+import { ByteWriter } from "../../kit/bytes.ts";
 
-export type ContentsOptions<S, O> = {
-  /** The type of the replicated object. */
-  readonly type: CrdtType<S, O>;
-  /** The journal is replaced by a snapshot when it is larger, and larger than the snapshot before. */
-  readonly journalBytesMax: number;
+export type ContentsOptions<S, O> = BaseOptions<S, O> & {
   /** Discards history that all replicas have. A type without `trimming` causes a RangeError. Default: never. */
   readonly trimming?: TrimmingOptions;
 };
@@ -39,6 +37,12 @@ export type LoadedContents<S> = {
   readonly operations: readonly OperationRecord[];
 };
 
+/** Larger contents are hashed only after they have stayed the same for `QUIET_SUMMARIES` summaries. */
+const HASHED_BYTES_MAX = 16_384;
+const QUIET_SUMMARIES = 100;
+/** Its length tells a digest of the updates from one of the contents. */
+const BRIEF_BYTES = 16;
+
 export class Contents<S, O> {
   readonly type: CrdtType<S, O>;
   readonly state: S;
@@ -51,6 +55,8 @@ export class Contents<S, O> {
   readonly #journal: Journal;
   /** Null: the contents have changed since it was computed. */
   #digest: Uint8Array | null = null;
+  #hashedBytes = 0;
+  #quietSummaries = 0;
   #refusedCount = 0;
 
   constructor(
@@ -74,10 +80,30 @@ export class Contents<S, O> {
     return this.#refusedCount;
   }
 
+  /** The digest for the next summary. While large contents keep changing, it covers only which updates they have. */
+  nextDigest(): Uint8Array {
+    const isBusy = this.#quietSummaries++ < QUIET_SUMMARIES;
+    return isBusy && this.#hashedBytes > HASHED_BYTES_MAX ? this.#briefDigest() : this.digest;
+  }
+
+  /** The digest to compare with a peer's. */
+  digestLike(theirs: Uint8Array): Uint8Array {
+    return theirs.length === BRIEF_BYTES ? this.#briefDigest() : this.digest;
+  }
+
+  #briefDigest(): Uint8Array {
+    const writer = new ByteWriter();
+    this.seen.write(writer);
+    writer.float(this.type.trimming?.trimmedAt(this.state) ?? 0);
+    return sha256(writer.finish()).slice(0, BRIEF_BYTES);
+  }
+
   /** Equal for equal contents that are trimmed equally. */
   get digest(): Uint8Array {
-    this.#digest ??= sha256(this.encode());
-    return this.#digest;
+    if (this.#digest !== null) return this.#digest;
+    const bytes = this.encode();
+    this.#hashedBytes = bytes.length;
+    return (this.#digest = sha256(bytes));
   }
 
   /** All of it as one record. */
@@ -89,6 +115,7 @@ export class Contents<S, O> {
   add(record: StoreRecord): void {
     raise(this.seen, record);
     this.#digest = null;
+    this.#quietSummaries = 0;
   }
 
   /** Brings in what a peer sent; false when it is refused. It still has to be written. */
@@ -141,15 +168,17 @@ export class Contents<S, O> {
 /** Loads the disk. Throws RangeError for a type without history that should be trimmed. */
 export async function loadContents<S, O>(host: Host, options: ContentsOptions<S, O>): Promise<LoadedContents<S>> {
   checkTrimmable(options);
-  const { type, journalBytesMax } = options;
+  const { type, folder = JOURNAL.folder, journalBytesMax } = options;
   const state = type.create();
   const seen = new Clock();
   const operations: OperationRecord[] = [];
   const journal = await Journal.open(host, {
-    ...JOURNAL,
+    name: JOURNAL.name,
+    folder,
     bytesMax: journalBytesMax,
     absorb: (bytes) => {
       const record = decodeRecord(bytes);
+      if ("key" in record && record.key !== "") throw new RangeError(`${folder} belongs to a KeyedReplica.`);
       if (isGap(record, seen)) return false;
       if (record.kind !== "operation") type.merge(state, decodeState(type, record.bytes));
       else if (record.sequence > seen.get(record.actor)) {

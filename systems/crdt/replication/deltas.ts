@@ -70,7 +70,7 @@ export class Deltas<S, O> implements Mode<O> {
   }
 
   sendSummary(peer: string): void {
-    this.send(peer, { type: "digest", bytes: this.#parts.contents.digest });
+    this.send(peer, { type: "digest", bytes: this.#parts.contents.nextDigest() });
   }
 
   /** Every message says in its header what is durable here. */
@@ -102,7 +102,8 @@ export class Deltas<S, O> implements Mode<O> {
       const state = this.#parts.takePart(peer, message);
       if (state !== null && (await this.#join(peer, state))) this.sendAck(peer);
     } else if (message.type === "report") contents.trimmer?.takeReport(peer, message, contents.durable);
-    else if (message.type === "digest" && !equalBytes(contents.digest, message.bytes)) askForState(peer);
+    else if (message.type === "digest" && !equalBytes(contents.digestLike(message.bytes), message.bytes))
+      askForState(peer);
   }
 
   async #takeDelta(peer: string, message: ReplicaMessage & { readonly type: "delta" }): Promise<void> {

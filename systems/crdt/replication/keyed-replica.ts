@@ -11,12 +11,12 @@
  *   quarter is left for comparing.
  * - Updates are numbered for each object and actor, and every boot is an actor of its own: see replica.ts.
  */
-import type { Address, DatagramSocket, Host, PlainData } from "../../../sim/host.ts";
+import type { Address, DatagramSocket, Host } from "../../../sim/host.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { compareText } from "../../kit/text.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
-import { type CrdtType, decodeState, demandFit, encodeState, mergeValidated } from "../crdt.ts";
+import { decodeState, demandFit, encodeState, mergeValidated } from "../crdt.ts";
 import { CrdtError } from "../violation.ts";
 import {
   type Bucket,
@@ -35,23 +35,10 @@ import { actorOf, observeReplica, observeUpdate, type ReplicaRecord, type Update
 import { Peers, repeatRounds } from "./peers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
+import { type BaseOptions, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
+import { refuse } from "../arguments.ts";
 
-export type KeyedReplicaOptions<S, O> = {
-  /** The type of all objects. */
-  readonly type: CrdtType<S, O>;
-  /** The host names of the other replicas. */
-  readonly peers: readonly string[];
-  /** The datagram port, the same at every replica. */
-  readonly port: number;
-  /** The time between the rounds in which it sends to its peers. */
-  readonly roundUs: number;
-  /** Maximum bytes per peer and round; at least 1,000. A larger object is sent alone. */
-  readonly roundBytesMax: number;
-  /** A snapshot replaces the journal when the journal exceeds both this size and that of the previous snapshot. */
-  readonly journalBytesMax: number;
-  /** How the operation of an update appears in observations. */
-  readonly describe?: (op: O) => PlainData;
-};
+export type KeyedReplicaOptions<S, O> = BaseOptions<S, O>;
 
 type Waiter = { readonly key: string; readonly sequence: number; readonly copies: number; readonly done: () => void };
 type Body<M = KeyedMessage> = M extends Boots ? Omit<M, keyof Boots> : never;
@@ -66,7 +53,7 @@ export class KeyedReplica<S, O> {
   /** The name under which this boot writes. */
   readonly actor: Actor;
   readonly #host: Host;
-  readonly #options: KeyedReplicaOptions<S, O>;
+  readonly #options: BaseOptions<S, O>;
   readonly #store: ObjectStore<S, O>;
   readonly #peers: Peers;
   readonly #queues: Map<string, PushQueue>;
@@ -77,7 +64,7 @@ export class KeyedReplica<S, O> {
   #sortedKeys: readonly string[] = [];
   #refusedCount = 0;
 
-  private constructor(host: Host, options: KeyedReplicaOptions<S, O>, store: ObjectStore<S, O>) {
+  private constructor(host: Host, options: BaseOptions<S, O>, store: ObjectStore<S, O>) {
     this.actor = actorOf(host);
     this.#host = host;
     this.#options = options;
@@ -93,13 +80,17 @@ export class KeyedReplica<S, O> {
   }
 
   /** Recovers from disk and starts replicating. Throws RangeError if `roundBytesMax` is below 1,000. */
-  static async start<S, O>(given: ReplicaHost, options: KeyedReplicaOptions<S, O>): Promise<KeyedReplica<S, O>> {
+  static async start<S, O>(
+    given: ReplicaHost,
+    options: RequiredOptions<S, O> & Partial<KeyedReplicaOptions<S, O>>,
+  ): Promise<KeyedReplica<S, O>> {
     const host = given as Host;
-    if (options.roundBytesMax < ROUND_BYTES_MIN)
-      throw new RangeError(`roundBytesMax is ${options.roundBytesMax}, expected at least ${ROUND_BYTES_MIN}`);
-    const replica = new KeyedReplica(host, options, await ObjectStore.open(host, options));
-    repeatRounds(host, options.roundUs, () => replica.#round());
-    return replica;
+    limitOf("roundBytesMax", options.roundBytesMax ?? ROUND_BYTES_MIN, ROUND_BYTES_MIN);
+    return await startWith(host, options, async (all) => {
+      const replica = new KeyedReplica(host, all, await ObjectStore.open(host, all));
+      repeatRounds(host, all.roundUs, () => replica.#round());
+      return replica;
+    });
   }
 
   /** Returns the object's state, or undefined if this replica has no update for it. Do not modify the state. */
@@ -142,6 +133,8 @@ export class KeyedReplica<S, O> {
    * locally and on `copies` peers. Resolves to null if `prepare` returned null. Rejects with CrdtError "out-of-range".
    */
   async update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
+    integerOf("copies", copies, [0, this.#peers.names.length]);
+    if (typeof key !== "string") refuse(key, "a string, as a key must be");
     const { type, describe } = this.#options;
     const { actor } = this;
     const stored = this.#store.get(key) ?? newObject(type);

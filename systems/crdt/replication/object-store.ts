@@ -10,16 +10,13 @@ import { isGap } from "./hold-back.ts";
 import type { ObjectRecord } from "./keyed-message.ts";
 import { digestOf, MerkleTree } from "./merkle-tree.ts";
 import { decodeRecord, encodeRecord, JOURNAL, raise, type StoreRecord } from "./record.ts";
+import type { BaseOptions } from "./options.ts";
 
 /** Invariant: the state is the join of exactly the updates in `seen`; `durable` is covered by it. */
 export type StoredObject<S> = { readonly state: S; readonly seen: Clock; readonly durable: Clock };
 export type JoinRecord = StoreRecord & { readonly kind: "delta" | "state" };
 
-export type ObjectStoreOptions<S, O> = {
-  readonly type: CrdtType<S, O>;
-  /** The journal is replaced by a snapshot when it is larger, and larger than the snapshot before. */
-  readonly journalBytesMax: number;
-};
+export type ObjectStoreOptions<S, O> = BaseOptions<S, O>;
 
 export class ObjectStore<S, O> {
   readonly #options: ObjectStoreOptions<S, O>;
@@ -43,7 +40,8 @@ export class ObjectStore<S, O> {
     const { type } = options;
     const objects = new Map<string, StoredObject<S>>();
     const journal = await Journal.open(host, {
-      ...JOURNAL,
+      name: JOURNAL.name,
+      folder: options.folder ?? JOURNAL.folder,
       bytesMax: options.journalBytesMax,
       absorb: (bytes) => absorb(type, objects, decodeRecord(bytes)),
       *snapshot() {
@@ -110,7 +108,7 @@ export function newObject<S, O>(type: CrdtType<S, O>): StoredObject<S> {
 }
 
 function absorb<S, O>(type: CrdtType<S, O>, objects: Map<string, StoredObject<S>>, record: StoreRecord): boolean {
-  if (record.kind === "operation") return false;
+  if (record.kind === "operation") throw new RangeError("The folder belongs to an OpReplica.");
   const object = objects.get(record.key) ?? newObject(type);
   // The rest of the file goes with a gap: what follows may stand on what is missing. The peers have what was
   // acknowledged.

@@ -7,11 +7,12 @@ import type { ModeKind } from "./mode.ts";
 import { Operations } from "./operations.ts";
 import { type CommonOptions, Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
+import { limitOf, type RequiredOptions } from "./options.ts";
 
 export type OpReplicaOptions<S, O> = CommonOptions<S, O> & {
-  /** Maximum operations buffered for unresponsive peers. */
+  /** Maximum operations buffered for unresponsive peers. Default: 1,000. */
   readonly operationCountMax: number;
-  /** Maximum operations held back until their dependencies arrive. */
+  /** Maximum operations held back until their dependencies arrive. Default: 1,000. */
   readonly holdBackCountMax: number;
 };
 
@@ -20,13 +21,20 @@ export class OpReplica<S, O> extends Replica<S, O> {
   /** Cannot be called. TypeScript demands one signature that is compatible with `Replica.start`. */
   static override start(host: never, options: never): never;
   /** Recovers from disk and starts replicating. */
-  static override start<S, O>(host: ReplicaHost, options: OpReplicaOptions<S, O>): Promise<OpReplica<S, O>>;
-  static override start<S, O>(host: ReplicaHost, options: OpReplicaOptions<S, O>): Promise<OpReplica<S, O>> {
-    const { peers, operationCountMax: countMax, holdBackCountMax } = options;
+  static override start<S, O>(
+    host: ReplicaHost,
+    options: RequiredOptions<S, O> & Partial<OpReplicaOptions<S, O>>,
+  ): Promise<OpReplica<S, O>>;
+  static override async start<S, O>(
+    host: ReplicaHost,
+    options: RequiredOptions<S, O> & Partial<OpReplicaOptions<S, O>>,
+  ): Promise<OpReplica<S, O>> {
+    const countMax = limitOf("operationCountMax", options.operationCountMax ?? 1_000);
+    const holdBackCountMax = limitOf("holdBackCountMax", options.holdBackCountMax ?? 1_000);
     const kind: ModeKind<S, O> = {
       name: "operations",
-      create: (parts) => new Operations(parts, { peers, countMax, holdBackCountMax }),
+      create: (parts) => new Operations(parts, { peers: parts.peers.names, countMax, holdBackCountMax }),
     };
-    return Replica.load(host as Host, options, (loaded) => new OpReplica(host as Host, options, kind, loaded));
+    return await Replica.load(host as Host, options, (loaded, all) => new OpReplica(host as Host, all, kind, loaded));
   }
 }

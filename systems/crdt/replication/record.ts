@@ -36,7 +36,7 @@ export type OperationRecord = {
   readonly bytes: Uint8Array;
 };
 
-/** Where replicas keep their records. */
+/** Where replicas keep their records by default. */
 export const JOURNAL = { folder: "/crdt", name: "crdt" } as const;
 
 const KINDS = ["delta", "state", "operation"] as const;

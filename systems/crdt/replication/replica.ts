@@ -15,7 +15,7 @@
  * - Every boot writes under an actor name of its own, so no dot is ever used twice, whatever the disk has lost. The
  *   price: one entry in the contexts for each boot that wrote.
  */
-import type { Host, PlainData } from "../../../sim/host.ts";
+import type { Host } from "../../../sim/host.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
 import { demandFit } from "../crdt.ts";
 import { Contents, type ContentsOptions, type LoadedContents, loadContents } from "./contents.ts";
@@ -27,23 +27,13 @@ import { Peers, repeatRounds } from "./peers.ts";
 import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { Inbox, Outbox } from "./transfer.ts";
+import { integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 
 /** The options that `Replica` and `OpReplica` share. */
-export type CommonOptions<S, O> = ContentsOptions<S, O> & {
-  /** The host names of the other replicas. */
-  readonly peers: readonly string[];
-  /** The datagram port, the same at every replica. */
-  readonly port: number;
-  /** The time between the rounds in which it sends to its peers. */
-  readonly roundUs: number;
-  /** Bytes of updates and states for each peer and round; a single larger update still goes, alone. */
-  readonly roundBytesMax: number;
-  /** How the operation of an update appears in observations. */
-  readonly describe?: (op: O) => PlainData;
-};
+export type CommonOptions<S, O> = ContentsOptions<S, O>;
 
 export type ReplicaOptions<S, O> = CommonOptions<S, O> & {
-  /** Maximum deltas buffered for unresponsive peers. */
+  /** Maximum deltas buffered for unresponsive peers. Default: 1,000. */
   readonly deltaCountMax: number;
 };
 
@@ -92,28 +82,37 @@ export class Replica<S, O> {
     this.#contents.observe("start");
   }
 
-  /** Recovers from disk and starts replicating by deltas. */
-  static start<S, O>(host: ReplicaHost, options: ReplicaOptions<S, O>): Promise<Replica<S, O>> {
-    const { peers, deltaCountMax } = options;
-    return Replica.startIn(host, options, {
+  /** Recovers from disk and starts replicating by deltas. Rejects with RangeError for invalid options. */
+  static async start<S, O>(
+    host: ReplicaHost,
+    options: RequiredOptions<S, O> & Partial<ReplicaOptions<S, O>>,
+  ): Promise<Replica<S, O>> {
+    const countMax = limitOf("deltaCountMax", options.deltaCountMax ?? 1_000);
+    return await Replica.startIn(host, options, {
       name: "deltas",
-      create: (parts) => new Deltas(parts, { peers, countMax: deltaCountMax }),
+      create: (parts) => new Deltas(parts, { peers: parts.peers.names, countMax }),
     });
   }
 
   /** Recovers from disk and starts replicating in the given mode. */
-  static startIn<S, O>(host: ReplicaHost, options: CommonOptions<S, O>, kind: ModeKind<S, O>): Promise<Replica<S, O>> {
-    return Replica.load(host as Host, options, (loaded) => new Replica(host as Host, options, kind, loaded));
+  static startIn<S, O>(
+    host: ReplicaHost,
+    options: RequiredOptions<S, O> & Partial<CommonOptions<S, O>>,
+    kind: ModeKind<S, O>,
+  ): Promise<Replica<S, O>> {
+    return Replica.load(host as Host, options, (loaded, all) => new Replica(host as Host, all, kind, loaded));
   }
 
-  protected static async load<S, O>(
+  protected static load<S, O>(
     host: Host,
-    options: CommonOptions<S, O>,
-    create: (loaded: LoadedContents<S>) => Replica<S, O>,
+    options: RequiredOptions<S, O> & Partial<CommonOptions<S, O>>,
+    create: (loaded: LoadedContents<S>, options: CommonOptions<S, O>) => Replica<S, O>,
   ): Promise<Replica<S, O>> {
-    const replica = create(await loadContents(host, options));
-    repeatRounds(host, options.roundUs, () => replica.#round());
-    return replica;
+    return startWith(host, options, async (all) => {
+      const replica = create(await loadContents(host, all), all);
+      repeatRounds(host, all.roundUs, () => replica.#round());
+      return replica;
+    });
   }
 
   /** The current state. Change it only through `update`. */
@@ -153,9 +152,10 @@ export class Replica<S, O> {
    * Applies the operation that `prepare` returns. The update is visible immediately. Resolves to its id once it is
    * durable locally and on `copies` peers, or to null if `prepare` returned null. Rejects with CrdtError
    * "out-of-range", or in operations mode with "missing-dots" if the operation depends on updates that this replica
-   * lacks.
+   * lacks. Rejects with RangeError if there are fewer peers than `copies`.
    */
   async update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
+    integerOf("copies", copies, [0, this.#peers.names.length]);
     const { type, state, seen, trimmer } = this.#contents;
     if (trimmer?.isCaughtUp === false) await trimmer.whenCaughtUp;
     const { actor } = this;

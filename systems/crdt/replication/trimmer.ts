@@ -9,10 +9,11 @@
  */
 import type { Host } from "../../../sim/host.ts";
 import type { Clock } from "../causal/clock.ts";
-import type { CrdtType, Trimming } from "../crdt.ts";
+import type { Trimming } from "../crdt.ts";
 import type { Report } from "./message.ts";
 import type { Peers } from "./peers.ts";
 import { Stability } from "./stability.ts";
+import { type BaseOptions, integerOf } from "./options.ts";
 
 export type TrimmingOptions = {
   /** The number of rounds between this replica's trimming reports to its peers. */
@@ -27,12 +28,14 @@ export type TrimmingOptions = {
 /** `boot`: of the peer. While it lasts the peer holds, and gives away, all it has `seen`. */
 type CatchUp = { readonly boot: number; readonly seen: Clock };
 
-type TrimmableOptions<S, O> = { readonly type: CrdtType<S, O>; readonly trimming?: TrimmingOptions };
+type TrimmableOptions<S, O> = BaseOptions<S, O> & { readonly trimming?: TrimmingOptions };
 
-/** Throws RangeError where a type without history is to be trimmed. */
-export function checkTrimmable<S, O>({ type, trimming }: TrimmableOptions<S, O>): void {
-  if (trimming !== undefined && type.trimming === undefined)
-    throw new RangeError(`${type.name} keeps no history that could be trimmed`);
+/** Throws RangeError for invalid options, and where a type without history is to be trimmed. */
+export function checkTrimmable<S, O>({ type, trimming, peers }: TrimmableOptions<S, O>): void {
+  if (trimming === undefined) return;
+  if (type.trimming === undefined) throw new RangeError(`${type.name} keeps no history that could be trimmed`);
+  integerOf("trimming.everyRounds", trimming?.everyRounds, [1, Number.MAX_SAFE_INTEGER]);
+  integerOf("trimming.catchUpPeers", trimming.catchUpPeers, [0, peers.length]);
 }
 
 export class Trimmer<S> {

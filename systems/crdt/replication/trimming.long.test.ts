@@ -112,7 +112,7 @@ describe("replicas that trim", { timeout: 60_000 }, () => {
   it("need a type that keeps history", async () => {
     const trimming = { everyRounds: 1, catchUpPeers: 1 };
     const bounds = { roundUs: 1, roundBytesMax: 1, deltaCountMax: 1, journalBytesMax: 1 };
-    const host = {} as Host; // never used: the options are refused first
+    const host = { boot: {}, disk: {} } as Host; // the options are refused before any file is read
     const starting = Replica.start(host, { type: orSet(integerCodec), peers: [], port: 7, ...bounds, trimming });
     await expect(starting).rejects.toThrow("or-set(integer) keeps no history");
   });

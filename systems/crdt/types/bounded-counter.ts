@@ -11,6 +11,7 @@ import { compareText } from "../../kit/text.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { assertWhole, CrdtError, type Violation, violation } from "../violation.ts";
+import { demandActor, validateCount } from "../arguments.ts";
 
 export type BoundedCounter = {
   /**
@@ -142,7 +143,7 @@ function grant(state: BoundedCounter, actor: Actor, to: Actor, amount: number): 
   assertWhole(amount, 1, "the amount");
   const total = (state.granted.get(actor)?.get(to) ?? 0) + amount;
   assertWhole(total, 1, `the total of "${actor}"`);
-  return { kind: "grant", actor, to, total };
+  return { kind: "grant", actor: demandActor(actor), to: demandActor(to), total };
 }
 
 function demandRights(state: BoundedCounter, actor: Actor, amount: number): void {
@@ -153,9 +154,9 @@ function demandRights(state: BoundedCounter, actor: Actor, amount: number): void
 
 /** In causal delivery the rights an operation spends have always arrived before it. */
 function validateOp(state: BoundedCounter, op: BoundedCounterOp): Violation | null {
-  if (!Number.isSafeInteger(op.total) || op.total < 1) {
-    return violation("out-of-range", `the total is ${op.total}, expected an integer from 1 to 2^53 - 1.`);
-  }
+  const to = op.kind === "grant" ? op.to : op.actor;
+  const unfit = validateCount(op.actor, op.total, "total") ?? validateCount(to, op.total, "total");
+  if (unfit !== null) return unfit;
   if (op.kind === "grant" && op.to === op.actor) return null;
   const known = op.kind === "spend" ? state.spent.get(op.actor) : (state.granted.get(op.actor)?.get(op.to) ?? 0);
   const held = rightsOf(state, op.actor);

@@ -7,7 +7,8 @@
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import { assertWhole, type Violation, violation } from "../violation.ts";
+import { assertWhole } from "../violation.ts";
+import { demandActor, validateCount } from "../arguments.ts";
 
 export type GCounterOp = { readonly actor: Actor; readonly total: number };
 export type PnCounter = { readonly increments: Clock; readonly decrements: Clock };
@@ -20,7 +21,7 @@ export const gCounter: CrdtType<Clock, GCounterOp> = {
   create: () => new Clock(),
   validateMerge: () => null,
   merge: (state, other) => state.merge(other),
-  validateOp: (_state, op) => validateTotal(op.total),
+  validateOp: (_state, op) => validateCount(op.actor, op.total, "total"),
   apply: (state, op) => state.raise(op.actor, op.total),
   deltaOf: (_state, op) => Clock.of([{ actor: op.actor, counter: op.total }]),
   writeState: (writer, state) => state.write(writer),
@@ -41,7 +42,7 @@ export function gCounterValue(state: Clock): number {
 /** Prepares an increment by a whole amount of at least 1. Throws CrdtError "out-of-range". */
 export function gCounterIncrement(state: Clock, actor: Actor, amount: number): GCounterOp {
   assertWhole(amount, 1, "the amount of an increment");
-  const total = state.get(actor) + amount;
+  const total = state.get(demandActor(actor)) + amount;
   assertWhole(total, 1, `the total of "${actor}"`);
   return { actor, total };
 }
@@ -56,7 +57,7 @@ export const pnCounter: CrdtType<PnCounter, PnCounterOp> = {
     state.increments.merge(other.increments);
     state.decrements.merge(other.decrements);
   },
-  validateOp: (_state, op) => validateTotal(op.total),
+  validateOp: (_state, op) => validateCount(op.actor, op.total, "total"),
   apply: (state, op) => sideOf(state, op.sign).raise(op.actor, op.total),
   deltaOf: (_state, op) => {
     const delta = pnCounter.create();
@@ -86,17 +87,13 @@ export function pnCounterValue(state: PnCounter): number {
 
 /** Prepares a change by a whole amount, positive or negative, not 0. Throws CrdtError "out-of-range". */
 export function pnCounterAdd(state: PnCounter, actor: Actor, amount: number): PnCounterOp {
+  assertWhole(amount, -Number.MAX_SAFE_INTEGER, "the amount");
   const sign = amount < 0 ? -1 : 1;
   return { ...gCounterIncrement(sideOf(state, sign), actor, Math.abs(amount)), sign };
 }
 
 function sideOf(state: PnCounter, sign: 1 | -1): Clock {
   return sign === 1 ? state.increments : state.decrements;
-}
-
-function validateTotal(total: number): Violation | null {
-  if (Number.isSafeInteger(total) && total >= 1) return null;
-  return violation("out-of-range", `the total is ${total}, expected an integer from 1 to 2^53 - 1.`);
 }
 
 function writeTotal(writer: ByteWriter, op: GCounterOp): void {

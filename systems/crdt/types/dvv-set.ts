@@ -12,9 +12,10 @@ import { compareText } from "../../kit/text.ts";
 import { type Actor, Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { type ReadContext, WHOLE } from "../causal/read-context.ts";
-import { type ValueCodec, validateValue } from "../value-codec.ts";
+import { demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
 import { type Violation, violation } from "../violation.ts";
 import { missingBefore } from "../causal/version-vector.ts";
+import { demandActor, unshared } from "../arguments.ts";
 
 /** Invariant: live.length <= count; live[i] was written with counter count - i. */
 type Column<T> = { count: number; live: T[] };
@@ -65,14 +66,14 @@ export function dvvSet<T>(codec: ValueCodec<T>): DvvSetType<T> {
       return { dot, context, value: codec.read(reader) };
     },
     put: (state, actor, context, value) => {
-      codec.keyOf(value);
-      const count = Math.max(state.get(actor)?.count ?? 0, context.get(actor));
-      return { dot: { actor, counter: count + 1 }, context: context.copy(), value };
+      demandValue(codec, value);
+      const count = Math.max(state.get(demandActor(actor))?.count ?? 0, context.get(actor));
+      return { dot: { actor, counter: count + 1 }, context: context.copy(), value: unshared(value) };
     },
     read: (state) => {
       const seen = new Clock();
       for (const [actor, column] of state) seen.raise(actor, column.count);
-      const values = sorted(state).flatMap(([, column]) => column.live);
+      const values = sorted(state).flatMap(([, column]) => column.live.map(unshared));
       return { value: values, removes: seen, seen, subject: WHOLE };
     },
   };

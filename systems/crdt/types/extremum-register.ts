@@ -1,6 +1,7 @@
 /** Registers that keep the largest, or the smallest, value ever written, in the order of the codec's keys. */
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { compareKeys, type ValueCodec, validateValue } from "../value-codec.ts";
+import { unshared } from "../arguments.ts";
 
 /** `value` is undefined until the first write. */
 export type ExtremumRegister<T> = { value: T | undefined };
@@ -30,8 +31,8 @@ function extremumRegister<T>(codec: ValueCodec<T>, name: string, tag: number, si
     validateMerge: () => null,
     merge: (state, other) => take(state, other.value),
     validateOp: (_state, op) => validateValue(codec, op.value),
-    apply: (state, op) => take(state, op.value),
-    deltaOf: (_state, op) => ({ value: op.value }),
+    apply: (state, op) => take(state, unshared(op.value)),
+    deltaOf: (_state, op) => ({ value: unshared(op.value) }),
     writeState: (writer, state) => {
       writer.byte(state.value === undefined ? 0 : 1);
       if (state.value !== undefined) codec.write(writer, state.value);

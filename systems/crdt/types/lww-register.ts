@@ -11,8 +11,9 @@ import { ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Actor } from "../causal/clock.ts";
 import { type CrdtType, equalBytes, TYPE_TAG } from "../crdt.ts";
-import type { ValueCodec } from "../value-codec.ts";
-import { CrdtError, type Violation, violation } from "../violation.ts";
+import { demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
+import { assertWhole, CrdtError, type Violation, violation } from "../violation.ts";
+import { demandActor, unshared, validateCount } from "../arguments.ts";
 
 export type LwwOp<T> = { readonly timeUs: number; readonly actor: Actor; readonly value: T };
 /** `current` is null until the first write. */
@@ -40,6 +41,8 @@ export type LwwRegisterType<T> = CrdtType<LwwRegister<T>, LwwOp<T>> & {
 /** A last-writer-wins register. The actor name breaks ties between equal timestamps. */
 export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
   const { codec } = options;
+  if (typeof options.nowUs !== "function" || typeof options.aheadUsMax !== "number" || !(options.aheadUsMax >= 0))
+    throw new RangeError("lwwRegister needs a codec, a function nowUs, and a number aheadUsMax of at least 0.");
   const take = (state: LwwRegister<T>, op: LwwOp<T> | null): void => {
     if (op !== null && (state.current === null || compareWrites(codec, op, state.current) > 0)) state.current = op;
   };
@@ -71,22 +74,22 @@ export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
       value: codec.read(reader),
     }),
     write: (state, actor, value) => {
-      codec.keyOf(value);
-      const nowUs = options.nowUs();
+      demandValue(codec, value);
+      const nowUs = Math.floor(options.nowUs());
       const timeUs = Math.max(nowUs, (state.current?.timeUs ?? -1) + 1);
-      if (timeUs <= nowUs + options.aheadUsMax) return { timeUs, actor, value };
+      assertWhole(timeUs, 0, "the time of the write");
+      if (timeUs <= nowUs + options.aheadUsMax) return { timeUs, actor: demandActor(actor), value: unshared(value) };
       throw new CrdtError(
         violation("clock-abuse", `a write at ${timeUs} us would be ${timeUs - nowUs} us ahead of the local clock.`),
       );
     },
-    read: (state) => state.current?.value,
+    read: (state) => unshared(state.current?.value),
   };
 }
 
 function validate<T>(options: LwwOptions<T>, state: LwwRegister<T>, op: LwwOp<T>): Violation | null {
-  if (!Number.isSafeInteger(op.timeUs) || op.timeUs < 0) {
-    return violation("out-of-range", `the time of the write is ${op.timeUs}, expected whole microseconds.`);
-  }
+  const unfit = validateCount(op.actor, op.timeUs, "time", 0) ?? validateValue(options.codec, op.value);
+  if (unfit !== null) return unfit;
   const aheadUs = op.timeUs - options.nowUs();
   if (aheadUs > options.aheadUsMax) {
     return violation(

@@ -11,8 +11,9 @@ import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { fromHex, sha256, toHex } from "./sha256.ts";
-import type { ValueCodec } from "../value-codec.ts";
+import { demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, type Violation, violation } from "../violation.ts";
+import { unshared } from "../arguments.ts";
 
 /** A SHA-256 as 64 lower-case hex digits. */
 export type Hash = string;
@@ -67,7 +68,7 @@ export function merkleRegister<T>(codec: ValueCodec<T>): MerkleRegisterType<T> {
       for (const [hash, node] of byDepth(other)) insert(state, hash, node);
       for (const [hash, op] of other.orphans) insert(state, hash, op);
     },
-    validateOp: (state, op) => validateShape(op) ?? validateChildren(state, op),
+    validateOp: (state, op) => validateValue(codec, op.value) ?? validateShape(op) ?? validateChildren(state, op),
     apply,
     deltaOf: (_state, op) => {
       const delta = create();
@@ -80,13 +81,14 @@ export function merkleRegister<T>(codec: ValueCodec<T>): MerkleRegisterType<T> {
     readOp: (reader) => readOrphan(codec, reader),
     hashOf,
     write: (state, value, children) => {
-      codec.keyOf(value);
-      const op = { children: [...new Set(children ?? state.heads)].sort(compareText), value };
+      demandValue(codec, value);
+      const op = { children: [...new Set(children ?? state.heads)].sort(compareText), value: unshared(value) };
       const found = validateShape(op) ?? validateChildren(state, op);
       if (found !== null) throw new CrdtError(violation("unknown-member", found.message));
       return op;
     },
-    read: (state) => [...state.heads].sort(compareText).map((hash) => ({ hash, value: state.nodes.get(hash)!.value })),
+    read: (state) =>
+      [...state.heads].sort(compareText).map((hash) => ({ hash, value: unshared(state.nodes.get(hash)!.value) })),
   };
 }
 

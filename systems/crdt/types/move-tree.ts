@@ -17,8 +17,9 @@ import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Actor } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import type { ValueCodec } from "../value-codec.ts";
+import { demandValue, textCodec, validateValue, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, type Violation, violation } from "../violation.ts";
+import { unshared, validateCount } from "../arguments.ts";
 
 export type NodeId = string;
 /** The root of every tree. It cannot be moved. */
@@ -72,8 +73,7 @@ export type MoveTreeType<M> = CrdtType<MoveTree<M>, MoveOp<M>> & {
 export function moveTree<M>(codec: ValueCodec<M>): MoveTreeType<M> {
   const create = (): MoveTree<M> => ({ log: [], trimmedAt: 0, places: new Map(), children: new Map() });
   const prepare: MoveTreeType<M>["move"] = (state, actor, { child, parent, meta }) => {
-    codec.keyOf(meta);
-    const op = { time: timeOf(state) + 1, actor, child, parent, meta };
+    const op = { time: timeOf(state) + 1, actor, child, parent, meta: unshared(demandValue(codec, meta)) };
     const found = validateShape(op);
     if (found !== null) throw new CrdtError(found);
     if (!isBelow(state, parent, child)) return op;
@@ -88,7 +88,7 @@ export function moveTree<M>(codec: ValueCodec<M>): MoveTreeType<M> {
       if (other.trimmedAt > state.trimmedAt) adoptBase(state, other);
       insertAll(state, opsOf(other));
     },
-    validateOp: (state, op) => validateShape(op) ?? findConflict(codec, state, [op]),
+    validateOp: (state, op) => validateValue(codec, op.meta) ?? validateShape(op) ?? findConflict(codec, state, [op]),
     apply: (state, op) => insertAll(state, [op]),
     deltaOf: (_state, op) => {
       const delta = create();
@@ -130,7 +130,7 @@ export function moveTree<M>(codec: ValueCodec<M>): MoveTreeType<M> {
       throw new CrdtError(violation("unknown-member", `"${child}" is not in the tree.`));
     },
     parentOf: (state, node) => state.places.get(node)?.parent,
-    metaOf: (state, node) => state.places.get(node)?.meta,
+    metaOf: (state, node) => unshared(state.places.get(node)?.meta),
     childrenOf: (state, node) => [...(state.children.get(node) ?? [])].sort(compareText),
     isPresent,
     trimming: {
@@ -257,8 +257,9 @@ function isPresent(state: MoveTree<unknown>, node: NodeId): boolean {
 }
 
 function validateShape(op: MoveOp<unknown>): Violation | null {
-  if (!Number.isSafeInteger(op.time) || op.time < 1)
-    return violation("out-of-range", `the time of the move is ${op.time}.`);
+  const unfitNode = validateValue(textCodec, op.child) ?? validateValue(textCodec, op.parent);
+  const unfit = unfitNode ?? validateCount(op.actor, op.time, "time");
+  if (unfit !== null) return unfit;
   if (op.child === TREE_ROOT || op.child === TREE_TRASH)
     return violation("inconsistent", `"${op.child}" cannot be moved.`);
   return op.child === op.parent ? violation("inconsistent", `"${op.child}" cannot be its own parent.`) : null;

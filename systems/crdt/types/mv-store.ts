@@ -10,7 +10,7 @@ import { compareText } from "../../kit/text.ts";
 import { Clock, type Dot, readDot, truncate, writeDot } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import { type DotStore, defer, readDeferred, settleClock, unsettled } from "../causal/dot-store.ts";
-import { type ValueCodec, validateValue } from "../value-codec.ts";
+import { demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
 import { type Violation, violation } from "../violation.ts";
 
 export type MvEntry<T> = { readonly dot: Dot; readonly value: T };
@@ -35,6 +35,8 @@ export function mvStore<T>(
     reset,
     dotOf: (op) => op.dot,
     apply: (store, seen, op) => {
+      // `putOver` has no codec to check its value with.
+      demandValue(codec, op.value);
       reset(store, op.supersedes);
       defer(store.deferred, op.supersedes, seen);
       if (!seen.has(op.dot.actor, op.dot.counter)) insert(store, { dot: op.dot, value: op.value });

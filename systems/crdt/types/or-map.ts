@@ -20,17 +20,18 @@ import {
 } from "../causal/deferred-removes.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import {
-  type Causal,
   causal,
+  type Causal,
   DotOwners,
   type DotStore,
+  OwnerCache,
   readLiveDots,
   suspects,
   validateRemove,
 } from "../causal/dot-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
-import { compareKeys, type ValueCodec, type ValueKey } from "../value-codec.ts";
-import type { Violation } from "../violation.ts";
+import { compareKeys, demandValue, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
+import { unshared } from "../arguments.ts";
 
 /** `updates`: the newest live update of each actor. Empty only while the value holds nothing but deferred removes. */
 type MapEntry<K, T> = { readonly key: K; readonly updates: Clock; readonly value: T };
@@ -45,8 +46,8 @@ export type MapOp<K, O> =
 export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
   /** Pass this to `crdtMap` for a map of such maps. */
   readonly store: DotStore<MapStore<K, T>, MapOp<K, O>>;
-  /** Prepares an update. `prepare` returns the operation on the key's value, which is empty if the key is absent. */
-  update(map: MapStore<K, T>, key: K, prepare: (value: T) => O): MapOp<K, O>;
+  /** Prepares an update. `prepare` gets the key's value, empty if absent, and returns an operation or null. */
+  update(map: MapStore<K, T>, key: K, prepare: (value: T) => O | null): MapOp<K, O>;
   /** Prepares an update that makes the key present, without changing its value. */
   touch(seen: DotContext, actor: Actor, key: K): MapOp<K, O>;
   /** Prepares a remove of the key as this replica has seen it. Returns null if the key is absent. */
@@ -63,8 +64,12 @@ export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
   read(state: CrdtMap<K, T>): ReadContext<readonly K[]>;
 };
 
+const OWNERS = new OwnerCache<MapEntry<unknown, unknown>>((entry) => entry.updates);
+
 /** A map of nested CRDTs. Removing a key resets only the updates that the remove has seen. */
 export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): MapType<K, T, O> {
+  if (typeof nested?.dotOf !== "function")
+    throw new TypeError("crdtMap needs the `store` of a set, multi-value register, flag, `counter` or map.");
   const store = mapStore(codec, nested);
   const present = (map: MapStore<K, T>, key: K): MapEntry<K, T> | undefined => {
     const entry = map.entries.get(codec.keyOf(key));
@@ -72,21 +77,28 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
   };
   const keys = (map: MapStore<K, T>): K[] => {
     const live = [...map.entries].filter(([, entry]) => !entry.updates.isEmpty);
-    return live.sort((a, b) => compareKeys(a[0], b[0])).map(([, entry]) => entry.key);
+    return live.sort((a, b) => compareKeys(a[0], b[0])).map(([, entry]) => unshared(entry.key));
   };
   return {
     ...causal(store),
     store,
     update: (map, key, prepare) => {
       const value = map.entries.get(codec.keyOf(key))?.value ?? nested.create();
-      return { kind: "update", key, op: prepare(value) };
+      const op = prepare(value);
+      return op === null
+        ? { kind: "remove", clock: new Clock(), keys: [] }
+        : { kind: "update", key: unshared(key), op };
     },
-    touch: (seen, actor, key) => ({ kind: "touch", key, dot: seen.next(actor) }),
+    touch: (seen, actor, key) => ({ kind: "touch", key: unshared(demandValue(codec, key)), dot: seen.next(actor) }),
     remove: (map, key) => {
       const entry = present(map, key);
-      return entry === undefined ? null : { kind: "remove", clock: entry.updates.copy(), keys: [key] };
+      return entry === undefined ? null : { kind: "remove", clock: entry.updates.copy(), keys: [unshared(key)] };
     },
-    removeAfter: (context, key) => ({ kind: "remove", clock: deriveRemove(context, codec.keyOf(key)), keys: [key] }),
+    removeAfter: (context, key) => ({
+      kind: "remove",
+      clock: deriveRemove(context, codec.keyOf(key)),
+      keys: [unshared(key)],
+    }),
     get: (map, key) => present(map, key)?.value,
     keys,
     readKey: (state, key) => {
@@ -141,6 +153,7 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
       }
       const dot = dotOf(op);
       if (dot !== null && !seen.has(dot.actor, dot.counter)) entry.updates.raiseTo(dot);
+      OWNERS.update(store.entries, [id]);
       const removed = store.deferred.get(id);
       if (removed !== undefined) resetKey(nested, store, id, removed.clock);
       else dropIfEmpty(nested, store, id, seen);
@@ -164,11 +177,15 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
       }
     },
     validateOp: (store, seen, op) => {
-      if (op.kind === "remove") return validateRemove(op.clock, seen);
+      if (op.kind === "remove")
+        return op.keys.map((key) => validateValue(codec, key)).find(Boolean) ?? validateRemove(op.clock, seen);
+      const unfit = validateValue(codec, op.key);
+      if (unfit !== null) return unfit;
       const id = codec.keyOf(op.key);
       const dot = dotOf(op);
       if (dot !== null && seen.has(dot.actor, dot.counter)) {
-        const found = findConflict(store.entries, [[id, Clock.of([dot])]]);
+        const dots = suspects(Clock.of([dot]), store.entries.get(id)?.updates, seen);
+        const found = OWNERS.conflict(store.entries, id, dots);
         if (found !== null) return found;
       }
       return op.kind === "touch"
@@ -176,15 +193,13 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
         : nested.validateOp(store.entries.get(id)?.value ?? nested.create(), seen, op.op);
     },
     validateJoin: (store, seen, other) => {
-      const suspicious: [ValueKey, Clock][] = [];
       for (const [id, theirs] of other.entries) {
         const mine = store.entries.get(id);
-        const dots = suspects(theirs.updates, mine?.updates, seen);
-        if (!dots.isEmpty) suspicious.push([id, dots]);
         const inside = mine === undefined ? null : nested.validateJoin(mine.value, seen, theirs.value);
-        if (inside !== null) return inside;
+        const found = inside ?? OWNERS.conflict(store.entries, id, suspects(theirs.updates, mine?.updates, seen));
+        if (found !== null) return found;
       }
-      return findConflict(store.entries, suspicious);
+      return null;
     },
     settle: (store, seen) => {
       if (store.deferred.size > 0) settleRemoves(store.deferred, seen);
@@ -219,6 +234,7 @@ function join<K, T, O>(
     if (mine.updates.isEmpty && nested.isEmpty(mine.value, seen)) store.entries.delete(id);
     else shared += 1;
   }
+  OWNERS.update(store.entries, other.entries.keys());
   // Keys that only this store holds need a visit when the other has seen dots that it does not hold, and this one may
   // hold such.
   if (store.entries.size > shared && otherSeen.count() !== live && seen.intersects(otherSeen))
@@ -267,20 +283,6 @@ function resetKey<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: Va
 function dropIfEmpty<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: ValueKey, seen: DotContext): void {
   const entry = store.entries.get(id);
   if (entry?.updates.isEmpty === true && nested.isEmpty(entry.value, seen)) store.entries.delete(id);
-}
-
-function findConflict<K, T>(
-  entries: Map<ValueKey, MapEntry<K, T>>,
-  others: readonly [ValueKey, Clock][],
-): Violation | null {
-  if (others.length === 0) return null;
-  const owners = new DotOwners<ValueKey>();
-  for (const [id, entry] of entries) owners.add(entry.updates, id);
-  for (const [id, dots] of others) {
-    const found = owners.conflict(dots, id);
-    if (found !== null) return found;
-  }
-  return null;
 }
 
 function write<K, T, O>(

@@ -19,17 +19,18 @@ import {
 } from "../causal/deferred-removes.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import {
-  type Causal,
   causal,
+  type Causal,
   DotOwners,
   type DotStore,
+  OwnerCache,
   readLiveDots,
   suspects,
   validateRemove,
 } from "../causal/dot-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
-import { compareKeys, type ValueCodec, type ValueKey, validateValue } from "../value-codec.ts";
-import { type Violation, violation } from "../violation.ts";
+import { compareKeys, demandValue, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
+import { unshared } from "../arguments.ts";
 
 /** Invariant: `adds` holds the newest live add of each actor, and is never empty. */
 type OrSetEntry<T> = { readonly value: T; readonly adds: Clock };
@@ -59,25 +60,24 @@ export type OrSetType<T> = CrdtType<OrSet<T>, OrSetOp<T>> & {
   read(state: OrSet<T>): ReadContext<readonly T[]>;
 };
 
+const OWNERS = new OwnerCache<OrSetEntry<unknown>>((entry) => entry.adds);
+
 /** An observed-remove set: an add wins over a concurrent remove. */
 export function orSet<T>(codec: ValueCodec<T>): OrSetType<T> {
   const store = orSetStore(codec);
-  const values = (set: OrSetStore<T>): T[] => sorted(set).map(([, entry]) => entry.value);
+  const values = (set: OrSetStore<T>): T[] => sorted(set).map(([, entry]) => unshared(entry.value));
   return {
     ...causal(store),
     store,
-    add: (seen, actor, value) => {
-      codec.keyOf(value);
-      return { kind: "add", dot: seen.next(actor), value };
-    },
+    add: (seen, actor, value) => ({ kind: "add", dot: seen.next(actor), value: unshared(demandValue(codec, value)) }),
     remove: (set, value) => {
       const entry = set.entries.get(codec.keyOf(value));
-      return entry === undefined ? null : { kind: "remove", clock: entry.adds.copy(), values: [value] };
+      return entry === undefined ? null : { kind: "remove", clock: entry.adds.copy(), values: [unshared(value)] };
     },
     removeAfter: (context, value) => ({
       kind: "remove",
       clock: deriveRemove(context, codec.keyOf(value)),
-      values: [value],
+      values: [unshared(value)],
     }),
     has: (set, value) => set.entries.has(codec.keyOf(value)),
     values,
@@ -117,19 +117,20 @@ function orSetStore<T>(codec: ValueCodec<T>): DotStore<OrSetStore<T>, OrSetOp<T>
       for (const { adds } of store.entries.values()) adds.forEach(visit);
     },
     validateOp: (store, seen, op) => {
-      if (op.kind === "remove") return validateRemove(op.clock, seen);
+      if (op.kind === "remove")
+        return op.values.map((value) => validateValue(codec, value)).find(Boolean) ?? validateRemove(op.clock, seen);
       const unfit = validateValue(codec, op.value);
       if (unfit !== null) return unfit;
       if (!seen.has(op.dot.actor, op.dot.counter)) return null;
-      return findConflict(store.entries, [[codec.keyOf(op.value), Clock.of([op.dot])]]);
+      const id = codec.keyOf(op.value);
+      return OWNERS.conflict(store.entries, id, suspects(Clock.of([op.dot]), store.entries.get(id)?.adds, seen));
     },
     validateJoin: (store, seen, other) => {
-      const found: [ValueKey, Clock][] = [];
       for (const [id, { adds }] of other.entries) {
-        const dots = suspects(adds, store.entries.get(id)?.adds, seen);
-        if (!dots.isEmpty) found.push([id, dots]);
+        const found = OWNERS.conflict(store.entries, id, suspects(adds, store.entries.get(id)?.adds, seen));
+        if (found !== null) return found;
       }
-      return findConflict(store.entries, found);
+      return null;
     },
     settle: (store, seen) => {
       if (store.deferred.size > 0) settleRemoves(store.deferred, seen);
@@ -163,6 +164,7 @@ function apply<T>(codec: ValueCodec<T>, store: OrSetStore<T>, seen: DotContext, 
   const entry = store.entries.get(id);
   if (entry === undefined) store.entries.set(id, { value: op.value, adds: Clock.of([op.dot]) });
   else entry.adds.raiseTo(op.dot);
+  OWNERS.update(store.entries, [id]);
 }
 
 function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, otherSeen: DotContext): void {
@@ -178,6 +180,7 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
     if (mine.adds.isEmpty) store.entries.delete(id);
     else shared += 1;
   }
+  OWNERS.update(store.entries, other.entries.keys());
   // Members that only this set holds need a visit when the other has seen dots that it does not hold, and this one may
   // hold such.
   if (store.entries.size > shared && otherSeen.count() !== live && seen.intersects(otherSeen)) {
@@ -198,20 +201,6 @@ function strip<T>(store: OrSetStore<T>, id: ValueKey, clock: Clock): void {
   if (entry === undefined) return;
   entry.adds.resetRemove(clock);
   if (entry.adds.isEmpty) store.entries.delete(id);
-}
-
-function findConflict<T>(
-  entries: Map<ValueKey, OrSetEntry<T>>,
-  others: readonly [ValueKey, Clock][],
-): Violation | null {
-  if (others.length === 0) return null;
-  const owners = new DotOwners<ValueKey>();
-  for (const [id, entry] of entries) owners.add(entry.adds, id);
-  for (const [id, dots] of others) {
-    const found = owners.conflict(dots, id);
-    if (found !== null) return violation(found.code, `in the set, ${found.message}`);
-  }
-  return null;
 }
 
 function sorted<T>(store: OrSetStore<T>): [ValueKey, OrSetEntry<T>][] {

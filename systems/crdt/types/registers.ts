@@ -10,7 +10,8 @@ import type { DotContext } from "../causal/dot-context.ts";
 import { type Causal, causal, type DotStore } from "../causal/dot-store.ts";
 import { clockOf, type MvOp, type MvStore, mvStore, readClockOf } from "./mv-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
-import { booleanCodec, compareKeys, integerCodec, type ValueCodec } from "../value-codec.ts";
+import { booleanCodec, compareKeys, demandValue, integerCodec, type ValueCodec } from "../value-codec.ts";
+import { unshared } from "../arguments.ts";
 
 export type MvRegister<T> = Causal<MvStore<T>>;
 export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
@@ -33,19 +34,17 @@ export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
 export function mvRegister<T>(codec: ValueCodec<T>): MvRegisterType<T> {
   const store = mvStore(codec, { name: `mv-register(${codec.name})`, tag: TYPE_TAG.mvRegister });
   const valuesOf = (values: MvStore<T>): readonly T[] => {
+    if (values.entries.length === 1) return [unshared(values.entries[0]!.value)];
     const byKey = new Map(values.entries.map((entry) => [codec.keyOf(entry.value), entry.value]));
-    return [...byKey].sort((a, b) => compareKeys(a[0], b[0])).map(([, value]) => value);
+    return [...byKey].sort((a, b) => compareKeys(a[0], b[0])).map(([, value]) => unshared(value));
   };
   return {
     ...causal(store),
     store,
-    put: (state, actor, value) => {
-      codec.keyOf(value);
-      return putOver(state.store, state.seen, actor, value);
-    },
+    put: (state, actor, value) => putOver(state.store, state.seen, actor, demandValue(codec, value)),
     putAfter: (state, actor, context, value) => {
-      codec.keyOf(value);
-      return { dot: state.seen.next(actor), supersedes: deriveRemove(context, WHOLE), value };
+      demandValue(codec, value);
+      return { dot: state.seen.next(actor), supersedes: deriveRemove(context, WHOLE), value: unshared(value) };
     },
     read: (state) => ({
       value: valuesOf(state.store),
@@ -58,11 +57,11 @@ export function mvRegister<T>(codec: ValueCodec<T>): MvRegisterType<T> {
 }
 
 /**
- * Prepares a write that supersedes all values in the store. For a store in a map, pass the map's context. The caller
- * must validate the value.
+ * Prepares a write that supersedes all values in the store. For a store in a map, pass the map's context. `apply` throws
+ * CrdtError "out-of-range" if the codec cannot encode the value.
  */
 export function putOver<T>(store: MvStore<T>, seen: DotContext, actor: Actor, value: T): MvOp<T> {
-  return { dot: seen.next(actor), supersedes: clockOf(store), value };
+  return { dot: seen.next(actor), supersedes: clockOf(store), value: unshared(value) };
 }
 
 export type Flag = Causal<MvStore<boolean>>;
@@ -92,7 +91,7 @@ function flag(name: string, tag: number, isEnabled: (store: MvStore<boolean>) =>
   return {
     ...causal(store),
     store,
-    set: (state, actor, value) => putOver(state.store, state.seen, actor, value),
+    set: (state, actor, value) => putOver(state.store, state.seen, actor, demandValue(booleanCodec, value)),
     isEnabled,
   };
 }

@@ -8,6 +8,7 @@ import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { compareKeys, type ValueCodec, type ValueKey, validateValue } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
+import { unshared } from "../arguments.ts";
 
 export type GSet<T> = Map<ValueKey, T>;
 export type GSetOp<T> = { readonly add: T };
@@ -29,13 +30,13 @@ export function gSet<T>(codec: ValueCodec<T>): GSetType<T> {
     merge: unite,
     validateOp: (_state, op) => validateValue(codec, op.add),
     apply: (state, op) => addTo(codec, state, op.add),
-    deltaOf: (_state, op) => new Map([[codec.keyOf(op.add), op.add]]),
+    deltaOf: (_state, op) => new Map([[codec.keyOf(op.add), unshared(op.add)]]),
     writeState: (writer, state) => writeMembers(codec, writer, state),
     readState: (reader) => readMembers(codec, reader),
     writeOp: (writer, op) => codec.write(writer, op.add),
     readOp: (reader) => ({ add: codec.read(reader) }),
     has: (state, value) => state.has(codec.keyOf(value)),
-    values: (state) => sortedMembers(state).map(([, value]) => value),
+    values: (state) => sortedMembers(state).map(([, value]) => unshared(value)),
   };
 }
 
@@ -110,13 +111,13 @@ export function twoPhaseSet<T>(codec: ValueCodec<T>): TwoPhaseSetType<T> {
       return { kind: kind === 0 ? "add" : "remove", value: codec.read(reader) };
     },
     has: (state, value) => state.live.has(codec.keyOf(value)),
-    values: (state) => sortedMembers(state.live).map(([, value]) => value),
+    values: (state) => sortedMembers(state.live).map(([, value]) => unshared(value)),
     add: (state, value) => {
-      if (!state.removed.has(codec.keyOf(value))) return { kind: "add", value };
+      if (!state.removed.has(codec.keyOf(value))) return { kind: "add", value: unshared(value) };
       throw new CrdtError(violation("inconsistent", `${show(value)} was removed and can never return to a 2P-set.`));
     },
     remove: (state, value) => {
-      if (state.live.has(codec.keyOf(value))) return { kind: "remove", value };
+      if (state.live.has(codec.keyOf(value))) return { kind: "remove", value: unshared(value) };
       throw new CrdtError(violation("unknown-member", `${show(value)} is not in the set.`));
     },
   };
@@ -124,7 +125,7 @@ export function twoPhaseSet<T>(codec: ValueCodec<T>): TwoPhaseSetType<T> {
 
 function addTo<T>(codec: ValueCodec<T>, members: Map<ValueKey, T>, value: T): void {
   const key = codec.keyOf(value);
-  if (!members.has(key)) members.set(key, value);
+  if (!members.has(key)) members.set(key, unshared(value));
 }
 
 function unite<T>(members: Map<ValueKey, T>, others: Map<ValueKey, T>): void {

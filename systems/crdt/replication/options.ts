@@ -1,0 +1,79 @@
+/** The options that all replica classes share: their defaults, their checks, and the claim to a folder. */
+import type { PlainData } from "../../../sim/host.ts";
+import { shown } from "../arguments.ts";
+import type { CrdtType } from "../crdt.ts";
+import { JOURNAL } from "./record.ts";
+import type { ReplicaHost } from "./replica-host.ts";
+
+/** The options of every replica class. */
+export type BaseOptions<S, O> = {
+  /** The type of the replicated objects. */
+  readonly type: CrdtType<S, O>;
+  /** The host names of the replicas. This host and repeated names are ignored. */
+  readonly peers: readonly string[];
+  /** The datagram port, the same at every replica. */
+  readonly port: number;
+  /** A folder right below the root of the disk. Each replica on a host needs its own. Default: "/crdt". */
+  readonly folder?: string;
+  /** The time between the rounds in which it sends to its peers. Default: 50 ms. */
+  readonly roundUs: number;
+  /** Maximum bytes per peer and round. A larger update or object is sent alone. Default: 60,000. */
+  readonly roundBytesMax: number;
+  /** A snapshot replaces a journal that exceeds both this size and that of the previous snapshot. Default: 4 MiB. */
+  readonly journalBytesMax: number;
+  /** How the operation of an update appears in observations. */
+  readonly describe?: (op: O) => PlainData;
+};
+
+/** The options that have no default. */
+export type RequiredOptions<S, O> = Pick<BaseOptions<S, O>, "type" | "peers" | "port">;
+
+/** The folders in use. A disk has no locks, and each belongs to one host, so runs share nothing here. */
+const CLAIMS = new WeakMap<object, Set<string>>();
+
+/** Calls `start` with checked options. Rejects with RangeError for an invalid option, or a folder in use. */
+export async function startWith<S, O, T, R>(
+  host: ReplicaHost,
+  options: T & RequiredOptions<S, O> & Partial<BaseOptions<S, O>>,
+  start: (options: T & BaseOptions<S, O>) => Promise<R>,
+): Promise<R> {
+  const { type, peers, folder = JOURNAL.folder } = options;
+  demand(typeof type?.merge === "function", "type", type, "a CRDT type such as orSet(textCodec)");
+  demand(Array.isArray(peers), "peers", peers, "an array of host names");
+  for (const peer of peers) demand(typeof peer === "string" && peer !== "", "a peer", peer, "a host name");
+  demand(typeof folder === "string" && /^\/[^/\\\0]*[^/\\\0.]$/.test(folder), "folder", folder, 'one like "/tags"');
+  const resolved = {
+    ...options,
+    folder,
+    peers: [...new Set(peers)].filter((peer) => peer !== host.name),
+    port: integerOf("port", options.port, [peers.length === 0 ? 0 : 1, 65_535]),
+    roundUs: integerOf("roundUs", options.roundUs ?? 50_000, [1, Number.MAX_SAFE_INTEGER]),
+    roundBytesMax: limitOf("roundBytesMax", options.roundBytesMax ?? 60_000, 1),
+    journalBytesMax: limitOf("journalBytesMax", options.journalBytesMax ?? 4 << 20),
+  };
+  const claims = CLAIMS.get(host.disk) ?? new Set();
+  // Some file systems ignore case.
+  const claim = `${host.boot.incarnation}${folder.toLowerCase()}`;
+  demand(!claims.has(claim), "folder", folder, `one that no other replica on ${host.name} uses`);
+  CLAIMS.set(host.disk, claims.add(claim));
+  return await start(resolved).catch((error: unknown) => {
+    claims.delete(claim);
+    throw error;
+  });
+}
+
+/** Returns a limit, which may be Infinity, rounded down. Throws RangeError. */
+export function limitOf(name: string, value: number, min: number = 0): number {
+  demand(typeof value === "number" && value >= min, name, value, `at least ${min}`);
+  return Math.floor(value);
+}
+
+/** Returns the value. Throws RangeError unless it is an integer in the range. */
+export function integerOf(name: string, value: number, [min, max]: readonly [number, number]): number {
+  demand(Number.isInteger(value) && value >= min && value <= max, name, value, `an integer from ${min} to ${max}`);
+  return value;
+}
+
+function demand(isValid: boolean, name: string, value: unknown, expected: string): void {
+  if (!isValid) throw new RangeError(`${name} is ${shown(value)}, expected ${expected}.`);
+}
