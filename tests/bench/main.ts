@@ -8,6 +8,7 @@ import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
+import { benchCrdtScale } from "./crdt/scale.ts";
 import { benchEngines } from "./engines.ts";
 import { benchExplanations } from "./explanations.ts";
 import { benchGateway } from "./gateway.ts";
@@ -61,6 +62,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
   ["crdt", benchCrdt],
+  ["crdt-scale", benchCrdtScale],
   ["engines", benchEngines],
   ["crash-states", benchCrashStates],
   ["crash-bugs", benchCrashBugs],
