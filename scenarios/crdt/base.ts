@@ -34,6 +34,8 @@ import {
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
+import { awkwardCalls } from "./awkward.ts";
+import { runSecondReplica } from "./second-replica.ts";
 
 const REPLICA_PORT = 7100;
 const STORE_PORT = 7101;
@@ -108,12 +110,13 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     ...BUILT_IN,
     checksLeaks: { files: 2, sockets: 3, timers: 3 },
     settings: { ...crdtSettings(names), ...family.settings },
-    node: (name, context) => (host) => {
+    node: (name, context) => async (host) => {
       const tap = new Tap(host, REPLICA_PORT);
       const options = { ...storeOptions(name, context), trimming: trimmingOf(context.settings) };
       const { kind, spec } = typeOf(context);
       const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
-      return kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
+      await kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
+      if (context.settings.hasSecondReplica && name === context.nodes[0]) await runSecondReplica(host);
     },
     client: (host, context) => {
       const client = new StoreClient(host, {
@@ -179,7 +182,8 @@ function episodesOf({ isKeyed }: StoreKind, mode: StoreOptions["mode"]): FaultCh
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {
   return {
-    peers: nodes.filter((peer) => peer !== name),
+    peers: settings.listsItself ? [...nodes, nodes[0]!] : nodes.filter((peer) => peer !== name),
+    clockStart: settings.clockStart,
     replicaPort: REPLICA_PORT,
     clientPort: STORE_PORT,
     roundUs: settings.roundUs,
@@ -216,6 +220,7 @@ function planned(random: Random, context: CrdtContext, type: CrdtType<SettingsSp
   const { settings, nodes, clients } = context;
   const operations: PlannedOperation[] = [];
   const ofReads = random.fork("of-reads");
+  const awkward = awkwardCalls(random.fork("awkward"), context, type.kind);
   for (let turn = 0; turn < OPERATIONS_PER_PROCESS; turn++) {
     for (let process = 0; process < clients.length; process++) {
       const isStray = random.chance(settings.strayPerMille * 1000);
@@ -223,7 +228,7 @@ function planned(random: Random, context: CrdtContext, type: CrdtType<SettingsSp
       const isReading = random.chance(settings.readPerMille * 1000);
       const call = isReading ? { f: "read" } : type.call(random, turn * clients.length + process, context);
       const afterUs = random.between(0, settings.thinkUsMax);
-      const operation = { ...plannedAt(process, at, call), afterUs };
+      const operation = { ...plannedAt(process, at, settings.hasAwkwardValues ? awkward(call) : call), afterUs };
       operations.push(isReading ? operation : maybeOfRead(operation, ofReads, context, type));
     }
   }

@@ -139,5 +139,5 @@ function runTexts<R extends Run>(
 
 /** The stores of texts keep each element as one character. */
 function elementsOf(content: unknown): unknown {
-  return typeof content === "string" ? [...content].map((unit) => unit.charCodeAt(0) - FIRST_UNIT) : content;
+  return typeof content === "string" ? content.split("").map((unit) => unit.charCodeAt(0) - FIRST_UNIT) : content;
 }

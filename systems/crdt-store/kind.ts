@@ -4,6 +4,7 @@ import type { Host, PlainData } from "../../sim/host.ts";
 import { keyedBackend, singleBackend } from "./backend.ts";
 import { decodingService } from "./decoding.ts";
 import { serveStore, type StoreOptions } from "./server.ts";
+import { agedService } from "./aging.ts";
 
 /** What a client has read, handed back with a later call that speaks about exactly that. */
 export type StoreContext = {
@@ -45,25 +46,26 @@ export type Service<S, O> = {
 export type StoreKind = { readonly isKeyed: boolean; start(host: Host, options: StoreOptions): Promise<void> };
 
 /** A store of one object. `make` is called at each boot: a type may read the clock of its host. */
-export function storeKind<S, O>(make: (host: Host) => Service<S, O>): StoreKind {
+export function storeKind<S, O>(make: (host: Host, clockStart: number) => Service<S, O>): StoreKind {
   return kindOf(make, false);
 }
 
 /** A store of an object for each key. */
-export function keyedKind<S, O>(make: (host: Host) => Service<S, O>): StoreKind {
+export function keyedKind<S, O>(make: (host: Host, clockStart: number) => Service<S, O>): StoreKind {
   return kindOf(make, true);
 }
 
-function kindOf<S, O>(make: (host: Host) => Service<S, O>, isKeyed: boolean): StoreKind {
+function kindOf<S, O>(make: (host: Host, clockStart: number) => Service<S, O>, isKeyed: boolean): StoreKind {
   const open = isKeyed ? keyedBackend : singleBackend;
   return {
     isKeyed,
     start: async (host, options) => {
-      const { decodePeriod } = options;
+      const { decodePeriod, clockStart = 0 } = options;
+      const service = agedService(make(host, clockStart), clockStart);
       const backend =
         decodePeriod === undefined
-          ? open(host, make(host), options)
-          : open(host, decodingService(make(host), decodePeriod), options);
+          ? open(host, service, options)
+          : open(host, decodingService(service, decodePeriod), options);
       serveStore(host, await backend, options);
     },
   };

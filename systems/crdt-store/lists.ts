@@ -52,7 +52,7 @@ type Editable<S, O, C> = Pick<ListType<S, O, C>, Exclude<keyof ListType<S, O, C>
 };
 
 function listKind<S, O, C>(make: () => Editable<S, O, C>, coding: Coding<C>): StoreKind {
-  return storeKind<S, O>(() => {
+  return storeKind<S, O>((_host, clockStart) => {
     const list = make();
     return {
       type: list,
@@ -63,7 +63,8 @@ function listKind<S, O, C>(make: () => Editable<S, O, C>, coding: Coding<C>): St
           const position = positionOf(insertion, shown);
           const op = list.insert(state, actor, position, coding.pack(insertion.elements));
           const told: PlainData = { left: shown[position - 1] ?? null, right: shown[position] ?? null };
-          return { op, told };
+          const { stamp } = op as { readonly stamp?: number }; // only RGA has a clock
+          return { op: stamp ? { ...op, stamp: Math.max(stamp, clockStart) } : op, told };
         }
         return prepareDelete(list, state, shown, call);
       },

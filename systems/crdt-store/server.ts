@@ -18,6 +18,8 @@ export type StoreOptions = ReplicationOptions & {
   readonly clientPort: number;
   /** A state continues from its decoded encoding after this many changes. Absent: never. */
   readonly decodePeriod?: number;
+  /** Logical clocks start at this value, as after a long life. Default: 0. */
+  readonly clockStart?: number;
   /** Called when the replica runs, before any client is served. */
   readonly onStart?: (backend: Backend) => void;
 };

@@ -5,14 +5,15 @@ import { type StoreKind, storeKind } from "./kind.ts";
 const PER_MILLE = 1000;
 
 export const TREE_KINDS: { readonly [type: string]: StoreKind } = {
-  "move-tree": storeKind(() => {
+  "move-tree": storeKind((_host: unknown, clockStart: number) => {
     const tree = moveTree(textCodec);
     return {
       type: tree,
       prepare: (state, actor, { f, key, value }) => {
         const child = key ?? "";
         const [parent, meta] = f === "move" ? (value as readonly [string, string]) : ["", ""];
-        const op = f === "move" ? tree.move(state, actor, { child, parent, meta }) : tree.remove(state, actor, child);
+        const move = f === "move" ? tree.move(state, actor, { child, parent, meta }) : tree.remove(state, actor, child);
+        const op = { ...move, time: Math.max(move.time, clockStart) };
         return { op, told: [op.time, op.actor, op.parent, op.meta] };
       },
       /** Every node that was ever placed: [node, parent, meta], by node. It reads the index of children too. */

@@ -18,6 +18,7 @@ import { witnessPub23, witnessPub24 } from "./replicas.fixture.ts";
 import { witnessReq1 } from "./requests.fixture.ts";
 import { witnessTrim1 } from "./trimming.fixture.ts";
 import type { Case } from "../../witness.fixture.ts";
+import { witnessCaller } from "./callers.fixture.ts";
 
 export const CASES: { readonly [id: string]: Case } = {
   "PUB-22": { witness: witnessPub22, breaks: ["observed-remove"] },
@@ -45,4 +46,7 @@ export const CASES: { readonly [id: string]: Case } = {
   "TRIM-2": { witness: witnessTrim2, breaks: ["trimmed-is-final"] },
   "RELAY-1": { witness: witnessRelay1, breaks: ["relayed"] },
   "DECODE-1": { witness: witnessDecode1, breaks: ["intention"] },
+  "DUR-4": { witness: witnessCaller, breaks: ["lost-update"] },
+  "DUR-5": { witness: witnessCaller, breaks: ["acknowledged-durable"] },
+  "DECODE-2": { witness: witnessCaller, breaks: ["refused"] },
 };
