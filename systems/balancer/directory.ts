@@ -3,13 +3,15 @@
  * reads those of all nodes.
  */
 import type { Address, Host } from "../../sim/host.ts";
+import { demand, demandLike, mismatch } from "../kit/demands.ts";
 import { addressText } from "../kit/single-port.ts";
 import type { Membership } from "../membership/membership.ts";
 import { backendsIn, keyOfVip, VIP_PREFIX } from "./entries.ts";
 import { BALANCER_DEFAULTS } from "./options.ts";
 import { Publisher } from "./publisher.ts";
 import type { Task } from "./tasks.ts";
-import { parseBackend } from "./vip.ts";
+import { usableOnly } from "./usable.ts";
+import { backendText, parseBackend, readBackend, readVipLabel } from "./vip.ts";
 
 /** A backend that a node offers for a service. The weight is an integer from 0 to 65,535. */
 export type Registration = Address & { readonly service: string; readonly weight: number };
@@ -45,18 +47,26 @@ export type Directory = {
 /** A service is stored as the named VIP `tcp/<service>.proxy:1`. */
 const FRAMEWORK = "proxy";
 const [KEY_START, KEY_END] = [keyOfVip("tcp/"), `.${FRAMEWORK}:1`];
+/** The maps that have a directory. A second one would keep removing the backends of the first. */
+const PUBLISHING: WeakSet<object> = new WeakSet();
 
 /** A lower-case letter, then up to 62 lower-case letters, digits, dots, dashes and underscores. */
 export function isServiceName(text: string): boolean {
   return /^[a-z][a-z0-9._-]{0,62}$/.test(text);
 }
 
-/** Starts publishing. Registrations with an invalid name or weight are not listed. */
+/** Starts publishing. Invalid registrations are logged and left out. Throws RangeError for a second directory. */
 export function startDirectory(host: Host, { membership, own, pollUs = 200_000 }: DirectoryParts): Directory {
+  demandLike("directory", { membership, own }, { membership: { kv: {}, routes: {} }, own: Function });
+  demand(Number.isSafeInteger(pollUs) && pollUs >= 1, "directory.pollUs", "an integer from 1", pollUs);
   const { kv, routes } = membership;
+  if (PUBLISHING.has(kv)) throw new RangeError("This node already has a directory. List all services in its `own`.");
+  PUBLISHING.add(kv);
+  const usable = usableOnly(host, flawOf);
   // The text of a backend reserves characters that a node's name may contain.
   const agent = { ...host, name: encodeURIComponent(host.name) };
-  const tasks = { poll: async () => own().map(taskOf) };
+  // A port is published as text, so it may be given as text.
+  const tasks = { poll: async () => usable(own().map((it) => ({ ...it, port: Number(it?.port) }))).map(taskOf) };
   const publisher = new Publisher(agent, kv, tasks, { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs });
   host.spawn("balancer.publisher", () => publisher.run());
   const backendsOf = (service: string): PublishedBackend[] => {
@@ -79,7 +89,15 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000 }
   return { services, backendsOf };
 }
 
-function taskOf({ service, host, port, weight }: Registration): Task {
+/** An entry that cannot be read back would be written again at every poll. */
+function flawOf({ service, host, port, weight = 1 }: Registration): string | null {
+  if (typeof service !== "string" || readVipLabel(`/${service}:1`, { protocol: "tcp", framework: FRAMEWORK }) === null)
+    return mismatch("service", "lower-case letters, digits, dots, dashes and underscores", service);
+  if (readBackend(backendText({ agent: "-", address: host, port, weight })) !== null) return null;
+  return mismatch(service, "a host without a port, and a whole weight up to 65535", `${host}, weight ${weight}`);
+}
+
+function taskOf({ service, host, port, weight = 1 }: Registration): Task {
   const ports = [{ protocol: "tcp", port, labels: [`/${service}:1`], weight }] as const;
   return { id: service, framework: FRAMEWORK, state: "TASK_RUNNING", address: host, ports };
 }

@@ -1,6 +1,9 @@
 import seedrandom from "seedrandom";
 import { expect, test } from "vitest";
 import type { Host } from "../../sim/host.ts";
+import { inProgram } from "../kit/program.fixture.ts";
+import { productionOptions, startMembership } from "../membership/index.ts";
+import { startDirectory, startProxy } from "./index.ts";
 import { Pool, type ProxyBackend } from "./pool.ts";
 import { PROXY_DEFAULTS, proxyOptions } from "./proxy-options.ts";
 
@@ -23,7 +26,38 @@ function makePool() {
 test("open connections follow the weights", () => {
   expect(makePool().open([{ ...A, weight: 3 }, B], 40)).toBe(30);
   expect(makePool().open([{ ...A, weight: 0 }, B], 40)).toBe(0);
+  expect(makePool().open([{ ...A, weight: 7 }, B, { ...B, port: 2 }, { ...B, port: 3 }], 500)).toBe(350);
 });
+
+test.each([
+  ["its share of connections that do not overlap", 0, 0, 30],
+  ["none while it is slow", 200_000, 1, 0],
+  ["none while it is busy", 0, 5, 0],
+])("a light backend gets %s", (_, tookUs, held, count) => {
+  const { pool, time } = makePool();
+  const leases = Array.from({ length: held }, () => pool.lease([B], [])!);
+  time.nowUs += tookUs;
+  leases[0]?.connected();
+  const hosts = Array.from({ length: 300 }, () => {
+    const lease = pool.lease([{ ...A, weight: 9 }, B], [])!;
+    lease.release();
+    return lease.backend.host;
+  });
+  expect(hosts.filter((host) => host === "b")).toHaveLength(count);
+});
+
+test("IPv6 backends are listed, and invalid ones affect no others", () =>
+  inProgram(async (host) => {
+    const membership = await startMembership(host, productionOptions([]));
+    const own = () => [null, ...[{ host: "::1" }, { weight: 0.5 }].map((it) => ({ ...A, service: "web", ...it }))];
+    const directory = startDirectory(host, { membership, own });
+    expect(() => startDirectory(host, { membership, own })).toThrow("already has a directory");
+    startProxy(host, { port: 80, backends: () => [null, { host: "n1", port: Number.NaN }] });
+    await host.net.connect({ host: "n1", port: 80 }, () => ({ onData() {} }));
+    await host.timers.sleep(1_000_000);
+    expect(directory.backendsOf("web")).toMatchObject([{ host: "::1", port: 1, weight: 1 }]);
+    expect(membership.kv.read("vip/tcp/web.proxy:1").context.get("n1#1")).toBe(1);
+  }));
 
 test("an unreachable backend is the last resort", () => {
   const { pool, open } = makePool();

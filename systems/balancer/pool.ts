@@ -2,14 +2,14 @@
 import type { Address, Host } from "../../sim/host.ts";
 import { addressText } from "../kit/single-port.ts";
 import { admits, type Breaker, isTripped, onChosen, onFailure, onSuccess, SOUND } from "./breaker.ts";
-import { choose } from "./choice.ts";
+import { type Candidates, choose } from "./choice.ts";
 import { costQ8At, type Ewma, observeLatency, scoreOf } from "./ewma.ts";
 import { BALANCER_DEFAULTS } from "./options.ts";
 import type { ProxyOptions } from "./proxy-options.ts";
 
 /** A server to which the proxy can forward connections. */
 export type ProxyBackend = Address & {
-  /** Its relative share of the open connections, up to 65,535. With 0 it gets no new ones. Default: 1. */
+  /** Its relative share of the connections, up to 65,535. With 0 it gets no new ones. Default: 1. */
   readonly weight?: number;
   /** If false, it is chosen only when no reachable backend is left. Default: true. */
   readonly isReachable?: boolean;
@@ -29,10 +29,18 @@ export type Lease = {
   release(): void;
 };
 
-type History = { ewma: Ewma; breaker: Breaker; connections: number };
+/** `credit` is the number of turns that the weights owe the backend. */
+type History = { ewma: Ewma; breaker: Breaker; connections: number; credit: number };
 
 /** Connection times below 5 ms count as equal, or noise would outweigh the weights and the load. */
 const COST_Q8_MIN = 5_000 * 256;
+/** A backend loses its turn if it is this many times slower than the best, or has this many connections too many. */
+const SLOWNESS_MAX = 2;
+const EXCESS_MAX = 2;
+
+export function weightOf({ weight }: ProxyBackend): number {
+  return Number(weight ?? 1);
+}
 
 export class Pool {
   readonly #host: Host;
@@ -53,25 +61,50 @@ export class Pool {
   lease(backends: readonly ProxyBackend[], tried: readonly Address[]): Lease | null {
     this.#forgetAllBut(backends);
     const isTried = ({ host, port }: Address): boolean => tried.some((one) => one.host === host && one.port === port);
-    const candidates = backends.filter((backend) => (backend.weight ?? 1) > 0 && !isTried(backend));
+    const candidates = backends.filter((backend) => weightOf(backend) > 0 && !isTried(backend));
     const nowUs = this.#host.clock.monotonicUs();
-    const choice = choose(
-      {
-        count: candidates.length,
-        classOf: (index) => {
-          if (!admits(this.#historyOf(candidates[index]!).breaker, nowUs, this.#options)) return 2;
-          return candidates[index]!.isReachable === false ? 1 : 0;
-        },
-        scoreOf: (index) => {
-          const { ewma, connections } = this.#historyOf(candidates[index]!);
-          return scoreOf(Math.max(COST_Q8_MIN, costQ8At(ewma, nowUs, this.#options.decayUs)), connections);
-        },
-        weightOf: (index) => candidates[index]!.weight ?? 1,
+    const view: Candidates = {
+      count: candidates.length,
+      classOf: (index) => {
+        if (!admits(this.#historyOf(candidates[index]!).breaker, nowUs, this.#options)) return 2;
+        return candidates[index]!.isReachable === false ? 1 : 0;
       },
-      (bound) => this.#host.random.below(bound),
-      BALANCER_DEFAULTS,
-    );
+      scoreOf: (index) => {
+        const history = this.#historyOf(candidates[index]!);
+        return scoreOf(this.#costOf(history, nowUs), history.connections);
+      },
+      weightOf: (index) => weightOf(candidates[index]!),
+    };
+    if (candidates.some((backend) => weightOf(backend) !== view.weightOf(0)))
+      return this.#begin(this.#nextByWeight(candidates, view, nowUs), nowUs);
+    const choice = choose(view, (bound) => this.#host.random.below(bound), BALANCER_DEFAULTS);
     return choice === null ? null : this.#begin(candidates[choice.index]!, nowUs);
+  }
+
+  /**
+   * Smooth weighted round-robin in the best class. The better of two random candidates cannot follow weights: a heavy
+   * backend is drawn too rarely, and a light one never wins while both are idle.
+   */
+  #nextByWeight(candidates: readonly ProxyBackend[], view: Candidates, nowUs: number): ProxyBackend {
+    const bestClass = candidates.reduce((least, _, i) => Math.min(least, view.classOf(i)), 2);
+    const all = candidates.flatMap((backend, i) => {
+      const [history, weight] = [this.#historyOf(backend), weightOf(backend)];
+      this.#histories.set(addressText(backend), history);
+      return view.classOf(i) === bestClass ? [{ backend, history, weight, score: view.scoreOf(i) / weight }] : [];
+    });
+    const weights = all.reduce((sum, { weight }) => sum + weight, 0);
+    const open = all.reduce((sum, { history }) => sum + history.connections, 0);
+    for (const { history, weight } of all) history.credit += weight / weights;
+    const next = all.reduce((a, b) => (b.history.credit > a.history.credit ? b : a));
+    const best = all.reduce((a, b) => (b.score < a.score ? b : a));
+    next.history.credit -= 1;
+    const isSlow = this.#costOf(next.history, nowUs) > SLOWNESS_MAX * this.#costOf(best.history, nowUs);
+    const isBusy = next.history.connections >= (open * next.weight) / weights + EXCESS_MAX;
+    return (isSlow || isBusy ? best : next).backend;
+  }
+
+  #costOf({ ewma }: History, nowUs: number): number {
+    return Math.max(COST_Q8_MIN, costQ8At(ewma, nowUs, this.#options.decayUs));
   }
 
   #begin({ host, port }: Address, sinceUs: number): Lease {
@@ -108,7 +141,7 @@ export class Pool {
 
   #historyOf(backend: Address): History {
     const known = this.#histories.get(addressText(backend));
-    return known ?? { ewma: { costQ8: 0, stampUs: 0 }, breaker: SOUND, connections: 0 };
+    return known ?? { ewma: { costQ8: 0, stampUs: 0 }, breaker: SOUND, connections: 0, credit: 0 };
   }
 
   #forgetAllBut(backends: readonly Address[]): void {

@@ -1,4 +1,5 @@
 /** The parameters of the TCP proxy. */
+import { withOverrides } from "../kit/demands.ts";
 
 /** The limits and timeouts of the proxy. */
 export type ProxyOptions = {
@@ -33,7 +34,7 @@ export const PROXY_DEFAULTS: ProxyOptions = {
 
 /** Fills in the defaults. Throws RangeError for a value that is not a positive integer. */
 export function proxyOptions(overrides: Partial<ProxyOptions>): ProxyOptions {
-  const options = { ...PROXY_DEFAULTS, ...overrides };
+  const options = withOverrides(PROXY_DEFAULTS, overrides);
   for (const [name, value] of Object.entries(options)) {
     if (!Number.isSafeInteger(value) || value < 1)
       throw new RangeError(`proxy option ${name}: expected a positive integer, found ${value}`);

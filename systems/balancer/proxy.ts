@@ -2,15 +2,17 @@
  * A TCP proxy: accepts connections on one port and relays each to one of its backends. See docs/systems/balancer.md.
  */
 import type { Address, Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
-import { type BackendStatus, Pool, type ProxyBackend } from "./pool.ts";
+import { demandLike, mismatch } from "../kit/demands.ts";
+import { type BackendStatus, Pool, type ProxyBackend, weightOf } from "./pool.ts";
 import { type ProxyOptions, proxyOptions } from "./proxy-options.ts";
 import { Relay, type RelayParts } from "./relay.ts";
+import { usableOnly } from "./usable.ts";
 
 /** The argument of `startProxy`. */
 export type ProxyParts = {
   /** The port on which clients connect. */
   readonly port: number;
-  /** Called for each attempt to connect. A change does not affect open connections. */
+  /** Called for each attempt to connect. A change does not affect open connections. Invalid entries are logged. */
   readonly backends: () => readonly ProxyBackend[];
   /** Overrides `PROXY_DEFAULTS`. */
   readonly options?: Partial<ProxyOptions>;
@@ -33,6 +35,10 @@ export type TcpProxy = {
  * for an invalid option.
  */
 export function startProxy(host: Host, { port, backends, options: overrides = {} }: ProxyParts): TcpProxy {
+  demandLike("proxy", { port, backends }, { port: 0, backends: Function });
+  const usable = usableOnly<ProxyBackend>(host, (backend) =>
+    Number.isFinite(weightOf(backend)) ? null : mismatch("weight", "a finite number", backend.weight),
+  );
   const options = proxyOptions(overrides);
   const pool = new Pool(host, options);
   const relays = new Set<Relay>();
@@ -40,7 +46,7 @@ export function startProxy(host: Host, { port, backends, options: overrides = {}
   const parts: RelayParts = {
     host,
     options,
-    lease: (tried) => pool.lease(backends(), tried),
+    lease: (tried) => pool.lease(usable(backends()), tried),
     onDone: (relay) => {
       relays.delete(relay);
       if (relays.size === 0) for (const done of onEmpty.splice(0)) done();
@@ -64,6 +70,7 @@ export function startProxy(host: Host, { port, backends, options: overrides = {}
     drain: async (withinUs) => {
       listener.close();
       if (relays.size === 0) return;
+      demandLike("withinUs", withinUs, 0);
       const timer = host.timers.after(withinUs, () => {
         for (const relay of [...relays]) relay.abort();
       });

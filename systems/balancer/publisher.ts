@@ -42,7 +42,8 @@ export class Publisher {
     let wanted: readonly string[];
     try {
       wanted = entriesOf(this.#host.name, await this.#tasks.poll(), () => this.#host.mark("balancer.bad-label"));
-    } catch {
+    } catch (error) {
+      if (this.#failures === 0) this.#host.log(`The backends of this node could not be listed: ${String(error)}`);
       this.#host.mark("balancer.poll-failed");
       return false;
     }

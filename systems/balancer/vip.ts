@@ -76,7 +76,10 @@ export function backendText(backend: Backend): string {
 
 /** Null for anything that backendText does not write. */
 export function readBackend(text: string): Backend | null {
-  const match = /^([^/:*]+)\/([^/:*]+):(0|[1-9]\d{0,4})\*(0|[1-9]\d{0,4})$/.exec(text);
+  const match =
+    /^([^/:*]+)\/([^/:*]+|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:.]*(?:%[\w.-]+)?):(0|[1-9]\d{0,4})\*(0|[1-9]\d{0,4})$/.exec(
+      text,
+    );
   if (match === null) return null;
   const backend = { agent: match[1]!, address: match[2]!, port: Number(match[3]), weight: Number(match[4]) };
   return backend.port > PORT_MAX || backend.weight > WEIGHT_MAX ? null : backend;

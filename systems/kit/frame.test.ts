@@ -1,6 +1,6 @@
 /** Frames against what a power loss leaves of them, and against streams that are cut anywhere. */
 import fc from "fast-check";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { DecodeError } from "./decode-error.ts";
 import { frame, readFrames, STREAM_FRAME_BYTES_MAX, StreamFrames, streamFrame } from "./frame.ts";
 
@@ -37,4 +37,13 @@ it("a length beyond the limit is refused before anything is kept for it", () => 
   const bytes = new Uint8Array(4);
   new DataView(bytes.buffer).setUint32(0, STREAM_FRAME_BYTES_MAX + 1);
   expect(() => new StreamFrames().push(bytes)).toThrow(DecodeError);
+});
+
+it("the parts of a large frame are joined once", () => {
+  const [stream, reader] = [streamFrame(new Uint8Array(100_000)), new StreamFrames()];
+  const set = vi.spyOn(Uint8Array.prototype, "set");
+  for (let at = 0; at < stream.length; at += 1_000) reader.push(stream.subarray(at, at + 1_000));
+  const copied = set.mock.calls.reduce((sum, [part]) => sum + part.length, 0);
+  set.mockRestore();
+  expect(copied).toBe(stream.length);
 });

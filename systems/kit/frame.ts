@@ -50,7 +50,9 @@ export function streamFrame(payload: Uint8Array): Uint8Array {
 /** Cuts what comes on a connection into the payloads of its frames. */
 export class StreamFrames {
   readonly #bytesMax: number;
-  #pending: Uint8Array = new Uint8Array(0);
+  /** The parts of an unfinished frame. They are joined only when its length, or its end, has arrived. */
+  #pending: Uint8Array[] = [];
+  #missingBytes = 0;
 
   constructor(bytesMax: number = STREAM_FRAME_BYTES_MAX) {
     this.#bytesMax = bytesMax;
@@ -60,7 +62,12 @@ export class StreamFrames {
    * Takes the next bytes; returns the payloads that are complete now. Throws DecodeError for a length beyond the limit.
    */
   push(bytes: Uint8Array): readonly Uint8Array[] {
-    const all = this.#pending.length === 0 ? bytes : concatenate([this.#pending, bytes]);
+    if (bytes.length < this.#missingBytes) {
+      this.#missingBytes -= bytes.length;
+      this.#pending.push(new Uint8Array(bytes));
+      return [];
+    }
+    const all = this.#pending.length === 0 ? bytes : concatenate([...this.#pending.splice(0), bytes]);
     const payloads: Uint8Array[] = [];
     let at = 0;
     while (all.length - at >= LENGTH_BYTES) {
@@ -70,7 +77,9 @@ export class StreamFrames {
       payloads.push(all.slice(at + LENGTH_BYTES, at + LENGTH_BYTES + length));
       at += LENGTH_BYTES + length;
     }
-    if (at < all.length || this.#pending.length > 0) this.#pending = all.slice(at);
+    const left = all.length - at;
+    if (left > 0) this.#pending.push(new Uint8Array(all.subarray(at)));
+    this.#missingBytes = left < LENGTH_BYTES ? 0 : LENGTH_BYTES + getU32(all, at) - left;
     return payloads;
   }
 }

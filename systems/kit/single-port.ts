@@ -8,6 +8,7 @@
 import { type Address, type Codec, type DatagramOptions, type Host, type Net, NetError } from "../../sim/host.ts";
 import { ByteWriter } from "./bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "./checksum.ts";
+import { demand, demandLike } from "./demands.ts";
 
 export type SinglePortOptions = {
   /** The real port. */
@@ -43,6 +44,8 @@ export function addressText({ host, port }: Address): string {
  * need no table of names. Its connections, disk and clocks are unchanged.
  */
 export function onSinglePort(host: Host, { port, name, cluster }: SinglePortOptions): Host {
+  demandLike("options", { port, name, cluster }, { port: 0, name: "", cluster: "" });
+  demand(readAddress(name) !== null, "options.name", "a host name or IPv4 address, a colon and a port", name);
   const ports = new Map<number, DatagramOptions<unknown>>();
   const socket = host.net.open({
     port,

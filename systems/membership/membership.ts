@@ -110,7 +110,7 @@ export type MulticastMessage = {
 export type Multicast = {
   /**
    * Sends to every reachable node that has a subscriber of the topic; the origin's own subscribers are not called.
-   * Returns the id.
+   * The payload is copied. Returns the id. The map uses the topic "kv".
    */
   send(topic: string, payload: Uint8Array): string;
   /**
@@ -144,7 +144,7 @@ export type KvValue = {
   readonly registers: ReadonlyMap<string, readonly string[]>;
   /** Flags for which an enable wins over a concurrent disable. */
   readonly flags: ReadonlyMap<string, boolean>;
-  /** The sum of each counter's increments. */
+  /** The sum of each counter's increments, which is exact up to 2^53. */
   readonly counters: ReadonlyMap<string, number>;
 };
 
@@ -170,7 +170,8 @@ export type MembershipKv = {
   /**
    * Changes the fields of one key as one transaction. With a context it happens only if the key is still as it was read
    * (an empty context: only if it does not exist). Resolves once the change is durable at this node; the other nodes
-   * follow. Rejects with CrdtError, and changes nothing, when an amount is not an integer.
+   * follow. Rejects with CrdtError, and changes nothing, for an argument of a wrong type, such as a member that is no
+   * string or an amount that is no integer.
    */
   requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult>;
   /**

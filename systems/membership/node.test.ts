@@ -2,7 +2,13 @@
 import { describe, expect, it } from "vitest";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
+import { Clock } from "../crdt/causal/clock.ts";
+import { Journal } from "../kit/journal.ts";
+import { inProgram } from "../kit/program.fixture.ts";
 import { namesUpTo } from "./fake-overlay.fixture.ts";
+import { FILE_KIND, labelled } from "./files.ts";
+import { makeEntry } from "./kv/entry.ts";
+import { kvMap } from "./kv/value.ts";
 import type { Membership } from "./membership.ts";
 import { startMembership } from "./node.ts";
 import { membershipOptions } from "./options.ts";
@@ -93,3 +99,31 @@ describe("membership", () => {
     });
   });
 });
+
+const ALONE = membershipOptions({ contacts: [], kv: { topic: undefined } });
+
+it.each([
+  ["member:", ({ kv }) => kv.requestOp("k", null, [{ kind: "add", field: "f", members: [80, 443] }])],
+  ["members:", ({ kv }) => kv.requestOp("k", null, [{ kind: "add", field: "f", members: "ab" }])],
+  ["value:", ({ kv }) => kv.requestOp("k", null, [{ kind: "assign", field: "f", value: {} }])],
+  ["key:", ({ kv }) => kv.requestOp(1, null, [])],
+  ["payload:", async ({ multicast }) => multicast.send("t", "text")],
+  ["contacts:", (_, host) => startMembership(host, membershipOptions({ contacts: "n1" }))],
+  ["folder:", (_, host) => startMembership(host, ALONE)],
+])("refuses a wrong %s and changes nothing", (what, call) =>
+  inProgram(async (host) => {
+    const node = await startMembership(host, ALONE);
+    expect(await call(node, host).catch(String)).toContain(`${what} expected`);
+    expect(node.kv.keys()).toEqual([]);
+  }),
+);
+
+it("reads a stored value that cannot be decoded as empty, and replaces it", () =>
+  inProgram(async (host) => {
+    const { bytes } = makeEntry("k", Clock.of([{ actor: "old", counter: 1 }]), kvMap.create());
+    const snapshot = () => [labelled(FILE_KIND.kv, bytes.slice(0, -1))];
+    await Journal.open(host, { folder: ALONE.kv.folder, name: "kv", bytesMax: 1, absorb: () => true, snapshot });
+    const { kv } = await startMembership(host, ALONE);
+    await kv.requestOp("k", kv.read("k").context, [{ kind: "enable", field: "on" }]);
+    expect(kv.read("k").value.flags.get("on")).toBe(true);
+  }));

@@ -1,22 +1,24 @@
 /** A node with all layers of membership, one above the other. */
 import type { Host } from "../../sim/host.ts";
+import { withFolders } from "../kit/demands.ts";
 import { orExit } from "../kit/files.ts";
 import { startGm } from "./gm/gm.ts";
 import { startProbe } from "./gm/probe.ts";
 import { startKv } from "./kv/kv.ts";
 import type { Membership } from "./membership.ts";
 import { startMulticast } from "./multicast/multicast.ts";
-import type { MembershipOptions } from "./options.ts";
+import { checkedOptions, type MembershipOptions } from "./options.ts";
 import { startOverlay } from "./overlay/start.ts";
 import { startRoutes } from "./route/routes.ts";
 
 /**
  * Starts all layers on the datagram ports 7100 to 7105, and resolves when they run. The node then joins the cluster
- * through its contacts, the views on its disk, or a node that asks it. A disk that fails ends the process. Throws
- * RangeError for invalid options.
+ * through its contacts, the views on its disk, or a node that asks it. A disk that fails ends the process. Rejects
+ * with RangeError for invalid options, and for a folder that is in use.
  */
-export function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
-  return orExit(host, () => startLayers(host, options));
+export async function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
+  const checked = checkedOptions(options);
+  return await withFolders(host, checked.folders, () => orExit(host, () => startLayers(host, checked.options)));
 }
 
 async function startLayers(host: Host, options: MembershipOptions): Promise<Membership> {

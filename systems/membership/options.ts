@@ -1,5 +1,6 @@
 /** All parameters of membership: one record for each layer, lashup's values where it has them. */
-import { DETECTOR_DEFAULTS, type DetectorOptions } from "./detector/options.ts";
+import { demand, demandLike, withOverrides } from "../kit/demands.ts";
+import { DETECTOR_DEFAULTS, type DetectorOptions, SWIM_DEFAULTS } from "./detector/options.ts";
 import { GM_DEFAULTS, type GmOptions } from "./gm/options.ts";
 import { PROBE_DEFAULTS, type ProbeOptions } from "./gm/probe.ts";
 import { KV_DEFAULTS, type KvOptions } from "./kv/options.ts";
@@ -31,12 +32,36 @@ export type MembershipOverrides = {
 export function membershipOptions(overrides: MembershipOverrides): MembershipOptions {
   const { contacts } = overrides;
   return {
-    overlay: { ...OVERLAY_DEFAULTS, contacts, ...overrides.overlay },
+    overlay: withOverrides({ ...OVERLAY_DEFAULTS, contacts }, overrides.overlay),
     detector: overrides.detector ?? DETECTOR_DEFAULTS,
-    gm: { ...GM_DEFAULTS, ...overrides.gm },
-    probe: { ...PROBE_DEFAULTS, contacts, ...overrides.probe },
-    routes: { ...ROUTE_DEFAULTS, ...overrides.routes },
-    multicast: { ...MULTICAST_DEFAULTS, ...overrides.multicast },
-    kv: { ...KV_DEFAULTS, ...overrides.kv },
+    gm: withOverrides(GM_DEFAULTS, overrides.gm),
+    probe: withOverrides({ ...PROBE_DEFAULTS, contacts }, overrides.probe),
+    routes: withOverrides(ROUTE_DEFAULTS, overrides.routes),
+    multicast: withOverrides(MULTICAST_DEFAULTS, overrides.multicast),
+    kv: withOverrides(KV_DEFAULTS, overrides.kv),
   };
+}
+
+/** With 0 for one of these, a timer would fire forever in one instant, or a layer would pass nothing on. */
+const POSITIVE = /^(port|ttl|replication|(round|refresh|keep|\w+Every)Us|(pending|page(Keys|Tries)|\w+PerMessage)Max)$/;
+
+/** Returns a copy that the caller cannot change, and the folders in it. Throws RangeError for an invalid option. */
+export function checkedOptions(given: MembershipOptions): { options: MembershipOptions; folders: string[] } {
+  const swim = { kind: "swim", swim: SWIM_DEFAULTS } as const;
+  const sample = membershipOptions({ contacts: [""], ...(given?.detector?.kind !== "ping" && { detector: swim }) });
+  demandLike("options", given, sample);
+  const options = structuredClone(given);
+  const { detector } = options;
+  const layers = { ...options, detector: detector.kind === "ping" ? detector.ping : detector.swim };
+  const folders: string[] = [];
+  for (const layer of Object.keys(sample) as (keyof MembershipOptions)[])
+    for (const [name, value] of Object.entries(layers[layer])) {
+      const what = `options.${layer}.${name}`;
+      if (name === "folder") folders.push(value as string);
+      // Those two are ages and not delays, so they may be Infinity.
+      if (/(?<!trimAfter|forget)Us(Min|Max)?$/.test(name))
+        demand(Number.isSafeInteger(value), what, "whole microseconds", value);
+      if (POSITIVE.test(name)) demand((value as number) >= 1, what, "a number from 1", value);
+    }
+  return { options, folders };
 }

@@ -21,6 +21,12 @@ export function productionOptions(contacts: readonly string[]): MembershipOption
     // 25 records fit a datagram, even with the longest DNS names.
     gm: { updateUs: 250 * MS, resyncUs: 2 * SECOND, recordsPerMessageMax: 25 },
     probe: { probeUsMin: SECOND, sweepUs: 10 * SECOND },
-    kv: { rejectBytes: 1 << 20, pendingMax: 1_024, entropyStartUs: 250 * MS, entropyEveryUs: 5 * SECOND },
+    kv: {
+      rejectBytes: 1 << 20,
+      pendingMax: 1_024,
+      entropyStartUs: 250 * MS,
+      entropyEveryUs: 5 * SECOND,
+      pageConfirmUs: 5 * MS,
+    },
   });
 }

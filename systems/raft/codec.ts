@@ -12,7 +12,7 @@ import type { Entry, Envelope, Message } from "./message.ts";
 const VERSION = 2;
 /** The checksum, the version and the cluster. */
 const ENVELOPE_BYTES = 9;
-const ENTRY_HEADER_BYTES = 20;
+export const ENTRY_HEADER_BYTES = 20;
 const CONFIGURATION_FLAG = 0x8000_0000;
 
 /**

@@ -9,7 +9,7 @@ import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts"
 import { DecodeError } from "../kit/decode-error.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import { raftCodec } from "./codec.ts";
-import type { NodeId } from "./message.ts";
+import type { Message, NodeId } from "./message.ts";
 import { receive, type Transport, type TransportInit } from "./transport.ts";
 
 const CONNECT_TIMEOUT_US = 200_000;
@@ -38,7 +38,8 @@ export function connectionTransport(init: TransportInit): Transport {
   return {
     // Somebody who is no member may have asked, and gets an answer: it may know of a change that this node has not
     // heard of.
-    send: (message) => peerOf(message.to)?.send(streamFrame(raftCodec.encode({ cluster: init.cluster, message }))),
+    send: (message) => peerOf(message.to)?.send(message),
+    isBlocked: (to) => peers.get(to)?.isBlocked === true,
     setPeers: (ids) => {
       for (const [id, peer] of peers) {
         if (ids.includes(id)) continue;
@@ -88,9 +89,13 @@ class Peer {
     this.#address = address;
   }
 
-  send(bytes: Uint8Array): void {
+  get isBlocked(): boolean {
+    return !this.#isWritable;
+  }
+
+  send(message: Message): void {
     if (this.#connection === null || !this.#isWritable) return;
-    this.#isWritable = this.#connection.write(bytes);
+    this.#isWritable = this.#connection.write(streamFrame(raftCodec.encode({ cluster: this.#init.cluster, message })));
   }
 
   connect(): void {

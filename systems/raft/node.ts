@@ -35,6 +35,7 @@ import { checkRaftOptions, commandBytesMax, type RaftOptions, withDriftOf } from
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { Donor } from "./repair.ts";
+import { UnstorableStateError } from "./state-machine.ts";
 import { type RaftStep, type StepListener, stepOfMessage, stepRecord } from "./step.ts";
 import type { OpenedStorage, Storage } from "./storage.ts";
 import { isDurable, positionOf } from "./stored-state.ts";
@@ -68,7 +69,7 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
 
 /** Of the entries since the previous snapshot, the share that a large log keeps for followers that lag. */
 const KEPT_SHARE = 0.5;
-/** After a snapshot that did not fit on the disk. */
+/** After a snapshot that did not fit on the disk, or could not be encoded. */
 const SNAPSHOT_PAUSE_US = 10_000_000;
 
 /** `configuration` is that of the snapshot, from which the state machine is restored; null without one. */
@@ -108,7 +109,7 @@ export class RaftNode {
   #requestedIndex = 0;
   /** The applier's count at the latest snapshot. */
   #snapshotBytes = 0;
-  /** No snapshot is taken before this time; 0 unless the last one did not fit. */
+  /** No snapshot is taken before this time; 0 unless the last one was postponed. */
   #snapshotFromUs = 0;
   /** A received snapshot on its way to the disk. */
   #install: Snapshot | null = null;
@@ -201,6 +202,10 @@ export class RaftNode {
   /** 0 when unknown. */
   get leader(): NodeId {
     return this.#core.leader;
+  }
+  /** A forwarded command would be dropped now. */
+  get isLeaderBlocked(): boolean {
+    return this.#transport.isBlocked?.(this.#core.leader) === true;
   }
   get term(): number {
     return this.#core.term;
@@ -534,7 +539,9 @@ export class RaftNode {
       await this.#host.timers.sleep(0);
       if (!this.#isSnapshotDue()) return;
     }
-    const taken = this.#applier.snapshot(this.#core);
+    const taken = this.#trySnapshot();
+    // The flush must not go on in the microtasks of a synchronous handler.
+    if (taken === null) return await this.#host.timers.sleep(0);
     // Only a promise is awaited: this may be the beginning of a synchronous handler's flush.
     const snapshot = taken instanceof Promise ? await taken.finally(this.#resume) : taken;
     const { index } = snapshot;
@@ -564,6 +571,19 @@ export class RaftNode {
       this.#core.snapshotTaken(snapshot, compactTo);
       return { kind: "snapshot-taken" };
     });
+  }
+
+  /** Null if it is postponed. A crash instead would repeat on every member, and at every boot. */
+  #trySnapshot(): Snapshot | Promise<Snapshot> | null {
+    try {
+      return this.#applier.snapshot(this.#core);
+    } catch (error) {
+      if (!(error instanceof UnstorableStateError)) throw error;
+      this.#host.mark("raft.state-unstorable");
+      this.#host.log(`The snapshot is postponed, and the log grows until the state can be stored. ${error.message}`);
+      this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
+      return null;
+    }
   }
 
   /** The log behind a snapshot at `index` is kept after this entry. */

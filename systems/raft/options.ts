@@ -1,6 +1,7 @@
 /** Settings of a Raft group, shared by all of its nodes. */
 import { DATAGRAM_BYTES_MAX } from "../../sim/host.ts";
 import { STREAM_FRAME_BYTES_MAX } from "../kit/frame.ts";
+import { ENTRY_HEADER_BYTES } from "./codec.ts";
 
 /** The timers, limits and optional features of the protocol. "Thesis" is Ongaro's dissertation on Raft. */
 export type RaftOptions = {
@@ -45,7 +46,7 @@ export type RaftOptions = {
   readonly snapshotThresholdEntries: number;
   /** Entries kept in memory behind a snapshot, for followers that lag a little. */
   readonly snapshotKeepEntries: number;
-  /** A snapshot is also taken after this many bytes of commands, and keeps at most half of them. Absent: no limit. */
+  /** A snapshot is also taken after this many bytes of commands, and keeps at most half of them. */
   readonly snapshotThresholdBytes?: number;
   /** The entries that are kept behind a snapshot hold at most this many bytes, instead of that half. */
   readonly snapshotKeepBytes?: number;
@@ -56,13 +57,13 @@ export type RaftOptions = {
   readonly catchUpEntriesMax?: number;
   /** Such a leader also starts that file for a follower that merely lags, and so spares it a snapshot. Default false. */
   readonly hasEagerBacklog?: boolean;
-  /** `snapshotThresholdBytes` grows to the size of the latest snapshot, so a large state is written rarely. Default false. */
+  /** `snapshotThresholdBytes` grows to the size of the latest snapshot, so a large state is written rarely. */
   readonly hasGrowingSnapshotThreshold?: boolean;
   /** A group's only voter stands for election as soon as it boots. Default false. */
   readonly hasInstantElection?: boolean;
   /** The first election timeout of this boot, for the one founder that should lead a new group. Default: drawn. */
   readonly firstElectionUs?: number;
-  /** A leader notifies followers of a commit at once, instead of with its next append or heartbeat. Default false. */
+  /** A leader notifies followers of a commit at once, instead of with its next append or heartbeat. */
   readonly hasCommitNotices?: boolean;
   /** A segment of the write-ahead log is closed once it is this long. */
   readonly segmentBytes: number;
@@ -101,6 +102,14 @@ const HEADER_BYTES_MAX = 128;
 /** The largest command that fits in one message. A larger one in the log could never be replicated. */
 export function commandBytesMax({ transport }: Pick<RaftOptions, "transport">): number {
   return (transport === "datagrams" ? DATAGRAM_BYTES_MAX : STREAM_FRAME_BYTES_MAX) - HEADER_BYTES_MAX;
+}
+
+/** Lowers the limits of batches and chunks to what one message holds. A larger message would never arrive. */
+export function fittedToTransport(options: RaftOptions): RaftOptions {
+  const bytesMax = commandBytesMax(options);
+  const batchEntriesMax = Math.min(options.batchEntriesMax, 0xffff, Math.floor(bytesMax / 2 / ENTRY_HEADER_BYTES));
+  const batchBytesMax = Math.min(options.batchBytesMax, bytesMax - batchEntriesMax * ENTRY_HEADER_BYTES);
+  return { ...options, batchEntriesMax, batchBytesMax, chunkBytes: Math.min(options.chunkBytes, bytesMax) };
 }
 
 /**

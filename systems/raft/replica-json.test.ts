@@ -61,3 +61,8 @@ test("a state of plain JSON data is stored as its JSON, as earlier versions stor
   expect(new TextDecoder().decode(codec.encode(JSON.parse(text)))).toBe(text);
   expect(codec.decode(new TextEncoder().encode(text))).toEqual(JSON.parse(text));
 });
+
+test.each([[Number.NaN], [Object.create({ x: 1 })], [Object.assign([], { "-1": 1 })], [{ toJSON: () => 1 }]])(
+  "a state with %o is refused with its path",
+  (value) => expect(() => codec.encode({ a: { z: [1] }, b: [{}, { value }] })).toThrow('at "b.1.value"'),
+);

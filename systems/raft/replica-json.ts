@@ -20,15 +20,35 @@ export function toJson(value: unknown): string {
   return stringify(value, (converted) => converted);
 }
 
-function stringify(value: unknown, replace: (converted: unknown) => unknown): string {
+function stringify(value: unknown, replace: (converted: unknown) => unknown, isState = false): string {
+  /** The objects from the root to the present value, and the key that is being written in each. */
+  const [holders, keys]: [Holder[], string[]] = [[], []];
   return JSON.stringify(value, function (this: Holder, key, converted: unknown) {
     const given = this[key];
-    if (!survives(given, Array.isArray(this))) {
-      const what = typeof given === "object" ? `a ${given?.constructor?.name}` : String(given);
-      throw new TypeError(`Commands and states must be JSON data, but one holds ${what}.`);
-    }
-    return replace(converted);
+    const known = holders.lastIndexOf(this);
+    const depth = known < 0 ? holders.length : known;
+    holders.length = depth + 1;
+    holders[depth] = this;
+    keys[depth] = key;
+    if (survives(given, Array.isArray(this)) && (!isState || isWhole(given, converted))) return replace(converted);
+    const path = JSON.stringify(keys.slice(1, depth + 1).join("."));
+    throw new TypeError(`Commands and states must be JSON data, but one holds ${describe(given)} at ${path}.`);
   });
+}
+
+/** False if JSON leaves out a part, as after `list[-1] = x`. All members lose that of a command, but not of a state. */
+function isWhole(given: unknown, converted: unknown): boolean {
+  if (typeof given !== "object" || given === null) return true;
+  if (given !== converted || Object.keys(Object.getPrototypeOf(given) ?? {}).length > 0) return false;
+  return !Array.isArray(given) || Object.keys(given).length <= given.length;
+}
+
+function describe(value: unknown): string {
+  if (typeof value === "number" || value === undefined) return String(value);
+  const name = value?.constructor?.name ?? "Object";
+  return name === "Object" || name === "Array"
+    ? `an ${name} with a changed __proto__ or extra properties`
+    : `a ${name}`;
 }
 
 function survives(value: unknown, isInArray: boolean): boolean {
@@ -52,7 +72,7 @@ function writeState(state: unknown): string {
   const repairs: Repair[] = [];
   const places = new Map<object, number>();
   let count = 0;
-  const json = stringify(state, (value) => {
+  const replace = (value: unknown): unknown => {
     const at = count++;
     if (value === undefined || Object.is(value, -0)) {
       repairs.push([at, value === undefined ? "undefined" : "-0"]);
@@ -67,7 +87,8 @@ function writeState(state: unknown): string {
     places.set(value, at);
     if (Object.getPrototypeOf(value) === null) repairs.push([at, "no-prototype"]);
     return value;
-  });
+  };
+  const json = stringify(state, replace, true);
   return repairs.length === 0 ? json : `${FORMAT_2}${JSON.stringify(repairs)}\n${json}`;
 }
 

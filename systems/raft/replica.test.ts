@@ -5,6 +5,7 @@
 import { expect, test } from "vitest";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
+import { inProgram } from "../kit/program.fixture.ts";
 import { commandBytesMax, RAFT_DEFAULTS } from "./options.ts";
 import { type Replica, type ReplicaOptions, startReplica } from "./replica.ts";
 import { toJson } from "./replica-json.ts";
@@ -19,12 +20,14 @@ type Group = {
 const MEMBERS = ["n1", "n2", "n3"];
 
 function withGroup(raft: ReplicaOptions<never, never, never>["raft"], body: (group: Group) => Promise<void>) {
-  return withNodeEngine({}, async (engine) => {
+  return withNodeEngine({ isCheckingClaims: true }, async (engine) => {
     const control = new Control({ seed: "replica", engine });
     control.network.limitDatagrams(({ sizeBytes }) => expect.fail(`a datagram of ${sizeBytes} bytes`));
     const logs = new Map<string, Log>();
     const apply = (lines: string[], line: string): number => {
       if (line === "") throw new Error("empty line");
+      if (line === "NaN") return lines.push(Number.NaN as never);
+      if (line === "clear") return lines.splice(0).length;
       return lines.push(line.slice(0, 5));
     };
     for (const name of MEMBERS) {
@@ -81,3 +84,57 @@ test("a command for a leader that is cut off takes effect once under the next; t
 test.each([new Map(), { at: new Date(0) }, [Number.NaN], [undefined], { big: 1n }])("%o is not JSON data", (value) => {
   expect(() => toJson({ value })).toThrow("must be JSON data");
 });
+
+test("a state that cannot be stored postpones snapshots, also after a restart, until it is repaired", () =>
+  withGroup({ snapshotThresholdEntries: 2 }, async ({ control, on }) => {
+    for (const line of ["NaN", "a", "b"]) await on("n1", (log) => log.submit(line));
+    for (const name of MEMBERS) control.kill(name);
+    for (const name of MEMBERS) control.boot(name);
+    await control.run(control.nowUs + 2_000_000);
+    expect(await on("n2", (log) => log.submit("clear"))).toBe(3);
+    expect(control.world.properties.marks.has("raft.snapshot-taken")).toBe(false);
+    await control.run(control.nowUs + 11_000_000);
+    expect(control.world.properties.marks.get("raft.snapshot-taken")).toBe(3);
+  }));
+
+test("a follower waits for no heartbeat, and forwards each large command once", () =>
+  withGroup({}, async ({ control, on }) => {
+    const follower = (await on("n1", (log) => log.leader())) === "n1" ? "n2" : "n1";
+    const startUs = control.nowUs;
+    const endUs = await on(follower, async (log) => {
+      for (let i = 0; i < 10; i++) await log.submit("a");
+      return control.nowUs;
+    });
+    expect(endUs).toBeLessThan(startUs + 200_000);
+    let forwards = 0;
+    control.world.onObservation(
+      "raft.turn",
+      (_host, _boot, { input }) => (forwards += Number(input.kind === "submit")),
+    );
+    const lines = Array.from({ length: 8 }, () => "x".repeat(500_000));
+    expect(await on(follower, (log) => Promise.all(lines.map(log.submit)))).toHaveLength(8);
+    expect(forwards).toBe(8);
+  }));
+
+const ALONE = { members: ["n1"], port: 1, initial: () => ({}), apply: () => null, raft: { heartbeatUs: undefined } };
+
+test("large commands bring on a snapshot", () =>
+  inProgram(async (host, control) => {
+    const replica = await startReplica(host, ALONE);
+    for (let i = 0; i < 18; i++) await replica.submit("x".repeat(1_000_000));
+    expect(control.world.properties.marks.get("raft.snapshot-taken")).toBe(1);
+  }));
+
+test.each([
+  [{ members: "n1" }, "members: expected an array"],
+  [{ apply: async () => 1 }, "synchronous"],
+  [{ initial: () => 0 }, "an object that apply can change"],
+  [{ stateCodec: { encode: JSON.stringify, decode: JSON.parse } }, "Uint8Array"],
+  [{ raft: { transport: "udp" } }, "raft.transport"],
+  [{ port: 2 }, "not yet in use"],
+])("a second replica with %o is refused", (change, message) =>
+  inProgram(async (host) => {
+    await startReplica(host, ALONE);
+    expect(await startReplica(host, { ...ALONE, ...change }).catch(String)).toContain(message);
+  }),
+);

@@ -7,9 +7,12 @@
  */
 import type { Host } from "../../sim/host.ts";
 import { concatenate } from "../kit/bytes.ts";
+import { copyOfBytes, demand, demandLike, isPort, withFolders, withOverrides } from "../kit/demands.ts";
+import type { RaftNodeInit } from "./boot.ts";
 import { type RaftNode, startRaftNode } from "./node.ts";
-import { commandBytesMax, RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
+import { commandBytesMax, fittedToTransport, RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
 import { jsonState, type StateCodec, toJson } from "./replica-json.ts";
+import { UnstorableStateError } from "./state-machine.ts";
 
 /** The options of `startReplica`. */
 export type ReplicaOptions<State, Command, Result> = {
@@ -75,6 +78,9 @@ export const REPLICA_DEFAULTS: RaftOptions = {
   electionTimeoutUsMax: 800_000,
   snapshotThresholdEntries: 10_000,
   snapshotKeepEntries: 1_000,
+  snapshotThresholdBytes: 16_777_216,
+  hasGrowingSnapshotThreshold: true,
+  hasCommitNotices: true,
   segmentBytes: 4_194_304,
 };
 
@@ -87,8 +93,15 @@ type Call = {
   readonly reject: (error: unknown) => void;
   /** The term of the attempt that is under way; 0 if there is none. */
   term: number;
+  /** When the command was last forwarded, and how long to wait before repeating that in the same term. */
+  sentUs: number;
+  pauseUs: number;
 };
 
+/** A larger command can take several heartbeats to commit, and each copy of it delays that further. */
+const SMALL_COMMAND_BYTES = 65_536;
+/** How often in a heartbeat interval the calls are tried while the connection to the leader is full. */
+const BLOCKED_TICKS = 10;
 const CALLS_MAX = 4_096;
 /** The number of a call is its boot and a counter, in the 48 bits of a forwarded command's context. */
 const CALLS_PER_BOOT = 0x1_0000_0000;
@@ -99,20 +112,29 @@ export async function startReplica<State, Command, Result>(
   host: Host,
   options: ReplicaOptions<State, Command, Result>,
 ): Promise<Replica<State, Command, Result>> {
-  const { members, port, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
-  const raft = { ...REPLICA_DEFAULTS, ...options.raft };
+  demandLike("options", options, { members: [""], initial: Function, apply: Function });
+  const { port, apply, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
+  const given = withOverrides(REPLICA_DEFAULTS, options.raft);
+  demandLike("options", { stateCodec, raft: given }, { stateCodec: jsonState(), raft: REPLICA_DEFAULTS });
+  const raft = fittedToTransport(given);
+  const { cluster, transport } = raft;
+  demand(cluster <= 0xffff_ffff, "raft.cluster", "an integer below 2^32", cluster);
+  demand(/^(datagrams|connections)$/.test(transport), "raft.transport", '"datagrams" or "connections"', transport);
+  demand(isPort(port), "options.port", "an integer from 1 to 65535", port);
+  demand(apply.constructor.name === "Function", "options.apply", "a synchronous function", apply);
+  const members = [...options.members];
   const id = members.indexOf(host.name) + 1;
   if (id === 0 || new Set(members).size < members.length)
     throw new RangeError(`The members must be distinct and include this host, ${host.name}: ${members.join(", ")}.`);
   if (!Number.isSafeInteger(timeoutUs) || timeoutUs < 1)
     throw new RangeError(`timeoutUs is ${timeoutUs}: it has to be an integer from 1.`);
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+  const encode = (value: State): Uint8Array => copyOfBytes("the result of stateCodec.encode", stateCodec.encode(value));
+  const first = options.initial();
+  demand(typeof first === "object", "the result of options.initial", "an object that apply can change", first);
   // Through the codec, so that a state that cannot be stored fails at the first boot and not at the first snapshot.
   // As plain JSON by default, in which an object that `initial` uses twice becomes two.
-  let state: State =
-    options.stateCodec === undefined
-      ? JSON.parse(toJson(options.initial()))
-      : stateCodec.decode(stateCodec.encode(options.initial()));
+  let state: State = options.stateCodec === undefined ? JSON.parse(toJson(first)) : stateCodec.decode(encode(first));
   const calls = new Map<number, Call>();
   let nextNumber = (host.boot.incarnation % BOOTS_MAX) * CALLS_PER_BOOT;
   let isTicking = false;
@@ -138,7 +160,7 @@ export async function startReplica<State, Command, Result>(
     else fail(number, new ReplicaError("indeterminate", "The command may or may not take effect."));
   };
 
-  const node = await startRaftNode(host, {
+  const init: RaftNodeInit = {
     id,
     members: members.map((name, i) => ({ id: i + 1, address: { host: name, port } })),
     options: raft,
@@ -155,14 +177,24 @@ export async function startReplica<State, Command, Result>(
         }
         return 0;
       },
-      snapshot: () => [stateCodec.encode(state)],
+      snapshot: () => {
+        try {
+          const bytes = encode(state);
+          // A snapshot replaces the log, so one that the codec cannot read would stop every later boot.
+          options.stateCodec?.decode(bytes.slice());
+          return [bytes];
+        } catch (error) {
+          throw new UnstorableStateError(String(error));
+        }
+      },
       restore: (chunks) => {
         state = stateCodec.decode(concatenate(chunks));
         // The snapshot may include commands that are under way.
         for (const [number, call] of calls) if (call.data !== null && call.term !== 0) giveUp(number, call);
       },
     },
-  });
+  };
+  const node = await withFolders(host, [folder], () => startRaftNode(host, init));
 
   const attempt = (member: RaftNode, number: number, call: Call): void => {
     const { data, query } = call;
@@ -178,15 +210,21 @@ export async function startReplica<State, Command, Result>(
       });
     } else if (member.isLeader) {
       if (call.term === 0 && member.propose(data) !== 0) call.term = term;
-    } else if (call.term === 0 || call.term === term) {
-      call.term = term;
-      member.forward(data, number);
-    }
+    } else if (!member.isLeaderBlocked) forward(member, number, call, data);
+  };
+  const forward = (member: RaftNode, number: number, call: Call, data: Uint8Array): void => {
+    const nowUs = host.clock.monotonicUs();
+    if (call.term !== 0 && (call.term !== member.term || nowUs < call.sentUs + call.pauseUs)) return;
+    const isSmall = data.length <= SMALL_COMMAND_BYTES;
+    call.pauseUs = isSmall ? raft.heartbeatUs : Math.max(raft.electionTimeoutUsMax, 2 * call.pauseUs);
+    call.sentUs = nowUs;
+    call.term = member.term;
+    member.forward(data, number);
   };
   const keepTrying = (member: RaftNode): void => {
     if (isTicking || calls.size === 0) return;
     isTicking = true;
-    host.timers.after(raft.heartbeatUs, () => {
+    host.timers.after(Math.ceil(raft.heartbeatUs / (member.isLeaderBlocked ? BLOCKED_TICKS : 1)), () => {
       isTicking = false;
       for (const [number, call] of calls) {
         if (host.clock.monotonicUs() >= call.deadlineUs) giveUp(number, call);
@@ -206,7 +244,8 @@ export async function startReplica<State, Command, Result>(
       const data = dataOf(number);
       if (data !== null && data.length > commandBytesMax(raft))
         return refuse("too-large", `The command has ${data.length} bytes; the limit is ${commandBytesMax(raft)}.`);
-      const call = { data, query, deadlineUs: host.clock.monotonicUs() + timeoutUs, resolve, reject, term: 0 };
+      const deadlineUs = host.clock.monotonicUs() + timeoutUs;
+      const call = { data, query, deadlineUs, resolve, reject, term: 0, sentUs: 0, pauseUs: 0 };
       calls.set(number, call);
       attempt(node, number, call);
       keepTrying(node);

@@ -12,8 +12,11 @@ export type StateMachine = {
    * monitors compare between nodes.
    */
   apply(entry: Entry): number | Promise<number>;
-  /** The whole state, in chunks. */
+  /** The whole state, in chunks. It may throw UnstorableStateError. */
   snapshot(): readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
   /** Replaces the state by the bytes of a snapshot, which may be cut at other places. Throws for other bytes. */
   restore(chunks: readonly Uint8Array[]): void | Promise<void>;
 };
+
+/** The present state has no encoding. The node keeps its log, and tries again later. */
+export class UnstorableStateError extends Error {}

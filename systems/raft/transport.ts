@@ -12,6 +12,8 @@ export type Member = { readonly id: NodeId; readonly address: Address };
 export type Transport = {
   /** Sends to message.to; an unknown or unreachable member is not an error. */
   send(message: Message): void;
+  /** A message for this member would be dropped now, because its connection is down or full. */
+  isBlocked?(to: NodeId): boolean;
   /** Whom this node will talk to from now on, itself not among them. */
   setPeers(ids: readonly NodeId[]): void;
   close(): void;

@@ -201,6 +201,10 @@ export class Entropy {
     if (message.page !== walk.page) return;
     if (message.wanted.length > 0) this.#sendEntries(from, message.wanted);
     else this.#turnPage(from, neighbour, walk);
+    const { pageConfirmUs, pageKeysMax } = this.#parts.options;
+    const isLastPage = (walk.page + 1) * pageKeysMax >= walk.keys.length;
+    if (pageConfirmUs !== undefined && message.wanted.length > 0 && walk.tries === 1 && !isLastPage)
+      this.#schedule(from, neighbour, pageConfirmUs);
   }
 
   #turnPage(peer: string, neighbour: Neighbour, walk: Walk): void {

@@ -5,9 +5,11 @@
  * The clock counts the operations on the key by actor (a boot of a node), so it says which of two values has seen the
  * other. It is never changed in place.
  */
+import type { Host } from "../../../sim/host.ts";
 import { Clock } from "../../crdt/causal/clock.ts";
 import { decodeState, encodeState } from "../../crdt/crdt.ts";
 import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
+import { DecodeError } from "../../kit/decode-error.ts";
 import { type KvState, kvMap } from "./value.ts";
 
 export type KvEntry = { readonly key: string; readonly clock: Clock; readonly bytes: Uint8Array };
@@ -37,14 +39,29 @@ export function stateOf(entry: KvEntry): KvState {
   return state;
 }
 
+/**
+ * As `stateOf`, but a value that cannot be decoded counts as empty, so that an update can replace it. Versions up to
+ * 0.5.0 stored such values for members that were no strings, and they spread to every node.
+ */
+export function stateOrEmpty(host: Host, entry: KvEntry): KvState {
+  try {
+    return stateOf(entry);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    host.log(`The value of ${JSON.stringify(entry.key)} is unreadable, and counts as empty: ${error.message}`);
+    host.observe("membership.kv-unreadable", () => ({ key: entry.key, error: error.message }));
+    return kvMap.create();
+  }
+}
+
 /** What a node holds after it heard of another entry of the same key: null when it holds all of that already. */
-export function joinEntries(mine: KvEntry | undefined, theirs: KvEntry): KvEntry | null {
+export function joinEntries(mine: KvEntry | undefined, theirs: KvEntry, host: Host): KvEntry | null {
   if (mine === undefined) return theirs;
   const order = theirs.clock.compare(mine.clock);
   if (order === "equal" || order === "before") return null;
   if (order === "after") return theirs;
-  const state = stateOf(mine);
-  kvMap.merge(state, stateOf(theirs));
+  const state = stateOrEmpty(host, mine);
+  kvMap.merge(state, stateOrEmpty(host, theirs));
   const clock = mine.clock.copy();
   clock.merge(theirs.clock);
   return makeEntry(mine.key, clock, state);

@@ -322,3 +322,12 @@ describe("a subscription", () => {
       expect(notices[1]!.entries[0]!.value.sets.get("members")).toHaveLength(10);
     }));
 });
+
+it("with pageConfirmUs, a neighbour fetches thirty pages without waiting for their repeats", () =>
+  simulateKv({ nodes: 2, isMulticasting: false, kv: { pageKeysMax: 1, pageConfirmUs: 5_000 } }, async (world) => {
+    world.topology.ring(world.names);
+    await world.run(200_000);
+    for (let i = 0; i < 30; i++) await world.ask("n1", `k${i}`, [add("a")]);
+    await world.run(2_500_000);
+    expect(world.kv("n2").keys()).toHaveLength(30);
+  }));

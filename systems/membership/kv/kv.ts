@@ -12,6 +12,7 @@
  * drop the fields.
  */
 import { DecodeError } from "../../kit/decode-error.ts";
+import { demandLike } from "../../kit/demands.ts";
 import { Journal } from "../../kit/journal.ts";
 import { FILE_KIND, labelled, unlabelled } from "../files.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -29,11 +30,11 @@ import type {
 import type { KvRecord, KvReady, KvTaken } from "../../../checkers/membership/record.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 import { Entropy } from "./entropy.ts";
-import { hashOf, joinEntries, type KvEntry, makeEntry, plainClock, readEntry, stateOf } from "./entry.ts";
+import { hashOf, joinEntries, type KvEntry, makeEntry, plainClock, readEntry, stateOf, stateOrEmpty } from "./entry.ts";
 import type { KvOptions } from "./options.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { EntryTable } from "./table.ts";
-import { applyUpdates, EMPTY_VALUE, kvMap, plainValue } from "./value.ts";
+import { applyUpdates, EMPTY_VALUE, kvMap, plainValue, refuse } from "./value.ts";
 
 export type KvParts = {
   readonly host: Host;
@@ -57,7 +58,7 @@ export async function startKv(parts: KvParts, options: KvOptions): Promise<Membe
         return true; // no entry stands on another one
       }
       const entry = readEntry(bytes);
-      const joined = joinEntries(table.get(entry.key), entry);
+      const joined = joinEntries(table.get(entry.key), entry, host);
       if (joined !== null) table.put(joined);
       return true;
     },
@@ -111,22 +112,26 @@ class KvStore implements MembershipKv {
     if (entry === undefined) return { key, value: EMPTY_VALUE, context: new Clock() };
     let reading = this.#readings.get(entry);
     if (reading === undefined) {
-      reading = { key, value: plainValue(stateOf(entry)), context: entry.clock };
+      reading = { key, value: plainValue(stateOrEmpty(this.#host, entry)), context: entry.clock.copy() };
       this.#readings.set(entry, reading);
     }
     return reading;
   }
 
   subscribe(prefix: string, listener: (notice: KvNotice) => void): () => void {
+    demandLike("subscribe", { prefix, listener }, { prefix: "", listener: Function });
     return this.#subscriptions.add(prefix, listener);
   }
 
   async requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult> {
+    if (typeof key !== "string") refuse("key", "a string", key);
+    if (context !== null && typeof context?.equals !== "function")
+      refuse("context", "null, or that of a read", context);
     if (this.#isOverflowing()) return { kind: "error", error: "overflow" };
     const mine = this.#table.get(key);
     const seen = mine?.clock ?? new Clock();
     if (context !== null && !context.equals(seen)) return { kind: "error", error: "concurrency-violation" };
-    const state = mine === undefined ? kvMap.create() : stateOf(mine);
+    const state = mine === undefined ? kvMap.create() : stateOrEmpty(this.#host, mine);
     applyUpdates(state, this.#actor, updates);
     const clock = seen.copy();
     clock.raise(this.#actor, clock.get(this.#actor) + 1);
@@ -136,7 +141,7 @@ class KvStore implements MembershipKv {
     this.#pending += 1;
     await this.#put(entry);
     this.#multicast.send(this.#options.topic, entry.bytes);
-    return { kind: "ok", key, value: plainValue(state), context: clock };
+    return { kind: "ok", key, value: plainValue(state), context: clock.copy() };
   }
 
   #isOverflowing(): boolean {
@@ -183,7 +188,7 @@ class KvStore implements MembershipKv {
   #join(bytes: Uint8Array): KvEntry | null {
     try {
       const entry = readEntry(bytes);
-      return joinEntries(this.#table.get(entry.key), entry);
+      return joinEntries(this.#table.get(entry.key), entry, this.#host);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#host.mark("kv.no-entry");

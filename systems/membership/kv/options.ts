@@ -29,6 +29,8 @@ export type KvOptions = {
   readonly pageKeysMax: number;
   /** A page is sent again after this long if it got no reply, or if the peer requested something. */
   readonly pageAgainUs: number;
+  /** If more pages follow, the first repeat comes this soon after the requested values. Default: no sooner. */
+  readonly pageConfirmUs?: number;
   /** How often a page is tried. */
   readonly pageTriesMax: number;
   /** What anti-entropy brought goes on to the other neighbours after this long. */

@@ -74,7 +74,7 @@ describe("the value of a key", () => {
 
   it("refuses to count by what is not an integer", () => {
     expect(() => applyUpdates(kvMap.create(), "h", [{ kind: "increment", field: "c", amount: 0.5 }])).toThrow(
-      "not an integer",
+      "expected an integer",
     );
   });
 });

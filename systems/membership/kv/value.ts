@@ -7,6 +7,7 @@ import { type CrdtMap, crdtMap, type MapOp, type MapType } from "../../crdt/type
 import { counter, enableWinsFlag, putOver } from "../../crdt/types/registers.ts";
 import { textCodec } from "../../crdt/value-codec.ts";
 import { CrdtError, violation } from "../../crdt/violation.ts";
+import { mismatch } from "../../kit/demands.ts";
 import type { KvFieldKind, KvUpdate, KvValue } from "../membership.ts";
 import { type Field, type FieldOp, fieldStore, REGISTER, SET } from "./field.ts";
 
@@ -23,12 +24,32 @@ function fieldKey(kind: KvFieldKind, field: string): string {
   return `${LETTERS[kind]}${field}`;
 }
 
-/** Applies the updates in their order. Throws CrdtError "out-of-range" for an amount that is not an integer. */
+/** Applies the updates in their order. Throws CrdtError "out-of-range" for one that could not be stored. */
 export function applyUpdates(state: KvState, actor: Actor, updates: readonly KvUpdate[]): void {
-  for (const update of updates) {
-    if (!("members" in update)) applyIfAny(state, prepare(state, actor, update));
-    else for (const member of update.members) applyIfAny(state, prepareMember(state, actor, update, member));
+  for (const update of listIn("updates", updates)) {
+    textIn("field", update?.field);
+    if (!hasMembers(update)) applyIfAny(state, prepare(state, actor, update));
+    else
+      for (const member of listIn("members", update.members))
+        applyIfAny(state, prepareMember(state, actor, update, textIn("member", member)));
   }
+}
+
+function hasMembers(update: KvUpdate): update is MembersUpdate {
+  return update.kind === "add" || update.kind === "remove";
+}
+
+/** Throws the error for an argument of a wrong type. */
+export function refuse(what: string, expected: string, found: unknown): never {
+  throw new CrdtError(violation("out-of-range", mismatch(what, expected, found)));
+}
+
+function textIn(what: string, text: string): string {
+  return typeof text === "string" ? text : refuse(what, "a string", text);
+}
+
+function listIn<T>(what: string, list: Iterable<T>): Iterable<T> {
+  return typeof list === "object" && list?.[Symbol.iterator] !== undefined ? list : refuse(what, "an array", list);
 }
 
 function applyIfAny(state: KvState, op: Op | null): void {
@@ -51,7 +72,7 @@ function prepare({ seen, store }: KvState, actor: Actor, update: Exclude<KvUpdat
     case "assign":
       return kvMap.update(store, fieldKey("register", field), ({ register }) => ({
         of: "register",
-        op: putOver(register, seen, actor, update.value),
+        op: putOver(register, seen, actor, textIn("value", update.value)),
       }));
     case "enable":
     case "disable":
@@ -60,16 +81,17 @@ function prepare({ seen, store }: KvState, actor: Actor, update: Exclude<KvUpdat
         op: putOver(flag, seen, actor, update.kind === "enable"),
       }));
     case "increment": {
-      if (!Number.isSafeInteger(update.amount)) {
-        throw new CrdtError(violation("out-of-range", `the amount ${update.amount} is not an integer.`));
-      }
+      if (!Number.isSafeInteger(update.amount)) refuse("amount", "an integer", update.amount);
       return kvMap.update(store, fieldKey("counter", field), () => ({
         of: "counter",
         op: counter.add(seen, actor, update.amount),
       }));
     }
     case "drop":
+      if (!Object.hasOwn(LETTERS, update.of)) refuse("of", "set, register, flag or counter", update.of);
       return kvMap.remove(store, fieldKey(update.of, field));
+    default:
+      return refuse("kind", "add, remove, assign, enable, disable, increment or drop", (update as KvUpdate).kind);
   }
 }
 

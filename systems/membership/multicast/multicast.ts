@@ -8,6 +8,7 @@
  * origin was silent for `forgetUs`.
  */
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
+import { copyOfBytes, demandLike } from "../../kit/demands.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
 import type { Branch, Multicast, MulticastMessage, Routes } from "../membership.ts";
 import type { MulticastRecord } from "../../../checkers/membership/record.ts";
@@ -66,7 +67,10 @@ class Carrier implements Multicast {
     this.#scheduleTrim();
   }
 
-  send(topic: string, payload: Uint8Array): string {
+  send(topic: string, bytes: Uint8Array): string {
+    demandLike("topic", topic, "");
+    // The packet is kept for repairs, and the caller may reuse its buffer.
+    const payload = copyOfBytes("payload", bytes);
     this.#number += 1;
     const packet: Packet = {
       origin: this.#host.name,
@@ -89,6 +93,7 @@ class Carrier implements Multicast {
   }
 
   subscribe(topic: string, listener: Listener): void {
+    demandLike("subscribe", { topic, listener }, { topic: "", listener: Function });
     const listeners = this.#listeners.get(topic);
     if (listeners === undefined) this.#listeners.set(topic, [listener]);
     else listeners.push(listener);

@@ -1,0 +1,63 @@
+/** Checks of the arguments of public functions, for callers that have no type checker. */
+import type { Host } from "../../sim/host.ts";
+
+/** By the disk of one boot, so that a claim ends with the process. */
+const FOLDERS_IN_USE: WeakMap<object, Set<string>> = new WeakMap();
+
+/** The message for a value that is not what a function expects. */
+export function mismatch(what: string, expected: string, found: unknown): string {
+  const isObject = Object(found) === found;
+  const text = isObject ? Object.prototype.toString.call(found) : String(found).slice(0, 80);
+  const shown = typeof found === "string" ? JSON.stringify(text) : typeof found === "bigint" ? `${text}n` : text;
+  return `${what}: expected ${expected}, found ${shown}.`;
+}
+
+/** Throws RangeError unless `isMet`. */
+export function demand(isMet: boolean, what: string, expected: string, found: unknown): void {
+  if (!isMet) throw new RangeError(mismatch(what, expected, found));
+}
+
+/** Throws RangeError unless the value has the types of the sample at every depth, and no negative number or NaN. */
+export function demandLike(what: string, value: unknown, sample: unknown): void {
+  if (Array.isArray(sample)) {
+    demand(Array.isArray(value), what, "an array", value);
+    for (const [i, item] of (value as unknown[]).entries()) demandLike(`${what}[${i}]`, item, sample[0]);
+  } else if (typeof sample === "object") {
+    demand(Object(value) === value, what, "an object", value);
+    for (const [name, inner] of Object.entries(sample!)) demandLike(`${what}.${name}`, (value as never)[name], inner);
+  } else if (typeof sample === "number")
+    demand(typeof value === "number" && value >= 0, what, "a number from 0", value);
+  else demand(typeof value === typeof sample, what, `a ${typeof sample}`, value);
+}
+
+/** An override that is `undefined` leaves its default. */
+export function withOverrides<T extends object>(defaults: T, overrides: Partial<T> | undefined): T {
+  return { ...defaults, ...Object.fromEntries(Object.entries(overrides ?? {}).filter(([, it]) => it !== undefined)) };
+}
+
+export function isPort(port: number): boolean {
+  return Number.isInteger(port) && port >= 1 && port <= 65_535;
+}
+
+/** A copy that later changes by the caller do not reach. Throws RangeError for anything but bytes, of any realm. */
+export function copyOfBytes(what: string, bytes: Uint8Array): Uint8Array {
+  demand(ArrayBuffer.isView(bytes) && bytes.BYTES_PER_ELEMENT === 1, what, "a Uint8Array", bytes);
+  return new Uint8Array(bytes);
+}
+
+/** Reserves the folders for this boot, unless `start` rejects. Two users of one would delete each other's files. */
+export async function withFolders<T>({ disk }: Host, folders: readonly string[], start: () => Promise<T>): Promise<T> {
+  const inUse = FOLDERS_IN_USE.get(disk) ?? new Set();
+  FOLDERS_IN_USE.set(disk, inUse);
+  for (const folder of folders) {
+    demand(/^(\/(?!\.\.?(\/|$))[^/]+)+$/.test(folder), "folder", 'a path such as "/data"', folder);
+    demand(!inUse.has(folder), "folder", "one that is not yet in use on this host", folder);
+  }
+  for (const folder of folders) inUse.add(folder);
+  try {
+    return await start();
+  } catch (error) {
+    for (const folder of folders) inUse.delete(folder);
+    throw error;
+  }
+}
