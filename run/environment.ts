@@ -48,6 +48,6 @@ export function environmentOf({ scenario, input, context, options, limits }: Run
       ...scenario.disk?.(context),
       ...options.disk,
     },
-    clocks: scenario.clocks?.(context) ?? {},
+    clocks: { ...scenario.clocks?.(context), ...scenario.clockStart?.(context) },
   };
 }

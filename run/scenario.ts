@@ -284,6 +284,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly disk?: (context: ScenarioContext<S>) => HostDiskOptions;
   /** Declares a bound on the difference between any two wall clocks (docs/simulation/clocks.md). Default: none. */
   readonly clocks?: (context: ScenarioContext<S>) => { readonly offsetUsMax: number };
+  /** What the wall clock reads at the start of the run, and the monotonic clock at each boot. */
+  readonly clockStart?: (context: ScenarioContext<S>) => { readonly epochUs?: number; readonly bootUs?: number };
   /** Groups (racks, zones) by node; default: one rack for every two nodes. */
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */

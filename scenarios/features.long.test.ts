@@ -69,3 +69,14 @@ test("a boot after a repair is validated as one", async () => {
   const { verdict, specification } = await run(kv, input, { isValidating: true });
   expect([verdict, specification.matched.RepairedRestart]).toEqual(["held", 1]);
 });
+
+test("an old log and old clocks pass 2^32 in a validated run", async () => {
+  const settings = { hasOldLog: true, hasOldClocks: true, hasFaults: false, chaosUs: 2_000_001, latencyUs: 401 };
+  let turn = null;
+  const watch = (control, ...rest) => {
+    control.world.onObservation("raft.turn", (_host, _boot, record) => (turn = record));
+    return kv.watch(control, ...rest);
+  };
+  expect((await run({ ...kv, watch }, { seed: "2", settings }, { isValidating: true })).verdict).toBe("held");
+  expect(Math.min(turn.nowUs, turn.after.snapshotIndex)).toBeGreaterThan(0x1_0000_0000);
+});

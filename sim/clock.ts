@@ -1,7 +1,7 @@
 /**
  * The clocks of one host. True time goes in, what the host may see comes out.
  *
- * The monotonic clock starts at zero with each boot, only drifts, and never runs back. The wall clock is offset from
+ * The monotonic clock starts again with each boot, only drifts, and never runs back. The wall clock is offset from
  * true time, drifts with the same oscillator, and is what the clock faults move: steps, strobing, freezing, running
  * backwards. Under a declared bound on the offset it stays in a band around true time, which only an offset fault
  * leaves. All arithmetic is on whole microseconds; a product stays below 2^53 for runs of a hundred days.
@@ -24,6 +24,7 @@ type ActiveWallFault = { readonly spec: WallFault; readonly sinceUs: number };
 export type HostClockOptions = {
   /** The wall-clock time at the start of the run, in microseconds since 1970. */
   readonly epochUs: number;
+  readonly bootUs?: number;
   readonly wallOffsetUs: number;
   readonly driftPpm: number;
   /** The width of the band around true time in which the wall clock stays. Default: unlimited. */
@@ -46,6 +47,7 @@ function trueDurationUs(sinceUs: number, delayUs: number, driftPpm: number): num
 
 export class HostClock {
   readonly #epochUs: number;
+  readonly #bootUs: number;
   readonly #wallOffsetUs: number;
   readonly #offsetUsMax: number | undefined;
   readonly #naturalDriftPpm: number;
@@ -60,6 +62,7 @@ export class HostClock {
 
   constructor(options: HostClockOptions, effect: (fault: ActiveFault) => void) {
     this.#epochUs = options.epochUs;
+    this.#bootUs = options.bootUs ?? 0;
     this.#wallOffsetUs = options.wallOffsetUs;
     this.#offsetUsMax = options.offsetUsMax;
     this.#naturalDriftPpm = options.driftPpm;
@@ -80,7 +83,7 @@ export class HostClock {
 
   boot(nowUs: number): void {
     this.#rebase(nowUs);
-    this.#monotonicBaseUs = 0;
+    this.#monotonicBaseUs = this.#bootUs;
   }
 
   monotonicUs(nowUs: number): number {

@@ -18,6 +18,8 @@ export type ControlOptions = WorldOptions & {
   readonly clocks?: {
     /** The wall-clock time at the start of the run, in microseconds since 1970. */
     readonly epochUs?: number;
+    /** What a monotonic clock reads at each boot. Default: 0. */
+    readonly bootUs?: number;
     /** The maximum initial offset of a host's wall clock, in either direction. */
     readonly wallOffsetUsMax?: number;
     /** The declared drift bound (rho). Each host gets a constant drift within it. */
@@ -118,6 +120,7 @@ export class Control {
     const offsetUsMax = clocks?.offsetUsMax;
     const clock = new HostClock(
       {
+        bootUs: clocks?.bootUs ?? 0,
         epochUs: clocks?.epochUs ?? EPOCH_US,
         wallOffsetUs:
           offsetUsMax === undefined ? within(clocks?.wallOffsetUsMax ?? 50_000, 0) : offsetInBand(offsetUsMax, within),

@@ -43,6 +43,8 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     "membership.kv": (record, { timeUs }) => this.observe(timeUs, record),
     "membership.kv-ready": (record, { timeUs }) => this.ready(timeUs, record),
     "membership.kv-taken": (record) => this.taken(record),
+    "membership.kv-unreadable": ({ key, error }, { timeUs, host }) =>
+      this.#violate(timeUs, host, `${host} cannot read ${JSON.stringify(key)}: ${error}`),
     "membership.kv-known": (record, { timeUs }) => this.known(timeUs, record),
   };
   readonly violations: ViewViolation[] = [];

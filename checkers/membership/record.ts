@@ -18,6 +18,7 @@ export type MembershipRecords = {
   readonly "membership.kv": KvRecord;
   readonly "membership.kv-ready": KvReady;
   readonly "membership.kv-taken": KvTaken;
+  readonly "membership.kv-unreadable": { readonly key: string; readonly error: string };
   readonly "membership.kv-known": KvKnown;
   readonly "membership.multicast": MulticastRecord;
   /** A client requests a change from a node. The record is the request number. */

@@ -142,11 +142,11 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   /** Durable votes: by term, by voter. */
   readonly #votes: Map<number, Map<number, number>> = new Map();
   /** Every entry ever appended, by index; one for each term that wrote there. */
-  readonly #known: KnownEntry[][] = [];
+  readonly #known: Map<number, KnownEntry[]> = new Map();
   /** The committed entry of each index; a hole where only a snapshot told of it. */
-  readonly #committed: (KnownEntry | undefined)[] = [];
-  /** At position t: the largest index known to be committed by term t. Never decreasing in t. */
-  readonly #committedByTerm: number[] = [0];
+  readonly #committed: Map<number, KnownEntry> = new Map();
+  /** The largest index that a node knew to be committed while it was in each term. */
+  readonly #committedByTerm: Map<number, number> = new Map();
   readonly #applied: Map<number, AppliedEntry> = new Map();
 
   constructor({ voters, readDisk, isForgiven = () => true }: RaftMonitorOptions) {
@@ -279,8 +279,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
    * then two logs that share an entry share everything before it.
    */
   #know(record: RaftStateRecord, index: number, entry: RaftEntryRecord, prevTerm: number): KnownEntry {
-    while (this.#known.length <= index) this.#known.push([]);
-    const candidates = this.#known[index]!;
+    if (!this.#known.has(index)) this.#known.set(index, []);
+    const candidates = this.#known.get(index)!;
     const old = candidates.find((known) => known.term === entry.term);
     if (old !== undefined && old.hash === entry.hash && old.prevTerm === prevTerm) return old;
     const { term, hash, configuration = null } = entry;
@@ -314,7 +314,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
    */
   #checkBase(record: RaftStateRecord): void {
     const { host, base } = record;
-    const entry = base === undefined ? undefined : this.#committed[base.index];
+    const entry = base === undefined ? undefined : this.#committed.get(base.index);
     if (base === undefined || entry === undefined || entry.term === base.term) return;
     const message = `${host} compacted its log to entry ${base.index} and recorded term ${base.term} for it, but the entry has term ${entry.term}.`;
     this.#violate("raft.log-base", record, message, { index: base.index, term: base.term, entryTerm: entry.term });
@@ -401,7 +401,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     let ancestor: KnownEntry | undefined = entry;
     while (ancestor !== undefined && ancestor.index > mirror.baseIndex) {
       const { index: at, prevTerm }: KnownEntry = ancestor;
-      ancestor = this.#known[at - 1]?.find(({ term }) => term === prevTerm);
+      ancestor = this.#known.get(at - 1)?.find(({ term }) => term === prevTerm);
     }
     return ancestor !== undefined && ancestor.term !== mirror.baseTerm;
   }
@@ -468,9 +468,9 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   /** A leader holds everything committed in earlier terms; the last such entry stands for all, by log matching. */
   #checkCompleteness(mirror: Mirror): void {
     const { record } = mirror;
-    const byTerm = this.#committedByTerm;
-    const index = byTerm[Math.min(record.term, byTerm.length) - 1] ?? 0;
-    const entry = this.#committed[index];
+    let index = 0;
+    for (const [term, commit] of this.#committedByTerm) if (term < record.term) index = Math.max(index, commit);
+    const entry = this.#committed.get(index);
     if (entry === undefined || this.#holds(mirror, index, entry)) return;
     const message = `${record.host} is the leader of term ${record.term} but lacks entry ${index} of term ${entry.term}, which was committed before.`;
     const lastIndex = mirror.baseIndex + mirror.entries.length;
@@ -503,11 +503,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
 
   #commitEntry(record: RaftStateRecord, entry: KnownEntry): void {
     const { index } = entry;
-    const old = this.#committed[index];
+    const old = this.#committed.get(index);
     if (old === entry) return;
     if (old === undefined) {
-      while (this.#committed.length <= index) this.#committed.push(undefined);
-      this.#committed[index] = entry;
+      this.#committed.set(index, entry);
       if (entry.configuration !== null) this.#settled.push({ index, configuration: entry.configuration });
       return;
     }
@@ -520,9 +519,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   }
 
   #noteCommitted(term: number, commit: number): void {
-    const byTerm = this.#committedByTerm;
-    while (byTerm.length <= term) byTerm.push(byTerm[byTerm.length - 1]!);
-    for (let at = term; at < byTerm.length && byTerm[at]! < commit; at += 1) byTerm[at] = commit;
+    this.#committedByTerm.set(term, Math.max(commit, this.#committedByTerm.get(term) ?? 0));
   }
 
   /** What a leader commits is of its own term (paper, section 5.4.2), and durable, as it is, on a quorum. */

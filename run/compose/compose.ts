@@ -22,7 +22,7 @@ import { composeSettings } from "./settings.ts";
 import { composeWatches } from "./watch.ts";
 
 /** A run has only one of each. */
-const SHARED = ["network", "disk", "clocks", "groups", "plan"] as const;
+const SHARED = ["network", "disk", "clocks", "clockStart", "groups", "plan"] as const;
 const OWN = [
   "name",
   "title",

@@ -113,7 +113,7 @@ function guardedPlanning({ livenessOperations, finalOperations, plan }: Scenario
 const NETWORK_FIELDS = { link: Object.keys(LINK_DEFAULT), stream: Object.keys(STREAM_DEFAULT), acceptsInOrder: null };
 const DISK_FIELDS = Object.fromEntries(Object.keys(DEFAULT_DISK_OPTIONS).map((name) => [name, null]));
 
-function guardedWorld({ network, disk, clocks, groups }: Scenario): Partial<Scenario> {
+function guardedWorld({ network, disk, clocks, clockStart, groups }: Scenario): Partial<Scenario> {
   return {
     ...(network === undefined
       ? {}
@@ -124,12 +124,19 @@ function guardedWorld({ network, disk, clocks, groups }: Scenario): Partial<Scen
       ? {}
       : { disk: guard("disk()", disk, (options, part) => checks.requireOptions(options, part, DISK_FIELDS)) }),
     ...(clocks === undefined ? {} : { clocks: guard("clocks()", clocks, requireClocks) }),
+    ...(clockStart === undefined ? {} : { clockStart: guard("clockStart()", clockStart, requireClockStart) }),
     ...(groups === undefined
       ? {}
       : {
           groups: guard("groups()", groups, (found, part, [{ nodes }]) => checks.requireGroups(found, part, nodes)),
         }),
   };
+}
+
+function requireClockStart<T extends object>(value: T, part: string): T {
+  const start = checks.requireOptions<T>(value, part, { epochUs: null, bootUs: null });
+  for (const [name, us] of Object.entries(start)) checks.requireCount(us, `${part}.${name}`);
+  return value;
 }
 
 function requireClocks<T extends { readonly offsetUsMax: number }>(value: T, part: string): T {

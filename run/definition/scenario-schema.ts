@@ -102,6 +102,7 @@ const scenarioSchema = z.strictObject({
   network: anyFunction.optional(),
   disk: z.union([anyFunction, z.record(z.string(), z.unknown())]).optional(),
   clocks: anyFunction.optional(),
+  clockStart: anyFunction.optional(),
   groups: anyFunction.optional(),
   uncaughtIsFailure: z.boolean().optional(),
   hasProductionLimits: z.boolean().optional(),

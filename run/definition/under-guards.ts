@@ -24,6 +24,7 @@ const FUNCTIONS = [
   "network",
   "disk",
   "clocks",
+  "clockStart",
   "groups",
   "watch",
 ] as const;

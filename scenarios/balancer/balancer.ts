@@ -13,6 +13,7 @@ import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { balancerTcp } from "./tcp.ts";
 import { feature, withOtherProgram } from "../features.ts";
+import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
@@ -27,7 +28,7 @@ const GREY_KINDS: readonly FaultKind[] = [
   ...(["pause", "disk-slow", "disk-stall"] as const),
 ];
 
-export const balancer: Scenario = withOtherProgram(
+const withAllFeatures = withOtherProgram(
   balancerScenario({ ...listed("balancer"), kinds: FAULT_KINDS, isGrey: false }),
   {
     name: "isProxy",
@@ -36,6 +37,8 @@ export const balancer: Scenario = withOtherProgram(
     other: balancerTcp,
   },
 );
+
+export const balancer: Scenario = withOldClocks(withAllFeatures);
 
 export const balancerGrey: Scenario = balancerScenario({ ...listed("balancer-grey"), kinds: GREY_KINDS, isGrey: true });
 

@@ -12,6 +12,7 @@ import { type AgentOptions, type Command, TaskAgent, type TaskSpec } from "../..
 import { type Answer, BalancerClient, type Burst, type Exchange } from "../../systems/balancer/simulated/client.ts";
 import { parseVip, type Protocol } from "../../systems/balancer/vip.ts";
 import { startMembership } from "../../systems/membership/node.ts";
+import { bootUsOf } from "../untidy.ts";
 import { scaledMembership } from "./membership.ts";
 import { oddLabels, writeOddEntries } from "./odd-input.ts";
 import { startTapped, withCheckedPackets } from "./tap.ts";
@@ -96,7 +97,7 @@ export function balancerNode(name: string, context: BalancerContext): Program {
     const tasks = new TaskAgent(withCheckedPackets(host), agent);
     const membership = await startMembership(host, scaledMembership(context));
     const addressOf = ({ address }: { readonly address: string }) => ({ host: address, port: AGENT_PORT });
-    startTapped(host, { membership, tasks, options, addressOf }, settings.chaosUs);
+    startTapped(host, { membership, tasks, options, addressOf }, bootUsOf(settings) + settings.chaosUs);
     if (settings.hasOddInput && name === context.nodes[0]) await writeOddEntries(host, membership.kv);
   };
 }

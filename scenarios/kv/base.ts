@@ -12,12 +12,14 @@ import { acceptStreams, datagrams, dialStreams } from "../../systems/kv/transpor
 import { KV } from "../../checkers/linearizability/registers.ts";
 import { durableWrites, linearizableAs } from "../../run/checks.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
+import { bootUsOf } from "../untidy.ts";
 import { foundersOf, type KV_FEATURES, type KvFeatures, specificationOf, watchFeatures } from "./features.ts";
 import { operateGroup } from "./group-operator.ts";
 import { operate } from "./operator.ts";
-import { raftOptions } from "../raft/options.ts";
+import { firstPositionOf, raftOptions } from "../raft/options.ts";
 import { type Strays, sendStrays } from "../raft/strays.ts";
-import { KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
+import { replicaClient, replicaNode, watchReplicas } from "./replica.ts";
+import { has, KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withStoreMonitor } from "./store-watch.ts";
 import { kvKeys, kvOperations } from "./workload.ts";
 import { drillStorage } from "./storage.ts";
@@ -78,16 +80,19 @@ export function kvScenario(variant: KvVariant): Scenario {
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },
     node: (_name, context) => {
+      if (has(context.settings, "isReplica")) return replicaNode(context, RAFT_PORT);
       const features = featuresOf(context.settings);
       const founders = foundersOf(features, context.nodes.length);
       return kvServer({
         members: membersOf(context),
+        firstPosition: firstPositionOf(context.settings),
         settings: serverSettings(context.settings, features),
         ...(founders === null ? {} : { founders }),
         ...(variant.proxy && { transport: acceptStreams, onServing: variant.proxy.onServing }),
       });
     },
     client: (host, context) => {
+      if (has(context.settings, "isReplica")) return replicaClient(host, context);
       const isLoyal =
         context.settings.hasLoyalClients && variant.plan === undefined && context.clients.indexOf(host.name) < LOYAL;
       const client = createKvClient(host, clientOptions(context, variant, isLoyal ? DEPOSED_US : 0));
@@ -136,6 +141,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     }),
     targets: [...RAFT_TARGETS, ...(variant.targets ?? [])],
     watch: (control, context, watchOptions) => {
+      if (has(context.settings, "isReplica")) return watchReplicas(control, context, watchOptions);
       const watch = (variant.watch ?? watchFeatures)(control, context, watchOptions, featuresOf(context.settings));
       return withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
     },
@@ -188,7 +194,7 @@ function straysOf(host: Host, { nodes, settings }: KvContext): Strays {
     addresses: nodes.map((name) => ({ host: name, port: RAFT_PORT })),
     options: raftOptions(settings),
     random: new Random(String(settings.transferDraw), `strays/${host.boot.incarnation}`),
-    untilUs: settings.chaosUs,
+    untilUs: bootUsOf(settings) + settings.chaosUs,
   };
 }
 

@@ -39,6 +39,20 @@ export const KV_FEATURES: { readonly [name in keyof KvFeatures]-?: Feature } = {
   hasStorageDrills: feature(200_000, "the last client's host also recovers Raft's storage from damaged files"),
 };
 
+const FIXED_GROUP = { hasMembershipChanges: [false], hasRepair: [false] };
+
+/** Those of `kv` alone. */
+export const DATA_FEATURES: { readonly [name in "hasUntidyData" | "isReplica" | "hasOldLog"]: Feature } = {
+  hasUntidyData: feature(100_000, "keys and values are any text, also empty or large"),
+  isReplica: feature(200_000, "the nodes are a store on startReplica, without sessions", {
+    ...FIXED_GROUP,
+    hasUntidyData: [true],
+    ...{ hasLeaseReads: [false], hasStorageDrills: [false], hasStrays: [false], transferEveryUs: [0] },
+    ...{ sessions: [], sessionTtlUs: [], hasFollowerReads: [], hasLoyalClients: [], readsMax: [], batchBytesMax: [] },
+  }),
+  hasOldLog: feature(350_000, "terms and indexes start near 2^31 or 2^32", { ...FIXED_GROUP, isReplica: [false] }),
+};
+
 const FOUNDERS = 3;
 /** An election, and two entries. */
 const SETTLED_US_MAX = 15_000_000;

@@ -13,6 +13,7 @@ import type { KvTransport } from "../../systems/kv/transport.ts";
 import { hostOf } from "../../systems/raft/identities.ts";
 import type { MembershipChange } from "../../systems/raft/changes.ts";
 import type { NodeId } from "../../systems/raft/message.ts";
+import { bootUsOf } from "../untidy.ts";
 import type { KvContext } from "./settings.ts";
 
 const VOTERS_MIN = 3;
@@ -38,9 +39,14 @@ export function operateGroup(
   const admin = createKvAdmin(host, { timeoutUs: ANSWER_US_MAX, random, transport });
   const servers = nodes.map((name) => ({ host: name, port }));
   host.spawn("group-operator", async () => {
-    for (let turn = 0; turn < TURNS_MAX && host.clock.monotonicUs() < settings.chaosUs; turn += 1) {
+    for (
+      let turn = 0;
+      turn < TURNS_MAX && host.clock.monotonicUs() - bootUsOf(settings) < settings.chaosUs;
+      turn += 1
+    ) {
       await host.timers.sleep(random.between(1, random.chance(LINGER_PER_MILLION) ? LINGER_US_MAX : PAUSE_US_MAX));
-      if (host.clock.monotonicUs() < settings.chaosUs) await takeTurn(host, admin, servers, random);
+      if (host.clock.monotonicUs() - bootUsOf(settings) < settings.chaosUs)
+        await takeTurn(host, admin, servers, random);
     }
   });
 }

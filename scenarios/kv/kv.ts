@@ -1,22 +1,26 @@
 /** The KV store on Raft under every kind of fault, and under each family alone. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
+import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
-import { KV_FEATURES } from "./features.ts";
+import { DATA_FEATURES, KV_FEATURES } from "./features.ts";
 import { FREQUENT_INPUT_CHECKS, KV_SETTINGS } from "./settings.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
-export const kv: Scenario = kvScenario({
+const underAllFaults = kvScenario({
   ...listed("kv"),
   kinds: [...FAULT_KINDS, "reader-stall"],
   settings: {
     ...KV_FEATURES,
+    ...DATA_FEATURES,
     ...FREQUENT_INPUT_CHECKS,
     isWatchedClosely: { ...KV_SETTINGS.isWatchedClosely, truePerMillion: 600_000 },
     transferEveryUs: { ...KV_SETTINGS.transferEveryUs, of: [0, 0, 0, 150_000, 150_000, 600_000] },
   },
   intensityPerMille: 1700,
 });
+
+export const kv: Scenario = withOldClocks(underAllFaults);
 
 export const kvPartitions: Scenario = kvScenario({
   ...listed("kv-partitions"),

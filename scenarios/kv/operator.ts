@@ -6,6 +6,7 @@ import { Random } from "../../sim/random.ts";
 import type { Host, HostRandom } from "../../sim/host.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { KvClient } from "../../systems/kv/client.ts";
+import { bootUsOf } from "../untidy.ts";
 import type { KvContext } from "./settings.ts";
 
 /** A run never needs more; it bounds what a client host that boots late goes on with after the chaos phase. */
@@ -22,9 +23,9 @@ export function operate(host: Host, context: KvContext, open: (random: HostRando
   const random = new Random(String(settings.transferDraw), `transfers/${host.boot.incarnation}`);
   const client = open(random.fork("client"));
   host.spawn("operator", async () => {
-    for (let i = 0; i < TRANSFERS_MAX && host.clock.monotonicUs() < settings.chaosUs; i += 1) {
+    for (let i = 0; i < TRANSFERS_MAX && host.clock.monotonicUs() - bootUsOf(settings) < settings.chaosUs; i += 1) {
       await host.timers.sleep(random.between(1, 2 * everyUs));
-      if (host.clock.monotonicUs() >= chaosEndUs(settings)) return;
+      if (host.clock.monotonicUs() - bootUsOf(settings) >= chaosEndUs(settings)) return;
       const to = random.between(1, nodes.length);
       // Nobody can be handed the lead that it has: then another member is, so that every turn is a transfer.
       if ((await client.transferLeadership(to)) === "leads-already")

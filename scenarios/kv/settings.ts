@@ -84,3 +84,8 @@ export const LASTING_SESSIONS = {
     about: "longer than a run, so that no session expires",
   },
 } as const;
+
+/** Whether the run has a feature that only `kv` draws. */
+export function has(settings: object, name: "hasUntidyData" | "isReplica"): boolean {
+  return (settings as ScenarioContext["settings"])[name] === true;
+}

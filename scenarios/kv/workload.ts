@@ -5,7 +5,8 @@
 import type { Random } from "../../sim/random.ts";
 import { paced, type PaceOptions } from "../pace.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
-import type { KvContext } from "./settings.ts";
+import { UNTIDY_TEXTS } from "../untidy.ts";
+import { has, type KvContext } from "./settings.ts";
 
 const KINDS = ["get", "put", "cas", "delete"] as const;
 type Kind = (typeof KINDS)[number];
@@ -19,7 +20,8 @@ const PREPARED_PER_MILLION = 750_000;
 const OPERATIONS_PER_PROCESS = 220;
 
 export function kvKeys({ settings }: KvContext): string[] {
-  return Array.from({ length: settings.keys }, (_, i) => `k${i}`);
+  const names = has(settings, "hasUntidyData") ? UNTIDY_TEXTS : [];
+  return Array.from({ length: settings.keys }, (_, i) => names[i] ?? `k${i}`);
 }
 
 export function kvOperations(
@@ -36,7 +38,7 @@ export function kvOperations(
     for (let process = 0; process < context.clients.length; process++) {
       const key = random.chance(HOT_KEY_PER_MILLION) ? keys[0]! : random.pick(keys);
       const kind = random.pick(kinds);
-      const value = `p${process}.${turn}`;
+      const value = valueNamed(`p${process}.${turn}`, random, context);
       let before = latest.get(key) ?? null;
       if (kind === "put" || kind === "cas") latest.set(key, value);
       let afterUs = random.between(0, thinkUsMax);
@@ -68,6 +70,15 @@ export function withWrites(operations: readonly PlannedOperation[]): PlannedOper
 export function kvPace({ settings }: KvContext): PaceOptions {
   // To the leader and back, and from it to a quorum and back.
   return { operationUs: 4 * settings.latencyUs, asRead: () => ({ f: "get", value: null }) };
+}
+
+/** A large value spans several chunks of a snapshot. Only empty values are not unique. */
+function valueNamed(name: string, random: Random, { settings }: KvContext): string {
+  if (!has(settings, "hasUntidyData")) return name;
+  if (random.chance(50_000)) return "";
+  if (random.chance(750_000)) return name;
+  const length = random.chance(50_000) ? Math.min(4 * settings.chunkBytes, 5_000) : 0;
+  return (random.pick(UNTIDY_TEXTS) + name).padEnd(length, "x");
 }
 
 function argumentOf(kind: Kind, value: string, before: string | null): PlannedOperation["value"] {

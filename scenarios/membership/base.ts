@@ -60,7 +60,9 @@ export type MembershipVariant = {
   readonly name: string;
   readonly title: string;
   readonly kinds: readonly FaultKind[];
-  readonly settings?: MembershipSettingsOverride & { readonly hasBoundedDrift?: Setting; readonly isSmall?: Setting };
+  readonly settings?: MembershipSettingsOverride & {
+    [name in "hasBoundedDrift" | "isSmall" | "hasUntidyData"]?: Setting;
+  };
   readonly intensityPerMille?: number;
   readonly plan?: Scenario<typeof MEMBERSHIP_SETTINGS>["plan"];
   readonly operationsMin?: number;

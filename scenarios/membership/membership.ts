@@ -2,6 +2,7 @@
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
 import { feature, withOtherProgram } from "../features.ts";
+import { withOldClocks } from "../untidy.ts";
 import { membershipScenario } from "./base.ts";
 import { membershipServed } from "./served.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
@@ -11,7 +12,7 @@ import { listed } from "./index.ts";
  * Everything at once. Where clocks may break their bound, how soon a crash is detected is only counted. An unreadable
  * sector ends every boot of its node (docs/systems/membership.md), and of such a node nothing can be said after healing.
  */
-export const membership: Scenario = withOtherProgram(
+const withAllFeatures = withOtherProgram(
   membershipScenario({
     ...listed("membership"),
     kinds: FAULT_KINDS.filter((kind) => kind !== "disk-latent"),
@@ -20,6 +21,7 @@ export const membership: Scenario = withOtherProgram(
         nodes: [5, 3, 4, 6],
         chaosUs: [4_000_000],
       }),
+      hasUntidyData: feature(300_000, "keys and members are any text or of a wrong type, and counters pass 2^32"),
       hasBoundedDrift: feature(700_000, "no clock-rho, so that the time to detect a crash is checked", {
         latencyUs: [],
       }),
@@ -37,6 +39,8 @@ export const membership: Scenario = withOtherProgram(
     other: membershipServed,
   },
 );
+
+export const membership: Scenario = withOldClocks(withAllFeatures);
 
 /** Halves that are apart for long enough to forget each other as neighbours must find each other again. */
 export const membershipPartitions: Scenario = membershipScenario({

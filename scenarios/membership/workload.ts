@@ -7,6 +7,7 @@ import { createMembershipClient, type MembershipClient, type PlainContext } from
 import { MEMBERSHIP_TOPIC } from "./program.ts";
 import { MULTICAST_US_MAX } from "./watch.ts";
 import { paced } from "../pace.ts";
+import { UNTIDY_TEXTS } from "../untidy.ts";
 import type { MembershipContext } from "./settings.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 
@@ -44,6 +45,8 @@ const RARE_FUNCTIONS = [
   "oversize",
   "fraction",
 ] as const;
+/** `leap` adds almost 2^31 to a counter. Nodes must refuse `numbers`, whose members are no strings. */
+const UNTIDY_FUNCTIONS = [...RARE_FUNCTIONS, "leap", "leap", "leap", "numbers"] as const;
 const FIELDS = [
   { of: "set", field: "members" },
   { of: "counter", field: "count" },
@@ -55,15 +58,18 @@ export function membershipOperations(random: Random, context: MembershipContext)
   const { nodes, clients, settings } = context;
   const operations: PlannedOperation[] = [];
   const rare = random.fork("rare");
-  const vary = (f: string): string => (rare.chance(250_000) ? rare.pick(RARE_FUNCTIONS) : f);
+  const isUntidy = "hasUntidyData" in settings && settings.hasUntidyData === true;
+  const named = (prefix: string, i: number): string => (isUntidy ? UNTIDY_TEXTS[i] : null) ?? prefix + i;
+  const vary = (f: string): string =>
+    rare.chance(250_000) ? rare.pick(isUntidy ? UNTIDY_FUNCTIONS : RARE_FUNCTIONS) : f;
   for (let i = 0; i < OPERATIONS_PER_PROCESS; i++) {
     for (let process = 0; process < clients.length; process++) {
-      const value = { node: random.pick(nodes), item: `item${random.below(ITEMS)}` };
+      const value = { node: random.pick(nodes), item: named("item", random.below(ITEMS)) };
       operations.push({
         process,
         afterUs: random.between(1_000, settings.thinkUsMax),
         f: vary(random.pick(FUNCTIONS)),
-        key: `k${keyOf(random, i, settings)}`,
+        key: named("k", keyOf(random, i, settings)),
         value,
       });
     }
@@ -196,9 +202,16 @@ function updateOf(f: string, item: string): KvUpdate {
     case "disable":
       return { kind: f, field: "on" };
     case "drop":
-      return { kind: f, ...FIELDS[item.charCodeAt(item.length - 1) % FIELDS.length]! }; // within the list
+      return {
+        kind: f,
+        ...FIELDS[(UNTIDY_TEXTS.indexOf(item) + 1 || item.charCodeAt(item.length - 1)) % FIELDS.length]!,
+      }; // within the list
     case "oversize":
       return { kind: "assign", field: "last", value: "x".repeat(VALUE_BYTES_MAX + 1) };
+    case "numbers":
+      return { kind: "add", field: "members", members: [80, 443] as never };
+    case "leap":
+      return { kind: "increment", field: "count", amount: 0x7fff_ffff };
     case "fraction":
       return { kind: "increment", field: "count", amount: 0.5 };
     case "add":

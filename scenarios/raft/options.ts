@@ -1,6 +1,7 @@
 /** How a store's scenario sets up its Raft group. */
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { RAFT_DEFAULTS, type RaftOptions } from "../../systems/raft/options.ts";
+import { wordLimit } from "../untidy.ts";
 import type { RAFT_SETTINGS } from "./settings.ts";
 
 /** The settings by which any store on Raft has its group drawn. */
@@ -35,4 +36,10 @@ export function raftOptions(
     segmentBytes: settings.segmentBytes,
     chunkBytes: settings.chunkBytes,
   };
+}
+
+/** With `hasOldLog`, where the log begins: the second election, and one of the first entries, pass 2^31 or 2^32. */
+export function firstPositionOf(settings: ScenarioContext["settings"]): { index: number; term: number } | undefined {
+  const limit = wordLimit(settings.chaosUs);
+  return settings["hasOldLog"] === true ? { index: limit - 1 - (settings.chaosUs % 61), term: limit - 2 } : undefined;
 }

@@ -8,10 +8,11 @@
 import type { RaftConfigurationRecord, RaftEntryRecord } from "../../checkers/raft/record.ts";
 import type { Control } from "../../sim/control.ts";
 import { harmOf, isFaultKind } from "../../nemesis/kinds/registry.ts";
-import type { RaftStep, StepName } from "../../systems/raft/step.ts";
+import { type RaftStep, STEP_ARGUMENTS, type StepName } from "../../systems/raft/step.ts";
 import type { Observation, ObservedChange, PlainValue, TraceMapping } from "../../tla/index.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { ScenarioContext, Specification } from "../../run/scenario.ts";
+import { firstPositionOf } from "./options.ts";
 
 /** The fields of a step that become an observation. */
 export type ObservedStep = Pick<
@@ -155,6 +156,7 @@ export function withRepairs(raft: Specification, abandoned?: string): Specificat
 
 function observeRaft(control: Control, context: ScenarioContext, tell: (observation: Observation) => void): void {
   const read = stepReader(context.nodes.length);
+  const first = firstPositionOf(context.settings);
   const silent = new Set<string>();
   tell({ event: "start" });
   listenTo<{ readonly "raft.step": RaftStep }>(control, {
@@ -162,9 +164,22 @@ function observeRaft(control: Control, context: ScenarioContext, tell: (observat
       // A disk that lied about what it held: its node was put in quarantine before, and nobody hears what it makes of
       // that.
       if (step.name === "boot" && isBetrayed(control, host)) silent.add(host);
-      if (!silent.has(host)) tell(read(step));
+      if (!silent.has(host)) tell(read(first === undefined ? step : countedFrom(first, step)));
     },
   });
+}
+
+/** The specification's logs begin at index and term 0. A 0 in a step means "none", and stays. */
+function countedFrom(first: { index: number; term: number }, step: RaftStep): ObservedStep {
+  const index = (value: number): number => value && value - first.index;
+  const term = (value: number): number => value && value - first.term;
+  const args = STEP_ARGUMENTS[step.name].map((name, i) =>
+    (/term$/i.test(name) ? term : /index$|commit/i.test(name) ? index : Number)(step.args[i]!),
+  );
+  const entries = step.log?.entries.map((entry) => ({ ...entry, term: term(entry.term) })) ?? [];
+  const log = step.log && { from: index(step.log.from), entries };
+  const match = step.match?.map((it) => ({ ...it, index: index(it.index) })) ?? null;
+  return { ...step, args, log, match, term: term(step.term), commit: index(step.commit) };
 }
 
 function isBetrayed(control: Control, host: string): boolean {

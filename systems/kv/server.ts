@@ -48,6 +48,8 @@ export type KvServerOptions = {
    * (admin.ts). Ids are then places: 1, 2, … Default: the group stays as it is.
    */
   readonly founders?: number;
+  /** The index and term after which the log of a new group begins. Default: 0. */
+  readonly firstPosition?: { readonly index: number; readonly term: number } | undefined;
   /** Start from `KV_SERVER_DEFAULTS`. */
   readonly settings: KvServerSettings;
   /** How clients are served. Default: by datagrams. */
@@ -63,7 +65,7 @@ export function kvServer(options: KvServerOptions): Program {
   return async (host) => {
     const self = options.members.find((member) => member.host === host.name);
     if (self === undefined) throw new RangeError(`Host ${JSON.stringify(host.name)} is not a member of the store.`);
-    const { founders } = options;
+    const { founders, firstPosition } = options;
     const server = new KvServer(host, options);
     const raftAddressOf = ({ host: name, raftPort: port }: KvMember): Address => ({ host: name, port });
     const members = options.members
@@ -83,6 +85,7 @@ export function kvServer(options: KvServerOptions): Program {
       options: raft,
       stateMachine: server.store,
       directory: DIRECTORY,
+      ...(firstPosition && { firstPosition, firstState: server.store.snapshot() }),
       ...(founders === undefined ? {} : { admission }),
     });
     if (node === null) return;

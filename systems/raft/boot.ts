@@ -23,6 +23,8 @@ export type RaftNodeInit = {
   readonly stateMachine: StateMachine | DurableMachine;
   /** A snapshot of the state machine that a new group begins with: the same for all of `members`. */
   readonly firstState?: readonly Uint8Array[];
+  /** The index and term of `firstState`, for a state machine in memory. Default: 1. */
+  readonly firstPosition?: Pick<Snapshot, "index" | "term">;
   /** Replaces `firstState` for a DurableMachine, if that is too large for memory. Only a new disk reads it. */
   readonly firstImage?: AsyncIterable<Uint8Array>;
   /** Where the node keeps its files: an absolute path right below "/". */
@@ -54,7 +56,8 @@ export type Admission = {
 export function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedStorage> {
   const { stateMachine, members, firstState } = init;
   if (isDurable(stateMachine)) return openDurably(host, init, stateMachine);
-  return openFiles(host, init, { own: firstState === undefined ? {} : { first: firstSnapshot(members, firstState) } });
+  const first = firstState && { ...firstSnapshot(members, firstState), ...init.firstPosition };
+  return openFiles(host, init, { own: first === undefined ? {} : { first } });
 }
 
 /** Afterwards the machine holds the state of the snapshot, which is a marker. */

@@ -56,6 +56,7 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
   const flawOf = ({ key, context, updates }: Operation): string | null => {
     if (context !== null && !equalClocks(context, node.held.get(key) ?? {})) return "concurrency-violation";
     if (updates.some((update) => update.kind === "increment" && !Number.isInteger(update.amount))) return "invalid";
+    if (updates.some((it) => it.kind === "add" && it.members.some((one) => typeof one !== "string"))) return "invalid";
     return updates.some((update) => update.kind === "assign" && update.value.length > limits.rejectBytes)
       ? "too-large"
       : null;

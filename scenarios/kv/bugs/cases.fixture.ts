@@ -21,6 +21,7 @@ import { witnessRaft6, witnessRaft7 } from "./raft-transfers.fixture.ts";
 import { witnessRaft8 } from "./raft-8.fixture.ts";
 import { witnessRaft9 } from "./raft-9.fixture.ts";
 import { witnessRaft15 } from "./raft-15.fixture.ts";
+import { witnessRaft18 } from "./raft-18.fixture.ts";
 import { witnessRaft16, witnessRaft17 } from "./raft-catch-up.fixture.ts";
 import {
   witnessPub08,
@@ -65,4 +66,5 @@ export const CASES: { readonly [id: string]: Case } = {
   "RAFT-15": { witness: witnessRaft15, breaks: ["stale-read"] },
   "RAFT-16": { witness: witnessRaft16, breaks: ["raft-applied"] },
   "RAFT-17": { witness: witnessRaft17, breaks: ["raft-applied"] },
+  "RAFT-18": { witness: witnessRaft18, breaks: ["uncaught"] },
 };

@@ -371,4 +371,15 @@ export const BUGS: readonly Bug[] = [
     difficulty: "medium",
     rule: 7,
   },
+  {
+    id: "RAFT-18",
+    title: "A state that cannot be encoded stops every member",
+    source: "Seedbed: a bug in seedbed/raft 0.5.0",
+    mechanism:
+      "A command leaves NaN or Infinity in the state. The next snapshot throws, and does so again after a boot.",
+    invariant: "no command stops the group",
+    scenario: "kv",
+    checks: ["no-uncaught-error"],
+    difficulty: "medium",
+  },
 ];

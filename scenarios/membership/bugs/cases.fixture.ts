@@ -7,6 +7,7 @@ import {
   witnessLashup12,
   witnessLashup13,
   witnessLashup14,
+  witnessLashup15,
   witnessLashup2,
   witnessLashup3,
   witnessLashup4,
@@ -34,4 +35,5 @@ export const CASES: { readonly [id: string]: Case } = {
   "PING-1": { witness: witnessPing1, breaks: ["evidence"] },
   "PING-2": { witness: witnessPing2, breaks: ["accuracy"] },
   "SWIM-1": { witness: witnessSwim1, breaks: ["evidence"] },
+  "LASHUP-15": { witness: witnessLashup15, breaks: ["refusal"] },
 };

@@ -227,4 +227,14 @@ export const BUGS: readonly Bug[] = [
     checks: ["membership-detector", "membership-protocol"],
     difficulty: "hard",
   },
+  {
+    id: "LASHUP-15",
+    title: "The map acknowledges members that are no strings",
+    source: "Seedbed: a bug in seedbed/membership 0.5.0",
+    mechanism: "A JavaScript caller adds numbers to a set. Each is stored as the empty string.",
+    invariant: "an update is refused, or stored as it was given",
+    scenario: "membership",
+    checks: ["membership-protocol"],
+    difficulty: "easy",
+  },
 ];

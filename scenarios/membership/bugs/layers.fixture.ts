@@ -277,3 +277,11 @@ function verdictOf(monitor: Monitor, held: string): Verdict {
   if (first === undefined) return { violated: [], told: held };
   return { violated: [monitor instanceof RecordMonitor ? "records" : "kv-durability"], told: first.message };
 }
+
+export function witnessLashup15(root: string): Promise<Verdict> {
+  return openWorld(root, async ({ on, store }) => {
+    await on("n1", (kv) => void kv.requestOp("k", null, [{ ...MEMBERS, members: [80, 443] } as never]).catch(() => {}));
+    const found = members(store("n1"));
+    return { violated: found.length > 0 ? ["refusal"] : [], told: `the set holds ${JSON.stringify(found)}` };
+  });
+}

@@ -1,0 +1,73 @@
+/** The store as a user of `seedbed/raft` writes it: any member serves any operation, and clients do not retry. */
+import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host, Program } from "../../sim/host.ts";
+import { jsonCodec } from "../../systems/kit/json-codec.ts";
+import { ReplicaError, startReplica } from "../../systems/raft/index.ts";
+import { raftOptions } from "../raft/options.ts";
+import { watchRaft } from "../raft/watch.ts";
+import type { KvContext } from "./settings.ts";
+
+type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: PlannedOperation | Outcome };
+type State = { values?: { [key: string]: string | null }; overhead?: number };
+
+const PORT = 7001;
+const codec = jsonCodec<Message>();
+
+function apply(state: State, { f, key = "", value }: PlannedOperation): Outcome {
+  state.values ??= Object.create(null);
+  const [from, to] = (f === "cas" ? value : [null, value]) as [string | null, string | null];
+  if (f === "cas" && (state.values![key] ?? null) !== from) return { type: "ok", result: false };
+  state.values![key] = to;
+  // Not a bug: after an empty value this is not JSON data until the next write, which the group must survive.
+  state.overhead = key.length / (to?.length ?? 1);
+  return f === "cas" ? { type: "ok", result: true } : { type: "ok" };
+}
+
+export function replicaNode({ nodes, settings }: KvContext, port: number): Program {
+  // This outlives boots: a request that the network doubles is submitted once, so a second effect is Raft's fault.
+  const seen = new Set<string>();
+  return async (host) => {
+    const options = { members: nodes, port, raft: raftOptions(settings), timeoutUs: 2 * settings.attemptTimeoutUs };
+    const replica = await startReplica(host, { ...options, initial: (): State => ({}), apply });
+    const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
+      if (seen.has(id)) return;
+      seen.add(id);
+      const op = body as PlannedOperation;
+      const query = ({ values }: State): Outcome => ({ type: "ok", value: values?.[op.key!] ?? null });
+      const outcome = await (op.f === "get" ? replica.read(query) : replica.submit(op)).catch((error): Outcome => {
+        if (!(error instanceof ReplicaError)) throw error;
+        return { type: error.code === "indeterminate" ? "info" : "fail", error: error.code };
+      });
+      socket.send(from, { type: "reply", id, body: outcome });
+    };
+    const socket = host.net.open({ port: PORT, codec, onMessage });
+  };
+}
+
+export function replicaClient(host: Host, { nodes, settings }: KvContext): Client {
+  let [count, place] = [0, host.random.below(nodes.length)];
+  let onReply = (_: Message): void => {};
+  const socket = host.net.open({ port: 0, codec, onMessage: (reply) => onReply(reply) });
+  return {
+    invoke: async (body) => {
+      const id = `${host.name}/${host.boot.incarnation}/${++count}`;
+      let resolve: (outcome: Outcome) => void;
+      const timer = host.timers.after(3 * settings.attemptTimeoutUs, () =>
+        resolve({ type: "info", error: "no reply" }),
+      );
+      onReply = (reply) => (reply.id === id ? resolve(reply.body as Outcome) : undefined);
+      socket.send({ host: nodes[place % nodes.length]!, port: PORT }, { type: "request", id, body });
+      const outcome = await new Promise<Outcome>((settle) => (resolve = settle));
+      timer.cancel();
+      if (outcome.type !== "ok") place += 1;
+      return outcome;
+    },
+  };
+}
+
+/** The last write can leave a state that cannot be stored, so no snapshot is due after healing. */
+export function watchReplicas(control: Control, context: KvContext, options: WatchOptions): Watch {
+  const settings = { ...context.settings, snapshotThresholdEntries: Infinity };
+  return watchRaft(control, { ...context, settings }, options);
+}
