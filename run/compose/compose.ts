@@ -150,7 +150,8 @@ function sharedFields(parts: readonly Part[], composition: Definition, refuse: R
   for (const field of SHARED) {
     const [part, other] = parts.filter((it) => it.scenario[field] !== undefined);
     if (part === undefined || composition[field] !== undefined) continue;
-    if (other !== undefined)
+    // Any start of the clocks suits a correct system.
+    if (other !== undefined && field !== "clockStart")
       refuse(`the parts ${part.name} and ${other.name} both define ${field}. Define it in the composition.`);
     const plan: Scenario["plan"] = (random, context) => part.scenario.plan!(random, part.context(context));
     fields[field] =
