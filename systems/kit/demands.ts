@@ -1,7 +1,7 @@
 /** Checks of the arguments of public functions, for callers that have no type checker. */
-import type { Host } from "../../sim/host.ts";
+import type { Boot } from "../../sim/host.ts";
 
-/** By the disk of one boot, so that a claim ends with the process. */
+/** By disk, so runs share nothing here. */
 const FOLDERS_IN_USE: WeakMap<object, Set<string>> = new WeakMap();
 
 /** The message for a value that is not what a function expects. */
@@ -46,18 +46,24 @@ export function copyOfBytes(what: string, bytes: Uint8Array): Uint8Array {
 }
 
 /** Reserves the folders for this boot, unless `start` rejects. Two users of one would delete each other's files. */
-export async function withFolders<T>({ disk }: Host, folders: readonly string[], start: () => Promise<T>): Promise<T> {
+export async function withFolders<T>(
+  { disk, boot }: { readonly disk: object; readonly boot: Pick<Boot, "incarnation"> },
+  folders: readonly string[],
+  start: () => Promise<T>,
+): Promise<T> {
   const inUse = FOLDERS_IN_USE.get(disk) ?? new Set();
   FOLDERS_IN_USE.set(disk, inUse);
+  // Some file systems ignore case, and a program's own host may keep its disk from one boot to the next.
+  const claimOf = (folder: string): string => `${boot.incarnation}${folder.toLowerCase()}`;
   for (const folder of folders) {
     demand(/^(\/(?!\.\.?(\/|$))[^/]+)+$/.test(folder), "folder", 'a path such as "/data"', folder);
-    demand(!inUse.has(folder), "folder", "one that is not yet in use on this host", folder);
+    demand(!inUse.has(claimOf(folder)), "folder", "one that is not yet in use on this host", folder);
   }
-  for (const folder of folders) inUse.add(folder);
+  for (const folder of folders) inUse.add(claimOf(folder));
   try {
     return await start();
   } catch (error) {
-    for (const folder of folders) inUse.delete(folder);
+    for (const folder of folders) inUse.delete(claimOf(folder));
     throw error;
   }
 }

@@ -1,5 +1,6 @@
 /** The options that all replica classes share: their defaults, their checks, and the claim to a folder. */
 import type { PlainData } from "../../../sim/host.ts";
+import { withFolders } from "../../kit/demands.ts";
 import { shown } from "../arguments.ts";
 import type { CrdtType } from "../crdt.ts";
 import { JOURNAL } from "./record.ts";
@@ -28,9 +29,6 @@ export type BaseOptions<S, O> = {
 /** The options that have no default. */
 export type RequiredOptions<S, O> = Pick<BaseOptions<S, O>, "type" | "peers" | "port">;
 
-/** The folders in use. A disk has no locks, and each belongs to one host, so runs share nothing here. */
-const CLAIMS = new WeakMap<object, Set<string>>();
-
 /** Calls `start` with checked options. Rejects with RangeError for an invalid option, or a folder in use. */
 export async function startWith<S, O, T, R>(
   host: ReplicaHost,
@@ -51,15 +49,7 @@ export async function startWith<S, O, T, R>(
     roundBytesMax: limitOf("roundBytesMax", options.roundBytesMax ?? 60_000, 1),
     journalBytesMax: limitOf("journalBytesMax", options.journalBytesMax ?? 4 << 20),
   };
-  const claims = CLAIMS.get(host.disk) ?? new Set();
-  // Some file systems ignore case.
-  const claim = `${host.boot.incarnation}${folder.toLowerCase()}`;
-  demand(!claims.has(claim), "folder", folder, `one that no other replica on ${host.name} uses`);
-  CLAIMS.set(host.disk, claims.add(claim));
-  return await start(resolved).catch((error: unknown) => {
-    claims.delete(claim);
-    throw error;
-  });
+  return await withFolders(host, [folder], () => start(resolved));
 }
 
 /** Returns a limit, which may be Infinity, rounded down. Throws RangeError. */
