@@ -37,21 +37,30 @@ export function waitForRoom<T>(host: DiskHost, work: () => Promise<T>): Promise<
 export async function readFile(host: DiskHost, path: string): Promise<Uint8Array | null> {
   const file = await orNull(["ENOENT", "ENOTDIR"], () => host.disk.open(path));
   if (file === null) return null;
-  const bytes = await readBlock(host, file, { path, start: 0, size: await file.size() });
-  await file.close();
-  return bytes;
+  return await closing(file, async () => readBlock(host, file, { path, start: 0, size: await file.size() }));
 }
 
 /** All bytes of a file, in blocks of this length; none when there is no file. */
 export async function readBlocks(host: DiskHost, path: string, blockBytes: number): Promise<Uint8Array[]> {
   const file = await orNull(["ENOENT", "ENOTDIR"], () => host.disk.open(path));
   if (file === null) return [];
-  const end = await file.size();
   const blocks: Uint8Array[] = [];
-  for (let start = 0; start < end; start += blockBytes)
-    blocks.push(await readBlock(host, file, { path, start, size: Math.min(blockBytes, end - start) }));
-  await file.close();
+  await closing(file, async () => {
+    const end = await file.size();
+    for (let start = 0; start < end; start += blockBytes)
+      blocks.push(await readBlock(host, file, { path, start, size: Math.min(blockBytes, end - start) }));
+  });
   return blocks;
+}
+
+/** Closes the file after the work. An error does not wait for that, because the caller may have to exit at once. */
+async function closing<T>(file: File, work: () => Promise<T>): Promise<T> {
+  const result = await work().catch((error: unknown) => {
+    file.close().catch(() => undefined);
+    throw error;
+  });
+  await file.close();
+  return result;
 }
 
 type Block = { readonly path: string; readonly start: number; readonly size: number };
@@ -101,14 +110,15 @@ export async function replaceFile(
 ): Promise<void> {
   const temporary = `${folder}/${name}.tmp`;
   const file = await waitForRoom(host, () => host.disk.open(temporary, { create: true }));
-  await file.truncate(0);
-  let offset = 0;
-  for (const block of bytes instanceof Uint8Array ? [bytes] : bytes) {
-    await writeAt(host, file, offset, block);
-    offset += block.length;
-  }
-  await file.sync();
-  await file.close();
+  await closing(file, async () => {
+    await file.truncate(0);
+    let offset = 0;
+    for (const block of bytes instanceof Uint8Array ? [bytes] : bytes) {
+      await writeAt(host, file, offset, block);
+      offset += block.length;
+    }
+    await file.sync();
+  });
   await host.disk.rename(temporary, `${folder}/${name}`);
   await host.disk.syncDir(folder);
 }

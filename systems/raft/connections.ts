@@ -15,6 +15,7 @@ import { receive, type Transport, type TransportInit } from "./transport.ts";
 const CONNECT_TIMEOUT_US = 200_000;
 const RECONNECT_US_MIN = 10_000;
 const RECONNECT_US_MAX = 320_000;
+const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
 /** Throws NetError when the port is taken. */
 export function connectionTransport(init: TransportInit): Transport {
@@ -31,6 +32,8 @@ export function connectionTransport(init: TransportInit): Transport {
   const incoming = new Set<Connection>();
   const listener = init.host.net.listen(init.port, (connection) => {
     incoming.add(connection);
+    // Nothing is written to these, so only probes reveal those that a peer has replaced.
+    if (incoming.size > peers.size) for (const each of incoming) each.setKeepAlive(KEEP_ALIVE);
     return receiveFrames(init, connection, () => {
       incoming.delete(connection);
     });
