@@ -20,6 +20,7 @@ import { quoted, UsageError } from "../runtime/errors.ts";
 import { hashSources } from "../runtime/sources.ts";
 import { GO_PROGRAM } from "../runtime/undecided.ts";
 import { toolVersion } from "../runtime/version.ts";
+import { isSameHash } from "../runtime/line-endings.ts";
 
 export type OpenedRepro = {
   readonly repro: Repro;
@@ -48,7 +49,7 @@ export async function openRepro(
   const differences = [
     ...editedParts(repro).map((part) => `${part} was edited after the failure was recorded`),
     ...changedCode(repro, hashSources(), located),
-    ...differencesOfMachine(repro),
+    ...(repro.tool === toolVersion() ? [] : [`the tool is ${toolVersion()}, it was ${repro.tool}`]),
     ...(bug === null || bug.patchHash === repro.bug?.patch
       ? []
       : [`the patch of the bug ${bug.bug.id} has changed since the failure was recorded`]),
@@ -136,7 +137,8 @@ async function scenarioOf(
 function differencesOfSpecification(target: string, repro: Repro, scenario: Cataloged["scenario"]): string[] {
   if (repro.isValidated !== true) return [];
   if (hasSpecification(scenario)) {
-    const isSame = repro.specificationHash === undefined || repro.specificationHash === hashSpecification(scenario);
+    const isSame =
+      repro.specificationHash === undefined || isSameHash(repro.specificationHash, hashSpecification(scenario));
     return isSame ? [] : ["the specification has changed since the failure was recorded"];
   }
   if (repro.property !== SPECIFICATION_PROPERTY)
@@ -146,14 +148,12 @@ function differencesOfSpecification(target: string, repro: Repro, scenario: Cata
   );
 }
 
-function differencesOfMachine(repro: Repro): string[] {
-  const differences: string[] = [];
-  if (repro.tool !== toolVersion()) differences.push(`the tool is ${toolVersion()}, it was ${repro.tool}`);
+/** Another version of Node rarely changes a run, so commands mention it only if the run differs. */
+export function differencesOfNode(repro: Repro): string[] {
   const now = process.versions.node;
   const major = (version: string): string => version.split(".")[0] ?? "";
   // Guests run on the library of Node itself, which changes with every release.
   const hasGuests = Object.keys(repro.programs ?? {}).some((name) => !name.startsWith(GO_PROGRAM));
   const isOther = hasGuests ? repro.node !== now : major(repro.node) !== major(now);
-  if (isOther) differences.push(`Node is ${now}, it was ${repro.node}`);
-  return differences;
+  return isOther ? [`Node is ${now}, it was ${repro.node}`] : [];
 }

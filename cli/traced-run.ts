@@ -8,7 +8,7 @@ import type { ExplainableRun } from "../explain/explain-run.ts";
 import { commandFor, type InputFlags, inputOf, isReproFile, oneScenario, timed } from "./input.ts";
 import { interruptible } from "./interruptible.ts";
 import { leadingWith } from "./report/leading-kind.ts";
-import { describing, openRepro, recordedOptions } from "./open-repro.ts";
+import { describing, openRepro, recordedOptions, differencesOfNode } from "./open-repro.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { makeTerminal } from "./terminal.ts";
 import { toolCommand } from "./tool-command.ts";
@@ -63,7 +63,9 @@ async function ofRepro(command: string, args: TracedArguments, { through, ...mor
     const outcome = await interruptible(() => run(repro.input));
     const { digest } = outcome.result;
     if (digest !== repro.digest)
-      terminal.err(`This run has digest ${digest}; the recorded digest is ${repro.digest}.\n`);
+      terminal.err(
+        `This run has digest ${digest}; the recorded digest is ${[repro.digest, ...differencesOfNode(repro)].join(". ")}.\n`,
+      );
     const as = { scenario: entry.ref, ...recorded };
     const at = args.scenario === undefined ? "" : ` ${shellFlag("--scenario", args.scenario)}`;
     const replay = `${toolCommand()} replay ${shellPath(target)}${at}`;

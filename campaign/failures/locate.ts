@@ -7,6 +7,7 @@ import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Repro } from "./repro.ts";
 import { changedSources, hashUserFile, type Sources } from "../../runtime/sources.ts";
+import { isSameHash } from "../../runtime/line-endings.ts";
 
 /** Characters of a path in a message. */
 const PLACE_MAX = 200;
@@ -60,7 +61,7 @@ function at(file: string): ScenarioLocation {
 }
 
 function isAsRecorded(then: Sources, now: Sources): boolean {
-  return Object.keys(now).every((name) => then[name] === now[name]);
+  return Object.keys(now).every((name) => isSameHash(then[name], now[name]));
 }
 
 function candidates(recorded: string, reproFile: string): string[] {

@@ -12,6 +12,7 @@ import { reproSchema } from "./repro-schema.ts";
 import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
 import { type Commit, gitCommit, hashSources, hashUserFile, portable, type Sources } from "../../runtime/sources.ts";
 import { toolVersion } from "../../runtime/version.ts";
+import { isSameHash } from "../../runtime/line-endings.ts";
 
 /**
  * The complete input of a recorded run, with its result and the hashes of the code that ran (docs/reference/store.md).
@@ -183,7 +184,7 @@ export function editedParts(repro: Repro): string[] {
 
 /** Guests and servers that are not as they were, as sentences. They are known when the run has booted them. */
 export function changedPrograms({ programs = {} }: Repro, now: RunResult["programs"] = {}): string[] {
-  const all = Object.keys(now).filter((name) => programs[name] !== undefined && programs[name] !== now[name]);
+  const all = Object.keys(now).filter((name) => programs[name] !== undefined && !isSameHash(programs[name], now[name]));
   // A real server records its version in place of a hash.
   const hasVersion = (name: string): boolean => /\d\.\d/.test(now[name]!) || name.startsWith(REVISION);
   const changed = all.filter((name) => !hasVersion(name));

@@ -17,7 +17,7 @@ import { isReproFile, millisecondsSince, oneScenario } from "../input.ts";
 import { type Target, targetOf } from "../latest-campaign.ts";
 import { leadingWith } from "../report/leading-kind.ts";
 import { replayProcesses } from "../replay-processes.ts";
-import { type OpenedRepro, openRepro, recordedOptions } from "../open-repro.ts";
+import { type OpenedRepro, openRepro, recordedOptions, differencesOfNode } from "../open-repro.ts";
 import { runSeed, type SeedArguments } from "../run-seed.ts";
 import { printUntil, stopSeed } from "../stop-run.ts";
 import { shellFlag } from "../../runtime/shell.ts";
@@ -113,10 +113,10 @@ function conclude(
 ): number {
   const terminal = makeTerminal(args);
   const { result } = outcome;
-  const programs = changedPrograms(repro, result.programs);
-  const differences = [...before, ...programs];
-  if (!args.json) for (const each of programs) terminal.err(`${terminal.style.yellow("differs:")} ${each}\n`);
   const isSame = result.digest === repro.digest;
+  const after = [...(isSame ? [] : differencesOfNode(repro)), ...changedPrograms(repro, result.programs)];
+  const differences = [...before, ...after];
+  if (!args.json) for (const each of after) terminal.err(`${terminal.style.yellow("differs:")} ${each}\n`);
   const property = firstInvalid(result);
   const changed = [
     ...(result.verdict === repro.verdict ? [] : [`verdict ${result.verdict}, recorded ${repro.verdict}`]),

@@ -6,7 +6,7 @@ import { episodeNumber, type Finding, findingLines } from "../../run/episodes/ep
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { explainRun, failingIn } from "../../explain/explain-run.ts";
-import { describing, recordedOptions } from "../open-repro.ts";
+import { describing, recordedOptions, differencesOfNode } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
 import { failedIn } from "../../explain/story/story.ts";
 import { toolCommand } from "../tool-command.ts";
@@ -60,7 +60,9 @@ export async function explainAs(name: string, target: string, options: ExplainOp
   const outcome = await execute(scenario, opened.repro.input, { ...how, isTracing }).catch((error) => {
     throw asUsageError(error, reproPlaces(target));
   });
-  const { verdict } = outcome.result;
+  const { verdict, digest } = outcome.result;
+  if (digest !== opened.repro.digest)
+    for (const message of differencesOfNode(opened.repro)) options.onNotice?.({ kind: "differs", message });
   const { findings = [] } = outcome.result.episodes ?? {};
   const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
   const replay = `${toolCommand()} replay ${name}${at}`;

@@ -10,7 +10,7 @@ import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { isFate } from "../../sim/fates.ts";
 import { type AskOptions, explainRun, failingIn } from "../../explain/explain-run.ts";
-import { describing, recordedOptions } from "../open-repro.ts";
+import { describing, recordedOptions, differencesOfNode } from "../open-repro.ts";
 import { type Comparison, nearestHolding, nearestOf, type Variant } from "../report/comparison.ts";
 import { episodesPage } from "../report/html/campaign-data.ts";
 import { explanationPart, stepsPart } from "../report/html/explanation-data.ts";
@@ -154,7 +154,10 @@ async function traceRepro(target: string, options: ReportOptions): Promise<Trace
   const outcome = isPlain ? plain : await run(repro.input).catch(refuse);
   const { digest } = outcome.result;
   if (digest !== repro.digest)
-    options.onNotice?.({ kind: "info", message: `The digest is now ${digest}; the repro recorded ${repro.digest}.` });
+    options.onNotice?.({
+      kind: "info",
+      message: `The digest is now ${digest}; the repro recorded ${[repro.digest, ...differencesOfNode(repro)].join(". ")}.`,
+    });
   const as = { scenario: entry.ref, ...recorded };
   return {
     outcome,

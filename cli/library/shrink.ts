@@ -15,7 +15,7 @@ import { demandSimulated } from "../../run/real-time/real-time.ts";
 import { hasSpecification } from "../../run/specification/validation.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { unhashed } from "../../runtime/sources.ts";
-import type { OpenedRepro } from "../open-repro.ts";
+import { differencesOfNode, type OpenedRepro } from "../open-repro.ts";
 import { shrinkingText, unshrunkText } from "../report/shrunk.ts";
 import { TIMER_MS_MAX } from "../shrink-flags.ts";
 import {
@@ -84,8 +84,10 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   const laboratory = new RunnerLaboratory({ workers: workersOf(options), signal }, opened.runnerEntry);
   try {
     const { found, as } = await reproduced(laboratory, opened);
-    if (found.kind !== "failing")
+    if (found.kind !== "failing") {
+      for (const message of differencesOfNode(recorded)) options.onNotice?.({ kind: "differs", message });
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
+    }
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
     const limits = { attemptsMax, pass: everyPass(entry.scenario), onProgress };
     const { smallest, record } = await shrink(
@@ -110,7 +112,10 @@ async function reproduced(
 ): Promise<{ readonly found: Reproduced; readonly as: RunsAs }> {
   const isValidating = repro.isValidated === true && hasSpecification(entry.scenario);
   const as = { scenario: entry.ref, isValidating, ...soleOf(repro) };
-  const isAsRecorded = differences.length === 0 && repro.recorded !== undefined && unhashed(repro.sources).length === 0;
+  const isAsRecorded =
+    [...differences, ...differencesOfNode(repro)].length === 0 &&
+    repro.recorded !== undefined &&
+    unhashed(repro.sources).length === 0;
   if (repro.bug === undefined || repro.shrunk !== undefined)
     return { found: await reproduce(laboratory, as, repro, isAsRecorded), as };
   // A run of a catalogued bug was recorded past its first monitor violation. The shrunk run ends at that violation.

@@ -1,10 +1,10 @@
 /** Finds the modules of a scenario's TLA+ specification: those that Seedbed includes, or a project's own. */
-import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, shownPath, UsageError } from "../../runtime/errors.ts";
 import { findWithExtension } from "../../runtime/find-file.ts";
 import { toolRoot } from "../../runtime/version.ts";
+import { hashCode } from "../../runtime/sources.ts";
 
 type Modules = { readonly folder: string; readonly module: string };
 type Specification = Modules & { readonly also?: readonly Modules[] };
@@ -65,14 +65,14 @@ export function demandSpecification(scenario: Specified): void {
 export function hashSpecification(scenario: Specified): string | undefined {
   const own = partsOf(scenario).filter((part) => !isIncluded(part));
   if (own.length === 0) return undefined;
-  const hash = createHash("sha256");
+  const parts: Buffer[] = [];
   for (const folder of own.map(specificationFolder))
     for (const name of fs.readdirSync(folder).sort()) {
       const file = path.join(folder, name);
       if (/\.(tla|cfg)$/i.test(name) && fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true)
-        hash.update(`${name}\0`).update(fs.readFileSync(file)).update("\0");
+        parts.push(Buffer.from(`${name}\0`), fs.readFileSync(file), Buffer.of(0));
     }
-  return hash.digest("hex");
+  return hashCode(Buffer.concat(parts));
 }
 
 /** Without the module, returns the folder in which it was most likely meant to be. */

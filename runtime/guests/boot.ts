@@ -8,6 +8,7 @@ import type { Internals } from "./internals.ts";
 import type { MachineOptions } from "./machine.ts";
 import { withoutColumns } from "./modules/stacks.ts";
 import type { Fingerprint } from "./project/fingerprint.ts";
+import { linuxBindings } from "./platform/constants.ts";
 
 /** Options of `guest`, `guestClient` and `postgres`. */
 export type GuestOptions = {
@@ -113,7 +114,7 @@ export type Waiting = { hasRef(): boolean; readonly isConnected?: boolean };
 export const PRINTED_MAX = 1_000_000;
 
 export function makeBoot(host: Host, options: Boot["options"], internals: Internals, fingerprint: Fingerprint): Boot {
-  const { getErrorMap } = internals.internalBinding("uv");
+  const { getErrorMap } = linuxBindings(internals).uv;
   const numbers = new Map<string, number>();
   const reasons = new Map<string, string>();
   for (const [number, [code, reason]] of getErrorMap() as Iterable<[number, [string, string]]>) {

@@ -65,7 +65,7 @@ function makeNavigator(real: Internal, cpus: number): object {
   for (const name in real)
     Object.defineProperty(own, name, {
       configurable: true,
-      get: () => (name === "hardwareConcurrency" ? cpus : real[name]),
+      get: () => (name === "hardwareConcurrency" ? cpus : name === "platform" ? "Linux x86_64" : real[name]),
     });
   return own;
 }

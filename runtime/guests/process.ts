@@ -1,6 +1,5 @@
 /** The `process` of one boot: its environment, its output, its end. */
 import { EventEmitter } from "node:events";
-import { constants } from "node:os";
 import { Readable, Writable } from "node:stream";
 import { bootKey, eventHooks, uncaughtOrigins } from "../event-hooks.ts";
 import { runAs } from "../guards.ts";
@@ -15,6 +14,7 @@ import { withoutColumns } from "./modules/stacks.ts";
 import { isTypeScript } from "./modules/tsconfig.ts";
 import { addOnError } from "./packages/add-ons.ts";
 import { setTimeZone } from "./time-zone.ts";
+import { osConstants, linuxBindings } from "./platform/constants.ts";
 
 /** How often a program that stops is asked whether it still waits for something. */
 const IDLE_US = 10_000;
@@ -105,7 +105,9 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     // The variables come from the option `env`, and stacks are always mapped.
     loadEnvFile: () => {},
     setSourceMapsEnabled: () => {},
-    ...{ versions: { ...process.versions }, release: { ...process.release } },
+    versions: { ...process.versions },
+    // Only Windows has libUrl.
+    release: Object.fromEntries(Object.entries(process.release).filter(([name]) => name !== "libUrl")),
     finalization: "finalization" in process ? REFUSED_FINALIZATION : undefined,
     ...processFigures(options.machine ?? {}),
   };
@@ -122,7 +124,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   );
   const guest: GuestProcess = Object.create(process, Object.getOwnPropertyDescriptors({ ...methods, ...own }));
   host.onStop(() => {
-    if (!events.emit("SIGTERM", "SIGTERM", constants.signals.SIGTERM)) return false;
+    if (!events.emit("SIGTERM", "SIGTERM", osConstants.signals.SIGTERM)) return false;
     boot.isStopping = true;
     endWhenIdle(boot, guest);
     return true;
@@ -138,7 +140,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
 
 /** Old packages ask `process.binding` for tables and type checks, which reach nothing outside of the program. */
 function legacyBinding({ internals }: Boot, name: string): object {
-  if (name === "constants" || name === "uv") return { ...internals.internalBinding(name) };
+  if (name === "constants" || name === "uv") return { ...linuxBindings(internals)[name] };
   if (name === "natives") return { ...internals.natives };
   if (name === "util") return runAs(null, () => internals.requireBuiltin("internal/legacy/processbinding")["util"]());
   return refusing(`process.binding(${JSON.stringify(name)})`, "it reaches native code: use the public module.")();
@@ -164,7 +166,7 @@ function makeEnvironment(variables: object): NodeJS.ProcessEnv {
 
 /** A signal that the program sends to itself: its listeners hear it later, and without any it ends at once. */
 function raise({ host, soon, systemError }: Boot, events: EventEmitter, signal: string | number): void {
-  const [name, number] = Object.entries(constants.signals).find((entry) => entry.includes(signal)) ?? [];
+  const [name, number] = Object.entries(osConstants.signals).find((entry) => entry.includes(signal)) ?? [];
   if (name === undefined) throw systemError("EINVAL", "kill");
   if (name !== "SIGKILL" && events.listenerCount(name) > 0) soon(() => events.emit(name, name, number));
   else if (!/^SIG(?:CHLD|CONT|PIPE|URG|WINCH)$/.test(name)) {

@@ -46,7 +46,7 @@ function prepareImage(): string {
   const entry = fileURLToPath(postgresServer);
   const [pglite] = requirePackages("postgres()", ["@electric-sql/pglite"], firstBasesOf(entry)) as [InstalledPackage];
   const { project, files } = programOf(entry);
-  const hash = files.reduce((sum, file) => sum ^ sourceOf(file).hash, 0n).toString(16);
+  const hash = files.reduce((sum, file) => sum ^ sourceOf(file).hash[0], 0n).toString(16);
   const parts = pglite.folder.split(path.sep);
   const modules = parts.slice(0, parts.lastIndexOf("node_modules") + 1).join(path.sep) || pglite.folder;
   const image = path.join(modules, ".cache", "seedbed", `initdb-${pglite.version}-${hash.slice(0, 16)}`);

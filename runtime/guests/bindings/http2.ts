@@ -3,13 +3,13 @@
  * JavaScript streams. runtime/event-hooks.ts says how their native immediates become part of an event.
  */
 import type { Socket } from "node:net";
-import { constants } from "node:os";
 import { eventHooks, resumeEvent } from "../../event-hooks.ts";
 import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import { asWriter, followWriters } from "./http2-callers.ts";
 import { hidden, remains } from "./http2-remains.ts";
+import { osConstants } from "../platform/constants.ts";
 
 type Callback = (this: unknown, ...args: unknown[]) => unknown;
 type NativeSession = {
@@ -149,7 +149,7 @@ function forSockets(Adapter: new (socket: Socket) => Socket & { doWrite(...args:
 
     /** A closing session may write while its socket shuts down. TCP answers EPIPE, where the adapter would assert. */
     override doWrite(...args: unknown[]): number {
-      if (hidden(this, "kCurrentShutdownRequest")) return -constants.errno.EPIPE;
+      if (hidden(this, "kCurrentShutdownRequest")) return -osConstants.errno.EPIPE;
       return asWriter(this, args[1] as Uint8Array[], () => super.doWrite(...args));
     }
   };

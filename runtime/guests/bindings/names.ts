@@ -21,6 +21,8 @@ export function makeNames(boot: Boot): Internal {
   };
   return {
     ...real,
+    // The hints have the numbers of Linux.
+    ...{ AI_ADDRCONFIG: 32, AI_ALL: 16, AI_V4MAPPED: 8 },
     getaddrinfo: (request: Request, name: string) => {
       if (name.length > NAME_LENGTH_MAX) return errno("EINVAL");
       const address = lookUp(boot, name);

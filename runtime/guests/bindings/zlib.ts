@@ -8,10 +8,14 @@ type Native = {
   onerror: Callback | undefined;
   init(...args: unknown[]): unknown;
   writeSync(...args: unknown[]): void;
+  reset(): void;
   close(): void;
 };
 
 const CLASSES = ["Zlib", "BrotliEncoder", "BrotliDecoder", "ZstdCompress", "ZstdDecompress"];
+const GZIP_MODE = 3;
+/** The byte of a gzip header that names the operating system, and its value for Unix. */
+const [SYSTEM_OFFSET, UNIX] = [9, 3];
 
 export function makeZlib(boot: Boot): Internal {
   const real = boot.internals.internalBinding("zlib");
@@ -25,8 +29,15 @@ function withoutThread(Real: new (...args: unknown[]) => Native, boot: Boot): ne
   return class extends Real {
     #done: Callback | undefined;
     #isClosed = false;
+    readonly #isGzip: boolean;
+
+    constructor(...args: unknown[]) {
+      super(...args);
+      this.#isGzip = args[0] === GZIP_MODE;
+    }
 
     override init(...args: unknown[]): unknown {
+      if (this.#isGzip) writeUnixHeaders(this, args.find((arg) => arg instanceof Uint32Array)!);
       this.#done = args.find((arg) => typeof arg === "function") as Callback | undefined;
       return super.init(...args);
     }
@@ -53,5 +64,22 @@ function withoutThread(Real: new (...args: unknown[]) => Native, boot: Boot): ne
       this.#isClosed = true;
       super.close();
     }
+  };
+}
+
+/** After each write, `state` begins with the number of bytes that are still free in the output. */
+function writeUnixHeaders(gzip: Native, state: Uint32Array): void {
+  const { writeSync, reset } = gzip;
+  let written = 0;
+  gzip.reset = () => {
+    written = 0;
+    reset.call(gzip);
+  };
+  gzip.writeSync = (...args) => {
+    writeSync.apply(gzip, args);
+    const [output, offset, free] = args.slice(4) as [Uint8Array, number, number];
+    const at = SYSTEM_OFFSET - written;
+    written += free - state[0]!;
+    if (at >= 0 && written > SYSTEM_OFFSET) output[offset + at] = UNIX;
   };
 }

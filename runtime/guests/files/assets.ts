@@ -10,7 +10,7 @@ import type { Node } from "../../../sim/disk/names.ts";
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { runAs } from "../../guards.ts";
 import type { Boot } from "../boot.ts";
-import { type Fingerprint, hashOf } from "../project/fingerprint.ts";
+import { type FileHash, type Fingerprint, hashOf } from "../project/fingerprint.ts";
 import { isShipped } from "../project/own-programs.ts";
 import type { GuestProgram } from "../project/program.ts";
 import { isInPackages, isWithin, type Project, realOrNull } from "../project/project.ts";
@@ -22,7 +22,7 @@ type Entry = { readonly real: string; readonly size: number; readonly isDirector
 /** By real path. Read once for the process, as the code is: WebAssembly modules have megabytes. */
 const contents = new Map<string, Uint8Array>();
 const listings = new Map<string, readonly string[]>();
-const hashes = new Map<string | Uint8Array, bigint>();
+const hashes = new Map<string | Uint8Array, FileHash>();
 /** By the guest's path. */
 const entries = new WeakMap<Project, Map<string, Entry | null>>();
 /** The paths that the simulated disk has taken over, by its root directory: a wiped disk has a new one. */

@@ -1,7 +1,7 @@
 /** The numbers of `stat` and `statfs`, in the order in which Node's library reads them (src/node_file.h). */
-import { constants } from "node:fs";
 import type { DiskSpace, FileStatus } from "../../../sim/disk/system-calls.ts";
 import { hashText } from "../../../sim/hash.ts";
+import { constants } from "../platform/constants.ts";
 
 const BLOCK_BYTES = 512;
 const DIRECTORY_BYTES = 4096;

@@ -5,6 +5,7 @@ import { UsageError } from "../../errors.ts";
 import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../installed.ts";
 import { GoFailure, runGo } from "./build/command.ts";
 import { explain, GO_VARIABLE } from "./build/failures.ts";
+import { demandUnix } from "../../platform.ts";
 
 export type Toolchain = {
   readonly command: string;
@@ -42,6 +43,7 @@ export function installedGo(): Installed | null {
 
 /** The toolchain that `go` uses in a folder, whose go.mod may select another version. Throws UsageError. */
 export function toolchainFor(folder: string): Toolchain {
+  demandUnix("A Go program");
   const installed = installedGo();
   if (installed === null)
     throw new UsageError(

@@ -11,7 +11,7 @@ import { isOptionalPackage } from "../../package-table.ts";
 import { type InstalledPackage, requirePackages } from "../../packages.ts";
 import { type Internal, internals } from "../internals.ts";
 import { isOwnProgram } from "../project/own-programs.ts";
-import { isInPackages, manifestFolder, manifestOf, realOrNull } from "../project/project.ts";
+import { isInPackages, manifestFolder, manifestOf } from "../project/project.ts";
 import { aliasesOf, isTypeScript } from "./tsconfig.ts";
 
 export type ImportKind = "import" | "require";
@@ -79,8 +79,9 @@ function firstSource(targets: readonly string[]): string | null {
     const compiled = [target.replace(/\.([cm]?)js(x?)$/, ".$1ts$2"), target.replace(/\.js$/, ".tsx")];
     const named = target.endsWith("/") ? [] : [target, ...compiled, ...EXTENSIONS.map((end) => target + end)];
     const file = named.find(isFile) ?? EXTENSIONS.map((end) => path.join(target, `index${end}`)).find(isFile);
-    const found: string | null | false =
-      file === undefined ? NodeModule["_findPath"](target, [], false) : realOrNull(file);
+    // Unlike the native function, this one keeps a name in the wrong case, which a guest must not find.
+    const found: string | false =
+      file === undefined ? NodeModule["_findPath"](target, [], false) : fs.realpathSync(file);
     if (found) return found;
   }
   return null;

@@ -21,7 +21,7 @@ type Format = (global: object, error: object, sites: NodeJS.CallSite[]) => unkno
  * Real paths, and Node's dispatch of ticks and timers. Tracing wraps those callbacks, so these frames and the name that V8
  * infers for an immediate would differ between two runs of one seed.
  */
-const HIDDEN = /^(?:\/|file:|\w:\\|node:internal\/(?:timers|process\/task_queues)$)/;
+const HIDDEN = /^(?:(?:\w:)?[\\/]|file:|node:internal\/(?:timers|process\/task_queues)$)/;
 const INFERRED = /(?<=at Immediate\.)_onImmediate(?= )| \[as _onImmediate\]/g;
 
 const ofBoots = new WeakMap<object, Frames>();

@@ -2,33 +2,51 @@
 import { createHash } from "node:crypto";
 import { eventHooks } from "../../event-hooks.ts";
 import type { Host } from "../../../sim/host.ts";
+import { standingFor, withLineFeeds } from "../../line-endings.ts";
+
+/** The first ignores CRLF in code, and the second does not. */
+export type FileHash = readonly [hash: bigint, verbatim: bigint];
 
 /** Adds the hash of a file that the guest has loaded or read. */
-export type Fingerprint = (hash: bigint) => void;
+export type Fingerprint = (hash: FileHash) => void;
 
 const BITS = 256;
 
 /** By program name, for the present run: a later boot may end before it has loaded what an earlier one did. */
-const sums = new Map<string, { readonly parts: Set<bigint>; sum: bigint }>();
+const sums = new Map<string, { readonly parts: Set<bigint>; sum: bigint; verbatim: bigint }>();
 
 /** A closure of `startFingerprint` would keep each boot in memory until the run ends. */
 function forgetSums(): void {
   sums.clear();
 }
 
-export function hashOf(contents: string | Uint8Array): bigint {
+/** A string is code. Bytes are data, whose line endings the guest sees. */
+export function hashOf(contents: string | Uint8Array): FileHash {
+  const verbatim = sha256(contents);
+  return [
+    typeof contents === "string" && contents.includes("\r\n") ? sha256(withLineFeeds(contents)) : verbatim,
+    verbatim,
+  ];
+}
+
+function sha256(contents: string | Uint8Array): bigint {
   return BigInt(`0x${createHash("sha256").update(contents).digest("hex")}`);
 }
 
 /** Called in the first event of a boot. The hash is a sum, so it depends on neither the order nor the paths of files. */
 export function startFingerprint(host: Host, name: string): Fingerprint {
   eventHooks().afterRun.push(forgetSums);
-  const state = sums.get(name) ?? { parts: new Set(), sum: 0n };
+  const state = sums.get(name) ?? { parts: new Set(), sum: 0n, verbatim: 0n };
   sums.set(name, state);
-  return (hash) => {
-    if (state.parts.has(hash)) return;
-    state.parts.add(hash);
-    state.sum = BigInt.asUintN(BITS, state.sum + hash);
-    host.identify(name, state.sum.toString(16).padStart(BITS / 4, "0"));
+  const hex = (sum: bigint): string =>
+    BigInt.asUintN(BITS, sum)
+      .toString(16)
+      .padStart(BITS / 4, "0");
+  return ([hash, verbatim]) => {
+    if (state.parts.has(verbatim)) return;
+    state.parts.add(verbatim);
+    state.sum += hash;
+    state.verbatim += verbatim;
+    host.identify(name, standingFor(hex(state.sum), hex(state.verbatim)));
   };
 }

@@ -4,6 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { isMiscased } from "../../platform.ts";
 
 /** Where the guest sees the directory that holds its program. */
 export const GUEST_ROOT = "/app";
@@ -61,6 +62,8 @@ export class Project {
 
   /** Where a guest's path would be, whether or not anything is there. Null outside of the project's mounts. */
   locate(guest: string): string | null {
+    // For a guest, a backslash is part of a name.
+    if (path.sep !== "/" && guest.includes(path.sep)) return null;
     const mount = this.#mounts.find((each) => isWithin(guest, each.guest, "/"));
     return mount === undefined ? null : path.join(mount.real, guest.slice(mount.guest.length));
   }
@@ -68,7 +71,7 @@ export class Project {
   /** The real path of what the guest may see at this path, or null. A link is visible only if its target is. */
   realPath(guest: string): string | null {
     const located = this.locate(guest);
-    const real = located === null || isHidden(guest) ? null : realOrNull(located);
+    const real = located === null || isHidden(guest) || isMiscased(located, this.root) ? null : realOrNull(located);
     if (real === null) return null;
     const isLinkedPackage = guest.includes("/node_modules/") && !isHiddenFile(real);
     return isLinkedPackage || this.shows(real) ? real : null;

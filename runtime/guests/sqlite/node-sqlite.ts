@@ -1,10 +1,10 @@
 /** The module node:sqlite, as Node 24 has it. */
-import { fileURLToPath } from "node:url";
 import type { Internal } from "../internals.ts";
 import { atOnce, Connection, OPEN, type Owner, type Value } from "./connection.ts";
 import { SqliteFailure } from "./failure.ts";
 import type { Statement } from "./statement.ts";
 import { defineAggregate, defineFunction, isInt64, type Signature } from "./values.ts";
+import { guestPath } from "../platform/file-urls.ts";
 
 /** Those of a database are the defaults of its statements. */
 type Settings = {
@@ -27,7 +27,7 @@ export function nodeSqlite(ownerOf: () => Owner): Internal {
     constructor(location: string | URL | Uint8Array, options: Internal = {}) {
       if (typeof location !== "string" && !(location instanceof URL || location instanceof Uint8Array))
         throw invalid("ARG_TYPE", 'The "path" argument must be a string, Uint8Array, or URL without null bytes.');
-      this.#name = location instanceof URL ? fileURLToPath(location) : Buffer.from(location as string).toString();
+      this.#name = location instanceof URL ? guestPath(location) : Buffer.from(location as string).toString();
       this.#options = options;
       for (const name of ["limits", "defensive"])
         if (options[name]) ownerOf().refuse(`The option ${name} of node:sqlite`);
