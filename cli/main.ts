@@ -50,7 +50,8 @@ function watchParent(): void {
   // It may have gone while this process was starting.
   if (process.connected === false) process.exit(EXIT.interrupted);
   if (process.channel === undefined) return;
-  process.on("disconnect", () => process.kill(process.pid, "SIGTERM"));
+  // On Windows, a real signal would run no handler.
+  process.on("disconnect", () => process.emit("SIGTERM", "SIGTERM") || process.kill(process.pid, "SIGTERM"));
   process.channel.unref();
 }
 

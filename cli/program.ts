@@ -18,7 +18,9 @@ type Finish = (exitCode: number) => void;
 
 /** Runs one command line and returns its exit code. Throws UsageError for an invalid one. */
 export async function main(words: readonly string[]): Promise<number> {
-  const known = demandWords(words);
+  const known = demandWords(
+    process.platform === "win32" ? (await import("./windows-words.ts")).expandWords(words) : words,
+  );
   let exitCode = 0;
   const finish: Finish = (code) => {
     exitCode = code;

@@ -79,14 +79,13 @@ function callersIn(error: Error): string | undefined {
   // A built-in scenario is named only where it acts by itself, as an operator does.
   const ofSystem = acting.filter((frame) => !nameOf(frame).startsWith("scenarios/"));
   const callers = (ofSystem.length > 0 ? ofSystem : acting).slice(0, CALLERS_SHOWN);
-  const shown = (file: string): string =>
-    file.startsWith(TOOL + path.sep) ? path.relative(TOOL, file) : shownPath(file);
+  const shown = (file: string): string => (file.startsWith(TOOL + path.sep) ? nameOf({ file }) : shownPath(file));
   return callers.length === 0 ? undefined : callers.map(({ file, line }) => `${shown(file)}:${line}`).join(" < ");
 }
 
 function shownPath(file: string): string {
   const relative = path.relative(process.cwd(), file);
-  return relative.startsWith("..") ? file : relative;
+  return relative.startsWith("..") ? file : relative.replaceAll(path.sep, "/");
 }
 
 /** True when code of the user was running when the error was made. */
@@ -104,7 +103,7 @@ function isOfContent(frame: Frame): boolean {
   return layerOf(name)?.carries !== true && !name.startsWith("node_modules/");
 }
 
-function nameOf({ file }: Frame): string {
+function nameOf({ file }: Pick<Frame, "file">): string {
   return path.relative(TOOL, file).split(path.sep).join("/");
 }
 

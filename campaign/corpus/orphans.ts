@@ -44,7 +44,8 @@ export async function orphansOf(selected: readonly Cataloged[]): Promise<{ orpha
       .map((names) => [...new Set(names)].filter((each) => each !== null && corpusFilesOf(each, folders).length === 0))
       .find((names) => names.length === 1);
     const [from, to] = [file, path.join(path.dirname(file), `${heirs?.[0] ?? "NEW-NAME"}.jsonl`)].map(shellPath);
-    const command = heirs === undefined ? `cat ${from} >> ${to} && rm ${from}` : `mv ${from} ${to}`;
+    const posix = heirs === undefined ? `cat ${from} >> ${to} && rm ${from}` : `mv ${from} ${to}`;
+    const command = process.platform === "win32" ? `move its lines to ${to}` : posix;
     orphans.push(`no scenario is called ${name}, so ${file} never runs. Delete it, or after a rename: ${command}`);
   }
   return { orphans, moved };

@@ -1,7 +1,9 @@
 /** The names of the files and folders in a campaign's store (docs/reference/store.md). */
 import { createHash } from "node:crypto";
+import * as fs from "node:fs";
 import * as path from "node:path";
 import type { RunName } from "../runs/run-name.ts";
+import { isMiscased } from "../../runtime/platform.ts";
 
 /** Files in the folder of a campaign. */
 export const CAMPAIGN_FILES = {
@@ -31,7 +33,13 @@ const SEED_NAME_MAX = 120;
 /** Where the campaign in `folder` keeps the files of a failure. */
 export function failureFolderIn(folder: string, { scenario, seed, corpusId }: RunName): string {
   const corpus = corpusId === undefined ? "" : `@corpus-${corpusId.slice(0, 8)}`;
-  return path.join(folder, FAILURES_FOLDER, `${scenario}-${seedName(seed)}${corpus}`);
+  const failures = path.join(folder, FAILURES_FOLDER);
+  const name = `${scenario}-${seedName(seed)}${corpus}`;
+  // Windows refuses some names, and like macOS confuses those that differ only in case.
+  const other = path.join(failures, `${name.replaceAll("*", "_")}~${hashOf(name)}`);
+  const isRefused = process.platform === "win32" && /\*|\.$/.test(name);
+  const isTaken = isMiscased(path.join(failures, name), failures);
+  return isRefused || isTaken || fs.existsSync(other) ? other : path.join(failures, name);
 }
 
 /** The seed, percent-encoded. One that is long or not well-formed text is cut and ends in a hash. */
@@ -40,6 +48,9 @@ function seedName(seed: string): string {
   const wellFormed = Buffer.from(seed, "utf8").toString("utf8");
   const name = encodeURIComponent(wellFormed);
   if (name.length <= SEED_NAME_MAX && wellFormed === seed) return name;
-  const hash = createHash("sha256").update(JSON.stringify(seed)).digest("hex").slice(0, 16);
-  return `${name.slice(0, SEED_NAME_MAX - 20).replace(/%[0-9A-F]?$/, "")}~${hash}`;
+  return `${name.slice(0, SEED_NAME_MAX - 20).replace(/%[0-9A-F]?$/, "")}~${hashOf(seed)}`;
+}
+
+function hashOf(text: string): string {
+  return createHash("sha256").update(JSON.stringify(text)).digest("hex").slice(0, 16);
 }

@@ -70,7 +70,7 @@ test("settings of a compiler above and lines of .gitignore stay as they are", ()
   );
 });
 
-test.each([
+test.runIf(process.platform === "linux").each([
   ["/proc/foo", /ENOENT/],
   ["/proc/1/foo/bar", /ENOENT/],
   ["/dev/null", /ENOTDIR/],

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
 import { COMPILER_SETTINGS, goStarterOf, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { shellIn } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type InitArguments = {
@@ -62,8 +62,8 @@ export function initCommand(args: InitArguments): number {
     terminal.out(
       `GitHub runs the workflow only if that folder is the top of a repository. For a folder inside of one, run git init before init.\n`,
     );
-  const go = folder === process.cwd() ? "" : `cd ${shellPath(args.folder)} && `;
-  terminal.out(`\nNext: ${go}npx seedbed campaign ${starter.scenario} --seeds 50\n`);
+  const next = `npx seedbed campaign ${starter.scenario} --seeds 50`;
+  terminal.out(`\nNext: ${folder === process.cwd() ? next : shellIn(args.folder, next)}\n`);
   return EXIT.held;
 }
 

@@ -19,7 +19,7 @@ export function scriptTasks({ script, verifier, env, files }: CrashJob): Tasks {
       isScript: true,
       seesProject: false,
       reordersFileCalls: true,
-      files: files.map((file) => path.relative(path.dirname(entry), file)),
+      files: files.map((file) => path.relative(path.dirname(entry), file).replaceAll(path.sep, "/")),
     });
   const writer = programOf(script, "");
   // Reports a syntax error before any simulation starts.

@@ -69,7 +69,7 @@ describe("the lock of another container", () => {
   });
 });
 
-it("has the name by which release 27e29984 recognizes a running process", () => {
+it.runIf(process.platform === "linux")("has the name by which release 27e29984 recognizes a running process", () => {
   const { release } = lock(directory, []);
   const start = fs.readFileSync("/proc/self/stat", "latin1").split(") ")[1].split(" ")[19];
   const boot = fs.readFileSync("/proc/sys/kernel/random/boot_id", "latin1").slice(0, 8);

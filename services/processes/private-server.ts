@@ -13,6 +13,7 @@ import { endText, Sandbox } from "./sandbox.ts";
 import { copy, remove, scratchFolder } from "./scratch.ts";
 import { TimeLimitError, WAIT_MS_MAX, WORK_MS_MAX, within } from "./time-limit.ts";
 import { inheritedVariables, toolchainOf } from "./visible.ts";
+import { demandUnix } from "../../runtime/platform.ts";
 
 /** `image` is what `save` has returned. */
 type Options = {
@@ -152,6 +153,7 @@ export class PrivateServer {
 
 /** Throws UsageError if there is none. */
 export function requireInstalled(kind: ServerName): Installed {
+  demandUnix("A test of real processes");
   const { title, standalone } = SERVERS[kind];
   const installed = standalone!.installed();
   if (installed !== null) return installed;

@@ -9,6 +9,7 @@ import type { Launch } from "./definition.ts";
 import { bound, canOverlay, type Mount, readOnly, requireIsolation, socketsIn, withSystem } from "./isolation.ts";
 import { copy, scratchFolder } from "./scratch.ts";
 import { isTooWide, isWithin, outermost, visibleTo } from "./visible.ts";
+import { demandUnix } from "../../runtime/platform.ts";
 
 export type Workspace = {
   readonly cwd: string;
@@ -21,6 +22,7 @@ export type Workspace = {
 
 /** Throws UsageError before anything is run. */
 export async function workspaceOf(launch: Launch, isIsolated: boolean): Promise<Workspace> {
+  demandUnix("A test of real processes");
   const { root, files = [] } = launch;
   for (const each of [root, ...files]) {
     if (!fs.existsSync(each)) throw new UsageError(`There is no file or folder ${each}.`);

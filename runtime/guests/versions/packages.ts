@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { shellPath } from "../../shell.ts";
+import { shellIn } from "../../shell.ts";
 import { topOf } from "../project/program.ts";
 import { ancestorsOf, isWithin } from "../project/project.ts";
 import { type Exported, link, VersionError } from "./revision.ts";
@@ -40,7 +40,7 @@ export function providePackages(within: string, { repository, folder }: Exported
   // An install would go through the link of an earlier run, and change the packages of the checkout.
   fs.rmSync(packages, { force: true });
   throw new VersionError(
-    `The packages of ${title} are not installed, and those of the checkout do not fit: ${difference}. Run: (cd ${shellPath(old)} && ${command})`,
+    `The packages of ${title} are not installed, and those of the checkout do not fit: ${difference}. Run: (${shellIn(old, command)})`,
   );
 }
 

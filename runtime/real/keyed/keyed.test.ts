@@ -194,7 +194,7 @@ describe("datagrams under a cluster key", () => {
     await until(() => expect(c.texts).toEqual(["for itself", "for itself"]));
   });
 
-  it("are not named after a peer whose address they merely come from", async () => {
+  it.runIf(process.platform === "linux")("are not named after a peer whose address they merely come from", async () => {
     const b = await member("b", { peers: { a: "127.0.0.2" } });
     for (const name of ["a", "c"]) {
       (await member(name, { address: "127.0.0.2" })).socket.send(local(b.udp), name);
