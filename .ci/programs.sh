@@ -19,6 +19,12 @@ command -v tmux >/dev/null || missing+=(tmux)
 [ -d /usr/share/gocode/src/github.com/hashicorp/memberlist ] || missing+=(golang-github-hashicorp-memberlist-dev)
 command -v cmark-gfm >/dev/null || missing+=(cmark-gfm)
 [ -n "${SEEDBED_GO_BIN:-}" ] || command -v micromamba >/dev/null || command -v go >/dev/null || missing+=(golang-go)
+wine=''
+if [ -z "${SEEDBED_TEST_WINDOWS_NODE:-}" ] && [ "$(uname -m)" = x86_64 ] && command -v micromamba >/dev/null; then
+  wine=${XDG_CACHE_HOME:-$HOME/.cache}/seedbed/wine
+  export SEEDBED_TEST_WINDOWS_NODE=$wine/windows-node
+  { [ -x /usr/lib/wine/wine64 ] && command -v ld >/dev/null; } || missing+=(wine64 binutils)
+fi
 if [ ${#missing[@]} -gt 0 ]; then
   as_root=$([ "$(id -u)" = 0 ] || echo sudo)
   # A step cannot ask for the password.
@@ -45,6 +51,8 @@ if [ -z "${SEEDBED_GO_BIN:-}" ] && command -v micromamba >/dev/null; then
   [ -x "$go/bin/go" ] || step "install Go" 10m micromamba create --yes --quiet --prefix "$go" --channel conda-forge go-nocgo=1.26
   export SEEDBED_GO_BIN=$go/bin
 fi
+[ -z "$wine" ] || [ -x "$wine/windows-node" ] || step "install Node for Windows" 10m .ci/wine "$wine"
+[ -n "${SEEDBED_TEST_WINDOWS_NODE:-}" ] || SEEDBED_TEST_MAY_LACK+=" wine"
 [ -n "${SEEDBED_TEST_MYSQL:-}" ] || SEEDBED_TEST_MAY_LACK+=" mysql"
 [ -n "${SEEDBED_MONGODB_BIN:-}" ] || command -v mongod >/dev/null || SEEDBED_TEST_MAY_LACK+=" mongodb"
 step "find the programs" 3m node runtime/boot.mjs tests/setup/find-programs.ts

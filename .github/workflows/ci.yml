@@ -30,3 +30,31 @@ jobs:
       - uses: actions/upload-artifact@v7
         if: failure()
         with: { name: "campaigns-${{ matrix.shard }}", path: .seedbed, include-hidden-files: true, if-no-files-found: ignore }
+  record:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with: { node-version: 20.20.2 }
+      - run: npm ci && cp -r tests/acceptance/packages/mutex repros
+      - run: SEEDBED_TEST_EXPORT="$PWD/repros" npx vitest run tests/acceptance/platforms -t CRLF
+      - uses: actions/upload-artifact@v7
+        with: { name: repros, path: repros }
+  replay:
+    needs: record
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    strategy: { fail-fast: false, matrix: { os: [windows-latest, macos-latest] } }
+    steps:
+      - uses: actions/setup-node@v7
+        with: { node-version: 20.20.2 }
+      - uses: actions/download-artifact@v8
+        with: { name: repros }
+      - run: npm install ./seedbed.tgz
+      - shell: bash
+        run: |
+          for repro in *.repro.json; do
+            npx --no-install seedbed replay "$repro" 2>&1 | tee log || true
+            if grep -q differs log || ! grep -q "= recorded" log; then exit 1; fi
+          done
