@@ -1,8 +1,11 @@
 /**
  * Whether this machine keeps what a seed promises: the version of Node, the arithmetic of the streams, a digest, a
- * runner process.
+ * runner process, and the loading of users' files.
  */
-import { run } from "../run/execute.ts";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { execute, run } from "../run/execute.ts";
 import { spawnRunner } from "../runtime/spawn.ts";
 import { hashText } from "../sim/hash.ts";
 import { negativeLogQ16 } from "../sim/math.ts";
@@ -21,7 +24,7 @@ const NODE_NEEDED = "20.19, 22.12, or 24 and later";
 const SELF_TEST = { scenario: "lesson-stale-read", seed: "doctor" };
 
 export async function selfTest(): Promise<Finding[]> {
-  return [versionFinding(), arithmeticFinding(), await digestFinding(), await runnerFinding()];
+  return [versionFinding(), arithmeticFinding(), await digestFinding(), await runnerFinding(), await guestFinding()];
 }
 
 function versionFinding(): Finding {
@@ -72,4 +75,34 @@ async function runnerFinding(): Promise<Finding> {
   child.kill("SIGKILL");
   const found = isReady ? `ready after ${(performance.now() - startMs).toFixed(0)} ms` : "it did not start";
   return { name: "a runner process", isOk: isReady, found };
+}
+
+/** An import of CommonJS is what fails if the loader's hooks do not suit this release of Node. */
+const USER_FILES = {
+  "doctor.ts": `import { scenario } from "seedbed";
+    import { guest } from "seedbed/guests";
+    import name from "./name.cjs";
+    const node = () => guest("./guest.ts");
+    export default scenario({ name, title: name as string, node, faults: { kinds: [] }, watch: () => ({}) });`,
+  "name.cjs": 'module.exports = "doctor";',
+  "guest.ts": `import { createServer } from "node:http";
+    createServer().listen(80, (): void => console.log("listening"));`,
+};
+
+async function guestFinding(): Promise<Finding> {
+  const name = "a TypeScript scenario with a guest";
+  let folder: string | undefined;
+  try {
+    folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-doctor-"));
+    for (const [file, text] of Object.entries(USER_FILES)) fs.writeFileSync(path.join(folder, file), text);
+    const scenario = await loadScenario({ name: "doctor", file: path.join(folder, "doctor.ts") });
+    const { prints, result } = await execute(scenario, { seed: SELF_TEST.seed });
+    const isOk = prints.some(({ text }) => text === "listening");
+    const reason = result.properties.find(({ verdict }) => verdict === "invalid")?.reason;
+    return { name, isOk, found: isOk ? "loaded and started" : (reason ?? "the guest did not start") };
+  } catch (error) {
+    return { name, isOk: false, found: (error as Error).message };
+  } finally {
+    if (folder !== undefined) fs.rmSync(folder, { recursive: true, force: true });
+  }
 }

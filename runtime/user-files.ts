@@ -35,7 +35,7 @@ async function prepare(): Promise<void> {
   if (isBuilt()) redirectRequire(faces);
 }
 
-/** Before Node 22.15, `require` passes no loader hook, and would load a second, unbundled copy of the tool. */
+/** `require` passes no hook in the loader's thread, and would load a second, unbundled copy of the tool. */
 function redirectRequire(faces: Record<string, string>): void {
   const loader = Module as unknown as { _resolveFilename(request: string, ...rest: unknown[]): string };
   const resolve = loader._resolveFilename.bind(loader);
