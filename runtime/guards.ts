@@ -21,6 +21,7 @@ import { guardPerformance } from "./guards/performance.ts";
 import { countStep, STEPS } from "./guards/steps.ts";
 import { guardTimerPromises } from "./guards/timer-promises.ts";
 import { guardTimers, startTimeout } from "./guards/timers.ts";
+import { refusePlugAndPlay } from "./plug-and-play.ts";
 
 export { bindContext, usesContexts } from "./guards/contexts.ts";
 export { GuardError, runAs, setCurrent } from "./guards/kit.ts";
@@ -30,6 +31,7 @@ let depth = 0;
 
 /** Installs the guards; the function returned takes them away. Calls nest. */
 export function installGuards(): () => void {
+  refusePlugAndPlay();
   const restoreEnvironment = takeEnvironment();
   if (depth++ === 0) installed = install();
   let isOver = false;

@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import { UsageError } from "./errors.ts";
 import { optionalPackage } from "./package-table.ts";
 import { toolRoot } from "./version.ts";
+import { refusePlugAndPlay } from "./plug-and-play.ts";
 
 /** An optional package is missing, or its version is not supported. */
 export class PackageError extends UsageError {}
@@ -109,6 +110,7 @@ export function requirePackages(
 ): InstalledPackage[] {
   const found = names.map((name) => findPackage(name, searchPath(name, first)));
   if (found.every((copy) => copy !== null)) return found;
+  refusePlugAndPlay();
   const problems = names
     .filter((_, i) => found[i] === null)
     .map((name) => ({ name, version: copiesOf(name, searchPath(name, first))[0]?.version }));

@@ -21,6 +21,7 @@ type Layout = {
 };
 
 const PNPM = "npx --yes --prefer-offline pnpm@12.30.1";
+const YARN = "YARN_ENABLE_TELEMETRY=0 npx --yes --prefer-offline --package @yarnpkg/cli-dist@4.18.1 yarn";
 const PGLITE = "@electric-sql/pglite";
 const COVERAGE =
   "acorn@8 ast-v8-to-istanbul@1 istanbul-lib-coverage@3 istanbul-lib-report@3 istanbul-reports@3 tinyglobby@0.2";
@@ -87,6 +88,19 @@ const LAYOUTS: readonly Layout[] = [
       "supervisor",
       "mysql",
     ],
+  },
+  {
+    name: "with Yarn, after the remedy for Plug'n'Play",
+    install: async (root) => {
+      await root.expect(`${YARN} add --dev seedbed@${tarball()}`);
+      for (const command of ["run kv", "campaign kv", "campaign guest-redis"])
+        expect(await root.expect(`${YARN} seedbed ${command}`, 64)).toContain('"nodeLinker: node-modules"');
+      expect(await root.expect(`${YARN} node -e 'import("seedbed/vitest")'`, 1)).toContain("nodeLinker");
+      root.write({ ".yarnrc.yml": "nodeLinker: node-modules\n" });
+      await root.expect(`${YARN} install`);
+      return root;
+    },
+    features: ["lua"],
   },
   {
     name: "in an npm workspace, next to the oldest versions, which are not hoisted",

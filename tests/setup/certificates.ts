@@ -17,5 +17,5 @@ export function setup(): void {
 /** Gives the variable back to a shell command that runs a package manager: pnpm, or the npm of another Node, may need it. */
 export function certificatesFor(command: string): NodeJS.ProcessEnv {
   const file = process.env["SEEDBED_TEST_CA_CERTS"];
-  return file !== undefined && /\bp?npm\b/.test(command) ? { NODE_EXTRA_CA_CERTS: file } : {};
+  return file !== undefined && /\b(p?npm|yarn)\b/.test(command) ? { NODE_EXTRA_CA_CERTS: file } : {};
 }
