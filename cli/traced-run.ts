@@ -31,7 +31,7 @@ export type TracedRun = ExplainableRun & {
 const TRACED = { isTracing: true, isTracingContents: true };
 
 /** How a command that needs more than the trace has it run. */
-export type TracedAs = {
+export type TracedAs = Partial<typeof TRACED> & {
   /** Runs this instead of the scenario, which must behave as it does. */
   readonly through?: (scenario: Scenario) => Scenario;
   readonly isValidating?: boolean;

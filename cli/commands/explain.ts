@@ -1,15 +1,19 @@
-/** `seedbed explain`: why a recorded run failed. */
-import { EXIT, exitOfVerdict } from "../../runtime/errors.ts";
+/** `seedbed explain`: why a recorded run, or one seed, failed. */
+import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
 import { optimizeLate } from "../../runtime/spawn.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { workerCount } from "../arguments.ts";
 import { targetOf } from "../latest-campaign.ts";
-import { explainAs } from "../library/explain.ts";
+import { explainAs, explainOutcome, type ExplainOptions, type ExplainResult } from "../library/explain.ts";
 import { noticePrinter } from "../print-notice.ts";
 import { withProgress } from "../report/progress.ts";
 import { makeTerminal } from "../terminal.ts";
+import { type InputFlags, isReproFile, oneScenario } from "../input.ts";
+import { type TracedArguments, tracedRun } from "../traced-run.ts";
+import { isValidated } from "../../run/specification/validation.ts";
+import { episodeNumber } from "../../run/episodes/episodes.ts";
 
-export type ExplainArguments = {
+export type ExplainArguments = Partial<InputFlags> & {
   readonly target?: string | undefined;
   readonly scenario?: string | undefined;
   readonly workers?: string | undefined;
@@ -21,19 +25,23 @@ export type ExplainArguments = {
 export async function explainCommand(args: ExplainArguments): Promise<number> {
   optimizeLate();
   const terminal = makeTerminal(args);
-  const { target, name, isNumbered } = targetOf("explain", args.target);
+  const { target, name, isNumbered } = targetOf("explain", args.target, args.seed);
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
   try {
     const result = await withProgress(terminal, (onProgress, clear) =>
-      explainAs(name, target, {
-        scenarioFile: args.scenario,
-        workers: workerCount(args.workers),
-        hasAllSteps: args.all,
-        signal: interrupt.signal,
-        onNotice: noticePrinter(terminal, clear),
-        onProgress,
-      }),
+      explain(
+        name,
+        { ...args, target, set: args.set ?? [] },
+        {
+          scenarioFile: args.scenario,
+          workers: workerCount(args.workers),
+          hasAllSteps: args.all,
+          signal: interrupt.signal,
+          onNotice: noticePrinter(terminal, clear),
+          onProgress,
+        },
+      ),
     );
     if (result.kind === "unexplained") {
       terminal.err(`${result.reason}\n`);
@@ -52,4 +60,20 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
   } finally {
     releaseSignals();
   }
+}
+
+async function explain(name: string, args: TracedArguments, options: ExplainOptions): Promise<ExplainResult> {
+  const { target, seed } = args;
+  if ((seed ?? args.plan ?? args.set[0] ?? args.strategy) === undefined) return explainAs(name, target, options);
+  if (seed === undefined || isReproFile(target))
+    throw new UsageError("explain takes either a repro alone, or a scenario with --seed, as in: explain kv --seed 7");
+  const { scenario } = await oneScenario(target);
+  // As in `replay`, because the failure may be a mismatch with the specification.
+  const isValidating = isValidated("sampled", scenario, seed, 1);
+  const run = await tracedRun("explain", args, {
+    isValidating,
+    isTracing: episodeNumber(seed) === null,
+    isTracingContents: false,
+  });
+  return explainOutcome({ ...run, as: { ...run.as, isValidating } }, run.replay, options);
 }

@@ -46,9 +46,10 @@ export const DEBUGGING: CommandGroup = {
     command({
       name: "explain",
       summary: "find the faults and the steps that led to a failure",
-      positionals: { target: optional(`${FAILURE} (default: 1)`) },
+      positionals: { target: optional(`${FAILURE}, or a scenario with --seed (default: 1)`) },
       flags: {
         scenario: SCENARIO_FILE,
+        ...RUN_INPUT,
         all: toggle("list every step of every layer, instead of a selection"),
         workers: WORKERS,
         json: JSON_OUTPUT,

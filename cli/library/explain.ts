@@ -5,7 +5,7 @@ import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts"
 import { episodeNumber, type Finding, findingLines } from "../../run/episodes/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
-import { explainRun, failingIn } from "../../explain/explain-run.ts";
+import { type ExplainableRun, explainRun, failingIn } from "../../explain/explain-run.ts";
 import { describing, recordedOptions } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
 import { failedIn } from "../../explain/story/story.ts";
@@ -47,9 +47,8 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
 
 /** `name`: how the printed commands refer to the repro. */
 export async function explainAs(name: string, target: string, options: ExplainOptions): Promise<ExplainResult> {
-  const { signal = new AbortController().signal, onProgress, hasAllSteps } = options;
-  signal.throwIfAborted();
-  onProgress?.("explaining: running the failure");
+  options.signal?.throwIfAborted();
+  options.onProgress?.("explaining: running the failure");
   const opened = await openReproFile(target, options);
   const { scenario, ref } = opened.entry;
   // Only the first violation is explained, so a run that was recorded past it now ends there.
@@ -60,15 +59,25 @@ export async function explainAs(name: string, target: string, options: ExplainOp
   const outcome = await execute(scenario, opened.repro.input, { ...how, isTracing }).catch((error) => {
     throw asUsageError(error, reproPlaces(target));
   });
+  const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
+  const run = { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
+  return explainOutcome(run, `${toolCommand()} replay ${name}${at}`, options);
+}
+
+/** `replay` is the command that executes the run again. */
+export async function explainOutcome(
+  run: ExplainableRun,
+  replay: string,
+  options: ExplainOptions,
+): Promise<ExplainResult> {
+  const { signal = new AbortController().signal, onProgress, hasAllSteps } = options;
+  const { outcome, scenario } = run;
   const { verdict } = outcome.result;
   const { findings = [] } = outcome.result.episodes ?? {};
-  const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
-  const replay = `${toolCommand()} replay ${name}${at}`;
   if (verdict === "failed" && findings.length > 0)
     return explanationOfFindings(findings, scenario.realTime === undefined ? replay : null);
   if (failingIn(outcome) === null)
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
-  const run = { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
   const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress, hasAllSteps });
   if (explanation === null) throw signal.reason;
   const lines = [...explanationLines(explanation, outcome), debugLine(explanation, replay, failedIn(outcome).evidence)];
