@@ -1,8 +1,8 @@
-import * as os from "node:os";
 import { expect, test } from "vitest";
 import { UsageError } from "../runtime/errors.ts";
 import { pairs, seedsOf, workerCount } from "./arguments.ts";
 import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
+import { defaultWorkers } from "../runtime/capacity.ts";
 
 test("a range has both its ends, as numbers, however many lie between them", () => {
   const seeds = seedsOf([], "007..100000000", 1);
@@ -46,6 +46,18 @@ test("a value may hold the sign that ends its name; a small share of the cores i
     ]),
   );
   expect(workerCount("1%")).toBe(1);
-  expect(workerCount("100%")).toBe(os.availableParallelism());
+  expect(workerCount("100%")).toBe(defaultWorkers());
   expect(millisecondsOf("--x", "2min")).toBe(120_000);
+});
+
+test.each<[string, Record<string, string>, number]>([
+  ["", {}, 16],
+  ["0::/", { "cpu.max": "max 100000\n", "memory.max": "max\n" }, 16],
+  ["0::/pod/a", { "pod/a/cpu.max": "800000 100000\n", "pod/cpu.max": "350000 100000\n" }, 3],
+  ["0::/", { "memory.max": "104857600\n" }, 1],
+  ["2:cpu,cpuacct:/docker/a", { "cpu,cpuacct/cpu.cfs_quota_us": "4000", "cpu,cpuacct/cpu.cfs_period_us": "1000" }, 4],
+  ["2:cpu:/\n1:memory:/a", { "cpu/cpu.cfs_quota_us": "-1\n", "memory/a/memory.limit_in_bytes": "2147483648\n" }, 2],
+])("16 cores in the control groups %j with %j get %i workers", (groups, files, workers) => {
+  const read = (file: string) => (file === "/proc/self/cgroup" ? groups : files[file.replace(/.*cgroup\/+/, "")]);
+  expect(defaultWorkers(16, (file) => read(file) ?? "")).toBe(workers);
 });

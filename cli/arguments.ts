@@ -1,5 +1,4 @@
 /** Reading flags: everything that yargs would let through as NaN, twice or mistyped is an error of the user here. */
-import * as os from "node:os";
 import { GUIDED_STRATEGIES, isAimedRun, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
 import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
 import { integerOf } from "../runtime/command/values.ts";
@@ -8,10 +7,11 @@ import type { ValidationMode } from "../run/specification/validation.ts";
 import type { Seeds } from "../campaign/runs/choose.ts";
 import { listedSeeds, numberedSeeds } from "../campaign/runs/run-plan.ts";
 import { parseShard, type Shard } from "../campaign/runs/shard.ts";
+import { defaultWorkers } from "../runtime/capacity.ts";
 
-/** "4" or "50%" of the cores. */
+/** "4" or "50%" of the cores that workers can use. */
 export function workerCount(text: string | undefined): number {
-  const cores = os.availableParallelism();
+  const cores = defaultWorkers();
   if (text === undefined) return cores;
   const share = /^(\d+)%$/.exec(text);
   if (share !== null) {

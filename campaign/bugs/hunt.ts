@@ -21,6 +21,7 @@ import { batchesOf, type NextBatch } from "./batches.ts";
 import type { Bug } from "../../scenarios/bug.ts";
 import type { Mutant } from "./mutant.ts";
 import { kaplanMeierMedian } from "./statistics.ts";
+import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
 
 export type HuntJudge = "checks" | "specification";
 
@@ -120,8 +121,6 @@ type Failure = {
 };
 
 type Cost = { readonly events: number; readonly cpuMs: number };
-
-const RESIDENT_MB_MAX = 900;
 
 class Search {
   readonly #bug: Bug;

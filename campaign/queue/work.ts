@@ -8,7 +8,7 @@ import { toolVersion } from "../../runtime/version.ts";
 import { Pool, type PoolOptions, type PoolResult } from "../workers/pool.ts";
 import type { Job } from "../workers/protocol.ts";
 import { sourcesOf } from "../store/resume.ts";
-import { RESIDENT_MB_MAX } from "../workers/crew.ts";
+import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
 import { errorText } from "./address.ts";
 import {
   announced,

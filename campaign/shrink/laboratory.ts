@@ -3,6 +3,7 @@ import { Pool, type PoolResult } from "../workers/pool.ts";
 import type { Job, RunSummary } from "../workers/protocol.ts";
 import type { Use } from "../workers/runner-process.ts";
 import type { RunInput } from "../../run/result.ts";
+import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
 
 /** How the failure was recorded, and so how it is run again. */
 export type RunsAs = Pick<
@@ -24,8 +25,6 @@ export type LaboratoryOptions = {
   readonly signal?: AbortSignal;
   readonly onRun?: ((summary: RunSummary) => void) | undefined;
 };
-
-const RESIDENT_MB_MAX = 900;
 
 /** Who runs the candidates. */
 export type Laboratory = {

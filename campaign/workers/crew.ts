@@ -3,6 +3,7 @@ import type { StopReason } from "../summary/campaign-report.ts";
 import { Pool, type PoolOptions, type PoolResult } from "./pool.ts";
 import type { Job } from "./protocol.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
+import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
 
 /** A run in progress: its number in the plan, its planned input, and the job for a worker. */
 export type Task = { readonly index: number; readonly run: PlannedRun; readonly job: Job };
@@ -29,8 +30,6 @@ export type CrewOptions = {
   readonly residentMbMax?: number | undefined;
   readonly execPath?: string | undefined;
 };
-
-export const RESIDENT_MB_MAX = 900;
 
 export class Crew {
   readonly #options: CrewOptions;

@@ -1,10 +1,10 @@
 /** The options that the library functions share, and their validation. */
-import * as os from "node:os";
 import { z } from "zod";
 import { demandDocument } from "../../runtime/json-document.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { isReproFile } from "../input.ts";
 import { type OpenedRepro, openRepro } from "../open-repro.ts";
+import { defaultWorkers } from "../../runtime/capacity.ts";
 
 /** Information that does not stop the work. */
 export type Notice = {
@@ -17,7 +17,7 @@ export type Notice = {
 export type ReproOptions = {
   /** The file that exports the scenario, if it has moved since the repro was recorded. */
   readonly scenarioFile?: string | undefined;
-  /** The number of worker processes. Default: one per core. The result does not depend on it. */
+  /** The number of worker processes. Default: one per core, within a container's limits. It changes no result. */
   readonly workers?: number | undefined;
   /** Stops the work. */
   readonly signal?: AbortSignal | undefined;
@@ -52,7 +52,7 @@ export function demandPath(name: string, value: unknown): void {
 }
 
 export function workersOf({ workers }: ReproOptions): number {
-  return workers ?? os.availableParallelism();
+  return workers ?? defaultWorkers();
 }
 
 /** Reads the repro and loads its scenario. Throws UsageError. */

@@ -1,9 +1,9 @@
 /** The options of a test as flags of a campaign. */
-import * as os from "node:os";
 import { UsageError } from "../../runtime/errors.ts";
 import { gitCommit } from "../../runtime/sources.ts";
 import type { SimulateOptions } from "./simulate.ts";
 import { workerState } from "../../runtime/vitest-worker.ts";
+import { defaultWorkers } from "../../runtime/capacity.ts";
 
 const SEEDS_DEFAULT = 50;
 
@@ -14,7 +14,7 @@ export function flagsOf(
 ): string[] {
   const held = Object.entries(settings).flatMap(([setting, value]) => ["--set", `${setting}=${value}`]);
   const timeout = runTimeoutMs === undefined ? [] : ["--run-timeout", `${runTimeoutMs}ms`];
-  const processes = workers ?? shareOf({ cores: os.availableParallelism(), ...workerState().config });
+  const processes = workers ?? shareOf({ cores: defaultWorkers(), ...workerState().config });
   return [...seedFlags(seeds), ...held, ...timeout, "--time-limit", `${timeLimitMs}ms`, "--workers", String(processes)];
 }
 
