@@ -1,1 +1,2 @@
 export function registerHooks(url: URL, data?: unknown): Promise<void>;
+export function isInThread(): boolean;

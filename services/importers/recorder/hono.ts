@@ -6,6 +6,7 @@ import { subscribe } from "node:diagnostics_channel";
 import fs from "node:fs";
 import Module from "node:module";
 import { BodyCopy, type Log, type Message } from "./log.ts";
+import { isInThread } from "../../../runtime/loader/hooks.mjs";
 
 type Fetch = (request: Request, ...rest: unknown[]) => Response | Promise<Response>;
 type Hono = { fetch: Fetch; request: (...args: unknown[]) => unknown };
@@ -28,7 +29,7 @@ export function recordHono(log: Log, hasHono: boolean): void {
     const loaded = next(url, context);
     return BASE.test(url) && loaded.source ? { ...loaded, source: announcing(url, loaded.source) } : loaded;
   };
-  if (hasHono && Number.parseInt(process.versions.node, 10) >= 24) registerHooks?.({ load });
+  if (hasHono && Number.parseInt(process.versions.node, 10) >= 24 && isInThread()) registerHooks?.({ load });
 }
 
 function announcing(file: unknown, content: unknown): unknown {
