@@ -121,5 +121,11 @@ export type CampaignEvent =
       /** The source location of the scenario, unless it is built in. */
       readonly place?: ScenarioPlace;
     }
-  | { readonly type: "divergence"; readonly scenario: string; readonly seed: string; readonly difference: string }
+  | {
+      readonly type: "divergence";
+      readonly scenario: string;
+      readonly seed: string;
+      readonly isCorpus?: true;
+      readonly difference: string;
+    }
   | { readonly type: "notice"; readonly message: string };

@@ -83,6 +83,7 @@ export class Repeats {
       type: "divergence",
       scenario: job.scenario.name,
       seed: nameOf(run).seed,
+      ...(run.isCorpus && { isCorpus: true }),
       difference: difference ?? TRACES_AGREE,
     });
   }

@@ -1,5 +1,5 @@
 /** Reading flags: everything that yargs would let through as NaN, twice or mistyped is an error of the user here. */
-import { GUIDED_STRATEGIES, isAimedRun, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
+import { GUIDED_STRATEGIES, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
 import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
 import { integerOf } from "../runtime/command/values.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
@@ -8,6 +8,7 @@ import type { Seeds } from "../campaign/runs/choose.ts";
 import { listedSeeds, numberedSeeds } from "../campaign/runs/run-plan.ts";
 import { parseShard, type Shard } from "../campaign/runs/shard.ts";
 import { defaultWorkers } from "../runtime/capacity.ts";
+import { demandSeed } from "./demand-seed.ts";
 
 /** "4" or "50%" of the cores that workers can use. */
 export function workerCount(text: string | undefined): number {
@@ -90,7 +91,7 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
   if (single.length > 0) {
     if (range !== undefined) throw new UsageError("--seed and --seeds cannot be given together.");
     if (single.some((seed) => seed === "")) throw new UsageError("--seed: a seed cannot be empty.");
-    single.forEach(refuseAimedRun);
+    single.forEach(demandSeed);
     return { kind: "exact", seeds: listedSeeds([...new Set(single)]), text: single.join(",") };
   }
   if (range === undefined) return { kind: "counted", count: countDefault };
@@ -113,14 +114,6 @@ export const UNLIMITED = "unlimited";
 /** As good as without an end: a limit ends the campaign. */
 export function endlessSeeds(text: string): Seeds {
   return { kind: "counted", count: 1_000_000_000, text, isEndless: true };
-}
-
-/** As a seed, the name of an aimed run would give a run with other faults. */
-export function refuseAimedRun(seed: string): void {
-  if (isAimedRun(seed))
-    throw new UsageError(
-      `--seed: ${quoted(seed)} names an aimed run, which depends on earlier runs. Replay its repro.json.`,
-    );
 }
 
 /** "0/4" to "3/4". */

@@ -14,6 +14,7 @@ import { writeGithub } from "./github-report.ts";
 import { blockLines, examplesOf } from "./report/failure-blocks.ts";
 import type { Reporter, ReporterName, Terminal } from "./report/reporters.ts";
 import { shortPath } from "./terminal.ts";
+import { isSeed } from "../campaign/runs/run-name.ts";
 
 export type CampaignEnd = {
   readonly folder: string;
@@ -52,10 +53,10 @@ export async function printEnd(end: CampaignEnd, { names, reporters, terminal }:
     repros.includes(repro) ? `${repros.indexOf(repro) + 1}` : shellPath(shortPath(smallestFile(repro)!));
   const replayCommand: Terminal["replayCommand"] = (repro, scenario, seed) =>
     repro === null ? terminal.replayCommand(null, scenario, seed) : command(`replay ${nameOf(repro)}`);
-  const nextOf = ({ repro, scenario, seed }: FailureKindReport): string =>
-    repro === null
-      ? `replay: ${style.bold(replayCommand(null, scenario, seed))}`
-      : `explain: ${style.bold(command(`explain ${nameOf(repro)}`))}`;
+  const nextOf = ({ repro, scenario, ...run }: FailureKindReport): string[] => [
+    ...(repro !== null && isSeed(run) ? [] : [`replay: ${style.bold(replayCommand(repro, scenario, run.seed))}`]),
+    ...(repro === null ? [] : [`explain: ${style.bold(command(`explain ${nameOf(repro)}`))}`]),
+  ];
   const blocks = blockLines(report, examples, { style, isNumbered, nextOf });
   const hasHeld = report.totals.runs > report.totals.failed + report.totals.unknown;
   const checked = end.checked.size === 0 && hasHeld ? await declaredChecks(scenarios) : [...end.checked];

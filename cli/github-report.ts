@@ -33,8 +33,9 @@ export function writeGithub(
     placeOf: (name) => placeIn(scenarios, name, env["GITHUB_WORKSPACE"]),
     smallestOf: (repro) => {
       const found = examples.find(({ kinds: [first], run }) => run !== null && first.repro === repro);
-      const nextOf = ({ scenario, seed }: FailureKindReport): string =>
-        `replay: ${wish.replayCommand(repro, scenario, seed)}`;
+      const nextOf = ({ scenario, seed }: FailureKindReport): string[] => [
+        `replay: ${wish.replayCommand(repro, scenario, seed)}`,
+      ];
       return found === undefined
         ? null
         : block(report, found, { style: makeStyle(false, false, {}), isNumbered: false, nextOf });

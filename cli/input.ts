@@ -6,7 +6,6 @@ import * as fs from "node:fs";
 import { type Cataloged, selectScenarios } from "../campaign/catalog.ts";
 import { readTextFile } from "../campaign/store/document.ts";
 import { demandUniqueKeys, parseJson } from "../runtime/json-document.ts";
-import { isGuidedRun } from "../campaign/search/strategy.ts";
 import { PlanError } from "../nemesis/index.ts";
 import { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/run-options.ts";
@@ -16,12 +15,13 @@ import { SettingError } from "../run/settings.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import { MIB } from "../runtime/text-file.ts";
-import { pairs, refuseAimedRun, strategyOf } from "./arguments.ts";
+import { pairs, strategyOf } from "./arguments.ts";
 import type { Inspect } from "./debug/inspect.ts";
 import { interruptible } from "./interruptible.ts";
 import { optimizeLate } from "../runtime/spawn.ts";
 import { runFlags } from "./repeat-run.ts";
 import { toolCommand } from "./tool-command.ts";
+import { demandSeed } from "./demand-seed.ts";
 
 /** The flags that say what is run. */
 export type InputFlags = {
@@ -51,9 +51,7 @@ export function readJson(file: string): unknown {
 }
 
 export function inputOf({ set, plan, strategy }: InputFlags, seed: string): RunInput {
-  if (isGuidedRun(seed))
-    throw new UsageError(`--seed: ${quoted(seed)} names a run of a guided search, not a seed. Give its repro.json.`);
-  refuseAimedRun(seed);
+  demandSeed(seed);
   const drawn = strategyOf({ plan, strategy });
   return { seed, settings: pairs("--set", set), ...drawn, ...(plan === undefined ? {} : { plan: readJson(plan) }) };
 }

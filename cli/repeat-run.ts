@@ -1,8 +1,8 @@
 /** The command for a run that has no repro, because its worker was killed or the campaign had stored enough of them. */
 import { SCENARIO_FILE } from "../campaign/catalog.ts";
-import { isAimedRun, isGuidedRun } from "../campaign/search/strategy.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import type { Terminal } from "./report/reporters.ts";
+import { derivedRun } from "../campaign/runs/run-name.ts";
 
 /** The flags that change what a seed does. */
 type RunFlags = {
@@ -45,8 +45,8 @@ function wordsOf(flags: CampaignFlags, name: string, seed: string): string[] {
   const { scenarios = [], nemesis, seeds, all, monitors } = flags;
   const campaignOnly = [...flag("--nemesis", nemesis), ...(monitors === false ? ["--no-monitors"] : [])];
   const campaign = ["campaign", ...scenarios.map(shellPath), ...(all === true ? ["--all"] : []), ...campaignOnly];
-  const base = baseOfDerivedRun(seed);
-  if (base !== null)
+  const base = derivedRun(seed)?.base;
+  if (base !== undefined)
     return [
       ...campaign,
       ...flag("--grep", flags.grep),
@@ -59,12 +59,6 @@ function wordsOf(flags: CampaignFlags, name: string, seed: string): string[] {
   if (campaignOnly.length > 0 || (file !== undefined && scenarios.length > 1))
     return [...campaign, shellFlag("--grep", `^${name}$`), ...run];
   return ["replay", shellPath(file === undefined ? name : `${file}#${name}`), ...run];
-}
-
-/** Only its whole campaign repeats an aimed, guided or directed run. Null for a plain seed. */
-function baseOfDerivedRun(name: string): string | null {
-  const parts = isGuidedRun(name) ? 3 : isAimedRun(name) ? 2 : /\/directed-[\w-]+$/.test(name) ? 1 : 0;
-  return parts === 0 ? null : name.split("/").slice(0, -parts).join("/");
 }
 
 function flag(name: string, value: string | undefined): string[] {

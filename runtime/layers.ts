@@ -155,6 +155,7 @@ export const LAYERS: readonly Layer[] = [
       ...TESTING_IMPORTS,
       "campaign/store/stored-*.ts",
       "campaign/store/run-line.ts",
+      "campaign/runs/run-name.ts",
       "campaign/failures/control-findings.ts",
       "cli/report/corpus.ts",
       "cli/report/kinds.ts",

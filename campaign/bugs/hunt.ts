@@ -88,7 +88,7 @@ export async function hunt(bug: Bug, mutant: Mutant, options: HuntOptions): Prom
       starts.push(result);
       const what = result.mismatch === null ? result.property : `${result.property}: ${result.mismatch.action}`;
       const found = first.caught ? `${what} after ${result.seeds} seeds` : `nothing in ${result.seeds} seeds`;
-      const doubt = isFalseAlarm ? `, but seed ${first.failure?.seed} fails without the bug, too: not caught` : "";
+      const doubt = isFalseAlarm ? `, but run ${first.failure?.seed} fails without the bug, too: not caught` : "";
       options.onProgress?.(`${bug.id} start ${start + 1}/${options.starts}: ${found}${doubt}`);
       if (options.isEnough?.(starts) === true) break;
     }
@@ -240,7 +240,7 @@ class Search {
 
   #take(job: Job, result: PoolResult): void {
     if (result.type === "error") {
-      this.#error ??= new Error(`${this.#bug.id}, seed ${job.input.seed}: ${result.message}\n${result.stack}`);
+      this.#error ??= new Error(`${this.#bug.id}, run ${job.input.seed}: ${result.message}\n${result.stack}`);
       return;
     }
     const cost =

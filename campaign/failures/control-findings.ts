@@ -1,5 +1,6 @@
 /** What a control run has shown about a failure (controls.ts), as data and as text. */
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
+import { runLabel } from "../runs/run-name.ts";
 
 /** The run violates `properties` without any fault too; or, if it has `disk`, it holds on a disk with these options. */
 export type ControlFinding = {
@@ -10,7 +11,7 @@ export type ControlFinding = {
 };
 
 export function controlText({ scenario, seed, properties, disk }: ControlFinding): string {
-  const what = `(seed ${JSON.stringify(seed)}): ${properties.join(", ")}.`;
+  const what = `(${runLabel({ seed })}): ${properties.join(", ")}.`;
   if (disk === undefined)
     return [
       `${scenario} fails without any fault ${what}`,

@@ -33,6 +33,8 @@ export type FailureKindReport = {
   readonly seed: string;
   readonly reason: string;
   readonly repro: string | null;
+  /** That run came from the corpus. */
+  readonly isCorpus?: true;
   /** The command that replays the repro. Only the command line adds it. */
   readonly replay?: string;
   /** The reason given to `keep --known`; absent if these failures are not known. */

@@ -4,6 +4,7 @@ import { UsageError } from "../../runtime/errors.ts";
 import type { Bench } from "./bench.ts";
 import type { Outcome } from "./protocol.ts";
 import type { Subject } from "./subject.ts";
+import { runLabel } from "../runs/run-name.ts";
 
 /** `index` is the number of a run, or null for the loading of a scenario. */
 export type BaselineEntry = Outcome & { readonly scenario: string; readonly index: number | null };
@@ -101,8 +102,8 @@ export class BaselineError extends UsageError {
 
   constructor(bench: Bench, index: number, outcome: Outcome) {
     const { scenario, input } = bench.jobAt(index);
-    const run = bench.runs.at(index).isCorpus ? "a repro of its corpus, seed" : "seed";
-    super(`${scenario.name} fails without mutants, with ${run} ${input.seed}: ${reasonOf(outcome)}`);
+    const run = runLabel({ ...bench.runs.at(index), seed: input.seed }, String);
+    super(`${scenario.name} fails without mutants, with ${run}: ${reasonOf(outcome)}`);
     this.index = index;
   }
 }

@@ -32,7 +32,7 @@ function standardMutant(mutant: ReportedMutant): object {
   return {
     ...common,
     ...(kill?.by === "timeout" ? { status: "Timeout" } : {}),
-    ...(kill === null ? {} : { statusReason: `${kill.scenario}, seed ${kill.seed}: ${kill.property}: ${kill.reason}` }),
+    ...(kill === null ? {} : { statusReason: `${kill.scenario}, run ${kill.seed}: ${kill.property}: ${kill.reason}` }),
     static: isStatic,
     testsCompleted: runs,
     duration: cpuMs,

@@ -72,7 +72,7 @@ test("only a failure of a seed that passes without the mutant kills it", async (
   const { attempt, notices } = setUp(REACHED, (index) => (index < 6 ? outcome("held") : outcome("failed", "order")));
   const trial = await attempt((index) => (index === 6 ? outcome("failed", "order") : outcome("held")));
   expect(trial).toMatchObject({ status: "killed", runs: 5, kill: { by: "check", scenario: "a", seed: "3" } });
-  expect(notices).toEqual([expect.stringContaining("a fails without mutants, with seed 2")]);
+  expect(notices).toEqual([expect.stringContaining("a fails without mutants, in run 2")]);
   expect((await attempt(() => outcome("unknown", "enough-operations"))).status).toBe("survived");
 });
 

@@ -75,7 +75,7 @@ export async function tryMutant(
         if (outcome.digest !== without.digest) counts.changedRuns++;
         if (without.verdict !== "held" && without.verdict !== "unknown")
           bench.notice(
-            `${scenario.name} fails without mutants, with seed ${input.seed}, which is skipped: ${reasonOf(without)}`,
+            `${scenario.name} fails without mutants, in run ${input.seed}, which is skipped: ${reasonOf(without)}`,
           );
       }
       if (counts.cpuMs >= bench.budgetMs) break;

@@ -7,7 +7,7 @@ import type { FailureDetails } from "../workers/protocol.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { failureRepro, Provenance, type Repro } from "../failures/repro.ts";
 import type { RunLine } from "./run-line.ts";
-import type { RunName } from "../runs/run-name.ts";
+import { type RunName, runLabel } from "../runs/run-name.ts";
 import { nameOf, type PlannedRun } from "../runs/run-plan.ts";
 import { describeKinds, describeSignature, formerKindsOf, signaturesOf } from "../failures/signature.ts";
 import type { Store } from "./store.ts";
@@ -94,7 +94,7 @@ export class Records {
   }
 
   lineOfBug(task: Task, { message, stack }: Extract<PoolResult, { type: "error" }>): RunLine {
-    const reason = `a bug in Seedbed: ${task.job.scenario.name}, seed ${nameOf(task.run).seed}: ${message}\n${stack}`;
+    const reason = `a bug in Seedbed: ${task.job.scenario.name}, ${runLabel({ ...task.run, ...nameOf(task.run) }, String)}: ${message}\n${stack}`;
     return this.lineWithout(task, { name: "internal-error", reason });
   }
 

@@ -17,6 +17,7 @@ import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdic
 import type { StateVisit } from "../../run/states.ts";
 import type { ValidationResult } from "../../run/specification/validation.ts";
 import { episodesSchema, testedSchema } from "./stored-schemas.ts";
+import { type RunName, runLabel } from "../runs/run-name.ts";
 
 /** The result of one run: a line of results.jsonl. */
 export type RunLine = {
@@ -245,9 +246,9 @@ export function readLines(
 }
 
 /** A run as messages name it; the file may have been edited, and its names may be of any length. */
-export function shownRun({ scenario, seed }: Pick<RunLine, "scenario" | "seed">): string {
+export function shownRun({ scenario, seed, corpusId }: RunName): string {
   const name = /^[\w.-]{1,80}$/.test(scenario) ? scenario : quoted(scenario);
-  return `${name}, seed ${quoted(seed)}`;
+  return `${name}, ${runLabel({ seed, isCorpus: corpusId !== undefined }, quoted)}`;
 }
 
 export function twice(file: string, line: RunLine, number: number, before: number): UsageError {

@@ -35,7 +35,7 @@ export function failureFolderIn(folder: string, { scenario, seed, corpusId }: Ru
 }
 
 /** The seed, percent-encoded. One that is long or not well-formed text is cut and ends in a hash. */
-function seedName(seed: string): string {
+export function seedName(seed: string): string {
   // Half of a surrogate pair, as JSON can hold it, has no percent-encoding.
   const wellFormed = Buffer.from(seed, "utf8").toString("utf8");
   const name = encodeURIComponent(wellFormed);

@@ -24,6 +24,7 @@ import { type TestedReport, TestedSum } from "./tested.ts";
 import { Never, type NeverReport } from "./unexercised.ts";
 import { RepeatedError } from "../failures/repeated-error.ts";
 import { Untested, type UntestedReport } from "./untested.ts";
+import { runLabel } from "../runs/run-name.ts";
 
 export type FailureReport = {
   readonly seed: string;
@@ -50,6 +51,8 @@ export type UnknownReport = {
   readonly wallMs: number;
   /** The seed of the first run. */
   readonly seed: string;
+  /** That run came from the corpus. */
+  readonly isCorpus?: true;
   readonly repro: string | null;
 };
 
@@ -317,7 +320,7 @@ export class Aggregate {
   failureKinds(): FailureKindReport[] {
     const all = this.kinds.list();
     return all.map(({ kind, formerKinds, first, runs, corpusRuns, known }) => {
-      const { scenario, seed, repro, properties, signature } = first;
+      const { scenario, seed, isCorpus, repro, properties, signature } = first;
       const found = properties.find(({ name, verdict }) => verdict === "invalid" && isKindOf(kind, name));
       const { property, reason } = failureOf(found === undefined ? first : { ...first, properties: [found] });
       const counts = { count: runs, corpusCount: corpusRuns, share: runs / this.done(scenario) };
@@ -335,6 +338,7 @@ export class Aggregate {
         property,
         ...counts,
         seed,
+        ...(isCorpus && { isCorpus }),
         reason,
         repro,
         ...state,
@@ -389,8 +393,8 @@ function hasFewThinRuns({ unknown, tested, lines }: Sum): boolean {
 function withThinRunsHeld({ held, unknown, unknowns, untested }: Sum): Partial<ScenarioReport> {
   const before = untested.report().untested ?? { runs: 0, reasons: {}, isStrict: false };
   const thin = [...unknowns.values()].map(
-    ({ property, reason, seed, runs }) =>
-      [`${property}: ${reason.split("\n")[0]} (seed ${quoted(seed)})`, runs] as const,
+    ({ property, reason, runs, ...run }) =>
+      [`${property}: ${reason.split("\n")[0]} (${runLabel(run, quoted)})`, runs] as const,
   );
   const little = { ...before, runs: before.runs + unknown, reasons: { ...before.reasons, ...sorted(new Map(thin)) } };
   return { held: held + unknown, unknown: 0, unknowns: [], unknownRuns: [], untested: little };
@@ -419,8 +423,8 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   const key = unknowns.has(told) || unknowns.size < UNKNOWNS_MAX ? told : "others";
   const before = unknowns.get(key);
   // Lines come in any order: the first seed by number keeps the report the same for any number of workers.
-  const isFirst = before === undefined || compareSeeds(line.seed, before.seed) < 0;
-  const { seed, repro } = isFirst ? line : before;
+  const isFirst = before === undefined || (compareSeeds(line.seed, before.seed) || (line.isCorpus ? 1 : -1)) < 0;
+  const { seed, isCorpus, repro } = isFirst ? line : before;
   const wallMs = (before?.wallMs ?? 0) + line.wallMs;
   unknowns.set(key, {
     property,
@@ -428,6 +432,7 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
     runs: (before?.runs ?? 0) + 1,
     wallMs,
     seed,
+    ...(isCorpus && { isCorpus }),
     repro,
   });
 }

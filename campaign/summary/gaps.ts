@@ -17,6 +17,7 @@ import type { Gap, ScenarioReport } from "./aggregate.ts";
 import type { Conclusion } from "./campaign-report.ts";
 import type { TestedReport } from "./tested.ts";
 import { idleMonitors } from "./unexercised.ts";
+import { runLabel } from "../runs/run-name.ts";
 
 type Account = ScenarioReport & {
   readonly tested: TestedReport;
@@ -95,7 +96,7 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
     const never = (what: string, remedy: string, isUnknown = false): Gap =>
       gap(`no ${quoted(f)} of ${name} ${what}`, remedy, `operations: ${f}`, isUnknown);
     const isSure = invoked - duringFaults >= CALLS_MIN || (runs >= RUNS_MIN && invoked >= RUNS_MIN);
-    const cause = error === undefined ? "" : `; seed ${quoted(seed!)}: ${error}`;
+    const cause = error === undefined ? "" : `; ${runLabel({ seed: seed! }, quoted)}: ${error}`;
     if (succeeded === 0 && (isSure || row.threw > 0))
       return never(`succeeded (${invoked} invoked${cause})`, "fix that operation", isSure && alwaysThrows(row));
     if (tested.runsWithOverlap < RUNS_MIN) return [];
@@ -108,7 +109,7 @@ function errors({ name, tested, minds }: Account): Gap[] {
   return tested.errors
     .filter(({ f }) => minds("errors", f))
     .map(({ f, error, times, seed }) => ({
-      text: `${quoted(f)} of ${name} threw ${times === 1 ? "once" : `${times} times`} in runs without faults (seed ${quoted(seed)}: ${error})`,
+      text: `${quoted(f)} of ${name} threw ${times === 1 ? "once" : `${times} times`} in runs without faults (${runLabel({ seed }, quoted)}: ${error})`,
       isUnknown: false,
     }));
 }

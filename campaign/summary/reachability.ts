@@ -1,6 +1,7 @@
 /** Reachability properties (`host.sometimes`, `host.reachable`) over all runs: where the campaign is blind. */
 import type { RunLine } from "../store/run-line.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
+import type { RunOrigin } from "../runs/run-name.ts";
 
 /** A property that no run has reached, and where to begin to look. */
 export type Unreached = {
@@ -9,6 +10,8 @@ export type Unreached = {
   /** The runs that asked for it in vain, and the nearest of them; of equally near ones the first by seed. */
   readonly runs: number;
   readonly seed: string;
+  /** That run came from the corpus. */
+  readonly isCorpus?: true;
   readonly distance?: number;
 };
 
@@ -19,9 +22,10 @@ export class Reachability {
   add({
     scenario,
     seed,
+    isCorpus,
     sometimes,
     distances = {},
-  }: Pick<RunLine, "scenario" | "seed" | "sometimes" | "distances">): void {
+  }: Pick<RunLine, "scenario" | "seed" | "sometimes" | "distances"> & RunOrigin): void {
     for (const [name, isTrue] of Object.entries(sometimes)) {
       if (isTrue) this.#reached.add(name);
       if (this.#reached.has(name)) continue;
@@ -33,6 +37,7 @@ export class Reachability {
         scenario,
         runs: 0,
         seed,
+        ...(isCorpus && { isCorpus }),
         ...(Object.hasOwn(distances, name) ? { distance: distances[name]! } : {}),
       };
       const nearest = before === undefined || isNearer(own, before) ? own : before;
@@ -50,6 +55,6 @@ export class Reachability {
 }
 
 function isNearer(x: Unreached, y: Unreached): boolean {
-  if (x.distance === y.distance) return compareSeeds(x.seed, y.seed) < 0;
+  if (x.distance === y.distance) return (compareSeeds(x.seed, y.seed) || (x.isCorpus ? 1 : -1)) < 0;
   return (x.distance ?? Number.POSITIVE_INFINITY) < (y.distance ?? Number.POSITIVE_INFINITY);
 }

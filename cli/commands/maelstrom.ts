@@ -19,6 +19,7 @@ import type { Terminal } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
 import { tracedRun } from "../traced-run.ts";
 import { campaignWithShrinking } from "./campaign.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 export type MaelstromArguments = TestFlags &
   LogFlags &
@@ -112,8 +113,7 @@ async function showLogs(line: RunLine, { args, file, nodes, folder }: LogRequest
   for (const text of isAsked ? logLines(trace, args) : []) terminal.err(`${text}\n`);
   writeNodeLogs(folder, nodes, trace);
   const part = isCut ? ` (its first ${LOGGED_EVENTS_MAX} events; --log-stderr gives all)` : "";
-  if (!args.json)
-    terminal.err(`node logs of seed ${JSON.stringify(seed)}${part}: ${path.relative(process.cwd(), folder)}\n`);
+  if (!args.json) terminal.err(`node logs of ${runLabel({ seed })}${part}: ${path.relative(process.cwd(), folder)}\n`);
 }
 
 function figuresOf({ floors: { counts } }: ScenarioReport, runs: number): string[] {

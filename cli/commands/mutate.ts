@@ -12,6 +12,7 @@ import { choiceOf, demandSameChoice, type MutateArguments, minScoreOf } from "..
 import { mutationProgress, mutationText } from "../report/mutation.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
+import { derivedRun } from "../../campaign/runs/run-name.ts";
 
 export async function mutateCommand(args: MutateArguments): Promise<number> {
   const terminal = makeTerminal(args);
@@ -57,9 +58,14 @@ export async function mutateCommand(args: MutateArguments): Promise<number> {
 function commandFor({ runs, choice }: Prepared, index: number, terminal: Terminal): string {
   const { entry, input, isCorpus } = runs.at(index);
   const { name, file } = entry.ref;
+  const base = derivedRun(input.seed)?.base;
   const words = [
     shellPath(file === null ? name : path.relative(process.cwd(), file)),
-    isCorpus ? "--seeds 1" : shellFlag("--seed", input.seed),
+    isCorpus
+      ? "--seeds 1"
+      : base === undefined
+        ? shellFlag("--seed", input.seed)
+        : `${shellFlag("--base", base)} --seeds ${index + 1}`,
     ...Object.entries(choice.set).map(([setting, value]) => shellFlag("--set", `${setting}=${value}`)),
     ...(choice.validate === "all" ? ["--validate all"] : []),
   ];

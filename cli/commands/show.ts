@@ -3,6 +3,7 @@ import { showLines } from "../report/show.ts";
 import { EXIT, quoted } from "../../runtime/errors.ts";
 import { makeTerminal } from "../terminal.ts";
 import { eventNumber, type TracedArguments, tracedRun } from "../traced-run.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 export type ShowArguments = TracedArguments & {
   readonly around?: string | undefined;
@@ -28,7 +29,7 @@ export async function showCommand(args: ShowArguments): Promise<number> {
     return EXIT.nothingMatched;
   }
   const { verdict, scenario, seed } = outcome.result;
-  terminal.out(`${verdict}  ${scenario}  seed ${quoted(seed)}\n`);
+  terminal.out(`${verdict}  ${scenario}  ${runLabel({ seed, isRepro: args.seed === undefined }, quoted)}\n`);
   for (const line of lines) terminal.out(`${line}\n`);
   if (lines.length === 0)
     terminal.out("No operation shows a failure in this run. Select records with --around, --host, --type or --only.\n");

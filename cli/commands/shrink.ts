@@ -65,6 +65,7 @@ export async function shrinkCommand(args: ShrinkArguments): Promise<number> {
       const failure = {
         ...leadingWith(details, opened.kind),
         clients: clientsIn(opened.entry.scenario, details.result),
+        isRepro: true,
         label: "explain",
         replay: terminal.command(`explain ${isNumbered && args.out === undefined ? name : shellPath(file)}`),
       };

@@ -35,7 +35,14 @@ export async function tlaValidateCommand(args: TlaValidateArguments): Promise<nu
     const document = { scenario: scenario.name, seed, ...found, digest, events, wallMs };
     terminal.out(`${JSON.stringify(document, null, 2)}\n`);
   } else {
-    for (const line of validationLines(found, result, replay, args.verbose, terminal.style)) terminal.out(`${line}\n`);
+    for (const line of validationLines(
+      found,
+      { ...result, isRepro: args.seed === undefined },
+      replay,
+      args.verbose,
+      terminal.style,
+    ))
+      terminal.out(`${line}\n`);
     terminal.err(`${counted(result.events, "event")} in ${wallMs.toFixed(0)} ms\n`);
   }
   return { valid: EXIT.held, invalid: EXIT.failed, unknown: EXIT.unknown }[found.verdict];

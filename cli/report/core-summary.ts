@@ -2,7 +2,6 @@
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
-import { isAimedRun } from "../../campaign/search/strategy.ts";
 import { compareSeeds } from "../../campaign/runs/seed-order.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { corpusLine } from "./corpus.ts";
@@ -10,6 +9,7 @@ import { progressReporter, type Reporter, type Terminal } from "./reporters.ts";
 import { counted, grouped, table } from "./style.ts";
 import { formatSummary, gapLines } from "./summary.ts";
 import { countsLine } from "./verdict.ts";
+import { isSeed } from "../../campaign/runs/run-name.ts";
 
 type CoreSystem = {
   readonly name: string;
@@ -87,7 +87,7 @@ function executedAgain({ determinism: { checked }, scenarios }: CampaignReport):
 
 /** A run of `stack` under faults that its seed alone repeats. */
 function isSample({ scenario, seed, isCorpus, faults }: RunLine): boolean {
-  return scenario === "stack" && !isCorpus && !isAimedRun(seed) && effectiveFaults({ faults }) > 0;
+  return scenario === "stack" && isSeed({ seed, isCorpus }) && effectiveFaults({ faults }) > 0;
 }
 
 function effectiveFaults({ faults }: Pick<RunLine, "faults">): number {

@@ -7,6 +7,7 @@ import type { Repair } from "../../campaign/corpus/report.ts";
 import { needsFaults } from "../../campaign/corpus/known-failures.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { counted, grouped } from "./style.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
 type Command = (words: string) => string;
@@ -47,7 +48,7 @@ export function entryLines(entry: ListedEntry): string[] {
   const { id, scenario, seed, kinds, runs, known } = entryDocument(entry);
   const details = [...kinds, ...(known === undefined ? [] : [`known: ${JSON.stringify(known)}`])];
   return [
-    `${id}  ${scenario}  seed ${JSON.stringify(seed)}  (${runs.join(" and ")} run)`,
+    `${id}  ${scenario}  ${runLabel({ seed, isRepro: true })}  (${runs.join(" and ")} run)`,
     ...details.map((line) => `          ${line}`),
   ];
 }

@@ -30,8 +30,8 @@ export type BlockWish = {
   readonly style: ChalkInstance;
   /** Failures have numbers only if commands can find them by those. */
   readonly isNumbered: boolean;
-  /** The label and the command at the end of a block. */
-  readonly nextOf: (kind: FailureKindReport) => string;
+  /** The commands at the end of a block, with their labels. */
+  readonly nextOf: (kind: FailureKindReport) => readonly string[];
 };
 
 /** For a check whose every failure is a kind of its own. */
@@ -114,8 +114,8 @@ export function block(report: CampaignReport, example: Example, { style, isNumbe
       Infinity,
       `  and ${counts.length - KIND_LINES_MAX + 1} more kinds, in report.json`,
     );
-  const ending = [...counts, `  ${nextOf(first)}`];
-  const [head, ...rest] = failureLines(run ?? describedRun(first), ending, style);
+  const ending = [...counts, ...nextOf(first).map((line) => `  ${line}`)];
+  const [head, ...rest] = failureLines({ ...(run ?? describedRun(first)), isCorpus: first.isCorpus }, ending, style);
   const number = isNumbered && first.repro !== null ? `${numberedRepros(report).indexOf(first.repro) + 1}) ` : "";
   const size = record === undefined ? "not shrunk" : record.isComplete ? "shrunk" : "partly shrunk";
   return [`${number}${head}  (${size})`, ...rest];

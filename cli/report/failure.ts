@@ -9,6 +9,7 @@ import { type ClientNames, withClientNames } from "./client-names.ts";
 import { describeFates, linksOfFates } from "../../explain/trace/fates.ts";
 import { listed } from "../../explain/story/words.ts";
 import { wrapped } from "./style.ts";
+import { runLabel, type RunOrigin } from "../../campaign/runs/run-name.ts";
 
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
@@ -20,7 +21,7 @@ const FAULTS_MAX = 4;
 const SENTENCES_WITH_PROOF = 4;
 
 /** What describes a run that did not hold. */
-export type FailedRun = {
+export type FailedRun = RunOrigin & {
   readonly result: Pick<RunResult, "scenario" | "seed" | "verdict" | "properties" | "episodes"> & {
     readonly input?: Pick<RunResult["input"], "settings" | "plan" | "choices">;
   };
@@ -60,7 +61,7 @@ export function failureLines(failure: FailedRun, ending: readonly string[], styl
   const { result, faultWindows } = failure;
   const [first, ...others] = result.properties.filter(({ verdict }) => verdict === "invalid");
   const word = result.verdict === "failed" ? style.red.bold("FAIL") : style.yellow.bold("UNKNOWN");
-  const head = [`${word}  ${result.scenario}  seed ${JSON.stringify(result.seed)}`];
+  const head = [`${word}  ${result.scenario}  ${runLabel({ ...failure, seed: result.seed })}`];
   if (first !== undefined) {
     const also = others.length > 0 ? `; also ${others.map(({ name }) => name).join(", ")}` : "";
     head.push(`  ${style.bold(first.name)}${first.monitor ? " (detected by a monitor)" : ""}${also}`);

@@ -16,6 +16,7 @@ import { notRunLines, skippedLines } from "./not-run.ts";
 import { unreachedLines } from "./statistics.ts";
 import { countsLine } from "./verdict.ts";
 import { gapRemarks } from "./untested.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 export type GithubWish = {
   /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
@@ -86,9 +87,9 @@ export function githubSummary(report: CampaignReport, wish: GithubWish): string 
 function findingsOf(report: CampaignReport, { placeOf, smallestOf, replayCommand }: GithubWish): Finding[] {
   return failureKinds(report)
     .filter(({ known }) => known === undefined)
-    .map(({ scenario, kind, count, share, status, seed, reason, repro, failures }) => {
+    .map(({ scenario, kind, count, share, status, seed, isCorpus, reason, repro, failures }) => {
       const smallest = [{ repro }, ...failures].map((each) => smallestOf(each.repro)).find((lines) => lines !== null);
-      const asFound = [`seed ${JSON.stringify(seed)}`, ...reason.split("\n")];
+      const asFound = [runLabel({ seed, isCorpus }), ...reason.split("\n")];
       return {
         title: `${scenario}: ${kind} (${counted(count, "run")}, ${shareText(share)}${status === undefined ? "" : `, ${status}`})`,
         lines: smallest ?? [...asFound, `replay: ${replayCommand(repro, scenario, seed)}`],

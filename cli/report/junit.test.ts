@@ -38,7 +38,7 @@ test("the numbers of JUnit are those of its cases, with corpus, unknown and miss
   expect(count(xml, /<testcase [^>]*time="\d+\.\d{3}"/g)).toBe(all["tests"]);
   const suites = [...xml.matchAll(/<testsuite [^>]*>/g)].map(([tag]) => numbers(tag));
   expect(suites.map(({ tests }) => tests)).toEqual([5, 1]);
-  expect(xml).toContain('name="seed 3 of the corpus"');
+  expect(xml).toContain('name="corpus run 3"');
   expect(xml).toContain('name="2 runs held" time="3.000"');
   expect(xml).toContain('name="1 run held"');
   expect(xml).toContain('name="5 runs not run"');

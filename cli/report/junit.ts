@@ -14,6 +14,7 @@ import { failureKinds, kindTable } from "./kinds.ts";
 import { skippedLines } from "./not-run.ts";
 import { counted } from "./style.ts";
 import { gapRemarks } from "./untested.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 type Counts = { readonly tests: number; readonly failures: number; readonly errors: number; readonly skipped: number };
 
@@ -101,9 +102,8 @@ function suite(scenario: ScenarioReport, counts: Counts, report: CampaignReport)
 
 function runCase(scenario: string, tag: "failure" | "error", found: FailureReport): string {
   const type = found.kinds === undefined ? "" : ` type="${escapeAttribute(found.kinds.join("; "))}"`;
-  const corpus = found.isCorpus === true ? " of the corpus" : "";
   return (
-    `    <testcase classname="${escapeAttribute(scenario)}" name="${escapeAttribute(`seed ${found.seed}${corpus}`)}" time="${seconds(found.wallMs)}">\n` +
+    `    <testcase classname="${escapeAttribute(scenario)}" name="${escapeAttribute(runLabel(found, String))}" time="${seconds(found.wallMs)}">\n` +
     `      <${tag} message="${escapeAttribute(found.property)}"${type}>${escapeText(withPath(found.reason, found.repro))}</${tag}>\n    </testcase>\n`
   );
 }

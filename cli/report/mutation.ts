@@ -91,7 +91,7 @@ function outcomeOf({ status, kill, runs, reachingRuns, unknownRuns, comparedRuns
   if (status === "unreached") return "never reached";
   if (kill !== null) {
     const by = { check: kill.property, exception: "an exception", timeout: "a timeout" }[kill.by];
-    return `killed by ${by} (${kill.scenario}, seed ${kill.seed}) after ${counted(runs, "run")}, ${seconds(cpuMs)}`;
+    return `killed by ${by} (${kill.scenario}, run ${kill.seed}) after ${counted(runs, "run")}, ${seconds(cpuMs)}`;
   }
   const unknown = unknownRuns === 0 ? "" : `, ${grouped(unknownRuns)} unknown`;
   const digests = `${grouped(changedRuns)} of ${counted(comparedRuns, "digest")} changed`;

@@ -17,7 +17,11 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
     printTrace(terminal, outcome);
     printStory(terminal, outcome);
   }
-  printVerdict(terminal, text, `  ${result.scenario}: the run no longer fails.`);
+  printVerdict(
+    terminal,
+    { ...text, next: { ...text.next, isRepro: true } },
+    `  ${result.scenario}: the run no longer fails.`,
+  );
   terminal.out(
     result.digest === recordedDigest
       ? `digest ${result.digest} = recorded\n`

@@ -6,6 +6,7 @@ import { isKnown, kindsOfLine, knownReason } from "../../campaign/failures/kinds
 import { CampaignProgress } from "./campaign-progress.ts";
 import { progressPrinter } from "./progress.ts";
 import { formatSummary, type SummaryWish } from "./summary.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 export const REPORTERS = ["progress", "dot", "json", "junit", "github", "html"] as const;
 export type ReporterName = (typeof REPORTERS)[number];
@@ -118,7 +119,7 @@ function announcer({ err, style, isQuiet }: Terminal, before: () => void): Repor
     if (event.type === "notice") print(event.message);
     if (event.type === "divergence")
       print(
-        `${style.red.bold("NONDETERMINISM")}  ${event.scenario}  seed ${JSON.stringify(event.seed)}: two executions differ.\n${event.difference}`,
+        `${style.red.bold("NONDETERMINISM")}  ${event.scenario}  ${runLabel(event)}: two executions differ.\n${event.difference}`,
       );
     // The findings of episodes are grouped by their cause, and not by kind.
     if (event.type !== "run" || isQuiet || (event.line.episodes?.findings.length ?? 0) > 0) return;

@@ -15,8 +15,8 @@ import { counted } from "./style.ts";
 export type RunText = {
   readonly outcome: RunOutcome;
   readonly scenario: Scenario;
-  /** The last line of a failure. */
-  readonly next: Pick<FailureText, "replay" | "label">;
+  /** What a failure is called, and its last line. */
+  readonly next: Pick<FailureText, "replay" | "label" | "isRepro">;
 };
 
 /** `hasStory`: with every operation and fault, and the size of the run. */

@@ -7,6 +7,7 @@ import { isRealTime } from "./episodes.ts";
 import { aimedLines, noveltyLines } from "./novelty.ts";
 import { compact, counted, grouped, table, withCommas, wrapped } from "./style.ts";
 import { restartLines } from "./untested.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 const WIDTH_MAX = 80;
 const OPERATIONS_LEGEND = "(ops: client operations; fail = had no effect, info = outcome unknown)";
@@ -34,9 +35,9 @@ const UNREACHED_SHOWN_MAX = 5;
 
 /** Where the campaign is blind, and a run to begin with: it came to the place and found the condition false. */
 export function unreachedLines({ unreached }: CampaignReport): string[] {
-  const lines = unreached.slice(0, UNREACHED_SHOWN_MAX).map(({ name, scenario, runs, seed, distance }) => {
+  const lines = unreached.slice(0, UNREACHED_SHOWN_MAX).map(({ name, scenario, runs, distance, ...run }) => {
     const which = distance === undefined ? "first" : `closest (distance ${distance})`;
-    return `never reached: ${name} (${scenario}: evaluated in ${counted(runs, "run")}, ${which} with seed ${seed})`;
+    return `never reached: ${name} (${scenario}: evaluated in ${counted(runs, "run")}, ${which} with ${runLabel(run, String)})`;
   });
   const more = unreached.length - UNREACHED_SHOWN_MAX;
   return more > 0 ? [...lines, `never reached: ${more} more, in report.json`] : lines;

@@ -4,6 +4,7 @@ import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import { ENTRY_PROPERTY } from "../../campaign/corpus/report.ts";
 import { NOTE, UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
 import { counted } from "./style.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 const UNKNOWNS_SHOWN_MAX = 5;
 const REASON_WIDTH_MAX = 300;
@@ -18,14 +19,14 @@ export function unknownLines(
 ): string[] {
   // An entry that cannot run has its own line.
   const unknowns = all.filter(({ property }) => property !== ENTRY_PROPERTY);
-  const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, seed, repro }) => {
+  const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, repro, ...run }) => {
     const [first = "", ...rest] = reason.split("\n");
     const advice = rest.filter((line) => ADVISED.includes(property) || line.startsWith(NOTE));
     const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
     return [
       style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`),
       ...advice.map((line) => `  ${line}`),
-      `  first seed ${JSON.stringify(seed)}: ${replayCommand(repro, name, seed)}`,
+      `  first ${runLabel(run)}: ${replayCommand(repro, name, run.seed)}`,
     ];
   });
   const more = unknowns.length - UNKNOWNS_SHOWN_MAX;

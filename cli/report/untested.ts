@@ -3,6 +3,7 @@ import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import { neverSentences } from "../../campaign/summary/unexercised.ts";
 import { isExpectedInSomeRuns } from "../../run/verdict/untested.ts";
 import { counted, grouped } from "./style.ts";
+import { runLabel } from "../../campaign/runs/run-name.ts";
 
 const REASONS_MAX = 4;
 const HOSTS_MAX = 8;
@@ -30,8 +31,7 @@ export function untestedLines(scenarios: readonly Remarked[], hasAll = false): s
     for (const [reason, runs] of Object.entries(untested?.reasons ?? {})) {
       if (isExpectedInSomeRuns(reason) && runs * 2 <= all && !hasAll) continue;
       const example = untested?.examples?.[reason];
-      const text =
-        example === undefined ? reason : `${reason} (seed ${JSON.stringify(example.seed)}: ${example.error})`;
+      const text = example === undefined ? reason : `${reason} (${runLabel(example)}: ${example.error})`;
       const before = byReason.get(text) ?? { runs: 0, names: [] };
       byReason.set(text, { runs: before.runs + runs, names: [...before.names, name] });
     }

@@ -9,6 +9,7 @@ import { kindTable } from "../report/kinds.ts";
 import { gapRemarks, type Remarked } from "../report/untested.ts";
 import { runTool, type ToolContext } from "./tool.ts";
 import { shellPath } from "../../runtime/shell.ts";
+import { runLabel, type Named } from "../../campaign/runs/run-name.ts";
 
 /** Of the document that `campaign --json` prints, what is told here. */
 export type CampaignDocument = Pick<StoredReport, "corpus" | "failureKinds" | "controlFindings"> & {
@@ -19,8 +20,8 @@ export type CampaignDocument = Pick<StoredReport, "corpus" | "failureKinds" | "c
     readonly corpusRuns: number;
     readonly notRun: number;
     readonly specification?: { readonly warnings?: readonly string[] };
-    readonly failures: readonly { readonly seed: string; readonly reason: string; readonly repro: string | null }[];
-    readonly unknowns: readonly { readonly seed: string; readonly reason: string; readonly runs: number }[];
+    readonly failures: readonly (Named & { readonly reason: string; readonly repro: string | null })[];
+    readonly unknowns: readonly (Named & { readonly reason: string; readonly runs: number })[];
   })[];
 };
 
@@ -66,25 +67,25 @@ export async function failureText(document: CampaignDocument, context: ToolConte
   if (document.determinism.differed > 0)
     return "two executions of one seed differ: the system depends on something outside the simulation (docs/simulation/determinism.md)";
   const [unknown] = unknowns;
-  if (unknown !== undefined) return `seed ${JSON.stringify(unknown.seed)} is unknown: ${unknown.reason}`;
+  if (unknown !== undefined) return `${runLabel(unknown)} is unknown: ${unknown.reason}`;
   if (document.vacuous !== undefined) return `unknown: ${document.vacuous.join("\n")}`;
   return `${notRun} explicitly requested runs did not start within the time limit`;
 }
 
 /** The smallest run that fails like the first one, why it does, and how to run it again. */
 async function detailsOf(
-  { seed, reason, repro }: CampaignDocument["scenarios"][0]["failures"][0],
+  { seed, isCorpus, reason, repro }: CampaignDocument["scenarios"][0]["failures"][0],
   context: ToolContext,
   linesMax: number,
 ): Promise<readonly string[]> {
-  if (repro === null) return [`seed ${JSON.stringify(seed)}: ${reason}`];
+  if (repro === null) return [`${runLabel({ seed, isCorpus })}: ${reason}`];
   const stored = new StoredFailure(path.dirname(repro));
   const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
   const { code, stdout } = await runTool(["explain", path.resolve(smallest)], context);
   // A finding of an episode is short, and needs all its lines.
   const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
   const explanation = episodeNumber(seed) === null ? withinOneScreen(text, smallest, linesMax) : text;
-  const told = code === 1 ? explanation : `seed ${JSON.stringify(seed)}: ${reason}`;
+  const told = code === 1 ? explanation : `${runLabel({ seed, isCorpus })}: ${reason}`;
   return [
     told,
     "",

@@ -15,6 +15,7 @@ import { toolRoot } from "../../runtime/version.ts";
 import type { SimulateOptions } from "./simulate.ts";
 import { runNode, type ToolContext } from "./tool.ts";
 import { workerState } from "../../runtime/vitest-worker.ts";
+import { isSeed } from "../../campaign/runs/run-name.ts";
 
 const ADVICE =
   'Runs execute in child processes, which load the scenario without vitest. Use relative imports, "imports" of package.json, or settings of the scenario.';
@@ -58,7 +59,7 @@ export async function otherDigest(
 
 /** A run from the corpus has an input of its own, which its seed does not determine. */
 function firstSeededResult(campaign: StoredCampaign): RunLine | null {
-  for (const { line } of campaign.results()) if (!line.isCorpus) return line;
+  for (const { line } of campaign.results()) if (isSeed(line)) return line;
   return null;
 }
 

@@ -211,7 +211,7 @@ test("a failure whose scenario is gone, or whose repro left the corpus, is told 
   const { code, err } = await lastFailed();
   expect(code).toBe(4);
   expect(err).toMatch(/--last-failed: gone, seed .*, is skipped: its scenario is not among/);
-  expect(err).toMatch(/--last-failed: own, seed .*, is skipped: it is no longer in the corpus/);
+  expect(err).toMatch(/--last-failed: own, corpus run .*, is skipped: it is no longer in the corpus/);
 });
 
 test("what --last-failed cannot load is told with campaign.json", async () => {

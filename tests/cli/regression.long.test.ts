@@ -67,6 +67,25 @@ test("each kind is printed once, and the summary says what a range of seeds left
   expect(stdout).toContain("a range of seeds has no aimed runs (two)");
 });
 
+test("aimed runs and those of the corpus are not called seeds, and --seed names the repro", async () => {
+  const env = { BUGS: "always" };
+  await campaign("--seeds 3 --base b", env);
+  const junit = fs.readFileSync(path.join(cwd, ".seedbed/runs/latest/junit.xml"), "utf8");
+  expect(junit.match(/[\w ]+ b\/[\w/]+(?=" time)/g)).toEqual(["seed b/0", "seed b/1", "aimed run b/aimed/0"]);
+  const [command, repro] = /replay (\S+)$/m.exec((await tool("replay two.mjs --seed b/aimed/0")).stderr);
+  expect((await tool(command, env)).stdout).toMatch(/repro of "b\/aimed\/0".*= recorded/s);
+  await tool(`keep ${repro}`, env);
+  const { stdout } = await campaign("--seeds 1 --base c", env);
+  expect(stdout).toMatch(/corpus run "b\/aimed\/0".*replay: .* replay 1\n/s);
+});
+
+test("explain takes a seed and a plan", async () => {
+  fs.writeFileSync(path.join(cwd, "plan.json"), '{ "format": 1, "faults": [] }');
+  const { code, stdout } = await tool("explain two.mjs --seed 1 --plan plan.json -j 1", { BUGS: "always" });
+  expect([code, stdout]).toEqual([1, expect.stringMatching(/it is always.*replay two.mjs --seed 1 --plan plan.json/s)]);
+  expect((await tool("explain two.mjs --plan plan.json")).code).toBe(64);
+});
+
 test("a rare kind keeps its repro behind more failures than the store has room for", async () => {
   const { failureKinds } = await report("--seeds 1..260", { BUGS: "always,rare" });
   const late = await report("--seeds 1..260", { BUGS: "always" });

@@ -3,16 +3,17 @@ import type { ChalkInstance } from "chalk";
 import type { RunResult } from "../../../run/result.ts";
 import type { ValidationResult } from "../../../run/specification/validation.ts";
 import { counted, grouped, table } from "../style.ts";
+import { runLabel, type RunOrigin } from "../../../campaign/runs/run-name.ts";
 
 /** `replay` is the command that does it again. */
 export function validationLines(
   { module, verdict, steps, matched, mismatch, warnings = [] }: ValidationResult,
-  result: RunResult,
+  result: RunResult & RunOrigin,
   replay: string,
   isVerbose: boolean,
   style: ChalkInstance,
 ): string[] {
-  const run = `${result.scenario}  seed ${JSON.stringify(result.input.seed)}`;
+  const run = `${result.scenario}  ${runLabel(result)}`;
   const word = { valid: style.green.bold, invalid: style.red.bold, unknown: style.yellow.bold }[verdict](verdict);
   const never = Object.keys(matched).filter((action) => matched[action] === 0);
   const lines = [`${word}  ${run}: ${counted(steps, "protocol step")} that ${module} allows`];

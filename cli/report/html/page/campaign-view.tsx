@@ -15,7 +15,7 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
         <h1>
           <span class={`verdict ${verdict}`}>{verdict}</span> {counted(runs, "run")}{" "}
           <small hidden={scenarios.length === 0}>
-            {base === null ? "" : `base seed ${base}, `}
+            {base === null ? "" : `base ${base}, `}
             {(wallMs / 1000).toFixed(0)} s{eventsPerSecond > 0 && `, ${grouped(eventsPerSecond)} events/s`}
           </small>
         </h1>
@@ -53,7 +53,7 @@ function Finding({ finding }: { readonly finding: CampaignPageFinding }): JSX.El
       <p>{reason.split("\n")[0]!.replace(`${property}: `, "")}</p>
       <p>
         {seeds.map(({ seed, page }) => (
-          <span key={seed}>{page === null ? `seed ${seed} ` : <a href={page}>seed {seed}</a>} </span>
+          <span key={seed}>{page === null ? `run ${seed} ` : <a href={page}>run {seed}</a>} </span>
         ))}
         {runs > seeds.length && `and ${runs - seeds.length} more`}
       </p>

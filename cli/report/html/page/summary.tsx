@@ -30,7 +30,7 @@ export function Summary({ model, onSelect, children }: Props & { readonly childr
   return (
     <header>
       <h1>
-        <span class={`verdict ${page.verdict}`}>{page.verdict}</span> {page.scenario} <small>seed {page.seed}</small>
+        <span class={`verdict ${page.verdict}`}>{page.verdict}</span> {page.scenario} <small>run {page.seed}</small>
       </h1>
       <div class={hasTable ? "why service" : "why"}>
         <div>
