@@ -11,7 +11,7 @@ import { readTextFile } from "../store/document.ts";
 import { demandDocument, parseJson } from "../../runtime/json-document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "../store/formats.ts";
 import { lockFolder } from "../store/lock.ts";
-import { makeFolder, newRunFolder, usable, writeWhole, written } from "../store/store.ts";
+import { makeFolder, newRunFolder, withUsageError, writeWhole, withStoreError } from "../store/store.ts";
 import type { BaselineEntry } from "./baseline.ts";
 import { hashOf } from "./mutant.ts";
 import type { Trial } from "./trial.ts";
@@ -91,7 +91,7 @@ export class MutationStore {
   constructor(folder: string, config: MutationConfig | null) {
     this.folder = folder;
     this.scratch = path.join(folder, "instrumented");
-    this.#unlock = usable(folder, () => {
+    this.#unlock = withUsageError(folder, () => {
       makeFolder(folder);
       if (config !== null) demandEmpty(folder);
       const unlock = lockFolder(folder);
@@ -106,7 +106,7 @@ export class MutationStore {
     const file = path.join(this.folder, PROGRESS);
     if (!fs.existsSync(file)) return [];
     const lines = fs.readFileSync(file, "utf8").split("\n");
-    if (lines.at(-1) !== "") written(file, () => fs.appendFileSync(file, "\n"));
+    if (lines.at(-1) !== "") withStoreError(file, () => fs.appendFileSync(file, "\n"));
     return lines.flatMap((line) => {
       const json = line.slice(CHECKSUM_LENGTH + 1);
       return line === lineOf(json) ? [JSON.parse(json) as Progress] : [];
@@ -115,12 +115,12 @@ export class MutationStore {
 
   append(progress: Progress): void {
     const file = path.join(this.folder, PROGRESS);
-    written(file, () => fs.appendFileSync(file, `${lineOf(JSON.stringify(progress))}\n`));
+    withStoreError(file, () => fs.appendFileSync(file, `${lineOf(JSON.stringify(progress))}\n`));
   }
 
   write(name: string, value: unknown): void {
     const file = path.join(this.folder, name);
-    written(file, () => writeWhole(file, `${JSON.stringify(value, null, 2)}\n`));
+    withStoreError(file, () => writeWhole(file, `${JSON.stringify(value, null, 2)}\n`));
   }
 
   close(): void {

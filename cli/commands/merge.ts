@@ -1,6 +1,6 @@
 /** `seedbed merge`: the shards of a campaign as one store, one report and one exit code. */
 import * as path from "node:path";
-import { campaignIn, writeWhole, written } from "../../campaign/store/store.ts";
+import { campaignIn, writeWhole, withStoreError } from "../../campaign/store/store.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { reporterNames } from "../campaign-arguments.ts";
 import { printEnd } from "../campaign-end.ts";
@@ -44,7 +44,7 @@ export async function mergeCommand(args: MergeArguments): Promise<number> {
 function flagsIn(folder: string): CampaignFlags {
   const { plan, validation, ...flags } = campaignIn(folder).flags;
   const file = path.relative(process.cwd(), path.join(folder, "given-plan.json"));
-  if (plan !== undefined) written(file, () => writeWhole(file, `${JSON.stringify(plan, null, 2)}\n`));
+  if (plan !== undefined) withStoreError(file, () => writeWhole(file, `${JSON.stringify(plan, null, 2)}\n`));
   const validate = validation === "none" ? false : validation === "all" ? "all" : undefined;
   return { ...(flags as CampaignFlags), plan: plan === undefined ? undefined : file, validate };
 }

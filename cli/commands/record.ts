@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import type { Socket } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-import { writeWhole, written } from "../../campaign/store/store.ts";
+import { writeWhole, withStoreError } from "../../campaign/store/store.ts";
 import { FLOWS_MAX, flowsText, readFlows } from "../../services/flows/file.ts";
 import { type Flow, routeOfStep } from "../../services/flows/flow.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
@@ -217,5 +217,5 @@ function write(file: string, others: readonly Flow[], flows: readonly Flow[]): s
 }
 
 function save(file: string, text: string): void {
-  written(file, () => writeWhole(file, text));
+  withStoreError(file, () => writeWhole(file, text));
 }
