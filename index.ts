@@ -15,7 +15,7 @@ export { runCampaign } from "./campaign/run-campaign.ts";
 export type { CampaignEvent, CampaignOptions } from "./campaign/campaign-options.ts";
 export type { CampaignReport } from "./campaign/summary/campaign-report.ts";
 export type { PlannedRun } from "./campaign/runs/run-plan.ts";
-export { type Cataloged, type ScenarioRef, type Selection, selectScenarios } from "./campaign/catalog.ts";
+export { builtIn, type Cataloged, type ScenarioRef, type Selection, selectScenarios } from "./campaign/catalog.ts";
 export { EXIT, UsageError } from "./runtime/errors.ts";
 export { execute, learnTiming, run } from "./run/execute.ts";
 export { LATENCIES, type LatencyPreset } from "./run/definition/latencies.ts";
@@ -77,6 +77,9 @@ export {
 export type { EventMapping, Observation, ObservedChange, PlainValue, TraceMapping } from "./tla/index.ts";
 export type { Sentence, Sentences, Wording } from "./run/definition/sentences.ts";
 export { type Setting, SettingError, type Settings, type SettingsSpec, type SettingValue } from "./run/settings.ts";
+export type { Hold, Script, ScriptResponse } from "./run/script/script.ts";
+export { type Cluster, cluster, type ScriptOptions, type StartNode, scripted } from "./run/script/scripted.ts";
+export type { HeldMessage, NetworkMessage } from "./sim/net/held.ts";
 export type { Control } from "./sim/control.ts";
 export * from "./sim/host.ts";
 export type { Random } from "./sim/random.ts";

@@ -64,6 +64,12 @@ export async function selectScenarios(selection: Selection): Promise<Cataloged[]
   return selected;
 }
 
+/** Loads a built-in scenario, such as "kv", for a script to build on. Rejects with UsageError for an unknown name. */
+export async function builtIn(name: string): Promise<Scenario> {
+  if (LISTED.some((each) => each.name === name)) return (await selectScenarios({ arguments: [name] }))[0]!.scenario;
+  throw new UsageError(`There is no built-in scenario ${quoted(name)}. Run seedbed list for their names.`);
+}
+
 /** Throws one UsageError for all packages that these built-in scenarios lack, so that no run fails for that reason. */
 export function requirePackagesOf(refs: readonly ScenarioRef[]): void {
   const packagesOf = ({ name }: ScenarioRef): readonly string[] =>

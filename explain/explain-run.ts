@@ -16,6 +16,9 @@ import { isCrash } from "./story/file-steps.ts";
 import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
 import { type Contrast, failedIn, storyOf } from "./story/story.ts";
+import { planWithout } from "../nemesis/scripted.ts";
+import { unplannedIn } from "../run/unplanned-faults.ts";
+import { scriptCaveats, withScriptSteps } from "./story/script-steps.ts";
 
 /** A run with its trace, and how others are run like it. */
 export type ExplainableRun = {
@@ -107,10 +110,13 @@ export async function explainIn(
   const [heading, ...calls] = originIn(failedIn(recording.outcome).evidence.lines).map((line) => line.trim());
   const origin =
     heading === undefined ? [] : [{ part: "fault", text: `${heading} ${calls.join(", ")}`, step: null } as const];
+  const sourced = withSources(withLibraryCalls(story, recording, scenario.service !== undefined), recording);
+  const afterFaults = sourced.findLastIndex(({ part }) => part === "fault") + 1;
+  const told = sourced.toSpliced(afterFaults, 0, ...scriptCaveats(recording.outcome, contrasts));
   return {
     ...explanation,
     ...(needsNoFault && { needsNoFault }),
-    story: [...origin, ...withSources(withLibraryCalls(story, recording, scenario.service !== undefined), recording)],
+    story: [...origin, ...withScriptSteps(told, recording.outcome.trace, hasAllSteps)],
   };
 }
 
@@ -124,8 +130,9 @@ async function failsWithoutFaults(
   { input, details }: Failing,
   { faults }: Explanation,
 ): Promise<boolean> {
+  if (unplannedIn(details).length > 0) return false;
   if (faults.length === 0 || faults.some((each) => each.isNeeded && each.without.failed === 0)) return false;
   const bounded = { ...as, eventsMax: details.result.events + CONTRAST_EVENTS_MAX };
-  const [result] = await laboratory.run(bounded, [{ ...input, plan: { ...input.plan, faults: [] }, choices: [] }]);
+  const [result] = await laboratory.run(bounded, [{ ...input, plan: planWithout(input.plan), choices: [] }]);
   return result !== undefined && failingLike(result, kindsOf(details)) !== null;
 }

@@ -13,8 +13,11 @@ import { BUSIEST, namesBusiest } from "./busiest.ts";
 import type { Hosts, Where } from "./kinds/record.ts";
 import type { FaultKind } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
-import { type FaultStage, type PointListener, simulatedStage } from "./stage.ts";
-import { advance, makeStrike, type Miss, type MissCode, type Strike, struckAt, whyNotFired } from "./strike.ts";
+import { type FaultStage, type PointListener, type StartFault, simulatedStage } from "./stage.ts";
+import { hostsOf } from "./reach.ts";
+import { delayed, recorded } from "./scripted.ts";
+import { advance, makeStrike, statsOf, struckAt, whyNotFired, whyNotInjected } from "./strike.ts";
+import type { FaultStats, Miss, MissCode, Strike } from "./strike.ts";
 import type { TargetResolvers } from "./targets.ts";
 import { type TriggerPoint, Triggers } from "./triggers.ts";
 
@@ -38,7 +41,10 @@ export type Unstruck = {
   readonly reason: string;
 };
 
-export type FaultStats = { readonly [kind: string]: { readonly injected: number; readonly effective: number } };
+export type { FaultStats };
+
+/** A fault of a script. `hosts` has both its entries and what they stood for. */
+export type Injected = { readonly kind: FaultKind; readonly hosts: readonly string[]; end(): void };
 
 const RETRY_US = 5_000;
 const WAIT_US_MAX = 1_000_000;
@@ -58,6 +64,7 @@ export class Nemesis {
   /** How many points have counted for the trigger of a fault; and the faults whose trigger has fired. */
   readonly #counted: Map<Strike, () => number> = new Map();
   readonly #fired: Set<Strike> = new Set();
+  #hasStarted = false;
   #isOver = false;
 
   constructor(control: Control | FaultStage, plan: Plan, options: NemesisOptions) {
@@ -76,11 +83,15 @@ export class Nemesis {
 
   /**
    * Schedules every fault. A fault whose time has passed is injected immediately. `onPoint` sees each point before the
-   * triggers do, and may `add` a fault for it.
+   * triggers do, and may `add` a fault for it. `delayUs` is added to all times of the plan.
    */
-  start(onPoint?: PointListener): void {
+  start(onPoint?: PointListener, delayUs = 0): void {
     const stage = this.#stage;
-    for (const strike of this.#strikes) this.#schedule(strike);
+    this.#hasStarted = true;
+    for (const strike of this.#strikes.filter(({ fault }) => fault.step === undefined)) {
+      if (delayUs !== 0) strike.fault = delayed(strike.fault, delayUs);
+      this.#schedule(strike);
+    }
     const countsTraffic = this.#strikes.some(({ fault }) => namesBusiest(fault));
     if (this.#triggers.isEmpty && onPoint === undefined && !countsTraffic) return;
     stage.onPoint((on, name, incarnation, sender) => {
@@ -111,6 +122,22 @@ export class Nemesis {
     return strike.index;
   }
 
+  /** Injects a script's fault now, in the place that a resolved plan has for its step. Throws if that is impossible. */
+  inject(fault: Fault, start?: StartFault): Injected {
+    const known = this.#strikes.find((each) => each.fault.step === fault.step);
+    const index = known?.index ?? this.#strikes.length;
+    const strike = { ...makeStrike(known?.fault.isDummy ? { ...fault, isDummy: true } : fault, index), start };
+    this.#strikes[index] = strike;
+    this.#attempt(strike, null, this.#stage.nowUs());
+    const why = strike.state === "refused" ? strike.miss!.reason : "its target is absent, down, or has it already";
+    if (strike.struck === null) throw new RangeError(`${fault.kind} cannot be injected: ${why}`);
+    return {
+      kind: fault.kind,
+      hosts: [...(hostsOf(fault) ?? []), ...strike.struck.hosts],
+      end: () => this.#heal(strike),
+    };
+  }
+
   /**
    * Ends all faults, resumes paused hosts and boots stopped ones. Permanent damage and quarantine remain. The hosts in
    * `keepDown` are killed and stay down.
@@ -128,21 +155,12 @@ export class Nemesis {
 
   /** Returns the plan with where and when each fault was injected. With the same seed, it reproduces the run. */
   resolved(): Plan {
-    const faults = this.#strikes.map(({ fault, struck }): Fault => (struck === null ? fault : { ...fault, struck }));
-    return { format: 1, faults };
+    return { format: 1, faults: this.#strikes.map((strike) => recorded(strike, this.#stage.nowUs())) };
   }
 
   /** Counts the injected and the effective faults of each kind, in plan order. */
   stats(): FaultStats {
-    const stats: Record<string, { injected: number; effective: number }> = {};
-    for (const { fault, active, struck } of this.#strikes) {
-      if (struck === null) continue;
-      stats[fault.kind] ??= { injected: 0, effective: 0 };
-      const counts = stats[fault.kind]!; // set in the line before
-      counts.injected++;
-      if (active.effects > 0) counts.effective++;
-    }
-    return stats;
+    return statsOf(this.#strikes);
   }
 
   /** Returns when each fault, or each effective one, was active. The window of one that is still active ends now. */
@@ -170,15 +188,9 @@ export class Nemesis {
   }
 
   #whyWaiting(strike: Strike): Miss {
-    const nowUs = this.#stage.nowUs();
-    const { when, atUs } = strike.fault;
-    if (when === undefined && (atUs ?? 0) >= nowUs) {
-      const reason = `it was scheduled for ${atUs} us, but fault injection ended at ${nowUs} us`;
-      return { code: "after-end", reason };
-    }
-    if (when === undefined || this.#fired.has(strike)) {
-      return { code: "no-target", reason: "its target matched no host before fault injection ended" };
-    }
+    const { when } = strike.fault;
+    if (when === undefined || this.#fired.has(strike))
+      return whyNotInjected(strike, this.#stage.nowUs(), this.#hasStarted);
     return whyNotFired(strike, when, this.#triggers.reached(when.on), this.#counted.get(strike)?.() ?? 0);
   }
 
@@ -236,7 +248,7 @@ export class Nemesis {
     strike.struck = struckAt(stage.nowUs(), where, strike.index < this.#plannedCount ? at : null);
     stage.note(STRIKE_NOTE ^ strike.index);
     stage.trace("nemesis.strike", null, { fault: strike.index, kind: fault.kind, hosts, links: where.links });
-    strike.heal = isDummy ? () => {} : stage.strike(fault, where, strike.active);
+    strike.heal = isDummy ? () => {} : stage.strike(fault, where, strike.active, strike.start);
     stage.schedule(stage.nowUs() + fault.forUs, () => {
       if (strike.state === "active") this.#heal(strike);
     });

@@ -111,7 +111,8 @@ function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complai
 }
 
 function checkFault(fault: Fault, path: string, context: PlanContext, complain: Complain): void {
-  if (!context.kinds.includes(fault.kind)) {
+  const isOfScript = fault.step !== undefined && fault.kind !== "upgrade";
+  if (!isOfScript && !context.kinds.includes(fault.kind)) {
     const scenario = context.scenario === undefined ? "this scenario" : `scenario ${JSON.stringify(context.scenario)}`;
     complain(
       `${path}.kind`,

@@ -30,6 +30,6 @@ export function fieldsOf(kind: unknown): readonly string[] {
 /** The fields of a kind that say where and how it acts. An optional field ends with "?". */
 export function ownFieldsOf(kind: FaultKind): string[] {
   return Object.entries<z.ZodType>(KINDS[kind].fields())
-    .filter(([name]) => !["atUs", "when", "struck", "isDummy", "layer"].includes(name))
+    .filter(([name]) => !["atUs", "when", "struck", "isDummy", "layer", "step"].includes(name))
     .map(([name, schema]) => (z.object({ [name]: schema }).safeParse({}).success ? `${name}?` : name));
 }

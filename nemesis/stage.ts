@@ -15,6 +15,9 @@ export const KEPT_DOWN: string = "kept down, so that a majority has to recover a
 
 export type PointListener = (on: string, name: string, incarnation: Incarnation | null, sender?: string | null) => void;
 
+/** Takes the place of what a fault's kind does, and returns the function that heals it. */
+export type StartFault = (active: ActiveFault) => () => void;
+
 export type FaultStage = {
   nowUs(): number;
   schedule(atUs: number, callback: () => void): void;
@@ -25,7 +28,7 @@ export type FaultStage = {
   /** The random picks of the fault with this index in the plan. They are the same at every call. */
   picker(index: number): Pick;
   /** Starts a fault, counts its effects in `active`, and returns the function that heals it. */
-  strike(fault: Fault, where: Where, active: ActiveFault): () => void;
+  strike(fault: Fault, where: Where, active: ActiveFault, start?: StartFault): () => void;
   /** Resumes or boots a host, unless it is kept down. */
   revive(host: string): void;
   /** Kills a host for the rest of the run. */
@@ -57,11 +60,11 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       let ordinal = 0;
       return (bound) => scale(world.outcome(consumer, ++ordinal, PURPOSE.nemesisPick), bound);
     },
-    strike: (fault, where, active) => {
+    strike: (fault, where, active, start) => {
       const time = { startUs: world.nowUs, endUs: Number.POSITIVE_INFINITY };
       const injected = { kind: fault.kind, planned: fault, hosts: where.hosts, ...time };
       injectedFaults(control).push(injected);
-      const heal = strikeFault(fault.kind, fault, where, active, field);
+      const heal = start?.(active) ?? strikeFault(fault.kind, fault, where, active, field);
       return () => {
         injected.endUs = world.nowUs;
         heal();

@@ -4,6 +4,7 @@ import type { ActiveFault } from "../sim/kernel.ts";
 import type { Where } from "./kinds/record.ts";
 import type { Fault, StrikePoint, When } from "./plan.ts";
 import type { TriggerPoint } from "./triggers.ts";
+import type { StartFault } from "./stage.ts";
 
 export type StrikeState =
   /** Its time, its trigger or its target has not come. */
@@ -17,7 +18,8 @@ export type StrikeState =
 
 export type Strike = {
   readonly index: number;
-  readonly fault: Fault;
+  fault: Fault;
+  readonly start?: StartFault | undefined;
   readonly active: ActiveFault;
   state: StrikeState;
   struck: StrikePoint | null;
@@ -74,6 +76,29 @@ export function struckAt(timeUs: number, { hosts, order, links }: Where, at: Tri
     ...(links.length === 0 ? {} : { links }),
     ...(at === null ? {} : { at }),
   };
+}
+
+export type FaultStats = { readonly [kind: string]: { readonly injected: number; readonly effective: number } };
+
+export function statsOf(strikes: readonly Strike[]): FaultStats {
+  const stats: Record<string, { injected: number; effective: number }> = {};
+  for (const { fault, active, struck } of strikes) {
+    if (struck === null) continue;
+    stats[fault.kind] ??= { injected: 0, effective: 0 };
+    const counts = stats[fault.kind]!; // set in the line before
+    counts.injected++;
+    if (active.effects > 0) counts.effective++;
+  }
+  return stats;
+}
+
+/** For a fault that waits for no trigger. */
+export function whyNotInjected({ fault: { when, atUs, step } }: Strike, nowUs: number, hasStarted: boolean): Miss {
+  if (step !== undefined) return { code: "after-end", reason: "no script reached its step" };
+  if (when === undefined && (atUs ?? 0) >= nowUs)
+    return { code: "after-end", reason: `it was scheduled for ${atUs} us, but fault injection ended at ${nowUs} us` };
+  if (!hasStarted) return { code: "after-end", reason: "the run ended before its chaos phase" };
+  return { code: "no-target", reason: "its target matched no host before fault injection ended" };
 }
 
 /** `reached` are the points of the trigger's sort that occurred, and `counted` how many counted for it. */

@@ -4,7 +4,7 @@ import type { Program } from "../sim/host.ts";
 import type { RunInput, RunOutcome } from "./result.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Run } from "./run.ts";
-import type { Scenario, ScenarioContext } from "./scenario.ts";
+import type { Scenario, ScenarioContext, Watch } from "./scenario.ts";
 
 export type Execute = (scenario: Scenario, input: RunInput, options: RunOptions) => Promise<RunOutcome>;
 
@@ -31,6 +31,12 @@ export type Extension = {
   readonly execute?: (input: RunInput, options: RunOptions, execute: Execute) => Promise<RunOutcome> | null;
   /** The program that a node runs until the scenario's own is installed. */
   readonly oldProgram?: (node: string, context: ScenarioContext) => Program | undefined;
+  /** Wraps the program of each host. */
+  readonly program?: (program: Program) => Program;
+  /** Joins those of `watch`, also in a run without monitors. */
+  readonly monitor?: Required<Watch>["monitors"][number];
+  /** Runs once the hosts have booted, and delays the chaos phase by the time that it takes. */
+  readonly prelude?: (run: Run) => Promise<void>;
   /** Around the wait for the end of the chaos phase. */
   readonly chaos?: Around<Promise<void>>;
   /** Around the end of all faults. */

@@ -6,6 +6,7 @@ import { overtime } from "./overtime/extension.ts";
 import { realTime } from "./real-time/real-time.ts";
 import type { Scenario } from "./scenario.ts";
 import { upgrade } from "./upgrade/upgrade.ts";
+import { script } from "./script/extension.ts";
 
 /** Overtime comes before episodes, because it keeps the whole outcome of the deadline. */
 const EXTENSIONS: readonly ((scenario: Scenario) => Extension | null)[] = [
@@ -14,6 +15,7 @@ const EXTENSIONS: readonly ((scenario: Scenario) => Extension | null)[] = [
   upgrade,
   overtime,
   episodes,
+  script,
 ];
 
 /** New extensions for one run. */

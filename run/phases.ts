@@ -8,7 +8,7 @@ import { type Bound, completeAll, FINAL_US_MAX } from "./clients/completion.ts";
 import { around, type Wait } from "./extension.ts";
 import { noLeak, resourceBounds } from "./leaks.ts";
 import { chooseOutsiders } from "./outsiders.ts";
-import { chaosEndUs, WORKLOAD_START_US } from "./timeline.ts";
+import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "./timeline.ts";
 import type { Run } from "./run.ts";
 import type { Eventually, PlannedOperation } from "./scenario.ts";
 
@@ -22,6 +22,9 @@ const SETTLE_US = 1_000_000;
 export async function goThroughPhases(run: Run): Promise<void> {
   // The hosts boot.
   if (!(await run.runUntil(WORKLOAD_START_US))) return;
+  for (const { prelude } of run.extensions) await prelude?.(run);
+  if (!run.goesOn) return;
+  const scripted = run.workload.fates.map(({ operation }) => operation);
   const remaining = await chaos(run);
   if (run.goesOn) await heal(run);
   if (run.goesOn) await silence(run);
@@ -29,7 +32,7 @@ export async function goThroughPhases(run: Run): Promise<void> {
   if (run.goesOn) await liveness(run);
   if (run.goesOn) await awaitConditions(run, run.watch.eventually ?? [], silenceEndUs);
   if (!run.goesOn) return;
-  const reads = run.scenario.finalOperations?.(run.context) ?? [];
+  const reads = withKeysOf(scripted, run.scenario.finalOperations?.(run.context) ?? []);
   await catchUp(run, remaining, reads);
   await finalReads(run, reads);
   if (run.goesOn) await run.stuck.wait();
@@ -46,12 +49,26 @@ export async function goThroughPhases(run: Run): Promise<void> {
 /** Clients work while the nemesis injects the plan's faults. Returns the operations that are left for the catch-up. */
 async function chaos(run: Run): Promise<readonly PlannedOperation[]> {
   const { scenario, input, context, workload, nemesis, aiming } = run;
+  const earlier = workload.history.length;
+  if (scenario.script !== undefined) {
+    run.input = { ...input, settings: { ...input.settings, scriptUs: run.control.nowUs - WORKLOAD_START_US } };
+    const isGiven = input.workload.length > 0 || input.plan.faults.some(({ step }) => step === undefined);
+    if (!scenario.script.search && !isGiven) return [];
+  }
+  const { settings } = run.input;
   workload.assign(input.workload, { mustSucceed: false });
-  nemesis.start(aiming?.offer.bind(aiming));
-  const wait = async (): Promise<void> => void (await run.runUntil(chaosEndUs(context.settings)));
+  nemesis.start(aiming?.offer.bind(aiming), scriptUs(settings) - scriptUs(input.settings));
+  const wait = async (): Promise<void> => void (await run.runUntil(chaosEndUs(settings)));
   await around(run, (extension) => extension.chaos, wait);
   if (scenario.floors?.catchUpUsMax === undefined) return [];
-  return remainingOperations(input.workload, workload.history, context.clients.length);
+  return remainingOperations(input.workload, workload.history.slice(earlier), context.clients.length);
+}
+
+/** A scenario's final reads know only the keys of its workload, and a script may have used others. */
+function withKeysOf(scripted: readonly PlannedOperation[], reads: readonly PlannedOperation[]): PlannedOperation[] {
+  const keys = new Set(scripted.flatMap(({ key }) => (reads.some((read) => read.key === key) ? [] : (key ?? []))));
+  const ofOneKey = reads.filter(({ key }) => key !== undefined && key === reads.at(-1)!.key);
+  return [...reads, ...[...keys].flatMap((key) => ofOneKey.map((read) => ({ ...read, key })))];
 }
 
 /** All faults end, and hosts that are down boot again. */

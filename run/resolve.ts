@@ -19,7 +19,7 @@ import { HOSTS_MAX } from "./definition/setting-rules.ts";
 import { olderSettings, resolveSettings, SettingError, type Settings, settingsSpec } from "./settings.ts";
 import { stormOf } from "./definition/storm-settings.ts";
 import { affordableLoads, drawsFromProfile, fittingOf, longerChaos, needsProfile } from "./fitted/draws.ts";
-import { chaosEndUs, SETUP_US } from "./timeline.ts";
+import { chaosEndUs, SETUP_US, scriptUs } from "./timeline.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
 import { underGuards } from "./definition/under-guards.ts";
@@ -201,7 +201,7 @@ export function faultOptions(
     clients: clientHostsOf(context),
     groups: planContext(scenario, context).groups,
     targets: scenario.targets ?? [],
-    startUs: Math.min(Math.max(SETUP_US, timing?.startUs ?? profile?.startUs ?? 0), endUs - 1),
+    startUs: Math.min(scriptUs(settings) + Math.max(SETUP_US, timing?.startUs ?? profile?.startUs ?? 0), endUs - 1),
     endUs,
     ...(timing === undefined ? {} : { timing }),
     intensityPerMille: faults.intensityPerMille ?? 1000,

@@ -28,6 +28,8 @@ import { LOOP_STEPS_MAX } from "./stuck/endless-loops.ts";
 import { StuckPrograms } from "./stuck/stuck-programs.ts";
 import type { RunError } from "./verdict/run-error.ts";
 import { watchUndecided } from "./verdict/undecided.ts";
+import type { FaultWindow } from "./result.ts";
+import { followUnplanned } from "./unplanned-faults.ts";
 
 export const LIMITS: Limits = {
   eventsMax: 4_000_000,
@@ -51,7 +53,8 @@ type Provided = {
 
 export class Run {
   readonly scenario: Scenario;
-  readonly input: WholeInput;
+  /** After a script, its settings have the time that the script took. */
+  input: WholeInput;
   readonly options: SimulationOptions;
   readonly extensions: readonly Extension[];
   readonly context: ScenarioContext;
@@ -79,6 +82,7 @@ export class Run {
   liveness: Verdict | null = null;
   readonly eventually: Map<string, Verdict> = new Map();
   readonly warnings: Set<string>;
+  readonly unplanned: FaultWindow[] = [];
   hasReadFinally = false;
 
   // Why the run ends before its last phase.
@@ -121,7 +125,7 @@ export class Run {
     world.followsLinux = context.settings["followsLinux"] === true;
     if (context.settings["followsRedis"] !== true) world.redisSeed = null;
     world.spreadsStalls = context.settings["spreadsStalls"] === true;
-    this.undecided = watchUndecided(control, this.#stopEarly);
+    this.undecided = watchUndecided(control, this.stopEarly);
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
     if (context.settings["checksCodecs"] === true) checkCodecs(this);
     this.stuck = new StuckPrograms(this);
@@ -130,9 +134,12 @@ export class Run {
     this.#addHosts();
 
     // The monitors.
-    const onViolation = options.goesOnAfterMonitors === true ? () => {} : this.#stopEarly;
+    const onViolation = options.goesOnAfterMonitors === true ? () => {} : this.stopEarly;
     const ownTopics = world.observedTopics();
+    if (scenario.watch !== undefined && scenario.service === undefined) followUnplanned(control, this.unplanned);
     this.watch = scenario.watch?.(control, context, { hasMonitors: this.hasMonitors, onViolation }) ?? {};
+    for (const { monitor } of this.extensions)
+      if (monitor) this.watch = { ...this.watch, monitors: [monitor, ...(this.watch.monitors ?? [])] };
     this.topics = world.observedTopics().filter((topic) => !ownTopics.includes(topic));
     this.states = options.hasStates === true ? followStates(control, context.nodes, this.watch.states ?? {}) : null;
     this.validation =
@@ -155,8 +162,8 @@ export class Run {
 
     // The system's own assertions and errors.
     if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;
-    world.properties.onViolation = this.#stopEarly;
-    if (scenario.uncaughtIsFailure !== false) world.properties.onUncaught = this.#stopEarly;
+    world.properties.onViolation = this.stopEarly;
+    if (scenario.uncaughtIsFailure !== false) world.properties.onUncaught = this.stopEarly;
   }
 
   get goesOn(): boolean {
@@ -172,7 +179,7 @@ export class Run {
     return this.goesOn;
   };
 
-  readonly #stopEarly = (): void => {
+  readonly stopEarly = (): void => {
     this.#hasViolation = true;
     this.control.world.pause();
   };
@@ -182,7 +189,9 @@ export class Run {
     const groups = groupsOf(scenario, context);
     const startClient = (host: Host): void =>
       this.workload.setClient(context.clients.indexOf(host.name), scenario.client(host, context));
-    const withClient = (program: Program): Program => {
+    const extended = (program: Program): Program => extensions.reduce((it, each) => each.program?.(it) ?? it, program);
+    const withClient = (given: Program): Program => {
+      const program = extended(given);
       if (scenario.nodesAreClients !== true) return program;
       return (host) => {
         const started = program(host);
@@ -197,7 +206,7 @@ export class Run {
       callScenario("disk()", () => control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
     }
     const clientHosts = clientHostsOf(context);
-    for (const name of clientHosts) control.addHost({ name, program: startClient });
+    for (const name of clientHosts) control.addHost({ name, program: extended(startClient) });
     for (const name of [...context.nodes, ...clientHosts]) control.boot(name, true);
   }
 }

@@ -272,6 +272,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly sentences?: () => Sentences | Promise<Sentences>;
   /** Returns a custom fault plan. If absent, Seedbed generates one from `faults`. */
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
+  /** Set by `scripted`. */
+  readonly script?: { readonly play: (t: never) => Promise<void>; readonly withinUs: number; readonly search: boolean };
   /** Set by `application` and `processes`. */
   readonly service?: Service;
   /** The work that a run must do to pass. Default: one successful operation. */

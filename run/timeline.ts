@@ -9,7 +9,12 @@ export const WORKLOAD_START_US = 250_000;
 
 /** When the workload and the faults of the plan end, true microseconds. */
 export function chaosEndUs(settings: ResolvedInput["settings"]): number {
-  return SETUP_US + Number(settings["chaosUs"]);
+  return SETUP_US + scriptUs(settings) + Number(settings["chaosUs"]);
+}
+
+/** By how much a script has delayed the chaos phase. The times of the input's plan include that. */
+export function scriptUs(settings: ResolvedInput["settings"]): number {
+  return Number(settings["scriptUs"] ?? 0);
 }
 
 /** When the last client would finish, if no fault delayed it and each operation took `operationUs`. */

@@ -96,8 +96,13 @@ export const LAYERS: readonly Layer[] = [
     ...DRIVER,
   },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
-  // A run loads that one file only to write a trace.
-  { name: "run", path: "run", imports: [...RUN_IMPORTS, "servers/traffic.ts"], ...DRIVER },
+  // A run loads these two files only to write a trace, and for the `fetch` of a script.
+  {
+    name: "run",
+    path: "run",
+    imports: [...RUN_IMPORTS, "servers/traffic.ts", "runtime/guests/fetch/client.ts"],
+    ...DRIVER,
+  },
   { name: "services", path: "services", imports: [...GUEST_IMPORTS, "runtime/real"], ...DRIVER },
   { name: "workloads", path: "workloads", imports: GUEST_IMPORTS, ...DRIVER },
   // They read a user's project and its requests for `try` and `record`.

@@ -52,6 +52,7 @@ export class ExcusedRuns {
     if (run.isCorpus || result.summary.verdict !== "failed" || result.summary.digest === null) return false;
     // A scenario with a plan of its own may depend on it, and so does an upgrade test.
     if (run.entry.scenario.plan !== undefined || run.entry.scenario.faults.kinds.includes("upgrade")) return false;
+    if (run.entry.scenario.script !== undefined) return false;
     const line = this.#records.lineOf(task, result);
     const ended = { task, line, details: result.details, properties: result.summary.properties };
     if (!isKnown(this.#known().mark(run, line)) || !this.#hasRoom(ended, [])) return false;

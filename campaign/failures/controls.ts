@@ -12,6 +12,7 @@ import type { ControlFinding } from "./control-findings.ts";
 import { kindsOfLine } from "./kinds.ts";
 import type { RunSummary } from "../workers/protocol.ts";
 import { RunnerLaboratory, type RunsAs } from "../shrink/laboratory.ts";
+import { unplannedIn } from "../../run/unplanned-faults.ts";
 
 type Failure = Extract<CampaignEvent, { type: "failure" }>;
 
@@ -61,6 +62,8 @@ export class Controls {
   async #withoutFaults({ ref, scenario }: Cataloged, { details }: Failure): Promise<Found | null> {
     // A scenario with a plan of its own may depend on it, and so does an upgrade test.
     if (scenario.plan !== undefined || scenario.faults.kinds.includes("upgrade")) return null;
+    // An empty plan does not remove the faults of a script or of `watch`.
+    if (scenario.script !== undefined || unplannedIn(details).length > 0) return null;
     if (this.findings.some((each) => each.scenario === ref.name && each.disk === undefined)) return null;
     const { result, faultWindows } = details;
     const hadNone = faultWindows.length === 0 && result.input.choices.length === 0;

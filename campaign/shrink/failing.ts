@@ -1,5 +1,5 @@
 /** A failing run, as the shrinker sees it: its whole input, and when its operations really were called. */
-import { chaosEndUs } from "../../run/timeline.ts";
+import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "../../run/timeline.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import type { SettingValue } from "../../run/settings.ts";
@@ -8,6 +8,7 @@ import { isFate } from "../../sim/fates.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
 import type { InputSize } from "../failures/repro.ts";
 import { keepingAnchors } from "./plans.ts";
+import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 
 export type Failing = { readonly input: WholeInput; readonly details: FailureDetails };
 
@@ -16,6 +17,17 @@ export function failingOf(details: FailureDetails): Failing | null {
   const { input } = details.result;
   if (input.plan === undefined || input.workload === undefined) return null;
   return { input: { ...input, plan: keepingAnchors(input.plan), workload: input.workload } as WholeInput, details };
+}
+
+/** A script repeats its faults and operations in every attempt, so the passes must not see them. */
+export function withoutScript(failing: Failing): Failing {
+  const { input, details } = failing;
+  const script = details.result.properties.find(({ name }) => name === SCRIPT_PROPERTY);
+  if (script === undefined || !("scriptUs" in input.settings)) return failing;
+  const endUs = script.verdict === "valid" ? WORKLOAD_START_US + scriptUs(input.settings) : Infinity;
+  const faults = input.plan.faults.filter(({ step }) => step === undefined);
+  const history = details.history.filter(({ timeUs }) => timeUs >= endUs);
+  return { input: withFaults(input, faults), details: { ...details, history } };
 }
 
 export function sizeOf({ plan, workload, settings, choices }: WholeInput): InputSize {

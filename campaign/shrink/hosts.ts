@@ -28,7 +28,8 @@ function withoutClients(
 ): WholeInput | null {
   const { input } = failing;
   const count = Number(input.settings["clients"]) - (to - from);
-  if (count < 1) return null;
+  // A script may name or count the clients.
+  if (count < 1 || "scriptUs" in input.settings) return null;
   const isGone = (process: number): boolean => process >= from && process < to;
   const called = calledIn(failing);
   const kept = called.filter(({ planned }) => !isGone(planned.process) || heirOf(planned.process) !== null);

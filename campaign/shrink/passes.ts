@@ -160,7 +160,7 @@ function lowerLimits(least: LeastSettings): Pass {
   );
 }
 
-const HELD_ELSEWHERE: ReadonlySet<string> = new Set(["nodes", "clients", "chaosUs", "latencyUs"]);
+const HELD_ELSEWHERE: ReadonlySet<string> = new Set(["nodes", "clients", "chaosUs", "scriptUs", "latencyUs"]);
 const FEW = 4;
 
 /** A finer removal of many operations costs more runs than it wins: it waits until coarse ones have left fewer. */

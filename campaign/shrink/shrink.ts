@@ -8,7 +8,7 @@ import { hashJson, type InputSize, type ShrinkRecord } from "../failures/repro.t
 import type { Signature } from "../failures/signature.ts";
 import type { Attempt, Pass } from "./attempts.ts";
 import { Candidates } from "./candidates.ts";
-import { type Failing, sizeOf } from "./failing.ts";
+import { type Failing, sizeOf, withoutScript } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 
 export type ShrinkLimits = {
@@ -46,7 +46,7 @@ export async function shrink(
     return { smallest, record: { signatures: kept, attempts, isComplete, before, after, tried } };
   };
   let next = skipped(
-    pass(failing, () => null),
+    pass(withoutScript(failing), () => null),
     refused,
   );
   const hasTime = ({ isFirstStep }: Attempt): boolean => performance.now() < (isFirstStep ? firstUntilMs : untilMs);
@@ -68,7 +68,7 @@ export async function shrink(
         count.smaller++;
         smallest = found;
       }
-      next = skipped(attempt.next(found), refused);
+      next = skipped(attempt.next(found && withoutScript(found)), refused);
       if (found !== null) break;
     }
   }

@@ -10,6 +10,7 @@ import type { RunInput, RunOutcome } from "../../run/result.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { Choice } from "../../sim/kernel.ts";
 import { formatTraceData, type TraceRecord } from "../../sim/trace.ts";
+import { planWithout } from "../../nemesis/scripted.ts";
 
 export type Comparison = {
   /** The faults that the other run does not have. */
@@ -41,7 +42,7 @@ export async function nearestHolding(
   let left = Math.max(1, Math.floor(EVENTS_MAX / Math.max(events, 1)));
   const without = async (removed: readonly Fault[], fates: readonly Choice[] = []): Promise<Measured | null> => {
     left--;
-    const plan = { format: 1, faults: input.plan!.faults.filter((fault) => !removed.includes(fault)) };
+    const plan = planWithout(input.plan!, (fault) => removed.includes(fault));
     const holding = await run({ ...input, plan, choices: input.choices.filter((choice) => !fates.includes(choice)) });
     return compared(failing, { faults: removed, fates, holding });
   };

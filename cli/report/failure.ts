@@ -9,6 +9,7 @@ import { type ClientNames, withClientNames } from "./client-names.ts";
 import { describeFates, linksOfFates } from "../../explain/trace/fates.ts";
 import { listed } from "../../explain/story/words.ts";
 import { wrapped } from "./style.ts";
+import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
@@ -63,7 +64,9 @@ export function failureLines(failure: FailedRun, ending: readonly string[], styl
   const head = [`${word}  ${result.scenario}  seed ${JSON.stringify(result.seed)}`];
   if (first !== undefined) {
     const also = others.length > 0 ? `; also ${others.map(({ name }) => name).join(", ")}` : "";
-    head.push(`  ${style.bold(first.name)}${first.monitor ? " (detected by a monitor)" : ""}${also}`);
+    head.push(
+      `  ${style.bold(first.name)}${first.monitor && first.name !== SCRIPT_PROPERTY ? " (detected by a monitor)" : ""}${also}`,
+    );
   }
   const tail = [...(faultWindows === null ? [] : [`  faults: ${describeFaults(failure, faultWindows)}`]), ...ending];
   const room = LINES_MAX - head.length - tail.length;

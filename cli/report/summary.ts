@@ -20,6 +20,7 @@ import { counted, grouped } from "./style.ts";
 import { unknownLines } from "./unknowns.ts";
 import { gapRemarks } from "./untested.ts";
 import { verdictLines } from "./verdict.ts";
+import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 
 export type SummaryWish = {
   readonly isVerbose: boolean;
@@ -106,12 +107,13 @@ function testedLine(scenario: ScenarioReport): string {
   // A few large runs can make up most of the sum.
   const { completedMedian } = scenario.floors;
   const isSkewed = runs >= 5 && operations.ok > 3 * Math.max(1, completedMedian) * (runs + corpusRuns);
+  const median = isSkewed ? ` (${grouped(completedMedian)} in the median run)` : "";
+  const isScript = scenario.tested?.properties[SCRIPT_PROPERTY] !== undefined;
   return `tested ${name}: ${[
     counted(runs + corpusRuns, "run") + added,
     ...(failed === 0 ? [] : [`${grouped(failed)} failed`]),
     ...(unknown === 0 ? [] : [`${grouped(unknown)} unknown`]),
-    counted(operations.ok, "successful operation") +
-      (isSkewed ? ` (${grouped(completedMedian)} in the median run)` : ""),
+    ...(operations.ok === 0 && isScript ? [] : [counted(operations.ok, "successful operation") + median]),
     `${counted(effective, "fault")} with an effect`,
   ].join(", ")}`;
 }

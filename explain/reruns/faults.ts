@@ -4,6 +4,7 @@
  */
 import type { Plan } from "../../nemesis/index.ts";
 import type { Share } from "./futures.ts";
+import { planWithout } from "../../nemesis/scripted.ts";
 
 export type FaultPart = {
   /** Its index in the plan. */
@@ -41,7 +42,7 @@ type Ask = (plan: Plan, hasDummy?: boolean) => Promise<Share>;
 export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<FaultAnswers> {
   const parts: FaultPart[] = [];
   const without = (group: readonly number[]): Promise<Share> =>
-    ask({ ...plan, faults: plan.faults.filter((_, index) => !group.includes(index)) });
+    ask(planWithout(plan, (_, index) => group.includes(index)));
   const part = (index: number, share: Share, withDummy: Share | null): FaultPart => {
     const isNeeded = withDummy !== null && isClearlyLess(withDummy.of === 0 ? share : withDummy, all);
     return { index, kind: plan.faults[index]!.kind, with: all, without: share, withDummy, isNeeded };

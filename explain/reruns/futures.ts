@@ -2,11 +2,12 @@
  * Futures of a failing run: from an event on, all random outcomes are drawn from another seed (`reseeds`). The share of
  * them that breaks the same property at about the same time says how likely the failure was when that event came.
  */
-import type { RunInput } from "../../run/result.ts";
+import type { PropertyResult, RunInput } from "../../run/result.ts";
 import { seeking } from "../../campaign/shrink/candidates.ts";
 import type { Failing } from "../../campaign/shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
 import type { PoolResult } from "../../campaign/workers/pool.ts";
+import { failsLike } from "../../run/script/records.ts";
 
 /** How many schedules failed, out of how many. */
 export type Share = { readonly failed: number; readonly of: number };
@@ -56,7 +57,7 @@ type Asking = { readonly round?: number; readonly countMax?: number };
 export class Futures {
   readonly #laboratory: Laboratory;
   readonly #as: ReturnType<typeof seeking>;
-  readonly #property: string;
+  readonly #property: PropertyResult;
   readonly #failing: Failing;
   readonly #costMax: number;
   readonly #onRerun: RerunOptions["onRerun"];
@@ -72,8 +73,8 @@ export class Futures {
     // A rerun that never ends must not take the whole budget.
     const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
     const bounded = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
-    this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!.name; // it failed
-    this.#as = seeking(bounded, this.#property, failing);
+    this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
+    this.#as = seeking(bounded, this.#property.name, failing);
     this.#onRerun = onRerun;
   }
 
@@ -156,7 +157,7 @@ function costOf(runs: number, events: number): number {
  * The property alone counts, not how a checker words it: one stale read is told in another way when a later read sees
  * the new value.
  */
-function breaks(result: PoolResult, property: string, untilUs: number): boolean {
+function breaks(result: PoolResult, property: PropertyResult, untilUs: number): boolean {
   if (result.type !== "done" || result.summary.virtualUs >= untilUs) return false;
-  return result.summary.properties.some(({ name, verdict }) => name === property && verdict === "invalid");
+  return result.summary.properties.some((each) => failsLike(property, each));
 }

@@ -13,6 +13,7 @@ import { type ChainLine, inWords } from "../trace/chain.ts";
 import { deedOf, type Near, shownAt } from "../trace/deeds.ts";
 import { groupedBy } from "./habits.ts";
 import { listed, ms } from "./words.ts";
+import { unplannedIn } from "../../run/unplanned-faults.ts";
 
 /** A trace has this many effects of a fault at most. */
 const EFFECTS_TRACED_MAX = 1_000;
@@ -90,6 +91,9 @@ export function otherFaultsSentence(
   );
   const fates = told.includes("messages") ? null : describeFates(outcome.result.input.choices);
   if (others.length === 0 && fates === null) {
+    const unplanned = unplannedIn(outcome).map(({ kind, startUs }) => `${kind} at ${ms(startUs)}`);
+    if (unplanned.length > 0)
+      return `The scenario itself injects ${listed(unplanned)}. Use scripted() to learn whether the failure needs that.`;
     if (told.length > 0) return null;
     if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
       return `Needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;

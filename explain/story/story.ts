@@ -35,6 +35,7 @@ import { isOfTraffic, trafficSteps } from "./traffic.ts";
 import { focusOf } from "./traffic-focus.ts";
 import { Timeline } from "./timeline.ts";
 import { DECISIVE, ms } from "./words.ts";
+import { failsLike } from "../../run/script/records.ts";
 
 /** The same run without a fault that the failure may depend on. */
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
@@ -218,7 +219,8 @@ function isNeeded({ suspect, recording }: Contrast, explanation: Explanation, ou
   const isGroup = suspect !== "messages" && explanation.redundant !== null;
   if (isEffective && (isGroup || isTelling(part.with, part.without))) return true;
   const broken = recording.outcome.result.properties.filter(({ verdict }) => verdict === "invalid");
-  return !broken.some(({ name }) => name === failedIn(outcome).name || name === "bounded");
+  const original = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
+  return !broken.some((each) => failsLike(original, each) || each.name === "bounded");
 }
 
 /** An event in which no host receives or changes anything only draws a random number, which tells a reader nothing. */

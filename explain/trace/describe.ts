@@ -80,6 +80,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "property.violated": ({ property }) => `violates ${property ?? "the property"}`,
   "nemesis.quarantine": () => "is quarantined: nothing that it sends arrives",
   "host.stop": () => "is asked to stop",
+  "nemesis.script": ({ text, line }) => `script: ${text}${because(line)}`,
   "nemesis.miss": ({ kind, reason }) => `skips ${kind}: ${reason}`,
 };
 

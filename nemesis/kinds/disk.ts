@@ -16,7 +16,7 @@ type DiskFault = { [Kind in keyof DiskFaults]: FaultFrom<Kind, DiskFaults[Kind]>
 const strike: Executor<DiskFault> = (fault, { hosts }, active, { control }) => {
   // What is left without what says when and where.
   const { atUs: _atUs, when: _when, forUs: _forUs, struck: _struck, isDummy: _isDummy, layer: _layer, ...what } = fault;
-  const { hosts: _hosts, groups: _groups, ...spec } = what;
+  const { hosts: _hosts, groups: _groups, step: _step, ...spec } = what;
   const heals = hosts.map((host) => control.host(host).disk.setFault({ ...spec, fault: active }));
   return () => {
     for (const heal of heals) heal();

@@ -88,6 +88,8 @@ export type CommonFields = {
   readonly isDummy?: boolean;
   /** The part of a storm that it belongs to. A failure names the layers, and shrinking first removes whole ones. */
   readonly layer?: string;
+  /** Records the fault with this number in a script. The script injects it whatever the plan says, except `isDummy`. */
+  readonly step?: number;
 };
 
 export const shared: SchemasOf<CommonFields> = {
@@ -97,6 +99,7 @@ export const shared: SchemasOf<CommonFields> = {
   struck: struck.exactOptional(),
   isDummy: z.boolean().exactOptional(),
   layer: name.exactOptional(),
+  step: count.exactOptional(),
 };
 
 export type OnHosts = { readonly hosts?: readonly HostEntry[]; readonly groups?: readonly string[] };

@@ -1,12 +1,14 @@
 /** The state of one client of the workload. */
 import type { Client, PlannedOperation } from "../scenario.ts";
 import type { CallFate } from "./call-fates.ts";
+import type { HistoryEvent } from "../../checkers/history.ts";
 
 /** An outstanding operation. `thrown` has the message of its error, of which the history has only the name. */
 export type Call = {
   readonly operation: PlannedOperation;
   readonly process: number;
   readonly fate: CallFate;
+  readonly onEnd?: ((completion: HistoryEvent) => void) | undefined;
   thrown?: string;
 };
 

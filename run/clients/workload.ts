@@ -168,14 +168,22 @@ export class Workload {
       this.#call(slot, { operation: slot.queue[slot.next]!, process: this.#newProcess(slot) }, isInterrupted);
   }
 
+  /** Invokes a script's operation in this event of its client's host, and resolves to its completion. */
+  invokeNow(operation: PlannedOperation): Promise<HistoryEvent> {
+    const slot = this.#slots[operation.process]!;
+    const process = slot.outstanding.size > 0 ? this.#newProcess(slot) : slot.process;
+    slot.invokedUs = this.#stage.nowUs();
+    return new Promise((onEnd) => this.#call(slot, { operation, process, onEnd }, () => false));
+  }
+
   #newProcess(slot: Slot): number {
     slot.processMax += this.#slots.length;
     return slot.processMax;
   }
 
-  #call(slot: Slot, { operation, process }: Omit<Call, "fate">, isInterrupted: () => boolean): void {
+  #call(slot: Slot, { operation, process, onEnd }: Omit<Call, "fate">, isInterrupted: () => boolean): void {
     const fate = { operation, isOfWorkload: !slot.mustSucceed, startUs: slot.invokedUs, endUs: slot.invokedUs };
-    const call: Call = { operation, process, fate };
+    const call: Call = { operation, process, fate, onEnd };
     this.fates.push(fate);
     slot.next++;
     slot.outstanding.add(call);
@@ -239,6 +247,7 @@ export class Workload {
     slot.outstanding.delete(call);
     slot.lastError = outcome.type === "ok" ? null : (call.thrown ?? outcome.error ?? null);
     this.#recordOutcome(slot, call, outcome);
+    call.onEnd?.(this.#events.at(-1)!);
     if ("late" in outcome && outcome.late !== undefined) this.#expectLate(slot, call, outcome.type, outcome.late);
     if (outcome.type === "info" && call.process === slot.process) slot.process = this.#newProcess(slot);
     if (slot.outstanding.size > 0) return;

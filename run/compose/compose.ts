@@ -135,8 +135,8 @@ function partsOf(composition: Definition, refuse: Refuse): Part[] {
     if (typeof part !== "object" || part === null)
       refuse(`parts.${name}: expected a scenario, found ${showValue(part)}.`);
     requireScenario(part);
-    if (part.upgrade !== undefined || part.service !== undefined)
-      refuse(`parts.${name}: an upgrade test or an application cannot be a part. Run it on its own.`);
+    if (part.upgrade !== undefined || part.service !== undefined || part.script !== undefined)
+      refuse(`parts.${name}: a script, an upgrade test or an application cannot be a part. Run it on its own.`);
     return new Part(name, part, { index, count: entries.length });
   });
 }

@@ -94,6 +94,7 @@ const scenarioSchema = z.strictObject({
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
+  script: z.strictObject({ play: anyFunction, withinUs: z.int().min(1), search: z.boolean() }).optional(),
   service: z.strictObject({ ...serviceMembers, verdictOf: anyFunction.optional() }).optional(),
   ...serviceMembers,
   routes: z.strictObject({ mustCover: z.boolean(), all: z.array(z.looseObject({})) }).optional(),

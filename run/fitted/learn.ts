@@ -53,7 +53,7 @@ export async function withProfile(scenario: Scenario, execute: Execute): Promise
   return fitted;
 }
 
-async function learn(scenario: Scenario, execute: Execute): Promise<Profile> {
+async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Promise<Profile> {
   const chaosUs = scenario.settings?.["chaosUs"] === undefined ? LENGTH_US.max : boundsOf(scenario, "chaosUs").at(-1)!;
   const [nodes, clients] = [boundsOf(scenario, "nodes"), boundsOf(scenario, "clients")];
   const settings = { nodes: nodes.at(-1)!, clients: clients[clients.length >> 1]!, chaosUs, isBuggified: false };

@@ -18,6 +18,7 @@ type Facts = {
 };
 
 export function exercisedIn(scenario: Scenario, facts: Facts): { happened?: Happened } {
+  if (scenario.script?.search === false) return {};
   const happened = { ...watched(scenario, facts), ...faulted(scenario, facts), ...omitted(scenario, facts) };
   return Object.keys(happened).length === 0 ? {} : { happened };
 }

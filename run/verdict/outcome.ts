@@ -15,6 +15,7 @@ import { type Judgement, judge } from "./judge.ts";
 import type { RunError } from "./run-error.ts";
 import { testedIn } from "./tested.ts";
 import { untestedIn } from "./untested.ts";
+import { withUnplanned } from "../unplanned-faults.ts";
 
 /** Taken once, since a history with late answers is copied at each access. */
 type Ending = {
@@ -34,7 +35,7 @@ export function takeOutcome(run: Run): RunOutcome {
       prints: control.world.prints,
       trace: workload.late.amendedTrace(control.world.traceRecords),
       verdicts: judged.verdicts,
-      faultWindows: ending.windows,
+      faultWindows: [...ending.windows, ...run.unplanned],
       fates: control.world.fates.complete(),
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };
@@ -80,6 +81,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
   const { world } = control;
   const { verdict, verdicts } = judged;
   const plan = nemesis.resolved();
+  const faults = withUnplanned(nemesis.stats(), run.unplanned);
   const notes = [
     ...warningsAmong([...run.warnings]),
     ...(verdict === "held" ? stuck.flatMap((each) => each.notes) : []),
@@ -93,7 +95,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     virtualUs: world.nowUs,
     properties: judged.properties,
     operations: { ...workload.counts },
-    faults: nemesis.stats(),
+    faults,
     planned: plan.faults.length,
     unstruck: nemesis.notInjected(),
     thrown: workload.thrown.list(),
@@ -105,7 +107,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
       history,
       exits: control.exits,
       damageOf: (host) => control.host(host).disk.lastingHarm,
-      faults: nemesis.stats(),
+      faults,
       windows,
       verdicts,
       counts: judged.counts,

@@ -19,6 +19,7 @@ import type { StreamOptions } from "./segment.ts";
 import { Streams } from "./streams.ts";
 import { Topology } from "./topology.ts";
 import { Wire } from "./wire.ts";
+import { type HoldOptions, holdMessages } from "./held.ts";
 
 export type NetworkOptions = {
   /** The properties of every link. Omitted ones keep their defaults. */
@@ -32,6 +33,7 @@ export type NetworkOptions = {
 export class Network {
   readonly #kernel: Kernel;
   readonly #topology: Topology;
+  readonly #wire: Wire;
   readonly #datagrams: Datagrams;
   readonly #streams: Streams;
 
@@ -40,6 +42,7 @@ export class Network {
     this.#kernel = kernel;
     this.#topology = new Topology({ ...LINK_DEFAULT, ...options.link });
     const wire = new Wire(kernel, this.#topology);
+    this.#wire = wire;
     this.#datagrams = new Datagrams(kernel, this.#topology, wire);
     this.#streams = new Streams(kernel, this.#topology, wire, options.stream ?? {});
     this.#streams.acceptsInOrder = options.acceptsInOrder === true;
@@ -185,6 +188,11 @@ export class Network {
   /** Keeps the host's process from reading its connections, and returns the function that lets it read again. */
   stallReaders(machine: { readonly index: number }, fault: ActiveFault): () => void {
     return this.#streams.stallReaders(this.#topology.hostAt(machine.index), fault);
+  }
+
+  /** Stops chosen messages as they arrive, and returns the function that releases them. */
+  holdMessages(options: HoldOptions): () => void {
+    return holdMessages(this.#wire, options);
   }
 
   /** Overrides the properties of one direction of a link. Throws RangeError for an unknown host. */

@@ -55,6 +55,8 @@ const DELAY: LatencyPurposes = { usual: PURPOSE.netDelay, tail: PURPOSE.netDelay
 type RateName = "loss" | "duplicate" | "corrupt" | "reorder";
 
 export class Wire {
+  /** Each may keep an arriving packet, and then returns the fault to credit (held.ts). */
+  readonly filters: ((packet: Packet) => ActiveFault | null)[] = [];
   readonly #kernel: Kernel;
 
   constructor(kernel: Kernel, topology: Topology) {
@@ -97,6 +99,12 @@ export class Wire {
         this.#hold(packet, flow.link, effective.hold);
         return false;
       }
+    }
+    for (let i = 0; i < this.filters.length; i++) {
+      const fault = this.filters[i]!(packet);
+      if (fault === null) continue;
+      this.#noteHeld(packet, fault);
+      return false;
     }
     if (packet.ordinal < flow.highestArrived) {
       if (packet.reorderFault !== null && packet.protocol.isAwaited(packet)) this.#kernel.effect(packet.reorderFault);
@@ -165,11 +173,16 @@ export class Wire {
       this.dropBy(packet, "held-overflow", hold.fault);
       return;
     }
-    if (hold.fault !== null && packet.protocol.isAwaited(packet)) this.#kernel.effect(hold.fault);
-    packet.holdFault = hold.fault;
-    // As good as lost, unless the run lasts until the release.
-    this.#noteFate(packet, hold.fault, FATE_LOST);
     link.held.push(packet);
+    this.#noteHeld(packet, hold.fault);
+  }
+
+  #noteHeld(packet: Packet, fault: ActiveFault | null): void {
+    const { link } = packet.flow;
+    if (fault !== null && packet.protocol.isAwaited(packet)) this.#kernel.effect(fault);
+    packet.holdFault = fault;
+    // As good as lost, unless the run lasts until the release.
+    this.#noteFate(packet, fault, FATE_LOST);
     if (this.#kernel.isTracing) {
       this.#kernel.trace("net.hold", link.from.name, { to: link.to.name, ordinal: packet.ordinal });
     }
@@ -179,12 +192,14 @@ export class Wire {
   #release(link: Link): void {
     const { held } = link;
     link.held = [];
-    for (const packet of held) {
-      packet.arriveUs = this.#kernel.nowUs;
-      this.#noteLate(packet, packet.holdFault);
-      addToFlight(link, packet);
-      packet.event = packet.protocol.schedule(packet);
-    }
+    for (const packet of held) this.arriveNow(packet);
+  }
+
+  arriveNow(packet: Packet): void {
+    packet.arriveUs = this.#kernel.nowUs;
+    this.#noteLate(packet, packet.holdFault);
+    addToFlight(packet.flow.link, packet);
+    packet.event = packet.protocol.schedule(packet);
   }
 
   #transmitJudged(packet: Packet, link: Link, effective: Effective): void {

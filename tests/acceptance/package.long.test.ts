@@ -323,3 +323,28 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   // An explanation has up to 15 lines, by the seed; the rest is always the same.
   expect(said.split("\n").length).toBeLessThanOrEqual(29 + 15);
 }, 600_000);
+
+test("the stories compile and hold, and every command is truthful about the one that fails", async () => {
+  await project.expect("cp -r node_modules/seedbed/examples/scripts stories");
+  expect(compile("stories/stories.scenario.mts")).toBe("");
+  const folder = project.at("stories");
+  const output = await folder.expect("seedbed campaign stories.scenario.mts --seeds 3 --base demo --workers 1", 1);
+  expect(output.match(/FAIL {2}\S+|untested|\d+ unknown/g)).toEqual(["FAIL  unsynced", "0 unknown"]);
+  expect(output).toMatch(/stories.scenario.mts:40: expected \[ 'f' \], found \[\]\n.*steps: .*\n.*faults: power-loss/);
+  expect(await folder.expect("seedbed explain 1 --workers 1", 1)).toMatch(/Needs the power-loss.*script: call on n1/s);
+  expect(await folder.expect("seedbed replay 1", 1)).toContain("= recorded");
+  await folder.expect("seedbed keep 1");
+}, 300_000);
+
+test("no sentence denies a fault that watch injects", async () => {
+  const folder = project.at("watch");
+  folder.write({
+    "own.mjs": `import { scenario } from "seedbed";
+      export default scenario({ name: "own", title: "own", faults: { kinds: [] },
+        node: () => (host) => host.always(host.boot.incarnation === 1, "boots-once"),
+        watch: (control) => (control.after(1e6, () => control.restart("n1")), {}) });`,
+  });
+  const output = await folder.expect("seedbed campaign own.mjs --seed 1 --workers 1; seedbed explain 1 --workers 1", 1);
+  expect(output).toMatch(/faults: kill \(n1\).*The scenario itself injects kill/s);
+  expect(output).not.toMatch(/without any|no fault|0 faults/);
+}, 300_000);

@@ -20,6 +20,6 @@ test.each([
   expect(words).toBeLessThanOrEqual(wordsMax);
 });
 
-test("the guide has at most eleven pages", () => {
-  expect(pagesIn("docs/guide/").length).toBeLessThanOrEqual(11);
+test("the guide has at most twelve pages", () => {
+  expect(pagesIn("docs/guide/").length).toBeLessThanOrEqual(12);
 });

@@ -26,6 +26,11 @@ export const PAGES: { readonly [name: string]: Page } = {
         "pairOperations Watch watchMonitors Monitor listenTo Random Sentences Specification Upgrade Verdict HistoryEvent Mismatch",
     },
   },
+  scripts: {
+    title: "Scripts",
+    intro: "Import these from `seedbed`. docs/guide/scripts.md has an example.",
+    exports: { "index.ts": "scripted cluster builtIn Script" },
+  },
   guests: {
     title: "Guests",
     intro: "Import these from `seedbed/guests`. See docs/services/guests.md and docs/simulation/go.md.",
@@ -100,4 +105,4 @@ export const OPAQUE: readonly string[] = `
   KvTransport ByteWriter ByteReader IdentifierRun OriginRun Level Column Path TreeNode ModeKind ModeParts Mode Contents
   LoadedContents LogEntry MvEntry MapEntry OrSetEntry DeferredRemoves Trimmer RaftNode OriginList IdentifierList OriginOp
   IdentifierOp ListInsert IdentifierInsert DotStore MoveTree MerkleRegister ValuesOf Optional Evidence Progress Invoke
-  RateRules EditorOf`.split(/\s+/);
+  RateRules EditorOf Fault CommonFields Untimed`.split(/\s+/);

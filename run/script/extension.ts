@@ -1,0 +1,64 @@
+/** Plays a scenario's script before the chaos phase. */
+import { unknownVerdict, validVerdict } from "../checks.ts";
+import type { Extension } from "../extension.ts";
+import type { Run } from "../run.ts";
+import type { Scenario } from "../scenario.ts";
+import { type Boot, callsOf } from "./calls.ts";
+import { faultsOf } from "./faults.ts";
+import { SCRIPT_PROPERTY } from "./records.ts";
+import type { Script } from "./script.ts";
+import { Steps } from "./steps.ts";
+
+export function script({ script }: Scenario): Extension | null {
+  if (script === undefined) return null;
+  const boots = new Map<string, Boot>();
+  let steps: Steps | undefined;
+  return {
+    program: (program) => async (host) => {
+      const boot: Boot = { host, isReady: !("hasHandle" in program) };
+      boots.set(host.name, boot);
+      boot.handle = await program(host);
+      boot.isReady = true;
+    },
+    monitor: {
+      name: SCRIPT_PROPERTY,
+      verdict: () => steps?.verdict ?? unknownVerdict(SCRIPT_PROPERTY, 1, "the run ended before its script"),
+    },
+    prelude(run) {
+      steps = new Steps(run);
+      const calls = callsOf(run, steps, boots);
+      const t: Script = Object.assign(calls, faultsOf(run, steps, calls.until));
+      return play(run, steps, async () => script.play(t as never));
+    },
+  };
+}
+
+async function play(run: Run, steps: Steps, body: () => Promise<void>): Promise<void> {
+  const { control, scenario } = run;
+  const { withinUs } = scenario.script!;
+  const fail = (error: unknown): void => steps.fail(error);
+  control.after(0, () => void body().then(() => finish(run, steps), fail));
+  try {
+    while (steps.verdict === null && (await run.runUntil(control.nowUs + withinUs))) {
+      await steps.loading?.();
+      steps.loading = null;
+      if (control.nowUs - steps.activeUs >= withinUs && !steps.all.some(({ isPending }) => isPending))
+        steps.fail(`the script waited ${withinUs / 1000} ms for a promise that is no step of it`, steps.all.at(-1));
+    }
+  } catch (error) {
+    // The world ends at a rejection that the script has not handled.
+    if (steps.verdict === null && !steps.rejections.has(error)) throw error;
+    fail(error);
+  }
+}
+
+function finish({ scenario, watch, control }: Run, steps: Steps): void {
+  // A sleep may have lost a race.
+  const open = steps.all.find(({ isAwaited, isPending, text }) => !isAwaited || (isPending && !/^sleep/.test(text)));
+  if (open !== undefined) steps.fail(`the script ended without waiting for "${open.text}": add await`, open);
+  const properties = [scenario.checks, watch.monitors ?? [], watch.eventually ?? [], watch.silently ?? []].flat();
+  const idle = "the script checked nothing: it never looks at a host, as t.on, t.until, t.invoke and t.fetch do";
+  const hasChecks = steps.hasObserved || properties.some(({ name }) => name !== SCRIPT_PROPERTY);
+  steps.verdict ??= hasChecks ? validVerdict(SCRIPT_PROPERTY, 1) : unknownVerdict(SCRIPT_PROPERTY, 1, idle);
+  control.world.pause();
+}

@@ -1,0 +1,131 @@
+/** The steps that a script has taken, and its verdict. A step's `site` is an error that has the stack of its call. */
+import type { AssertionError } from "node:assert";
+import { readFileSync } from "node:fs";
+import { inspect, stripVTControlCharacters } from "node:util";
+import type { Verdict } from "../../checkers/verdict.ts";
+import { runAs } from "../../runtime/guards.ts";
+import { placeOf } from "../place.ts";
+import type { Run } from "../run.ts";
+import { SCRIPT_PROPERTY, SCRIPT_RECORD } from "./records.ts";
+
+type Step = { readonly text: string; readonly site: Error; isAwaited: boolean; isPending: boolean };
+
+const STEPS_MAX = 100_000;
+const STEPS_SHOWN = 5;
+const CODE_LENGTH_MAX = 100;
+
+export class Steps {
+  readonly all: Step[] = [];
+  verdict: Verdict | null = null;
+  /** The script has looked at a host or a message, so it may have checked something. */
+  hasObserved = false;
+  /** When a step last began or ended. */
+  activeUs = 0;
+  /** Real work for which the world has paused. */
+  loading: (() => Promise<void>) | null = null;
+  /** The errors with which steps have rejected. */
+  readonly rejections: Map<unknown, Step> = new Map();
+  readonly #run: Run;
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  note(text: string): Step {
+    if (this.verdict !== null) throw new Error(`the step "${text}" came after the script's end: an await is missing`);
+    if (this.all.length === STEPS_MAX) this.refuse(`the script took ${STEPS_MAX} steps: look for an endless loop`);
+    const { world } = this.#run.control;
+    const step = { text, site: new Error(), isAwaited: true, isPending: false };
+    this.all.push(step);
+    this.activeUs = world.nowUs;
+    if (world.isTracing) world.trace(SCRIPT_RECORD, null, { text, line: lineOf(step.site) });
+    return step;
+  }
+
+  /** A step that takes time. It settles in an event of its own, so that the script never goes on inside a host. */
+  wait<R>(text: string, work: () => Promise<R>, withinUs?: number, why: () => string = () => ""): Promise<R> {
+    const { control, scenario } = this.#run;
+    const limitUs = withinUs ?? scenario.script!.withinUs;
+    const step: Step = Object.assign(this.note(text), { isAwaited: false, isPending: true });
+    const expire = (): void => this.fail(`"${text}" did not end within ${limitUs / 1000} ms (withinUs)${why()}`, step);
+    const deadline = control.after(limitUs + 1, expire);
+    const result = work().finally(async () => {
+      deadline.cancel();
+      await this.sleep(0);
+      step.isPending = false;
+      this.activeUs = control.nowUs;
+    });
+    result.catch((error: unknown) => this.rejections.set(error, step));
+    // `await` calls no method of a native promise, so only another object can tell whether it was awaited.
+    return new Proxy(result, {
+      get(target, key) {
+        const member: unknown = Reflect.get(target, key);
+        if (key !== "then" && key !== "catch" && key !== "finally") return member;
+        step.isAwaited = true;
+        return target[key].bind(target);
+      },
+    });
+  }
+
+  sleep(delayUs: number): Promise<void> {
+    return new Promise((resolve) => this.#run.control.after(delayUs, resolve));
+  }
+
+  /** Fails the run before it throws, so that `assert.rejects` cannot take a mistake for the expected error. */
+  refuse(message: string): never {
+    this.fail(message, { site: new Error() });
+    throw new Error(message);
+  }
+
+  fail(error: unknown, step: Pick<Step, "site"> | undefined = this.rejections.get(error)): void {
+    if (this.verdict !== null) return;
+    const { world } = this.#run.control;
+    // An error from deep in the system is reported at the step that led to it.
+    const [own, called] = [lineOf(error), lineOf(step?.site)];
+    const line = called === undefined || fileOf(own) === fileOf(called) ? own : called;
+    const [message = "", ...details] = messageOf(error).split("\n").filter(Boolean);
+    const forgotten = this.all.find((each) => !each.isAwaited && each !== step);
+    const texts = this.all.map(({ text }) => text).filter((text, i, all) => text !== all[i - 1]);
+    const earlier = texts.length > STEPS_SHOWN ? [`${texts.length - STEPS_SHOWN} earlier`] : [];
+    const lines = [
+      `${line ?? "the script"}: ${message}`,
+      ...details,
+      ...(forgotten ? [`"${forgotten.text}" (${lineOf(forgotten.site)}) has not been awaited.`] : []),
+      `steps: ${[...earlier, ...texts.slice(-STEPS_SHOWN)].join("; ") || "none"}`,
+    ];
+    const sort = error instanceof Error ? error.name : "unfinished step";
+    const kinds = codeAt(line).map((code) => (sort === "AssertionError" ? code : `${sort} in ${code}`));
+    const evidence = { property: SCRIPT_PROPERTY, lines, proof: [], timeUs: world.nowUs, kinds };
+    this.verdict = { kind: "invalid", checker: SCRIPT_PROPERTY, operations: 1, evidence };
+    world.trace(SCRIPT_RECORD, null, { text: "fails", line, isFailure: true });
+    this.#run.stopEarly();
+  }
+}
+
+/** Node's own message takes several lines for a short difference, and may quote the wrong line of a compiled file. */
+function messageOf(error: unknown): string {
+  const { generatedMessage, operator, expected, actual } = Object(error) as AssertionError;
+  const shown = (value: unknown): string => inspect(value, { breakLength: Infinity, depth: null });
+  const brief = `expected ${shown(expected)}, found ${shown(actual)}`;
+  const isBrief = generatedMessage && /^(==|strictEqual|deep)/.test(operator) && brief.length <= CODE_LENGTH_MAX;
+  return isBrief ? brief : stripVTControlCharacters(String(error));
+}
+
+function lineOf(error: unknown): string | undefined {
+  return error instanceof Error ? runAs(null, () => placeOf(error))?.replace(/:\d+$/, "") : undefined;
+}
+
+function fileOf(line = ""): string {
+  return line.replace(/:\d+$/, "");
+}
+
+/** The code is the kind of the failure: two assertions may have the same message, and line numbers change. */
+function codeAt(line = ""): string[] {
+  try {
+    const lines = runAs(null, () => readFileSync(fileOf(line), "utf8")).split("\n");
+    return [lines[Number(line.split(":").at(-1)) - 1]!.replace(/^\s+|[;\s]+$/g, "").slice(0, CODE_LENGTH_MAX)];
+  } catch {
+    // Without its source, all failures of a script are of one kind.
+    return [];
+  }
+}

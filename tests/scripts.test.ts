@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import { expect, test } from "vitest";
+import { builtIn, cluster, execute, rpc, run, scripted } from "../index.ts";
+import { play } from "../run/script/play.fixture.ts";
+
+const hosts = cluster({ n1: (host) => host, slow: () => new Promise(() => {}) });
+
+test.each([
+  ['without waiting for "call on n1"', (t) => [t.on("n1", () => 1), t.sleep(5)][1]],
+  ['without waiting for "call on n1"', (t) => void assert.rejects(t.on("n1", () => 1))],
+  ['"wait for rain" did not end within 30000 ms', (t) => assert.rejects(t.until("rain", async () => false))],
+  ["slow's program has not returned", (t) => t.on("slow", () => 1)],
+  ["a promise that is no step", (t) => t.sleep(1).then(() => new Promise(() => {}))],
+  ['no host "n2"', (t) => assert.rejects(async () => t.on("n2", () => 1))],
+  ['no host "n2"', (t) => t.isolate("n2")],
+  ["expected 2, found 1", (t) => t.on("n1", () => assert.equal(1, 2))],
+  ["ENOENT", (t) => [t.on("n1", (host) => host.disk.open("/x")).then(String), t.sleep(1e6)][1]],
+  ["n1 is down", (t) => assert.rejects(async () => t.kill("n1") ?? t.on("n1", () => 1))],
+  ["n1 went down", (t) => t.on("n1", (host) => host.exit("done"))],
+  ["kill cannot be injected", (t) => t.kill("n1", "n1")],
+  ['has no "forUs"', (t) => t.fault({ kind: "pause", hosts: ["n1"], forUs: 5 })],
+  ["whole microseconds", (t) => t.sleep(0.5)],
+])("a mistake fails the script at its line: %s", async (text, script) => {
+  const { verdict, properties } = await run(scripted("wrong", hosts, script), { seed: "1" });
+  expect([verdict, properties[0].reason]).toEqual(["failed", expect.stringContaining(text)]);
+  expect(properties[0].reason).toMatch(/^tests.scripts.test.ts:\d+: /);
+});
+
+test.each([
+  ["unknown", async (t) => t.restart("n1")],
+  ["failed", (t) => t.on("n1", (host) => host.always(false, "sound"))],
+])("a script that checks nothing, or whose host fails an assertion, is %s", async (verdict, script) => {
+  expect(await run(scripted("idle", hosts, script), { seed: "1" })).toMatchObject({ verdict });
+});
+
+test("held messages are chosen by content, and delivered or dropped", async () => {
+  const [api, heard] = [rpc(1, ["say"]), []];
+  const pair = cluster({ a: (h) => api.client(h, "b"), b: (h) => api.serve(h, { say: (word) => heard.push(word) }) });
+  await play(pair, async (t) => {
+    const hold = t.hold(({ type }) => type === "say");
+    const calls = t.on("a", (b) => Promise.all(["one", "two", "three"].map((word) => b.say(word))));
+    (await hold.next(({ text }) => text.includes("one"))).drop();
+    (await hold.next(({ content }) => content.args[0] === "three")).deliver();
+    await t.until("the third message", () => hold.messages.length === 1);
+    hold.release();
+    expect(await calls).toEqual([3, 2, 1]);
+  });
+});
+
+test("generated faults and operations follow a script, whose calls may overlap, and the run replays", async () => {
+  const options = { search: true, settings: { hasFaults: true, chaosUs: 1_000_000 } };
+  const scenario = scripted("search", await builtIn("lesson-stale-read"), options, async (t) => {
+    await Promise.all([t.invoke("c1", { f: "read" }), t.invoke("c1", { f: "read" })]);
+    t.isolate("n2");
+    await t.sleep(9_000_000);
+  });
+  const { result, history, faultWindows } = await execute(scenario, { seed: "1" });
+  expect(history.slice(0, 4).map(({ type }) => type)).toEqual(["invoke", "invoke", "ok", "ok"]);
+  expect(history[4].timeUs).toBeGreaterThan(9_250_000);
+  expect(faultWindows.map(({ startUs }) => startUs > 9_600_000).join()).toMatch(/^(true,)+false$/);
+  expect(await run(scenario, result.input)).toEqual(result);
+});
