@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
-import { Control } from "../../sim/control.ts";
+import { cluster, play } from "../../run/script/play.fixture.ts";
 import { eagerQueue } from "./eager-queue.ts";
 
 test("a synchronous handler may queue a work behind another one, even if that work has to wait", async () => {
@@ -17,11 +16,6 @@ test("a synchronous handler may queue a work behind another one, even if that wo
     }
     host.timers.after(1_000, () => void queue.run(first()), { sync: true });
   };
-  await withNodeEngine({ isCheckingClaims: true }, async (engine) => {
-    const control = new Control({ seed: "queue", engine });
-    control.addHost({ name: "n", program });
-    control.boot("n", true);
-    await control.run(10_000);
-  });
+  await play(cluster(1, program), (t) => t.until("both works", () => steps.length === 2));
   expect(steps).toEqual(["first", "waited"]);
 });

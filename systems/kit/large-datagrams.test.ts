@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
-import { Control } from "../../sim/control.ts";
+import { cluster, play } from "../../run/script/play.fixture.ts";
 import type { Codec, Host, Program } from "../../sim/host.ts";
 import { KeyedReplica, orSet, Replica, textCodec } from "../crdt/index.ts";
 import { startMembership } from "../membership/node.ts";
@@ -30,15 +29,10 @@ function onUdp(host: Host): Host {
   return { ...host, net: { ...host.net, open } };
 }
 
-function simulate(seed: string, link: object, forUs: number, program: Program): Promise<void> {
-  return withNodeEngine({ isCheckingClaims: true }, async (engine) => {
-    const control = new Control({ seed, engine, network: { link } });
-    for (const name of ["a", "b"]) control.addHost({ name, program: (host) => program(onUdp(host)) });
-    for (const name of ["a", "b"]) control.boot(name, true);
-    await control.run(forUs);
-    expect(control.world.properties.uncaught).toEqual([]);
-    expect(control.world.properties.violations).toEqual([]);
-  });
+function simulate(seed: string, link: object, forUs: number, program: Program) {
+  const start = (host: Host) => program(onUdp(host));
+  const script = (t) => Promise.all([t.sleep(forUs), ...t.nodes.map((node) => t.on(node, () => {}))]);
+  return play({ ...cluster({ a: start, b: start }), network: () => ({ link }) }, script, seed);
 }
 
 const SIZES = [1, WHOLE_BYTES_MAX, WHOLE_BYTES_MAX + 1, 65_536, 98_304, 98_305, 300_000];

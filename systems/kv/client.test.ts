@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { cluster, play } from "../../run/script/play.fixture.ts";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { isAdminMessage } from "./admin-protocol.ts";
@@ -80,20 +81,10 @@ test.each([
   [250_000, ["a", "a", "a", "b"]],
 ])("with a patience of %i us, a client asks silent servers in the order %j", async (patienceUs, expected) => {
   const asked: string[] = [];
-  await withNodeEngine({}, async (engine) => {
-    const control = new Control({ seed: "patience", engine });
-    const servers = ["n1", "n2"].map((name, i) => ({ id: i + 1, address: { host: name, port: 7_001 } }));
-    for (const name of ["n1", "n2"]) {
-      const onMessage = () => void asked.push(name);
-      control.addHost({ name, program: (host) => void host.net.open({ port: 7_001, codec: kvCodec, onMessage }) });
-    }
-    const settings = { ...KV_CLIENT_DEFAULTS, attemptTimeoutUs: 100_000, attemptsMax: 4, patienceUs };
-    control.addHost({
-      name: "c1",
-      program: async (host) => void (await createKvClient(host, { servers, settings }).invoke({ f: "get", key: "k" })),
-    });
-    for (const name of ["n1", "n2", "c1"]) control.boot(name, true);
-    await control.run(1_000_000);
-  });
+  const servers = ["n1", "n2"].map((name, i) => ({ id: i + 1, address: { host: name, port: 7_001 } }));
+  const settings = { ...KV_CLIENT_DEFAULTS, attemptTimeoutUs: 100_000, attemptsMax: 4, patienceUs };
+  const silent = (host) => host.net.open({ port: 7_001, codec: kvCodec, onMessage: () => void asked.push(host.name) });
+  const hosts = cluster({ n1: silent, n2: silent, user: (host) => createKvClient(host, { servers, settings }) });
+  await play(hosts, (t) => t.on("user", (client) => client.invoke({ f: "get", key: "k" })));
   expect(asked.map((name) => (name === asked[0] ? "a" : "b"))).toEqual(expected);
 });

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
-import { Control } from "../../sim/control.ts";
+import { cluster, play } from "../../run/script/play.fixture.ts";
 import { connectionTransport } from "./connections.ts";
 import type { Message } from "./message.ts";
 import { datagramTransport } from "./transport.ts";
@@ -9,33 +8,17 @@ test.each([
   ["datagrams", datagramTransport],
   ["connections", connectionTransport],
 ] as const)("over %s a node hears its own group, and nobody of another one", async (_name, connect) => {
-  await withNodeEngine({}, async (engine) => {
-    const control = new Control({ seed: "groups", engine });
-    const heard: Message[] = [];
-    const groups = [5, 5, 6];
-    groups.forEach((cluster, i) => {
-      control.addHost({
-        name: `n${i + 1}`,
-        program: async (host) => {
-          const addressOf = (id: number) => ({ host: `n${id}`, port: 7_000 });
-          const transport = connect({
-            host,
-            cluster,
-            port: 7_000,
-            addressOf,
-            onMessage: (got) => void heard.push(got),
-          });
-          if (i === 0) return;
-          transport.setPeers([1]);
-          await host.timers.sleep(200_000);
-          transport.send({ kind: "timeout-now", from: i + 1, to: 1, term: 1 });
-        },
-      });
-      control.boot(`n${i + 1}`);
-    });
-    await control.run(1_000_000);
-    expect(heard).toEqual([{ kind: "timeout-now", from: 2, to: 1, term: 1 }]);
-    expect(control.world.properties.marks.get("raft.foreign-message")).toBe(1);
-    expect(control.world.properties.uncaught).toEqual([]);
+  const heard: Message[] = [];
+  const addressOf = (id: number) => ({ host: `n${id}`, port: 7_000 });
+  const member = (group: number) => (host) =>
+    connect({ host, cluster: group, port: 7_000, addressOf, onMessage: (got) => void heard.push(got) });
+  const { marks } = await play(cluster({ n1: member(5), n2: member(5), n3: member(6) }), async (t) => {
+    for (const from of [2, 3]) {
+      await t.on(`n${from}`, (transport) => transport.setPeers([1]));
+      await t.sleep(200_000);
+      await t.on(`n${from}`, (transport) => transport.send({ kind: "timeout-now", from, to: 1, term: 1 }));
+    }
   });
+  expect(heard).toEqual([{ kind: "timeout-now", from: 2, to: 1, term: 1 }]);
+  expect(marks["raft.foreign-message"]).toBe(1);
 });
