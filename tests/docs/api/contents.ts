@@ -11,7 +11,10 @@ export const PAGES: { readonly [name: string]: Page } = {
   host: {
     title: "Host",
     intro: "Import these from `seedbed`. docs/simulation/host.md explains how a program uses its host.",
-    exports: { "sim/host.ts": "Program Host Boot Clock Timers HostRandom Net Disk File *", "index.ts": "jsonCodec" },
+    exports: {
+      "sim/host.ts": "Program Host Boot Clock Timers HostRandom Net Disk File *",
+      "index.ts": "jsonCodec rpc Rpc RpcHandlers RpcClient RpcOptions RpcError",
+    },
   },
   scenarios: {
     title: "Scenarios",
@@ -22,6 +25,11 @@ export const PAGES: { readonly [name: string]: Page } = {
         "Floors Limits ResourceBounds Check RunData linearizable satisfies validVerdict invalidVerdict unknownVerdict " +
         "pairOperations Watch watchMonitors Monitor listenTo Random Sentences Specification Upgrade Verdict HistoryEvent Mismatch",
     },
+  },
+  scripts: {
+    title: "Scripts",
+    intro: "Import these from `seedbed`. docs/guide/scripts.md has an example.",
+    exports: { "index.ts": "scripted cluster builtIn Script" },
   },
   guests: {
     title: "Guests",
@@ -97,4 +105,4 @@ export const OPAQUE: readonly string[] = `
   KvTransport ByteWriter ByteReader IdentifierRun OriginRun Level Column Path TreeNode ModeKind ModeParts Mode Contents
   LoadedContents LogEntry MvEntry MapEntry OrSetEntry DeferredRemoves Trimmer RaftNode OriginList IdentifierList OriginOp
   IdentifierOp ListInsert IdentifierInsert DotStore MoveTree MerkleRegister ValuesOf Optional Evidence Progress Invoke
-  RateRules EditorOf`.split(/\s+/);
+  RateRules EditorOf Fault CommonFields Untimed`.split(/\s+/);
