@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/errors.ts";
+import { shellPath } from "../../runtime/shell.ts";
 import { demandNoBug } from "./corpus.ts";
 import {
   CORPUS_FOLDER,
@@ -137,10 +138,17 @@ function listFile(file: string): ListedEntry[] {
  */
 export function changeEntries(ids: readonly string[], change: (entry: ListedEntry) => Repro | null): ListedEntry[] {
   const all = listCorpus();
-  const isNamed = ({ corpusId }: CorpusEntry, id: string): boolean => [corpusId, shortId(corpusId)].includes(id);
+  const isNamed = ({ corpusId, file }: ListedEntry, id: string): boolean =>
+    [corpusId, shortId(corpusId)].some((own) => id === own || path.resolve(id) === path.resolve(`${file}#${own}`));
   const missing = ids.find((id) => !all.some((entry) => isNamed(entry, id)));
   if (missing !== undefined)
     throw new UsageError(`${CORPUS_FOLDER} has no entry with the id ${quoted(missing)}. "corpus list" prints the ids.`);
+  // An id is the hash of a run's input, which the entries of two scenarios can share.
+  for (const id of ids) {
+    const names = new Set(all.flatMap((entry) => (isNamed(entry, id) ? shellPath(`${entry.file}#${id}`) : [])));
+    if (names.size > 1)
+      throw new UsageError(`${names.size} files have the id ${id}. Replace it with ${[...names].join(" or ")}`);
+  }
   const namedOf = (entries: readonly ListedEntry[]): ListedEntry[] =>
     entries.filter((entry) => ids.some((id) => isNamed(entry, id)));
   const files = [...new Set(namedOf(all).map(({ file }) => file))];

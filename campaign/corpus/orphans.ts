@@ -22,7 +22,7 @@ export async function orphansOf(selected: readonly Cataloged[]): Promise<{ orpha
   const orphans: string[] = [];
   const moved: string[] = [];
   for (const file of corpusFiles(folders).filter((each) => !taken.has(scenarioOf(each)) && hasRepros(each))) {
-    const [name, parent] = [scenarioOf(file), path.dirname(path.dirname(file))];
+    const name = scenarioOf(file);
     const recorded = recordedFilesOf(file);
     // The campaigns of that file read this corpus, and will report it.
     if (recorded.length > 0 && !near.includes(path.dirname(file))) continue;
@@ -31,7 +31,7 @@ export async function orphansOf(selected: readonly Cataloged[]): Promise<{ orpha
     if (there.includes(name) || there.includes(null)) continue;
     const places = entriesIn(file).flatMap(({ repro }) => repro.file ?? []);
     const elsewhere: (string | null)[] = [];
-    for (const candidate of candidatesFor(name, parent, places)) {
+    for (const candidate of candidatesFor(name, file, places)) {
       elsewhere.push(...(await namesIn([candidate])));
       if (!elsewhere.includes(name)) continue;
       const remedy = 'Add that file to the campaign, or if another job runs it, update "file" in the entries';
@@ -59,8 +59,8 @@ async function namesIn(files: readonly string[]): Promise<(string | null)[]> {
   return names;
 }
 
-/** Loading a file executes it, so only those that look like files of scenarios are candidates. */
-function candidatesFor(name: string, start: string, recorded: readonly string[]): string[] {
+/** Loading a file executes it, so only those that look like files of scenarios are candidates, nearest first. */
+function candidatesFor(name: string, corpus: string, recorded: readonly string[]): string[] {
   const isCandidate = (file: string): boolean => {
     if (/\.scenarios?\.\w+$/.test(file)) return true;
     const text = fs.readFileSync(file, "utf8");
@@ -68,7 +68,13 @@ function candidatesFor(name: string, start: string, recorded: readonly string[])
     const isMoved = recorded.some((each) => path.basename(each) === path.basename(file));
     return (isNamed || isMoved) && /\bexports?\b/.test(text) && /["']seedbed["'/]|\bchecks:/.test(text);
   };
-  return projectFolders(start).flatMap(({ folder, files }) =>
-    files.flatMap((each) => (SCENARIO_FILE.test(each) ? path.join(folder, each) : [])).filter(isCandidate),
-  );
+  // Another folder may have an unrelated scenario of the same name.
+  const home = path.dirname(recordedFilesOf(corpus)[0] ?? path.dirname(corpus));
+  const stepsUp = (folder: string): number => path.relative(home, folder).split(path.sep).lastIndexOf("..") + 1;
+  const folders = projectFolders(path.dirname(path.dirname(corpus)));
+  return folders
+    .sort((x, y) => stepsUp(x.folder) - stepsUp(y.folder))
+    .flatMap(({ folder, files }) =>
+      files.flatMap((each) => (SCENARIO_FILE.test(each) ? path.join(folder, each) : [])).filter(isCandidate),
+    );
 }

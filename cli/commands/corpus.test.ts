@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { listCorpus } from "../../campaign/corpus/edit.ts";
+import { orphansOf } from "../../campaign/corpus/orphans.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { corpusAddCommand, corpusFixedCommand, corpusRemoveCommand } from "./corpus.ts";
 
@@ -78,6 +79,17 @@ test("either file of a failure keeps both runs in one entry, which can become kn
 
   const others = lines();
   expect(() => corpusRemoveCommand({ ids: [corpusId, "none"] })).toThrow('no entry with the id "none"');
-  corpusRemoveCommand({ ids: [corpusId] });
+  fs.cpSync("corpus/own.jsonl", "other/corpus/own.jsonl");
+  expect(() => corpusRemoveCommand({ ids: [corpusId] })).toThrow(/files have the id/);
+  corpusRemoveCommand({ ids: [`corpus/own.jsonl#${corpusId}`] });
+  expect(own()).toHaveLength(1);
   expect([fs.existsSync("corpus/own.jsonl"), lines()]).toEqual([false, others]);
+});
+
+test("a scenario that has moved is sought first in its own folder", async () => {
+  const source = 'export default { name: "m", title: "m", node() {}, watch() {}, faults: { kinds: [] } };';
+  fs.cpSync("corpus/kv.jsonl", "z/corpus/m.jsonl");
+  fs.writeFileSync("package.json", "{}");
+  for (const folder of [".", "z"]) fs.writeFileSync(`${folder}/m.scenario.mjs`, source);
+  expect((await orphansOf([{ ref: { name: "a", file: "z/a.mjs" } }])).moved[0]).toContain("has moved to z");
 });

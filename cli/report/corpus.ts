@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { KeptFailure, ListedEntry } from "../../campaign/corpus/edit.ts";
-import { shortId } from "../../campaign/corpus/file.ts";
+import { CORPUS_FOLDER, shortId } from "../../campaign/corpus/file.ts";
 import type { Repair } from "../../campaign/corpus/report.ts";
 import { needsFaults } from "../../campaign/corpus/known-failures.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
@@ -45,10 +45,11 @@ export function entryDocument({ corpusId, file, line, repro }: ListedEntry): Ent
 }
 
 export function entryLines(entry: ListedEntry): string[] {
-  const { id, scenario, seed, kinds, runs, known } = entryDocument(entry);
+  const { id, scenario, file, seed, kinds, runs, known } = entryDocument(entry);
+  const place = path.dirname(file) === CORPUS_FOLDER ? "" : `  in ${file}`;
   const details = [...kinds, ...(known === undefined ? [] : [`known: ${JSON.stringify(known)}`])];
   return [
-    `${id}  ${scenario}  ${runLabel({ seed, isRepro: true })}  (${runs.join(" and ")} run)`,
+    `${id}  ${scenario}  ${runLabel({ seed, isRepro: true })}  (${runs.join(" and ")} run)${place}`,
     ...details.map((line) => `          ${line}`),
   ];
 }
