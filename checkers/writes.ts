@@ -25,6 +25,11 @@ export function writeTest(calls: readonly Call[], declared?: readonly string[]):
   return declared === undefined ? recognizer(calls) : ({ f }) => declared.includes(f);
 }
 
+/** Whether a function has the name of a read that returns data. */
+export function isNamedRead(f: string): boolean {
+  return /^(r|read|get|scan|range|list|select|query|contains|peek)$/.test(firstWord(f));
+}
+
 export function writesOf(events: readonly HistoryEvent[], declared?: readonly string[]): Writes {
   const calls = events.filter(({ type }) => type === "invoke");
   const isWrite = writeTest(calls, declared);

@@ -100,6 +100,11 @@ export type Tested = {
   /** The successful writes of the workload, and the successful reads of all phases. */
   readonly writes: number;
   readonly reads: number;
+  /** The runs in which an answer showed a write, and the workload's successful reads in the other runs. */
+  readonly runsWithData?: number;
+  readonly emptyReads?: number;
+  /** The nodes that are not Seedbed's own servers, each with the number of its runs. */
+  readonly nodes?: Counts;
   /** The runs that had a fault, and those that had one between the workload's first call and its last. */
   readonly runsWithFaults: number;
   readonly runsWithOverlap: number;

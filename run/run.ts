@@ -60,6 +60,8 @@ export class Run {
   readonly hasMonitors: boolean;
 
   readonly control: Control;
+  /** The nodes that are not Seedbed's own servers, whose programs have the mark `isProvided`. */
+  readonly testedNodes: string[] = [];
   readonly workload: Workload;
   readonly watch: Watch;
   /** Those that `watch` listens to. */
@@ -191,7 +193,9 @@ export class Run {
       };
     };
     for (const name of context.nodes) {
-      const program = withClient(scenario.node(name, context));
+      const own = scenario.node(name, context);
+      if (!("isProvided" in own)) this.testedNodes.push(name);
+      const program = withClient(own);
       const [oldProgram] = extensions.flatMap((each) => each.oldProgram?.(name, context) ?? []).map(withClient);
       // The disk's options are read when the machine is made.
       callScenario("disk()", () => control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));

@@ -319,9 +319,9 @@ export type Declaring<S extends SettingsSpec, T> = { readonly settings?: S } & T
 
 /** Validates a scenario and returns it. Throws a TypeError that names the first unknown or invalid field. */
 export function scenario<const S extends SettingsSpec = NoSettings>(
-  definition: Declaring<S, ScenarioDefinition<NoInfer<S>>>,
+  definition: Declaring<S, Omit<ScenarioDefinition<NoInfer<S>>, "floors"> & { readonly floors?: Partial<Floors> }>,
 ): Scenario;
-export function scenario(definition: ScenarioDefinition): Scenario {
+export function scenario(definition: Omit<ScenarioDefinition, "floors">): Scenario {
   requireScenario(definition);
   rememberPlace(definition);
   const located = withAbsoluteFolders(withReleasedFields(withDefaults(withAutoTiming(definition))), () =>

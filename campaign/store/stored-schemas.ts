@@ -60,6 +60,7 @@ const calls = { planned: count, invoked: count, succeeded: count, duringFaults: 
 
 export const testedSchema: z.ZodType = z.looseObject({
   ...{ writes: count, reads: count, runsWithFaults: count, runsWithOverlap: count, thinRuns: count },
+  ...{ runsWithData: count.optional(), emptyReads: count.optional(), nodes: counts.optional() },
   ...{ disks: counts, properties: counts, excused: counts, faults: z.looseObject({ nodes: counts, clients: counts }) },
   operations: z.record(z.string(), z.looseObject({ ...calls, error: z.string().optional() })),
   errors: z.array(z.looseObject({ f: z.string(), error: z.string(), times: count })),

@@ -4,6 +4,8 @@ import { gapRemarks } from "../../cli/report/untested.ts";
 import { run } from "../../run/execute.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import { scenario } from "../../run/scenario.ts";
+import { redisServer } from "../../runtime/guests/emulators.ts";
+import { guest } from "../../runtime/guests/guest.ts";
 import { numberedSeeds, planRuns } from "../runs/run-plan.ts";
 import { Aggregate } from "./aggregate.ts";
 import { conclude } from "./campaign-report.ts";
@@ -39,6 +41,17 @@ const readOnly = { operations: () => steps("read") };
 const withCas = { operations: () => steps("add", "read", "cas") };
 const caught = { ...withCas, client: answering({ type: "info", error: "TypeError: x" }) };
 const thin = { floors: { operationsMin: 3 } };
+const reading = (outcome, written = 1) => ({
+  operations: () => [{ ...steps("add")[0], value: written }, ...steps("read", "read")],
+  client: () => ({ invoke: async ({ f }) => (f === "read" ? { type: "ok", ...outcome } : { type: "ok" }) }),
+  checks: [{ name: "c", check: () => ({ kind: "valid", checker: "c", operations: 1 }) }],
+});
+const late = { operations: () => [{ ...steps("add")[0], afterUs: 600e6 }], acceptedGaps: ["workload"] };
+const onClients = {
+  operations: () => steps("add", "read", "add", "read"),
+  faults: { kinds: [], clientKinds: ["kill"] },
+  plan: () => ({ format: 1, faults: [{ kind: "kill", hosts: ["c1"], atUs: 1_000_000, forUs: 1000 }] }),
+};
 const undecided = {
   checks: [{ name: "c", check: () => ({ kind: "unknown", checker: "c", operations: 0, reason: "budget" }) }],
 };
@@ -49,6 +62,15 @@ test.each([
   ["an accepted gap", times(8, { ...readOnly, acceptedGaps: ["writes"] }), /^held$/],
   ["a caught error in every call", times(8, caught), /^unknown\nno "cas".*TypeError: x.*\n.*threw 8 times .*seed "0"/],
   ["a refusal in every call", times(8, withCas), /^held\n.*no "cas" of s succeeded/],
+  ["empty reads", times(8, reading({ value: null })), /^unknown\n.*no read that saw a write/],
+  ["one read with data", [...times(8, reading({ value: [] })), reading({ value: [0] })], /^held$/],
+  ["a constant total", times(8, reading({ value: 100 })), /^held$/],
+  ["writes that are all 0", times(8, reading({ value: 0 }, 0)), /^held$/],
+  ["reads without an answer", times(8, reading({ type: "info" })), /^unknown\nno "read"/],
+  ["no declared writes", times(8, { ...readOnly, floors: { writes: [] } }), /^held$/],
+  ["a late workload", times(8, late), /^unknown\n.*never began.*chaosUs\n.*or check operations/],
+  ["faults on clients alone", [onClients], /^held\n.*none hit n1/],
+  ["faults on the clients of Redis", [{ ...onClients, nodeNames: ["db"], node: () => guest(redisServer) }], /^held$/],
   ["one thin run in ten", [...times(9, {}), thin], /^held\n.*in 1 run, enough-operations.*seed "9"/],
   ["more thin runs", [...times(9, {}), thin, thin], /^unknown\n.*finalOperations/],
   ["one undecided run in ten", [...times(9, {}), undecided], /^unknown$/],

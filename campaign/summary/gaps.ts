@@ -2,9 +2,9 @@
  * The rule for a scenario's account (docs/simulation/scenarios.md#the-account). Each row finds one kind of gap. A gap
  * makes the campaign unknown if it leaves a pass without meaning, and chance cannot explain it. Any other is a remark.
  */
-import { writeTest } from "../../checkers/writes.ts";
+import { isNamedRead, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
-import { isSpared } from "../../nemesis/reach.ts";
+import { isSpared, sparedHostsOf } from "../../nemesis/reach.ts";
 import { acceptsGap, type GapKind } from "../../run/definition/floors.ts";
 import { isGiven } from "../../run/definition/optional-parts.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -50,7 +50,7 @@ export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
   const account = { ...report, tested, scenario, minds };
   // A run that fails or reaches a limit ends early, so what it left out means nothing.
   const isCut = failed > 0 || unknownRuns.filter(({ isCorpus }) => !isCorpus).length > tested.thinRuns;
-  const ofFaults = conclusion.isPlanGiven ? [] : [disks, faultKinds];
+  const ofFaults = conclusion.isPlanGiven ? [] : [untouchedNodes, disks, faultKinds];
   const rows = isCut ? [errors] : [workload, operations, errors, thinRuns, ...ofFaults];
   // A remark is advice to the author of a scenario, and a user cannot follow it for a built-in one.
   const own = rows.flatMap((row) => row(account)).filter(({ isUnknown }) => isUnknown || ref?.file !== null);
@@ -59,17 +59,21 @@ export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
 
 const grave = (text: string): Gap => ({ text, isUnknown: true });
 
-function gap(what: string, remedy: string, accept: string, isUnknown = false): Gap {
-  const next = `${remedy}, or add ${JSON.stringify(accept)} to acceptedGaps`;
+function gap(what: string, remedy: string, accept: string | null, isUnknown = false): Gap {
+  const next = accept === null ? remedy : `${remedy}, or add ${JSON.stringify(accept)} to acceptedGaps`;
   return { text: isUnknown ? `${what}. ${next[0]!.toUpperCase()}${next.slice(1)}` : `${what} (${next})`, isUnknown };
 }
 
 function workload({ name, runs, tested, scenario, minds, failedWrites }: Account): Gap[] {
   if (!isGiven(scenario.operations)) return [];
-  const { writes, reads, runsWithFaults: all, runsWithOverlap: some } = tested;
+  const { writes, reads, runsWithData, emptyReads = 0, runsWithFaults: all, runsWithOverlap: some } = tested;
   const rows = Object.values(tested.operations);
+  // Runs that miss their floor stay unknown, whatever the scenario accepts.
+  const isAcceptable = tested.thinRuns * 10 <= runs;
   const lack = (kind: GapKind, what: string, remedy: string, isUnknown = false): Gap[] =>
-    minds(kind) ? [gap(`the workload of ${name} ${what}`, remedy, kind, isUnknown)] : [];
+    minds(kind) || (kind === "workload" && !isAcceptable)
+      ? [gap(`the workload of ${name} ${what}`, remedy, isAcceptable ? kind : null, isUnknown)]
+      : [];
   if (rows.length === 0) return lack("workload", "is empty", "check what operations() returns", true);
   const pauses = "spread its pauses (afterUs, in microseconds) over chaosUs";
   if (rows.every(({ invoked }) => invoked === 0)) return lack("workload", "never began", pauses, runs >= RUNS_MIN);
@@ -77,8 +81,11 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
   const hasChecks = scenario.checks.length > 0;
   const lacksWrites = hasChecks && writes === 0 && failedWrites === undefined && scenario.floors?.writes?.length !== 0;
   const toWrite = "check operations(), name its writes in floors.writes";
+  const isBlind = hasChecks && writes > 0 && runsWithData === 0 && emptyReads >= CALLS_MIN;
+  const blind = `had no read that saw a write (all ${emptyReads} returned an empty value)`;
   return [
     ...(lacksWrites ? lack("writes", "had no successful write", toWrite, runs >= RUNS_MIN) : []),
+    ...(isBlind ? lack("reads", blind, "check the keys, values and order in operations()", runs >= RUNS_MIN) : []),
     ...(some * 4 < all ? lack("overlap", missed, pauses, some * 20 < all && all >= RUNS_FOR_OVERLAP_MIN) : []),
     ...(hasChecks && reads === 0 && writes > 0 ? lack("reads", "had no successful read", "check operations()") : []),
   ];
@@ -89,6 +96,8 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
   const absent = (declared ?? []).filter((f) => !Object.hasOwn(tested.operations, f));
   const unused = { planned: 0, invoked: 0, succeeded: 0, duringFaults: 0, threw: 0 };
   const rows = Object.entries({ ...Object.fromEntries(absent.map((f) => [f, unused])), ...tested.operations });
+  const needsRead =
+    scenario.checks.length > 0 && minds("reads") && !rows.some(([f, row]) => isNamedRead(f) && row.succeeded > 0);
   return rows.flatMap(([f, row]: [string, TestedReport["operations"][string]]) => {
     const { invoked, succeeded, duringFaults, error, seed } = row;
     const isMeantToFail = declared?.length === 0 && writeTest([])({ f, value: null });
@@ -96,9 +105,10 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
     const never = (what: string, remedy: string, isUnknown = false): Gap =>
       gap(`no ${quoted(f)} of ${name} ${what}`, remedy, `operations: ${f}`, isUnknown);
     const isSure = invoked - duringFaults >= CALLS_MIN || (runs >= RUNS_MIN && invoked >= RUNS_MIN);
+    const isGrave = alwaysThrows(row) || (needsRead && isNamedRead(f) && invoked - duringFaults >= CALLS_MIN);
     const cause = error === undefined ? "" : `; ${runLabel({ seed: seed! }, quoted)}: ${error}`;
     if (succeeded === 0 && (isSure || row.threw > 0))
-      return never(`succeeded (${invoked} invoked${cause})`, "fix that operation", isSure && alwaysThrows(row));
+      return never(`succeeded (${invoked} invoked${cause})`, "fix that operation", isSure && isGrave);
     if (tested.runsWithOverlap < RUNS_MIN) return [];
     if (invoked === 0) return never("was invoked by the workload", "check operations()");
     return duringFaults === 0 && invoked >= 2 * runs ? never("overlapped a fault", "spread it over chaosUs") : [];
@@ -116,9 +126,20 @@ function errors({ name, tested, minds }: Account): Gap[] {
 
 /** If they are few, the aggregate has counted them as held, with their reasons. */
 function thinRuns({ name, runs, tested: { thinRuns: count } }: Account): Gap[] {
-  const remedy = "add a read to finalOperations, set floors.catchUpUsMax, or run more seeds";
+  const last = count * 2 > runs && runs >= RUNS_MIN ? "check operations()" : "run more seeds";
+  const remedy = `add a read to finalOperations, set floors.catchUpUsMax, or ${last}`;
   const text = `${count} of ${runs} runs of ${name} had too little to check, and a pass allows one in ten (${remedy})`;
   return count * 10 <= runs ? [] : [{ text, isUnknown: false }];
+}
+
+/** If the nodes have fault kinds, `faultKinds` names those without an effect. */
+function untouchedNodes({ name, tested, scenario: { faults }, minds }: Account): Gap[] {
+  const { nodes, clients } = tested.faults;
+  if (faults.kinds.length + Object.keys(nodes).length > 0 || Object.keys(clients).length === 0) return [];
+  const spared = sparedHostsOf(faults.spared);
+  const hosts = Object.keys(tested.nodes ?? {}).filter((host) => minds("crashes", host) && !spared.includes(host));
+  const what = `all faults of ${name} hit clients, and none hit ${hosts.join(", ")}`;
+  return hosts.length === 0 ? [] : [gap(what, 'give these hosts a fault, such as "kill"', "crashes")];
 }
 
 /** A kill keeps the page cache, so only a power loss tests a sync. */

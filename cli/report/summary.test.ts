@@ -30,6 +30,13 @@ test("unreached conditions are counted, and listed with --verbose", () => {
   expect(summaryOf(report, true)).toContain("never reached: torn");
 });
 
+test("warnings about one field are printed once", () => {
+  const warnings = ["a: message.x is NaN", "b: message.x is NaN", "b: message.y is NaN"];
+  const report = reportOf([line("mine", "1", "held")]);
+  report.scenarios[0].warnings = warnings;
+  expect(summaryOf(report)).toMatch(/x is NaN; b: message.y.*; 1 similar/);
+});
+
 test("a pass with everything to report has eight lines, and drops nothing", () => {
   const known = {
     kinds: ["linearizable: a", "linearizable: b"],

@@ -1,6 +1,6 @@
 /**
  * What a campaign prints at its end: a block for each kind of failure, what was tested and checked, what was not, and
- * the verdict. A pass has at most eight lines, and one more for each further scenario (tests/output).
+ * the verdict. A pass has at most eight lines, and one more for warnings and each further scenario (tests/output).
  */
 import type { ChalkInstance } from "chalk";
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
@@ -72,7 +72,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   ];
 }
 
-/** Everything that was left out, skipped or tested little: in one line, unless the output is verbose. */
+/** Everything that was left out, skipped or tested little: in one line, or two with warnings, unless verbose. */
 export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: SummaryWish): readonly string[] {
   const { scenarios, unreached } = report;
   const gaps = [
@@ -80,14 +80,30 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
     ...skippedLines(report),
     ...(isPlanGiven === true && !isVerbose ? scenarios.flatMap(notInjectedLine) : []),
     ...scenarios.flatMap(({ name, marks, specification, warnings = [] }) =>
-      [...warnings, ...limitWarnings(marks), ...(specification?.warnings ?? [])].map((line) => `${name}: ${line}`),
+      [
+        ...(isVerbose ? warnings : briefWarnings(warnings)),
+        ...limitWarnings(marks),
+        ...(specification?.warnings ?? []),
+      ].map((line) => `${name}: ${line}`),
     ),
+  ];
+  const remarks = [
     ...gapRemarks(scenarios, isVerbose),
     ...(unreached.length === 0 || isVerbose
       ? []
       : [`untested: ${counted(unreached.length, "rare situation")} that no run reached (see --verbose)`]),
   ];
-  return isVerbose ? gaps : oneLine(gaps);
+  if (isVerbose) return [...gaps, ...remarks];
+  const hasWarnings = scenarios.some(({ warnings = [] }) => warnings.length > 0);
+  return (hasWarnings ? [gaps, remarks] : [[...gaps, ...remarks]]).flatMap(oneLine);
+}
+
+/** A field that a codec cannot carry is often in every type of message, and one example is enough. */
+function briefWarnings(warnings: readonly string[]): string[] {
+  const subjects = warnings.map((line) => /: (message\S+) is /.exec(line)?.[1] ?? line);
+  const firsts = warnings.filter((_, i) => subjects.indexOf(subjects[i]!) === i);
+  const more = warnings.length - firsts.length;
+  return more === 0 ? firsts : [...firsts, `${counted(more, "similar warning")} (see --verbose)`];
 }
 
 /** Joins lines, and leaves out a label, such as "untested:", that the line before has too. */

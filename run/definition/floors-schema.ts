@@ -10,7 +10,7 @@ export const resourceBoundsSchema: z.ZodObject = z.strictObject(
 );
 
 export const floorsSchema: z.ZodObject = z.strictObject({
-  operationsMin: count,
+  operationsMin: count.optional(),
   catchUpUsMax: count.max(US_MAX).optional(),
   mustTest: z.boolean().optional(),
   writes: z.array(z.string()).optional(),

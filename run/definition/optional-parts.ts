@@ -25,13 +25,16 @@ export function isGiven(part: unknown): boolean {
 
 /** A complete definition is returned as it is. */
 export function withDefaults(definition: ScenarioDefinition & Pick<Scenario, "faults">): Scenario {
-  const { client = NO_CLIENT, operations = NO_OPERATIONS, checks = [] } = definition;
+  const { client = NO_CLIENT, operations = NO_OPERATIONS, checks = [], floors } = definition;
   // JavaScript may give the options themselves. The exported types cannot widen, as programs may call `disk`.
   const disk: unknown = definition.disk;
   const fixed = typeof disk === "object" ? { disk: () => disk } : null;
+  const floor = floors && floors.operationsMin === undefined ? { floors: { ...floors, operationsMin: 1 } } : null;
   const isComplete =
     client === definition.client && operations === definition.operations && checks === definition.checks && !fixed;
-  return (isComplete ? definition : { ...definition, client, operations, checks, ...fixed }) as Scenario;
+  return (
+    isComplete && !floor ? definition : { ...definition, client, operations, checks, ...fixed, ...floor }
+  ) as Scenario;
 }
 
 type Parts = {

@@ -7,6 +7,7 @@ import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Counts, FaultWindow, OperationRow, Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Judgement } from "./judge.ts";
+import { readData } from "./read-data.ts";
 
 /** A workload may put an id into each name, or into each error. */
 const NAMES_MAX = 100;
@@ -41,6 +42,8 @@ export function testedIn(run: Run, { verdicts, counts }: Judgement, windows: rea
     operations: operationRows(run, own, windows),
     writes: own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length,
     reads: workload.fates.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation))).length,
+    ...readData(workload.history, isWrite, work.endUs),
+    nodes: Object.fromEntries(countsOf(run.testedNodes)),
     runsWithFaults: Number(windows.length > 0),
     runsWithOverlap: Number(windows.some((window) => overlap(window, work))),
     faults: { nodes: kindsOn(context.nodes, effective), clients: kindsOn(context.clients, effective) },

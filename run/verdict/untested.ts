@@ -75,7 +75,7 @@ function crashLoops({ exits, windows, damageOf }: RunFacts): Map<string, string>
 
 function reasonsOf(scenario: Scenario, facts: RunFacts, loops: readonly string[]): string[] {
   const { hasFaults, history, faults, windows, verdicts, counts } = facts;
-  const wantsFaults = allKindsOf(scenario.faults).length > 0 && (hasFaults || scenario.floors?.mustTest !== true);
+  const wantsFaults = allKindsOf(scenario.faults).length > 0 && hasFaults;
   const isCalm = wantsFaults && Object.values(faults).every(({ effective }) => effective === 0);
   const blind = verdicts.filter(
     ({ name, verdict }) => verdict.operations === 0 && scenario.checks.some((check) => check.name === name),

@@ -20,9 +20,9 @@ export const etcdServer: URL = guestOf("etcd");
 /** Registered, because a scenario may have its programs from another copy of this module. */
 const KEEPS_DATA = Symbol.for("seedbed.keepsData");
 
-/** Marks the program of a server that loses no acknowledged write when it is killed. */
+/** Marks the program of one of Seedbed's servers that loses no acknowledged write when it is killed. */
 export function keepingData(program: Program): Program {
-  return Object.assign(program, { [KEEPS_DATA]: true });
+  return Object.assign(program, { [KEEPS_DATA]: true, isProvided: true });
 }
 
 export function keepsData(server: unknown): boolean {

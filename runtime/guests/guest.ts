@@ -33,8 +33,11 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
   }
   const program = programOf(file, rootOf(options), options.replace);
   const tls = WITH_TLS.get(file);
-  const optionsNow = () => (file === fileURLToPath(redisServer) ? withRedisSettings(options) : options);
-  return (host) => void bootGuest(tls === undefined ? host : withTls(host, tls), program, optionsNow(), "service");
+  const isRedis = file === fileURLToPath(redisServer);
+  const optionsNow = () => (isRedis ? withRedisSettings(options) : options);
+  const boot: Program = (host) =>
+    void bootGuest(tls === undefined ? host : withTls(host, tls), program, optionsNow(), "service");
+  return isRedis ? Object.assign(boot, { isProvided: true }) : boot;
 }
 
 function withRedisSettings(options: GuestOptions): GuestOptions {
