@@ -75,7 +75,7 @@ function crashLoops({ exits, windows, damageOf }: RunFacts): Map<string, string>
 
 function reasonsOf(scenario: Scenario, facts: RunFacts, loops: readonly string[]): string[] {
   const { hasFaults, history, faults, windows, verdicts, counts } = facts;
-  const wantsFaults = allKindsOf(scenario.faults).length > 0 && (hasFaults || scenario.floors?.mustTest !== true);
+  const wantsFaults = allKindsOf(scenario.faults).length > 0 && hasFaults;
   const isCalm =
     wantsFaults && scenario.script?.search !== false && Object.values(faults).every(({ effective }) => effective === 0);
   const blind = verdicts.filter(
