@@ -53,8 +53,8 @@ export type Host = {
   identify(program: string, hash: string): void;
   /** Ends this incarnation, like `process.exit`. The page cache survives, and connections are closed. */
   exit(reason: string): void;
-  /** Adds a record to the trace. `details` is called only when tracing. */
-  log(message: string, details?: () => PlainData): void;
+  /** Adds a record to the trace. `details` is called only when tracing. `level` is for the production log. */
+  log(message: string, details?: () => PlainData, level?: "info" | "warn" | "error"): void;
   /** Publishes an atomic protocol step to monitors. It never changes the run. */
   observe(kind: string, data: () => unknown): void;
   /**

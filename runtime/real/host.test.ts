@@ -292,3 +292,12 @@ it.runIf(fs.existsSync("/dev/full"))("warns once about a full disk", async () =>
     { message: expect.stringMatching(/is full/) },
   ]);
 });
+
+it("logs unknown options and levels, and is not misled by text", async () => {
+  const lines: string[] = [];
+  const { host } = await open({ clusterkey: "secret", onLog: (it) => lines.push(`${it.level} ${it.message}`) });
+  host.log("lost", undefined, "error");
+  expect(lines).toEqual(["warn Unknown options of the host are ignored: clusterkey.", "error lost"]);
+  await expect(open({ isClusterFirst: "false" })).rejects.toMatchObject({ code: "empty" });
+  await expect(open({ ports: { tcp: ["2099"] } })).rejects.toThrow("2099 is of type string");
+});

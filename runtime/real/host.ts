@@ -9,9 +9,10 @@ import { keyWarnings } from "./keyed/keys.ts";
 import type { LogLevel } from "./log.ts";
 import { LOOPBACK, Names, type Peer } from "./names.ts";
 import { RealNet } from "./net.ts";
-import { type AnyHostOptions, type HostOptions, NO_DIRECTORY, resolveOptions } from "./options.ts";
+import { type AnyHostOptions, type HostOptions, NO_DIRECTORY, OPTION_NAMES, resolveOptions } from "./options.ts";
 import { realRandom } from "./random.ts";
 import { realClock, realTimers } from "./timers.ts";
+import { warnOfUnknown } from "../../systems/kit/unknown-options.ts";
 
 export type OpenHost = {
   /** The host of this boot. */
@@ -66,6 +67,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   let finish: (ending: Ending) => void;
   const life = new Life((ending) => finish(ending));
   const warn = (message: string): void => log("warn", message);
+  warnOfUnknown({ log: warn }, "the host", options, { names: OPTION_NAMES });
   for (const warning of keyWarnings(keys ?? [])) warn(warning);
   const net = new RealNet({ life, name, own, names, warn, hasKey: keys !== null });
   let directory: DataDirectory | null = null;
@@ -132,8 +134,8 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
       onStop = handler;
     },
     exit: (reason) => life.end({ kind: "exited", reason }),
-    log: (message, details) => {
-      if (onLog !== undefined && life.isAlive) log("info", message, details?.());
+    log: (message, details, level = "info") => {
+      if (onLog !== undefined && life.isAlive) log(level, message, details?.());
     },
     observe: (kind, data) => {
       if (life.isAlive) onObserve?.(kind, typeof data === "function" ? data() : data);

@@ -78,6 +78,10 @@ export type HostOptions = {
   readonly onMark?: (name: string) => void;
 };
 
+/** With those that `runProgram` adds. */
+export const OPTION_NAMES = `directory name format address peers resolve ports clusterKey isPlainPort isClusterFirst
+  incarnation verify isDiskOrdered offsetUsMax driftPpmMax hasFreeBytes onLog onObserve onMark stopTimeoutUs onEnd`;
+
 /** For a client, which keeps nothing between its boots. */
 export const NO_DIRECTORY: unique symbol = Symbol("no directory");
 
@@ -132,11 +136,14 @@ export async function resolveOptions(options: AnyHostOptions): Promise<Resolved>
   for (const protocol of ["TCP", "UDP"] as const) {
     for (const given of options.ports?.[protocol === "TCP" ? "tcp" : "udp"] ?? []) {
       const { port, address = own.address } = typeof given === "object" ? given : { port: given };
+      check(typeof port === "number", `A port must be a number, but ${port} is of type ${typeof port}.`);
       const real = port + own.portOffset;
       check(isCount(port) && isCount(real) && real <= PORT_MAX, `A port must be from 1 to ${PORT_MAX}, not ${real}.`);
       reservations.push({ protocol, port, ip: await ipOf(name, address) });
     }
   }
-  const isClusterFirst = options.isClusterFirst ?? Object.keys(peers).every((peer) => peer === name);
+  const isAlone = Object.keys(peers).every((peer) => peer === name);
+  // The value often comes from the environment, and the text "false" must not pass for true.
+  const isClusterFirst = /^(true|1|yes|on)$/i.test(String(options.isClusterFirst ?? isAlone));
   return { name, format, isClusterFirst, own, reservations, keys };
 }

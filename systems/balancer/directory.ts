@@ -3,7 +3,7 @@
  * reads those of all nodes.
  */
 import type { Address, Host } from "../../sim/host.ts";
-import { demand, demandLike, mismatch } from "../kit/demands.ts";
+import { claimsOn, demand, demandLike, mismatch } from "../kit/demands.ts";
 import { addressText } from "../kit/single-port.ts";
 import type { Membership } from "../membership/membership.ts";
 import { backendsIn, keyOfVip, VIP_PREFIX } from "./entries.ts";
@@ -12,6 +12,7 @@ import { Publisher } from "./publisher.ts";
 import type { Task } from "./tasks.ts";
 import { usableOnly } from "./usable.ts";
 import { backendText, parseBackend, readBackend, readVipLabel } from "./vip.ts";
+import { warnOfUnknown } from "../kit/unknown-options.ts";
 
 /** A backend that a node offers for a service. The weight is an integer from 0 to 65,535. */
 export type Registration = Address & { readonly service: string; readonly weight: number };
@@ -28,9 +29,9 @@ export type PublishedBackend = Address & {
 
 /** The argument of `startDirectory`. */
 export type DirectoryParts = {
-  /** The result of `startMembership`, whose map replicates the registrations. */
+  /** The result of `startMembership`, whose map holds the registrations. Leave its keys below `vip/` alone. */
   readonly membership: Pick<Membership, "kv" | "routes">;
-  /** This node's backends. Polled every `pollUs`. */
+  /** This node's backends. Polled every `pollUs`. Service names have lower-case letters, digits, `.`, `-` and `_`. */
   readonly own: () => readonly Registration[];
   /** Default: 200 ms. */
   readonly pollUs?: number;
@@ -47,8 +48,6 @@ export type Directory = {
 /** A service is stored as the named VIP `tcp/<service>.proxy:1`. */
 const FRAMEWORK = "proxy";
 const [KEY_START, KEY_END] = [keyOfVip("tcp/"), `.${FRAMEWORK}:1`];
-/** The maps that have a directory. A second one would keep removing the backends of the first. */
-const PUBLISHING: WeakSet<object> = new WeakSet();
 
 /** A lower-case letter, then up to 62 lower-case letters, digits, dots, dashes and underscores. */
 export function isServiceName(text: string): boolean {
@@ -56,17 +55,21 @@ export function isServiceName(text: string): boolean {
 }
 
 /** Starts publishing. Invalid registrations are logged and left out. Throws RangeError for a second directory. */
-export function startDirectory(host: Host, { membership, own, pollUs = 200_000 }: DirectoryParts): Directory {
+export function startDirectory(host: Host, { membership, own, pollUs = 200_000, ...rest }: DirectoryParts): Directory {
   demandLike("directory", { membership, own }, { membership: { kv: {}, routes: {} }, own: Function });
   demand(Number.isSafeInteger(pollUs) && pollUs >= 1, "directory.pollUs", "an integer from 1", pollUs);
+  warnOfUnknown(host, "startDirectory", rest, {});
   const { kv, routes } = membership;
-  if (PUBLISHING.has(kv)) throw new RangeError("This node already has a directory. List all services in its `own`.");
-  PUBLISHING.add(kv);
+  // A second directory would keep removing the backends of the first.
+  if (claimsOn(kv).has(VIP_PREFIX))
+    throw new RangeError("This node already has a directory. List all services in its `own`.");
+  claimsOn(kv).add(VIP_PREFIX);
   const usable = usableOnly(host, flawOf);
   // The text of a backend reserves characters that a node's name may contain.
   const agent = { ...host, name: encodeURIComponent(host.name) };
+  const valid = (all: Registration[]): Registration[] => usable(() => all);
   // A port is published as text, so it may be given as text.
-  const tasks = { poll: async () => usable(own().map((it) => ({ ...it, port: Number(it?.port) }))).map(taskOf) };
+  const tasks = { poll: async () => valid(own().map((it) => ({ ...it, port: Number(it?.port) }))).map(taskOf) };
   const publisher = new Publisher(agent, kv, tasks, { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs });
   host.spawn("balancer.publisher", () => publisher.run());
   const backendsOf = (service: string): PublishedBackend[] => {

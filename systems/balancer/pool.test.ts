@@ -52,8 +52,11 @@ test("IPv6 backends are listed, and invalid ones affect no others", () =>
     const own = () => [null, ...[{ host: "::1" }, { weight: 0.5 }].map((it) => ({ ...A, service: "web", ...it }))];
     const directory = startDirectory(host, { membership, own });
     expect(() => startDirectory(host, { membership, own })).toThrow("already has a directory");
-    startProxy(host, { port: 80, backends: () => [null, { host: "n1", port: Number.NaN }] });
-    await host.net.connect({ host: "n1", port: 80 }, () => ({ onData() {} }));
+    const lists = [() => [null, { host: "n1", port: Number.NaN }], () => {}, () => Promise.reject(), () => A.no.list];
+    for (const [i, backends] of lists.entries()) {
+      startProxy(host, { port: 80 + i, backends });
+      await host.net.connect({ host: "n1", port: 80 + i }, () => ({ onData() {} }));
+    }
     await host.timers.sleep(1_000_000);
     expect(directory.backendsOf("web")).toMatchObject([{ host: "::1", port: 1, weight: 1 }]);
     expect(membership.kv.read("vip/tcp/web.proxy:1").context.get("n1#1")).toBe(1);

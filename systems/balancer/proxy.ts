@@ -4,15 +4,16 @@
 import type { Address, Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { demandLike, mismatch } from "../kit/demands.ts";
 import { type BackendStatus, Pool, type ProxyBackend, weightOf } from "./pool.ts";
-import { type ProxyOptions, proxyOptions } from "./proxy-options.ts";
+import { PROXY_DEFAULTS, type ProxyOptions, proxyOptions } from "./proxy-options.ts";
 import { Relay, type RelayParts } from "./relay.ts";
 import { usableOnly } from "./usable.ts";
+import { warnOfUnknown } from "../kit/unknown-options.ts";
 
 /** The argument of `startProxy`. */
 export type ProxyParts = {
   /** The port on which clients connect. */
   readonly port: number;
-  /** Called for each attempt to connect. A change does not affect open connections. Invalid entries are logged. */
+  /** Called for each attempt to connect. A change does not affect open connections. Errors in it are logged. */
   readonly backends: () => readonly ProxyBackend[];
   /** Overrides `PROXY_DEFAULTS`. */
   readonly options?: Partial<ProxyOptions>;
@@ -34,19 +35,21 @@ export type TcpProxy = {
  * Forwards each connection on the port to a backend. Throws NetError EADDRINUSE if the port is taken, and RangeError
  * for an invalid option.
  */
-export function startProxy(host: Host, { port, backends, options: overrides = {} }: ProxyParts): TcpProxy {
+export function startProxy(host: Host, { port, backends, options: overrides = {}, ...rest }: ProxyParts): TcpProxy {
   demandLike("proxy", { port, backends }, { port: 0, backends: Function });
   const usable = usableOnly<ProxyBackend>(host, (backend) =>
     Number.isFinite(weightOf(backend)) ? null : mismatch("weight", "a finite number", backend.weight),
   );
   const options = proxyOptions(overrides);
+  warnOfUnknown(host, "startProxy", rest, {});
+  warnOfUnknown(host, "the proxy", options, { defaults: PROXY_DEFAULTS });
   const pool = new Pool(host, options);
   const relays = new Set<Relay>();
   const onEmpty: (() => void)[] = [];
   const parts: RelayParts = {
     host,
     options,
-    lease: (tried) => pool.lease(usable(backends()), tried),
+    lease: (tried) => pool.lease(usable(backends), tried),
     onDone: (relay) => {
       relays.delete(relay);
       if (relays.size === 0) for (const done of onEmpty.splice(0)) done();

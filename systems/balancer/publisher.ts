@@ -43,7 +43,8 @@ export class Publisher {
     try {
       wanted = entriesOf(this.#host.name, await this.#tasks.poll(), () => this.#host.mark("balancer.bad-label"));
     } catch (error) {
-      if (this.#failures === 0) this.#host.log(`The backends of this node could not be listed: ${String(error)}`);
+      if (this.#failures === 0)
+        this.#host.log(`The backends of this node could not be listed: ${String(error)}`, undefined, "warn");
       this.#host.mark("balancer.poll-failed");
       return false;
     }

@@ -1,21 +1,30 @@
 /** Lists of backends come from callbacks, so there is no caller to reject. One bad entry must not affect the others. */
 import type { Address, Host } from "../../sim/host.ts";
-import { isPort, mismatch } from "../kit/demands.ts";
+import { demand, discardPromise, isPort, mismatch } from "../kit/demands.ts";
 
 /** Returns a filter that drops backends with a bad address or another flaw, and logs the flaws when they change. */
 export function usableOnly<T extends Address>(
   host: Host,
   flawOf: (backend: T) => string | null,
-): (all: readonly T[]) => T[] {
+): (list: () => readonly T[]) => T[] {
   let logged = "";
-  return (all) => {
-    const flaws = all.map((it) => {
-      if (typeof it?.host !== "string" || it.host === "") return mismatch("host", "a name or an address", it?.host);
-      return isPort(it.port) ? flawOf(it) : mismatch("port", "an integer from 1 to 65535", it.port);
-    });
-    const text = flaws.filter((flaw) => flaw !== null).join(" ");
-    if (text !== logged && text !== "") host.log(`Invalid backends are left out. ${text}`);
+  const report = (text: string): void => {
+    if (text !== logged && text !== "") host.log(`Invalid backends are left out. ${text}`, undefined, "warn");
     logged = text;
-    return all.filter((_, i) => flaws[i] === null);
+  };
+  return (list) => {
+    try {
+      const all = list();
+      demand(!discardPromise(all) && Array.isArray(all), "backends()", "an array", all);
+      const flaws = all.map((it) => {
+        if (typeof it?.host !== "string" || it.host === "") return mismatch("host", "a name or an address", it?.host);
+        return isPort(it.port) ? flawOf(it) : mismatch("port", "an integer from 1 to 65535", it.port);
+      });
+      report(flaws.filter((flaw) => flaw !== null).join(" "));
+      return all.filter((_, i) => flaws[i] === null);
+    } catch (error) {
+      report(String(error));
+      return [];
+    }
   };
 }

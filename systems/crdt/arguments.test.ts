@@ -13,18 +13,19 @@ const WRITES = [
   [crdt.gSet, (_t, _s, _a, add) => ({ add }), (t, s) => t.values(s)[0]],
   [crdt.dvvSet, (t, s, a, v) => t.put(s, a, new crdt.Clock(), v), (t, s) => t.read(s).value[0]],
   [lww, (t, s, a, v) => t.write(s, a, v), (t, s) => t.read(s)],
-  [mapOf, put, (t, s) => bytes.valuesOf(t.get(s.store, "k"))[0]],
+  [mapOf, put, (t, s) => crdt.mvRegister(t.store.nested.codec).valuesOf(t.get(s.store, "k"))[0]],
   [crdt.merkleRegister, (t, s, _a, v) => t.write(s, v), (t, s) => t.read(s)[0].value],
   [crdt.moveTree, (t, s, child, meta) => t.move(s, "a", { child, parent: "root", meta }), (t, s) => t.metaOf(s, "a")],
   [crdt.fugueList, (t, s, a, v) => t.insert(s, a, 0, [v]), (t, s) => t.read(s)[0]],
   [() => crdt.identifierText, (t, s, a, v) => t.insert(s, a, 0, v), (t, s) => t.read(s)],
   [() => crdt.pnCounter, (_t, s, a, v) => crdt.pnCounterAdd(s, a, v), (_t, s) => crdt.pnCounterValue(s)],
 ];
-const CODECS = [crdt.textCodec, crdt.integerCodec, crdt.numberCodec, crdt.booleanCodec, crdt.bytesCodec];
+const mutable = { ...crdt.jsonValueCodec, isImmutable: false, read: (reader) => JSON.parse(reader.text("JSON")) };
+const CODECS = [mutable, ...Object.values(crdt).filter((it) => it.keyOf)];
 const untidy = () => ["", "5", "\ud800", 80, 1.5, NaN, 1e300, 1n, true, null, undefined, {}, [1], Buffer.of(1)];
 
-test.each(WRITES)("a value or actor is refused, or comes back and shares no buffer (%#)", (make, write, read) => {
-  const scribble = (value) => value instanceof Uint8Array && value.fill(9);
+test.each(WRITES)("a value or actor is refused, or comes back and shares no object (%#)", (make, write, read) => {
+  const scribble = (value) => (value instanceof Uint8Array ? value.fill(9) : Reflect.set(Object(value), 0, 9));
   let storedCount = 0;
   for (const [type, actor] of CODECS.flatMap((codec) => ["a", 5].map((actor) => [make(codec), actor])))
     for (const [i, value] of untidy().entries()) {
@@ -44,6 +45,14 @@ test.each(WRITES)("a value or actor is refused, or comes back and shares no buff
     }
   expect(storedCount).toBeGreaterThan(0);
 });
+
+test.each([
+  ["needs a codec", () => crdt.mvRegister()],
+  ["pass state.seen", () => set.add(set.create(), "a", "x")],
+  ['"0" is not an integer', () => crdt.fugueText.insert(crdt.fugueText.create(), "a", "0", "x")],
+  ["or null", () => crdt.demandFit(set, set.create(), undefined, false)],
+  ["prepare must return", () => crdt.demandFit(set, set.create(), Promise.reject(), false)],
+])("a wrong call is explained: %s", (message, call) => expect(call).toThrow(message));
 
 test("removing what is absent changes nothing", () => {
   const map = crdt.crdtMap(crdt.textCodec, set.store);

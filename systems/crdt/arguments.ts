@@ -35,3 +35,9 @@ export function isBytes(value: unknown): value is Uint8Array {
 export function unshared<T>(value: T): T {
   return isBytes(value) ? (Uint8Array.prototype.slice.call(value) as T) : value;
 }
+
+/** Throws TypeError for anything but a codec. */
+export function codecName(codec: { readonly name: string; readonly keyOf: unknown }): string {
+  if (typeof codec?.keyOf !== "function") throw new TypeError("This type needs a codec, such as textCodec.");
+  return codec.name;
+}

@@ -16,6 +16,7 @@ const DEPTH_MAX = 200;
 export const jsonValueCodec: ValueCodec<JsonValue> = {
   name: "json",
   tag: 6,
+  isImmutable: true,
   keyOf: (value) => canonical(value, []),
   write: (writer, value) => writer.text(canonical(value, [])),
   read: (reader) => {

@@ -5,10 +5,10 @@
  * Keys are strings or numbers, and their order (numbers first, text by UTF-16 units) is the order of every canonical
  * encoding.
  */
-import type { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { compareText } from "../kit/text.ts";
 import { CrdtError, type Violation } from "./violation.ts";
-import { isBytes, refuse } from "./arguments.ts";
+import { isBytes, refuse, unshared } from "./arguments.ts";
 import { bytesOfArray } from "../kit/byte-string.ts";
 
 export type ValueKey = string | number;
@@ -28,6 +28,8 @@ export type ValueCodec<T> = {
   write(writer: ByteWriter, value: T): void;
   /** Decodes what `write` wrote. */
   read(reader: ByteReader): T;
+  /** True if decoded values are never modified, at any depth. Reads of a state then make no copies. */
+  readonly isImmutable?: boolean;
 };
 
 /** Returns the value. Throws CrdtError "out-of-range" if the codec cannot encode it. */
@@ -35,6 +37,25 @@ export function demandValue<T>(codec: ValueCodec<T>, value: T): T {
   // The key of a byte array is as long as the array, and costly to build.
   if (codec !== bytesCodec || !isBytes(value)) codec.keyOf(value);
   return value;
+}
+
+/** A copy for a state, because callers reuse objects. It is what a peer would decode. Throws like `demandValue`. */
+export function copyIn<T>(codec: ValueCodec<T>, value: T): T {
+  demandValue(codec, value);
+  if (typeof value !== "object" || value === null || isBytes(value)) return unshared(value);
+  try {
+    const writer = new ByteWriter();
+    codec.write(writer, value);
+    return codec.read(new ByteReader(writer.finish()));
+  } catch (error) {
+    if (error instanceof CrdtError) throw error;
+    return refuse(value, `a value that the codec ${codec.name} can store (${error})`);
+  }
+}
+
+/** A value of a state for a reader. */
+export function copyOut<T>(codec: ValueCodec<T>, value: T): T {
+  return typeof value !== "object" || codec.isImmutable === true ? value : copyIn(codec, value);
 }
 
 /** Returns null if the codec can encode the value, or else the violation. */

@@ -1,8 +1,7 @@
 /** Checks of the arguments of public functions, for callers that have no type checker. */
 import type { Boot } from "../../sim/host.ts";
 
-/** By disk, so runs share nothing here. */
-const FOLDERS_IN_USE: WeakMap<object, Set<string>> = new WeakMap();
+const CLAIMS = Symbol("claims");
 
 /** The message for a value that is not what a function expects. */
 export function mismatch(what: string, expected: string, found: unknown): string {
@@ -45,14 +44,27 @@ export function copyOfBytes(what: string, bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
+/** True for the result of a callback that is wrongly async. Its rejection is handled, or it would end the process. */
+export function discardPromise(result: unknown): boolean {
+  if (typeof (result as Promise<unknown> | null)?.then !== "function") return false;
+  (result as Promise<unknown>).then(undefined, () => {});
+  return true;
+}
+
+/** The parts of a resource that are in use. The resource itself keeps them, unless it is frozen. */
+export function claimsOn(resource: object): Set<string> {
+  const value: Set<string> = Object.getOwnPropertyDescriptor(resource, CLAIMS)?.value ?? new Set();
+  Reflect.defineProperty(resource, CLAIMS, { value });
+  return value;
+}
+
 /** Reserves the folders for this boot, unless `start` rejects. Two users of one would delete each other's files. */
 export async function withFolders<T>(
   { disk, boot }: { readonly disk: object; readonly boot: Pick<Boot, "incarnation"> },
   folders: readonly string[],
   start: () => Promise<T>,
 ): Promise<T> {
-  const inUse = FOLDERS_IN_USE.get(disk) ?? new Set();
-  FOLDERS_IN_USE.set(disk, inUse);
+  const inUse = claimsOn(disk);
   // Some file systems ignore case, and a program's own host may keep its disk from one boot to the next.
   const claimOf = (folder: string): string => `${boot.incarnation}${folder.toLowerCase()}`;
   for (const folder of folders) {

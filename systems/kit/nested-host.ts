@@ -98,8 +98,8 @@ export function nestHost(parent: Host, options: NestOptions): NestedHost {
       if (onExit === undefined) parent.exit(`${label}: ${reason}`);
       else parent.spawn("nested-exit", () => end().then(() => onExit(reason)));
     },
-    log: (message, details) => {
-      if (life.isAlive) parent.log(`${label}: ${message}`, details);
+    log: (message, details, level) => {
+      if (life.isAlive) parent.log(`${label}: ${message}`, details, level);
     },
     observe: (kind, data) => {
       if (life.isAlive)

@@ -121,6 +121,7 @@ export type Multicast = {
 
 /**
  * What was seen of a key, for compare-and-set: the version vector of its value. Empty for a key that does not exist.
+ * Send `context.entries` to a client as JSON, and restore it with `Clock.of(entries)` of `seedbed/crdt`.
  */
 export type KvContext = Clock;
 

@@ -7,9 +7,10 @@ import { startProbe } from "./gm/probe.ts";
 import { startKv } from "./kv/kv.ts";
 import type { Membership } from "./membership.ts";
 import { startMulticast } from "./multicast/multicast.ts";
-import { checkedOptions, type MembershipOptions } from "./options.ts";
+import { checkedOptions, type MembershipOptions, membershipOptions } from "./options.ts";
 import { startOverlay } from "./overlay/start.ts";
 import { startRoutes } from "./route/routes.ts";
+import { warnOfUnknown } from "../kit/unknown-options.ts";
 
 /**
  * Starts all layers on the datagram ports 7100 to 7105, and resolves when they run. The node then joins the cluster
@@ -18,6 +19,11 @@ import { startRoutes } from "./route/routes.ts";
  */
 export async function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
   const checked = checkedOptions(options);
+  const sample = membershipOptions({ contacts: [] });
+  warnOfUnknown(host, "startMembership", options, { defaults: sample });
+  warnOfUnknown(host, "kv", options.kv, { defaults: sample.kv, names: "pageConfirmUs" });
+  for (const layer of ["overlay", "gm", "probe", "routes", "multicast"] as const)
+    warnOfUnknown(host, layer, options[layer], { defaults: sample[layer] });
   return await withFolders(host, checked.folders, () => orExit(host, () => startLayers(host, checked.options)));
 }
 

@@ -227,5 +227,6 @@ function hashOf(actor: string, time: number): number {
 
 /** The tree and the register hold the winning edit as their value. */
 function editCodec<E extends Edit>(): ValueCodec<E> {
-  return { name: "edit", tag: 0, keyOf: JSON.stringify, write: EDIT.write, read: EDIT.read as ValueCodec<E>["read"] };
+  const read = EDIT.read as ValueCodec<E>["read"];
+  return { name: "edit", tag: 0, isImmutable: true, keyOf: JSON.stringify, write: EDIT.write, read };
 }

@@ -56,7 +56,7 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
   } catch (error) {
     if (error instanceof UntrustedDiskError) {
       host.mark("raft.refused-to-vote");
-      host.log(`Stays out of the cluster: ${error.message}`);
+      host.log(`Stays out of the cluster: ${error.message}`, undefined, "error");
       host.observe("raft.refused", () => ({ host: host.name, reason: error.message }));
       init.onRefused?.(error.message);
       return null;
@@ -580,7 +580,8 @@ export class RaftNode {
     } catch (error) {
       if (!(error instanceof UnstorableStateError)) throw error;
       this.#host.mark("raft.state-unstorable");
-      this.#host.log(`The snapshot is postponed, and the log grows until the state can be stored. ${error.message}`);
+      const message = `The snapshot is postponed, and the log grows until the state can be stored. ${error.message}`;
+      this.#host.log(message, undefined, "warn");
       this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
       return null;
     }

@@ -95,9 +95,15 @@ export const RAFT_DEFAULTS: RaftOptions = {
   transport: "datagrams",
 };
 
+/** The options that `RAFT_DEFAULTS` lacks. */
+export const OPTIONAL_NAMES = `snapshotThresholdBytes snapshotKeepBytes catchUpEntriesMax hasEagerBacklog
+  hasGrowingSnapshotThreshold hasInstantElection firstElectionUs hasCommitNotices`;
+
 const MILLION = 1_000_000;
 /** More than the headers of a message with one entry. */
 const HEADER_BYTES_MAX = 128;
+/** The share of a message that the headers of its entries may take. */
+const HEADERS_SHARE = 0.5;
 
 /** The largest command that fits in one message. A larger one in the log could never be replicated. */
 export function commandBytesMax({ transport }: Pick<RaftOptions, "transport">): number {
@@ -107,7 +113,8 @@ export function commandBytesMax({ transport }: Pick<RaftOptions, "transport">): 
 /** Lowers the limits of batches and chunks to what one message holds. A larger message would never arrive. */
 export function fittedToTransport(options: RaftOptions): RaftOptions {
   const bytesMax = commandBytesMax(options);
-  const batchEntriesMax = Math.min(options.batchEntriesMax, 0xffff, Math.floor(bytesMax / 2 / ENTRY_HEADER_BYTES));
+  const headersMax = Math.floor((bytesMax * HEADERS_SHARE) / ENTRY_HEADER_BYTES);
+  const batchEntriesMax = Math.min(options.batchEntriesMax, 0xffff, headersMax);
   const batchBytesMax = Math.min(options.batchBytesMax, bytesMax - batchEntriesMax * ENTRY_HEADER_BYTES);
   return { ...options, batchEntriesMax, batchBytesMax, chunkBytes: Math.min(options.chunkBytes, bytesMax) };
 }

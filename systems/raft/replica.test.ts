@@ -138,3 +138,12 @@ test.each([
     expect(await startReplica(host, { ...ALONE, ...change }).catch(String)).toContain(message);
   }),
 );
+
+test("results that cannot be copied and reordered members are explained", () =>
+  inProgram(async (host) => {
+    const replica = await startReplica(host, { ...ALONE, apply: () => Symbol() });
+    expect(await replica.submit(1).catch(String)).toContain("was applied");
+    expect(await replica.read(() => Promise.reject()).catch(String)).toContain("synchronous");
+    const moved = await startReplica({ ...host, boot: { incarnation: 2 } }, { ...ALONE, members: ["n2", "n1"] });
+    expect(await moved.submit(1).catch(String)).toMatch(/belongs to node 1.*reordered/);
+  }));

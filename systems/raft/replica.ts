@@ -7,16 +7,17 @@
  */
 import type { Host } from "../../sim/host.ts";
 import { concatenate } from "../kit/bytes.ts";
-import { copyOfBytes, demand, demandLike, isPort, withFolders, withOverrides } from "../kit/demands.ts";
+import { copyOfBytes, demand, demandLike, discardPromise, isPort, withFolders, withOverrides } from "../kit/demands.ts";
 import type { RaftNodeInit } from "./boot.ts";
 import { type RaftNode, startRaftNode } from "./node.ts";
-import { commandBytesMax, fittedToTransport, RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
+import { commandBytesMax, fittedToTransport, OPTIONAL_NAMES, RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
 import { jsonState, type StateCodec, toJson } from "./replica-json.ts";
 import { UnstorableStateError } from "./state-machine.ts";
+import { warnOfUnknown } from "../kit/unknown-options.ts";
 
 /** The options of `startReplica`. */
 export type ReplicaOptions<State, Command, Result> = {
-  /** The host names of all members, in the same order on each. */
+  /** The host names of all members, in the same order on each and at every boot. */
   readonly members: readonly string[];
   /** The port on which the members talk to each other. */
   readonly port: number;
@@ -24,7 +25,7 @@ export type ReplicaOptions<State, Command, Result> = {
   readonly initial: () => State;
   /**
    * Changes the state in place, and returns a result. It must be synchronous and depend on nothing but its arguments:
-   * put times and random values in the command.
+   * put times and random values in the command. Changes that it made before a throw stay, so validate first.
    */
   readonly apply: (state: State, command: Command) => Result;
   /**
@@ -47,10 +48,11 @@ export type ReplicaOptions<State, Command, Result> = {
 export type Replica<State, Command, Result> = {
   /**
    * Applies a command of JSON data at most once, and resolves with a copy of what `apply` returned. Rejects with what
-   * `apply` threw, or with ReplicaError.
+   * `apply` threw, or with ReplicaError. A TypeError reports a command that is not JSON data and was not applied, or a
+   * result that `structuredClone` cannot copy, whose command was applied.
    */
   submit(command: Command): Promise<Result>;
-  /** A linearizable read. Resolves with a copy of what `query` returns; the query must not change the state. */
+  /** A linearizable read. Resolves with a copy of the result. `query` must be synchronous and change nothing. */
   read<T>(query: (state: State) => T): Promise<T>;
   /** The name of the leader, as far as this member knows. */
   leader(): string | null;
@@ -116,6 +118,8 @@ export async function startReplica<State, Command, Result>(
   const { port, apply, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
   const given = withOverrides(REPLICA_DEFAULTS, options.raft);
   demandLike("options", { stateCodec, raft: given }, { stateCodec: jsonState(), raft: REPLICA_DEFAULTS });
+  warnOfUnknown(host, "Raft", options, { names: "members port initial apply stateCodec timeoutUs folder raft" });
+  warnOfUnknown(host, "options.raft", given, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
   const raft = fittedToTransport(given);
   const { cluster, transport } = raft;
   demand(cluster <= 0xffff_ffff, "raft.cluster", "an integer below 2^32", cluster);
@@ -138,6 +142,7 @@ export async function startReplica<State, Command, Result>(
   const calls = new Map<number, Call>();
   let nextNumber = (host.boot.incarnation % BOOTS_MAX) * CALLS_PER_BOOT;
   let isTicking = false;
+  let refusal = "Its disk has failed.";
 
   /** Raft calls from synchronous handlers, so the promise is settled in an event of its own. */
   const finish = (number: number, outcome: () => unknown): void => {
@@ -145,7 +150,7 @@ export async function startReplica<State, Command, Result>(
     if (call === undefined) return;
     calls.delete(number);
     try {
-      const value = structuredClone(outcome()) as never;
+      const value = copyOfResult(outcome(), call) as never;
       host.timers.after(0, () => call.resolve(value));
     } catch (error) {
       host.timers.after(0, () => call.reject(error));
@@ -165,6 +170,7 @@ export async function startReplica<State, Command, Result>(
     members: members.map((name, i) => ({ id: i + 1, address: { host: name, port } })),
     options: raft,
     directory: folder,
+    onRefused: (reason) => (refusal = `${reason} If you reordered the members, undo that and keep the disk.`),
     stateMachine: {
       apply: ({ data }) => {
         const { from, number, command } = JSON.parse(decoder.decode(data));
@@ -238,7 +244,7 @@ export async function startReplica<State, Command, Result>(
       // The refusal takes an event, so that a caller who retries in a loop does not block the host.
       const refuse = (code: ReplicaErrorCode, message: string): void =>
         void host.timers.after(raft.heartbeatUs, () => reject(new ReplicaError(code, message)));
-      if (node === null) return refuse("unavailable", "This member's disk is empty or damaged.");
+      if (node === null) return refuse("unavailable", `This member stays out of the cluster. ${refusal}`);
       if (calls.size >= CALLS_MAX) return refuse("unavailable", `${CALLS_MAX} calls are waiting at this member.`);
       const number = nextNumber++;
       const data = dataOf(number);
@@ -260,4 +266,14 @@ export async function startReplica<State, Command, Result>(
       ),
     leader: () => members[(node?.leader ?? 0) - 1] ?? null,
   };
+}
+
+function copyOfResult(result: unknown, { query }: Call): unknown {
+  try {
+    return structuredClone(result);
+  } catch (cause) {
+    const what = query === null ? "The command was applied, but its result" : "The result of the query";
+    const why = discardPromise(result) ? "the function must be synchronous." : (cause as Error).message;
+    throw new TypeError(`${what} cannot be copied: ${why}`, { cause });
+  }
 }

@@ -9,7 +9,7 @@
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { type Actor, Clock, type Dot, SCANNED_MAX } from "./clock.ts";
-import { demandActor } from "../arguments.ts";
+import { demandActor, refuse } from "../arguments.ts";
 
 /** A causal context: a set of dots that may have gaps, stored as intervals per actor. */
 export class DotContext {
@@ -254,4 +254,9 @@ function firstEndingAt(ranges: readonly number[], counter: number): number {
     else high = middle;
   }
   return low * 2;
+}
+
+/** `seen.next` for mutators, whose callers easily pass the whole state. Throws CrdtError "out-of-range". */
+export function nextDot(seen: DotContext, actor: Actor): Dot {
+  return typeof seen?.next === "function" ? seen.next(actor) : refuse(seen, "a context: pass state.seen");
 }

@@ -135,3 +135,13 @@ test("a bundle for browsers runs without Node's globals", () => {
     c.CrdtDocument.load(t, d.save().buffer).read().a`;
   expect(runInNewContext(text + use, { crypto, btoa, TextEncoder, TextDecoder })).toBe("é");
 });
+
+test("a save loads after the clock went back, but a peer's timestamps are still checked", () => {
+  const at = (us: number) => crdtRecord({ w: crdt.lwwRegister({ codec: textCodec, nowUs: () => us, aheadUsMax: 9 }) });
+  const early = new CrdtDocument(at(100));
+  early.fields.w.set("a");
+  const loaded = CrdtDocument.load(at(0), early.save());
+  early.fields.w.set("b");
+  expect(() => loaded.receive(early.save())).toThrow("clock-abuse");
+  expect(loaded.read()).toEqual({ w: "a" });
+});

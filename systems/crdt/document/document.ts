@@ -5,10 +5,10 @@
  * of the state first, and reaches the committed state only when its whole update has succeeded.
  */
 import { type Actor, Clock } from "../causal/clock.ts";
-import { applyValidated, copyState, decodeOp, demandFit, encodeOp, equalStates, mergeValidated } from "../crdt.ts";
+import { applyValidated, copyState, decodeOp, demandFit, encodeOp, equalStates } from "../crdt.ts";
 import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
 import type { RecordFields, RecordOp, RecordState, RecordType } from "../types/record.ts";
-import { assertWhole } from "../violation.ts";
+import { assertWhole, CrdtError } from "../violation.ts";
 import { type Editors, editorsOf, type ReadOf, readOf } from "./editors.ts";
 import type { Change, Encoded, Snapshot } from "./format.ts";
 import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
@@ -40,6 +40,7 @@ export class CrdtDocument<F extends RecordFields> {
   readonly #log: Encoded[] = [];
   readonly #logBytesMax: number;
   #logBytes = 0;
+  #isLoading = false;
   readonly #waiting: HoldBack<Change> = new HoldBack(WAITING_COUNT_MAX);
   readonly #listeners: Set<(event: DocumentEvent) => void> = new Set();
   readonly #events: DocumentEvent[] = [];
@@ -60,14 +61,19 @@ export class CrdtDocument<F extends RecordFields> {
     this.fields = editorsOf(type.fields, { actor: this.#actor, get: <S>() => this.#draft as S, emit }) as Editors<F>;
   }
 
-  /** Creates a document from the result of `save`. Throws like `receive`. */
+  /**
+   * Creates a document from the result of `save`. Throws like `receive`, but trusts the save's timestamps, since the
+   * clock may have gone back. To add a field, load with the old record and write the values into a new document.
+   */
   static load<F extends RecordFields>(
     type: RecordType<F>,
     saved: Uint8Array | ArrayBuffer,
     options?: DocumentOptions,
   ): CrdtDocument<F> {
     const document = new CrdtDocument(type, options);
+    document.#isLoading = true;
     if (!document.receive(saved)) throw new TypeError("These changes need earlier ones. Load the result of save().");
+    document.#isLoading = false;
     return document;
   }
 
@@ -203,7 +209,9 @@ export class CrdtDocument<F extends RecordFields> {
   #merge(theirs: Snapshot, log: readonly Encoded[]): string[] | null {
     const { state, version, heads } = this.#committed;
     if (version.covers(theirs.version)) return null;
-    mergeValidated(this.#type, this.#draft, theirs.state);
+    const found = this.#type.validateMerge(this.#draft, theirs.state);
+    if (found !== null && !(this.#isLoading && found.code === "clock-abuse")) throw new CrdtError(found);
+    this.#type.merge(this.#draft, theirs.state);
     const fields = this.#listeners.size === 0 ? [] : Object.keys(state);
     const changed = fields.filter((at) => !equalStates(this.#type.fields[at]!, state[at], this.#draft[at]));
     this.#type.merge(state, theirs.state);

@@ -81,7 +81,7 @@ function editorOf(type: CrdtType<unknown, unknown>, place: Place): object {
   if (tag === TYPE_TAG.gCounter) return counterEditor(place, (n) => gCounterIncrement(get(), actor, n), gCounterValue);
   if (tag === TYPE_TAG.lwwRegister) {
     const { write, read } = type as LwwRegisterType<unknown>;
-    return { set: (value: unknown) => emit(write(get(), actor, value)), read: () => detach(read(get())) };
+    return { set: (value: unknown) => emit(write(get(), actor, value)), read: () => read(get()) };
   }
   if (!("store" in type)) throw new TypeError(`A document cannot hold the type ${type.name}. Use a replica for it.`);
   const editorAt = storeEditor(type.store as DotStore<unknown, unknown>, () => get<Causal<unknown>>().seen);
@@ -110,7 +110,7 @@ function listEditor(type: AnyList, { actor, get, emit }: Place): ListEditor<stri
       const op = type.delete(get(), { position, count });
       if (count > 0) emit(op);
     },
-    read: () => (isText ? type.read(get()) : Array.from(type.read(get()), detach)),
+    read: () => type.read(get()),
   };
 }
 
@@ -144,19 +144,14 @@ function storeEditor(store: DotStore<unknown, unknown>, seen: () => DotContext):
       add: (value) => emit(set.add(seen(), actor, value)),
       delete: (value) => (set.has(get(), value) ? emit(set.remove(get(), value)) : undefined),
       has: (value) => set.has(get(), value),
-      read: () => set.values(get()).map(detach),
+      read: () => set.values(get()),
     });
   }
   const flag = [enableWinsFlag, disableWinsFlag].find(({ signature }) => signature[0] === tag);
   const { valuesOf } = mvRegister(codec);
   return ({ actor, get, emit }: Place) => ({
     set: (value: unknown) => emit(putOver(get<MvStore<unknown>>(), seen(), actor, value)),
-    read: () => flag?.isEnabled(get()) ?? detach(valuesOf(get()).at(-1)),
-    readAll: () => valuesOf(get()).map(detach),
+    read: () => flag?.isEnabled(get()) ?? valuesOf(get()).at(-1),
+    readAll: () => valuesOf(get()),
   });
-}
-
-/** Bytes are the only built-in values that a reader could modify. */
-function detach(value: unknown): unknown {
-  return value instanceof Uint8Array ? value.slice() : value;
 }

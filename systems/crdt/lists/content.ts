@@ -1,12 +1,14 @@
 /** What a list is a list of: any values (arrays), or the UTF-16 units of a text (strings). */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { demandValue, textCodec, type ValueCodec } from "../value-codec.ts";
-import { refuse } from "../arguments.ts";
+import { codecName, refuse } from "../arguments.ts";
 
 export type ContentKind<C> = {
   readonly name: string;
   readonly tag: number;
   readonly empty: C;
+  /** That of the elements. A text has none. */
+  readonly codec?: ValueCodec<unknown>;
   lengthOf(content: C): number;
   /** A copy that the caller owns. */
   slice(content: C, start: number, end: number): C;
@@ -65,7 +67,8 @@ export const textContent: ContentKind<string> = {
 
 export function valuesContent<T>(codec: ValueCodec<T>): ContentKind<T[]> {
   return {
-    name: codec.name,
+    codec,
+    name: codecName(codec),
     tag: codec.tag,
     empty: [],
     lengthOf: (content) => content.length,

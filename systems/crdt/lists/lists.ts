@@ -16,9 +16,9 @@ import { readOriginOp, writeOriginOp } from "./list-op-encoding.ts";
 import { readOriginList, writeOriginList } from "./origin-encoding.ts";
 import { OriginList } from "./origin-list.ts";
 import type { ListInsert, OriginOp, OriginRule } from "./origin-run.ts";
-import type { ValueCodec } from "../value-codec.ts";
+import { copyIn, copyOut, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
-import { demandActor, unshared } from "../arguments.ts";
+import { demandActor, refuse } from "../arguments.ts";
 
 /** A list type. `I` is the type of its inserts, and `O` the type of all its operations. */
 export type ListType<S, O, C, I extends O = O> = CrdtType<S, O> & {
@@ -69,13 +69,13 @@ function originList<C>(rule: OriginRule, kind: ContentKind<C>): OriginListType<C
     readOp: (reader) => readOriginOp(reader, rule, kind),
     insert: (state, actor, position, content) => {
       checkInsert(kind, position, state.length, content);
-      return state.prepareInsert(demandActor(actor), position, copyOf(content));
+      return state.prepareInsert(demandActor(actor), position, copyOf(state.kind, content, copyIn));
     },
     delete: (state, { position, count }) => {
       checkRange(position, count, state.length);
       return { kind: "delete", ranges: state.rangesAt(position, count) };
     },
-    read: (state) => copyOf(state.read()),
+    read: (state) => copyOf(kind, state.read(), copyOut),
     lengthOf: (state) => state.length,
   };
 }
@@ -110,13 +110,13 @@ function identifiers<C>(kind: ContentKind<C>): IdentifierListType<C> {
     readOp: (reader) => readIdentifierOp(reader, kind),
     insert: (state, actor, position, content) => {
       checkInsert(kind, position, state.length, content);
-      return state.prepareInsert(demandActor(actor), position, copyOf(content));
+      return state.prepareInsert(demandActor(actor), position, copyOf(state.kind, content, copyIn));
     },
     delete: (state, { position, count }) => {
       checkRange(position, count, state.length);
       return { kind: "delete", ranges: state.rangesAt(position, count) };
     },
-    read: (state) => copyOf(state.read()),
+    read: (state) => copyOf(kind, state.read(), copyOut),
     lengthOf: (state) => state.length,
   };
 }
@@ -137,7 +137,7 @@ export function growList<T>(codec: ValueCodec<T>): GrowListType<T> {
     },
     insert: (state, actor, position, content) => {
       checkInsert(state.kind, position, state.length, content);
-      return state.prepareInsert(demandActor(actor), position, copyOf(content));
+      return state.prepareInsert(demandActor(actor), position, copyOf(state.kind, content, copyIn));
     },
     readOp: (reader) => {
       const op = list.readOp(reader);
@@ -153,20 +153,15 @@ function checkInsert<C>(kind: ContentKind<C>, position: number, length: number, 
     throw new CrdtError(violation("out-of-range", "an insert needs at least one element."));
 }
 
-function copyOf<C>(content: C): C {
-  return Array.isArray(content) ? (content.map(unshared) as C) : content;
+function copyOf<C>({ codec }: ContentKind<C>, content: C, copy: typeof copyIn): C {
+  return codec === undefined ? content : ((content as unknown[]).map((value) => copy(codec, value)) as C);
 }
 
 /** Throws CrdtError "out-of-range" unless the range lies in a list of this length. */
 export function checkRange(position: number, count: number, length: number): void {
-  if (
-    Number.isInteger(position) &&
-    Number.isInteger(count) &&
-    position >= 0 &&
-    count >= 0 &&
-    position + count <= length
-  )
-    return;
+  if (!Number.isInteger(position)) refuse(position, "an integer, as a position must be");
+  if (!Number.isInteger(count)) refuse(count, "an integer, as a count must be");
+  if (position >= 0 && count >= 0 && position + count <= length) return;
   throw new CrdtError(
     violation("out-of-range", `cannot select ${count} elements at position ${position} in a list of length ${length}.`),
   );

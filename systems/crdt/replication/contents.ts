@@ -126,11 +126,13 @@ export class Contents<S, O> {
       else mergeValidated(type, state, decodeState(type, record.bytes));
     } catch (error) {
       if (!(error instanceof CrdtError || error instanceof DecodeError)) throw error;
-      if (this.#mode === "deltas" && error instanceof CrdtError && error.code === "insufficient-rights") {
+      const isEarly = this.#mode === "deltas" && error instanceof CrdtError && error.code === "insufficient-rights";
+      if (isEarly) {
         // Not a lie: what gave the rights has not arrived here. The state of somebody who has both will bring it.
         this.#host.mark("crdt.early-delta");
       } else this.#refusedCount += 1;
-      this.#host.log(`refused an update: ${error.message}`, () => ({ peer, kind: record.kind }));
+      const level = isEarly ? "info" : "warn";
+      this.#host.log(`refused an update: ${error.message}`, () => ({ peer, kind: record.kind }), level);
       return false;
     }
     this.add(record);

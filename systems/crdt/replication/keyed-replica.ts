@@ -35,8 +35,9 @@ import { actorOf, observeReplica, observeUpdate, type ReplicaRecord, type Update
 import { Peers, repeatRounds } from "./peers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
-import { type BaseOptions, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
+import { BASE_NAMES, type BaseOptions, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 import { refuse } from "../arguments.ts";
+import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 export type KeyedReplicaOptions<S, O> = BaseOptions<S, O>;
 
@@ -85,6 +86,7 @@ export class KeyedReplica<S, O> {
     options: RequiredOptions<S, O> & Partial<KeyedReplicaOptions<S, O>>,
   ): Promise<KeyedReplica<S, O>> {
     const host = given as Host;
+    warnOfUnknown(host, "KeyedReplica", options, { names: BASE_NAMES });
     limitOf("roundBytesMax", options.roundBytesMax ?? ROUND_BYTES_MIN, ROUND_BYTES_MIN);
     return await startWith(host, options, async (all) => {
       const replica = new KeyedReplica(host, all, await ObjectStore.open(host, all));
@@ -307,7 +309,7 @@ export class KeyedReplica<S, O> {
     } catch (error) {
       if (!(error instanceof CrdtError || error instanceof DecodeError)) throw error;
       this.#refusedCount += 1;
-      this.#host.log(`refused an object: ${error.message}`, () => ({ peer, key }));
+      this.#host.log(`refused an object: ${error.message}`, () => ({ peer, key }), "warn");
       return false;
     }
   }

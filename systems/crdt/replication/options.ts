@@ -26,6 +26,8 @@ export type BaseOptions<S, O> = {
   readonly describe?: (op: O) => PlainData;
 };
 
+export const BASE_NAMES = "type peers port folder roundUs roundBytesMax journalBytesMax describe";
+
 /** The options that have no default. */
 export type RequiredOptions<S, O> = Pick<BaseOptions<S, O>, "type" | "peers" | "port">;
 

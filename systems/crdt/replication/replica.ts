@@ -27,7 +27,8 @@ import { Peers, repeatRounds } from "./peers.ts";
 import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { Inbox, Outbox } from "./transfer.ts";
-import { integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
+import { BASE_NAMES, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
+import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 /** The options that `Replica` and `OpReplica` share. */
 export type CommonOptions<S, O> = ContentsOptions<S, O>;
@@ -87,6 +88,7 @@ export class Replica<S, O> {
     host: ReplicaHost,
     options: RequiredOptions<S, O> & Partial<ReplicaOptions<S, O>>,
   ): Promise<Replica<S, O>> {
+    warnOfUnknown(host, "Replica", options, { names: `${BASE_NAMES} trimming deltaCountMax` });
     const countMax = limitOf("deltaCountMax", options.deltaCountMax ?? 1_000);
     return await Replica.startIn(host, options, {
       name: "deltas",

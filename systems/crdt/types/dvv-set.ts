@@ -12,10 +12,10 @@ import { compareText } from "../../kit/text.ts";
 import { type Actor, Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { type ReadContext, WHOLE } from "../causal/read-context.ts";
-import { demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
+import { copyIn, copyOut, validateValue, type ValueCodec } from "../value-codec.ts";
 import { type Violation, violation } from "../violation.ts";
 import { missingBefore } from "../causal/version-vector.ts";
-import { demandActor, unshared } from "../arguments.ts";
+import { codecName, demandActor } from "../arguments.ts";
 
 /** Invariant: live.length <= count; live[i] was written with counter count - i. */
 type Column<T> = { count: number; live: T[] };
@@ -33,7 +33,7 @@ export type DvvSetType<T> = CrdtType<DvvSet<T>, DvvSetOp<T>> & {
 /** A dotted version vector set: concurrent writes are kept until a write has read them. */
 export function dvvSet<T>(codec: ValueCodec<T>): DvvSetType<T> {
   return {
-    name: `dvv-set(${codec.name})`,
+    name: `dvv-set(${codecName(codec)})`,
     signature: [TYPE_TAG.dvvSet, codec.tag],
     create: () => new Map(),
     validateMerge: (state, other) => validateMerge(codec, state, other),
@@ -66,14 +66,13 @@ export function dvvSet<T>(codec: ValueCodec<T>): DvvSetType<T> {
       return { dot, context, value: codec.read(reader) };
     },
     put: (state, actor, context, value) => {
-      demandValue(codec, value);
       const count = Math.max(state.get(demandActor(actor))?.count ?? 0, context.get(actor));
-      return { dot: { actor, counter: count + 1 }, context: context.copy(), value: unshared(value) };
+      return { dot: { actor, counter: count + 1 }, context: context.copy(), value: copyIn(codec, value) };
     },
     read: (state) => {
       const seen = new Clock();
       for (const [actor, column] of state) seen.raise(actor, column.count);
-      const values = sorted(state).flatMap(([, column]) => column.live.map(unshared));
+      const values = sorted(state).flatMap(([, column]) => column.live.map((value) => copyOut(codec, value)));
       return { value: values, removes: seen, seen, subject: WHOLE };
     },
   };

@@ -1,7 +1,7 @@
 /** Registers that keep the largest, or the smallest, value ever written, in the order of the codec's keys. */
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import { compareKeys, type ValueCodec, validateValue } from "../value-codec.ts";
-import { unshared } from "../arguments.ts";
+import { compareKeys, copyIn, validateValue, type ValueCodec } from "../value-codec.ts";
+import { codecName } from "../arguments.ts";
 
 /** `value` is undefined until the first write. */
 export type ExtremumRegister<T> = { value: T | undefined };
@@ -10,12 +10,12 @@ export type ExtremumRegisterType<T> = CrdtType<ExtremumRegister<T>, ExtremumOp<T
 
 /** A register that keeps the largest value written. */
 export function maxRegister<T>(codec: ValueCodec<T>): ExtremumRegisterType<T> {
-  return extremumRegister(codec, `max-register(${codec.name})`, TYPE_TAG.maxRegister, 1);
+  return extremumRegister(codec, `max-register(${codecName(codec)})`, TYPE_TAG.maxRegister, 1);
 }
 
 /** A register that keeps the smallest value written. */
 export function minRegister<T>(codec: ValueCodec<T>): ExtremumRegisterType<T> {
-  return extremumRegister(codec, `min-register(${codec.name})`, TYPE_TAG.minRegister, -1);
+  return extremumRegister(codec, `min-register(${codecName(codec)})`, TYPE_TAG.minRegister, -1);
 }
 
 function extremumRegister<T>(codec: ValueCodec<T>, name: string, tag: number, sign: 1 | -1): ExtremumRegisterType<T> {
@@ -31,8 +31,8 @@ function extremumRegister<T>(codec: ValueCodec<T>, name: string, tag: number, si
     validateMerge: () => null,
     merge: (state, other) => take(state, other.value),
     validateOp: (_state, op) => validateValue(codec, op.value),
-    apply: (state, op) => take(state, unshared(op.value)),
-    deltaOf: (_state, op) => ({ value: unshared(op.value) }),
+    apply: (state, op) => take(state, op.value && copyIn(codec, op.value)),
+    deltaOf: (_state, op) => ({ value: op.value && copyIn(codec, op.value) }),
     writeState: (writer, state) => {
       writer.byte(state.value === undefined ? 0 : 1);
       if (state.value !== undefined) codec.write(writer, state.value);

@@ -11,9 +11,9 @@ import { ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Actor } from "../causal/clock.ts";
 import { type CrdtType, equalBytes, TYPE_TAG } from "../crdt.ts";
-import { demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
+import { copyIn, copyOut, validateValue, type ValueCodec } from "../value-codec.ts";
 import { assertWhole, CrdtError, type Violation, violation } from "../violation.ts";
-import { demandActor, unshared, validateCount } from "../arguments.ts";
+import { codecName, demandActor, validateCount } from "../arguments.ts";
 
 export type LwwOp<T> = { readonly timeUs: number; readonly actor: Actor; readonly value: T };
 /** `current` is null until the first write. */
@@ -47,7 +47,7 @@ export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
     if (op !== null && (state.current === null || compareWrites(codec, op, state.current) > 0)) state.current = op;
   };
   return {
-    name: `lww-register(${codec.name})`,
+    name: `lww-register(${codecName(codec)})`,
     signature: [TYPE_TAG.lwwRegister, codec.tag],
     create: () => ({ current: null }),
     validateMerge: (state, other) => (other.current === null ? null : validate(options, state, other.current)),
@@ -74,16 +74,16 @@ export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
       value: codec.read(reader),
     }),
     write: (state, actor, value) => {
-      demandValue(codec, value);
       const nowUs = Math.floor(options.nowUs());
       const timeUs = Math.max(nowUs, (state.current?.timeUs ?? -1) + 1);
       assertWhole(timeUs, 0, "the time of the write");
-      if (timeUs <= nowUs + options.aheadUsMax) return { timeUs, actor: demandActor(actor), value: unshared(value) };
+      if (timeUs <= nowUs + options.aheadUsMax)
+        return { timeUs, actor: demandActor(actor), value: copyIn(codec, value) };
       throw new CrdtError(
         violation("clock-abuse", `a write at ${timeUs} us would be ${timeUs - nowUs} us ahead of the local clock.`),
       );
     },
-    read: (state) => unshared(state.current?.value),
+    read: (state) => copyOut<T | undefined>(codec, state.current?.value),
   };
 }
 

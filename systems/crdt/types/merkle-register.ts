@@ -11,9 +11,9 @@ import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { fromHex, sha256, toHex } from "./sha256.ts";
-import { demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
+import { copyIn, copyOut, validateValue, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, type Violation, violation } from "../violation.ts";
-import { unshared } from "../arguments.ts";
+import { codecName } from "../arguments.ts";
 
 /** A SHA-256 as 64 lower-case hex digits. */
 export type Hash = string;
@@ -60,7 +60,7 @@ export function merkleRegister<T>(codec: ValueCodec<T>): MerkleRegisterType<T> {
   });
   const apply = (state: MerkleRegister<T>, op: MerkleOp<T>): void => insert(state, hashOf(op), op);
   return {
-    name: `merkle-register(${codec.name})`,
+    name: `merkle-register(${codecName(codec)})`,
     signature: [TYPE_TAG.merkleRegister, codec.tag],
     create,
     validateMerge: () => null,
@@ -81,14 +81,13 @@ export function merkleRegister<T>(codec: ValueCodec<T>): MerkleRegisterType<T> {
     readOp: (reader) => readOrphan(codec, reader),
     hashOf,
     write: (state, value, children) => {
-      demandValue(codec, value);
-      const op = { children: [...new Set(children ?? state.heads)].sort(compareText), value: unshared(value) };
+      const op = { children: [...new Set(children ?? state.heads)].sort(compareText), value: copyIn(codec, value) };
       const found = validateShape(op) ?? validateChildren(state, op);
       if (found !== null) throw new CrdtError(violation("unknown-member", found.message));
       return op;
     },
     read: (state) =>
-      [...state.heads].sort(compareText).map((hash) => ({ hash, value: unshared(state.nodes.get(hash)!.value) })),
+      [...state.heads].sort(compareText).map((hash) => ({ hash, value: copyOut(codec, state.nodes.get(hash)!.value) })),
   };
 }
 

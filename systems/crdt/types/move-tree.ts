@@ -17,9 +17,9 @@ import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Actor } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import { demandValue, textCodec, validateValue, type ValueCodec } from "../value-codec.ts";
+import { copyIn, copyOut, textCodec, validateValue, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, type Violation, violation } from "../violation.ts";
-import { unshared, validateCount } from "../arguments.ts";
+import { codecName, validateCount } from "../arguments.ts";
 
 export type NodeId = string;
 /** The root of every tree. It cannot be moved. */
@@ -73,14 +73,14 @@ export type MoveTreeType<M> = CrdtType<MoveTree<M>, MoveOp<M>> & {
 export function moveTree<M>(codec: ValueCodec<M>): MoveTreeType<M> {
   const create = (): MoveTree<M> => ({ log: [], trimmedAt: 0, places: new Map(), children: new Map() });
   const prepare: MoveTreeType<M>["move"] = (state, actor, { child, parent, meta }) => {
-    const op = { time: timeOf(state) + 1, actor, child, parent, meta: unshared(demandValue(codec, meta)) };
+    const op = { time: timeOf(state) + 1, actor, child, parent, meta: copyIn(codec, meta) };
     const found = validateShape(op);
     if (found !== null) throw new CrdtError(found);
     if (!isBelow(state, parent, child)) return op;
     throw new CrdtError(violation("inconsistent", `"${child}" cannot move below itself to "${parent}".`));
   };
   return {
-    name: `move-tree(${codec.name})`,
+    name: `move-tree(${codecName(codec)})`,
     signature: [TYPE_TAG.moveTree, codec.tag],
     create,
     validateMerge: (state, other) => findConflict(codec, state, opsOf(other)) ?? compareBases(codec, state, other),
@@ -130,7 +130,7 @@ export function moveTree<M>(codec: ValueCodec<M>): MoveTreeType<M> {
       throw new CrdtError(violation("unknown-member", `"${child}" is not in the tree.`));
     },
     parentOf: (state, node) => state.places.get(node)?.parent,
-    metaOf: (state, node) => unshared(state.places.get(node)?.meta),
+    metaOf: (state, node) => copyOut<M | undefined>(codec, state.places.get(node)?.meta),
     childrenOf: (state, node) => [...(state.children.get(node) ?? [])].sort(compareText),
     isPresent,
     trimming: {

@@ -10,8 +10,9 @@ import { compareText } from "../../kit/text.ts";
 import { Clock, type Dot, readDot, truncate, writeDot } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import { type DotStore, defer, readDeferred, settleClock, unsettled } from "../causal/dot-store.ts";
-import { demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
+import { copyIn, demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
 import { type Violation, violation } from "../violation.ts";
+import { isBytes } from "../arguments.ts";
 
 export type MvEntry<T> = { readonly dot: Dot; readonly value: T };
 /** Invariant: sorted by dot (actor, then counter); no entry is covered by `deferred`. */
@@ -35,13 +36,12 @@ export function mvStore<T>(
     reset,
     dotOf: (op) => op.dot,
     apply: (store, seen, op) => {
-      // `putOver` has no codec to check its value with.
-      demandValue(codec, op.value);
+      const value = keptBy(codec, op.value);
       reset(store, op.supersedes);
       defer(store.deferred, op.supersedes, seen);
-      if (!seen.has(op.dot.actor, op.dot.counter)) insert(store, { dot: op.dot, value: op.value });
+      if (!seen.has(op.dot.actor, op.dot.counter)) insert(store, { dot: op.dot, value });
     },
-    deltaOf: (op) => ({ entries: [{ dot: op.dot, value: op.value }], deferred: op.supersedes.copy() }),
+    deltaOf: (op) => ({ entries: [{ dot: op.dot, value: keptBy(codec, op.value) }], deferred: op.supersedes.copy() }),
     forEachLive: (store, visit) => {
       for (const { dot } of store.entries) visit(dot.actor, dot.counter);
     },
@@ -204,4 +204,9 @@ function slotOf(entries: readonly MvEntry<unknown>[], dot: Dot): number {
 
 function compareDots(a: Dot, b: Dot): number {
   return compareText(a.actor, b.actor) || a.counter - b.counter;
+}
+
+/** Checks a value and copies an object. `putOver` has no codec for that, and copies only bytes. */
+export function keptBy<T>(codec: ValueCodec<T>, value: T): T {
+  return isBytes(value) ? demandValue(codec, value) : copyIn(codec, value);
 }

@@ -18,7 +18,7 @@ import {
   settleRemoves,
   writeRemoves,
 } from "../causal/deferred-removes.ts";
-import { DotContext } from "../causal/dot-context.ts";
+import { DotContext, nextDot } from "../causal/dot-context.ts";
 import {
   causal,
   type Causal,
@@ -30,8 +30,8 @@ import {
   validateRemove,
 } from "../causal/dot-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
-import { compareKeys, demandValue, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
-import { unshared } from "../arguments.ts";
+import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
+import { codecName } from "../arguments.ts";
 
 /** `updates`: the newest live update of each actor. Empty only while the value holds nothing but deferred removes. */
 type MapEntry<K, T> = { readonly key: K; readonly updates: Clock; readonly value: T };
@@ -77,7 +77,7 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
   };
   const keys = (map: MapStore<K, T>): K[] => {
     const live = [...map.entries].filter(([, entry]) => !entry.updates.isEmpty);
-    return live.sort((a, b) => compareKeys(a[0], b[0])).map(([, entry]) => unshared(entry.key));
+    return live.sort((a, b) => compareKeys(a[0], b[0])).map(([, entry]) => copyOut(codec, entry.key));
   };
   return {
     ...causal(store),
@@ -87,17 +87,17 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
       const op = prepare(value);
       return op === null
         ? { kind: "remove", clock: new Clock(), keys: [] }
-        : { kind: "update", key: unshared(key), op };
+        : { kind: "update", key: copyIn(codec, key), op };
     },
-    touch: (seen, actor, key) => ({ kind: "touch", key: unshared(demandValue(codec, key)), dot: seen.next(actor) }),
+    touch: (seen, actor, key) => ({ kind: "touch", key: copyIn(codec, key), dot: nextDot(seen, actor) }),
     remove: (map, key) => {
       const entry = present(map, key);
-      return entry === undefined ? null : { kind: "remove", clock: entry.updates.copy(), keys: [unshared(key)] };
+      return entry === undefined ? null : { kind: "remove", clock: entry.updates.copy(), keys: [copyIn(codec, key)] };
     },
     removeAfter: (context, key) => ({
       kind: "remove",
       clock: deriveRemove(context, codec.keyOf(key)),
-      keys: [unshared(key)],
+      keys: [copyIn(codec, key)],
     }),
     get: (map, key) => present(map, key)?.value,
     keys,
@@ -121,7 +121,7 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
   return {
     codec,
     nested,
-    name: `map(${codec.name}, ${nested.name})`,
+    name: `map(${codecName(codec)}, ${nested.name})`,
     signature: [TYPE_TAG.map, codec.tag, ...nested.signature],
     create: () => ({ entries: new Map(), deferred: new Map() }),
     isEmpty: (store, seen) => {

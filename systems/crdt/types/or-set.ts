@@ -17,7 +17,7 @@ import {
   settleRemoves,
   writeRemoves,
 } from "../causal/deferred-removes.ts";
-import type { DotContext } from "../causal/dot-context.ts";
+import { type DotContext, nextDot } from "../causal/dot-context.ts";
 import {
   causal,
   type Causal,
@@ -29,8 +29,8 @@ import {
   validateRemove,
 } from "../causal/dot-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
-import { compareKeys, demandValue, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
-import { unshared } from "../arguments.ts";
+import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
+import { codecName } from "../arguments.ts";
 
 /** Invariant: `adds` holds the newest live add of each actor, and is never empty. */
 type OrSetEntry<T> = { readonly value: T; readonly adds: Clock };
@@ -65,19 +65,19 @@ const OWNERS = new OwnerCache<OrSetEntry<unknown>>((entry) => entry.adds);
 /** An observed-remove set: an add wins over a concurrent remove. */
 export function orSet<T>(codec: ValueCodec<T>): OrSetType<T> {
   const store = orSetStore(codec);
-  const values = (set: OrSetStore<T>): T[] => sorted(set).map(([, entry]) => unshared(entry.value));
+  const values = (set: OrSetStore<T>): T[] => sorted(set).map(([, entry]) => copyOut(codec, entry.value));
   return {
     ...causal(store),
     store,
-    add: (seen, actor, value) => ({ kind: "add", dot: seen.next(actor), value: unshared(demandValue(codec, value)) }),
+    add: (seen, actor, value) => ({ kind: "add", dot: nextDot(seen, actor), value: copyIn(codec, value) }),
     remove: (set, value) => {
       const entry = set.entries.get(codec.keyOf(value));
-      return entry === undefined ? null : { kind: "remove", clock: entry.adds.copy(), values: [unshared(value)] };
+      return entry === undefined ? null : { kind: "remove", clock: entry.adds.copy(), values: [copyIn(codec, value)] };
     },
     removeAfter: (context, value) => ({
       kind: "remove",
       clock: deriveRemove(context, codec.keyOf(value)),
-      values: [unshared(value)],
+      values: [copyIn(codec, value)],
     }),
     has: (set, value) => set.entries.has(codec.keyOf(value)),
     values,
@@ -97,7 +97,7 @@ export function orSet<T>(codec: ValueCodec<T>): OrSetType<T> {
 function orSetStore<T>(codec: ValueCodec<T>): DotStore<OrSetStore<T>, OrSetOp<T>> {
   return {
     codec,
-    name: `or-set(${codec.name})`,
+    name: `or-set(${codecName(codec)})`,
     signature: [TYPE_TAG.orSet, codec.tag],
     create: () => ({ entries: new Map(), deferred: new Map() }),
     isEmpty: (store, seen) => store.entries.size === 0 && !hasUnsettled(store.deferred, seen),

@@ -6,12 +6,20 @@
  */
 import { type Actor, Clock } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import type { DotContext } from "../causal/dot-context.ts";
+import { type DotContext, nextDot } from "../causal/dot-context.ts";
 import { type Causal, causal, type DotStore } from "../causal/dot-store.ts";
-import { clockOf, type MvOp, type MvStore, mvStore, readClockOf } from "./mv-store.ts";
+import { clockOf, keptBy, type MvOp, type MvStore, mvStore, readClockOf } from "./mv-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
-import { booleanCodec, compareKeys, demandValue, integerCodec, type ValueCodec } from "../value-codec.ts";
-import { unshared } from "../arguments.ts";
+import {
+  booleanCodec,
+  compareKeys,
+  copyIn,
+  copyOut,
+  demandValue,
+  integerCodec,
+  type ValueCodec,
+} from "../value-codec.ts";
+import { codecName, unshared } from "../arguments.ts";
 
 export type MvRegister<T> = Causal<MvStore<T>>;
 export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
@@ -32,19 +40,19 @@ export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
 
 /** A multi-value register: concurrent writes are kept until a later write has seen them. */
 export function mvRegister<T>(codec: ValueCodec<T>): MvRegisterType<T> {
-  const store = mvStore(codec, { name: `mv-register(${codec.name})`, tag: TYPE_TAG.mvRegister });
+  const store = mvStore(codec, { name: `mv-register(${codecName(codec)})`, tag: TYPE_TAG.mvRegister });
   const valuesOf = (values: MvStore<T>): readonly T[] => {
-    if (values.entries.length === 1) return [unshared(values.entries[0]!.value)];
+    if (values.entries.length === 1) return [copyOut(codec, values.entries[0]!.value)];
     const byKey = new Map(values.entries.map((entry) => [codec.keyOf(entry.value), entry.value]));
-    return [...byKey].sort((a, b) => compareKeys(a[0], b[0])).map(([, value]) => unshared(value));
+    return [...byKey].sort((a, b) => compareKeys(a[0], b[0])).map(([, value]) => copyOut(codec, value));
   };
   return {
     ...causal(store),
     store,
-    put: (state, actor, value) => putOver(state.store, state.seen, actor, demandValue(codec, value)),
+    put: (state, actor, value) => putOver(state.store, state.seen, actor, keptBy(codec, value)),
     putAfter: (state, actor, context, value) => {
       demandValue(codec, value);
-      return { dot: state.seen.next(actor), supersedes: deriveRemove(context, WHOLE), value: unshared(value) };
+      return { dot: state.seen.next(actor), supersedes: deriveRemove(context, WHOLE), value: copyIn(codec, value) };
     },
     read: (state) => ({
       value: valuesOf(state.store),
@@ -58,10 +66,10 @@ export function mvRegister<T>(codec: ValueCodec<T>): MvRegisterType<T> {
 
 /**
  * Prepares a write that supersedes all values in the store. For a store in a map, pass the map's context. `apply` throws
- * CrdtError "out-of-range" if the codec cannot encode the value.
+ * CrdtError "out-of-range" if the codec cannot encode the value. An object is copied only by `apply` and `deltaOf`.
  */
 export function putOver<T>(store: MvStore<T>, seen: DotContext, actor: Actor, value: T): MvOp<T> {
-  return { dot: seen.next(actor), supersedes: clockOf(store), value: unshared(value) };
+  return { dot: nextDot(seen, actor), supersedes: clockOf(store), value: unshared(value) };
 }
 
 export type Flag = Causal<MvStore<boolean>>;
@@ -118,7 +126,7 @@ export const counter: CounterType = {
   store: counterStore,
   add: (seen, actor, amount) => {
     integerCodec.keyOf(amount);
-    return { dot: seen.next(actor), supersedes: new Clock(), value: amount };
+    return { dot: nextDot(seen, actor), supersedes: new Clock(), value: amount };
   },
   valueOf: (store) => store.entries.reduce((sum, entry) => sum + entry.value, 0),
 };

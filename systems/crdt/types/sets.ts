@@ -6,9 +6,9 @@
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import { compareKeys, type ValueCodec, type ValueKey, validateValue } from "../value-codec.ts";
+import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
-import { unshared } from "../arguments.ts";
+import { codecName } from "../arguments.ts";
 
 export type GSet<T> = Map<ValueKey, T>;
 export type GSetOp<T> = { readonly add: T };
@@ -23,20 +23,20 @@ export type GSetType<T> = CrdtType<GSet<T>, GSetOp<T>> & {
 /** A grow-only set. */
 export function gSet<T>(codec: ValueCodec<T>): GSetType<T> {
   return {
-    name: `g-set(${codec.name})`,
+    name: `g-set(${codecName(codec)})`,
     signature: [TYPE_TAG.gSet, codec.tag],
     create: () => new Map(),
     validateMerge: () => null,
     merge: unite,
     validateOp: (_state, op) => validateValue(codec, op.add),
     apply: (state, op) => addTo(codec, state, op.add),
-    deltaOf: (_state, op) => new Map([[codec.keyOf(op.add), unshared(op.add)]]),
+    deltaOf: (_state, op) => new Map([[codec.keyOf(op.add), copyIn(codec, op.add)]]),
     writeState: (writer, state) => writeMembers(codec, writer, state),
     readState: (reader) => readMembers(codec, reader),
     writeOp: (writer, op) => codec.write(writer, op.add),
     readOp: (reader) => ({ add: codec.read(reader) }),
     has: (state, value) => state.has(codec.keyOf(value)),
-    values: (state) => sortedMembers(state).map(([, value]) => unshared(value)),
+    values: (state) => sortedMembers(state).map(([, value]) => copyOut(codec, value)),
   };
 }
 
@@ -67,7 +67,7 @@ export function twoPhaseSet<T>(codec: ValueCodec<T>): TwoPhaseSetType<T> {
     }
   };
   return {
-    name: `2p-set(${codec.name})`,
+    name: `2p-set(${codecName(codec)})`,
     signature: [TYPE_TAG.twoPhaseSet, codec.tag],
     create: () => ({ live: new Map(), removed: new Map() }),
     validateMerge: () => null,
@@ -111,13 +111,13 @@ export function twoPhaseSet<T>(codec: ValueCodec<T>): TwoPhaseSetType<T> {
       return { kind: kind === 0 ? "add" : "remove", value: codec.read(reader) };
     },
     has: (state, value) => state.live.has(codec.keyOf(value)),
-    values: (state) => sortedMembers(state.live).map(([, value]) => unshared(value)),
+    values: (state) => sortedMembers(state.live).map(([, value]) => copyOut(codec, value)),
     add: (state, value) => {
-      if (!state.removed.has(codec.keyOf(value))) return { kind: "add", value: unshared(value) };
+      if (!state.removed.has(codec.keyOf(value))) return { kind: "add", value: copyIn(codec, value) };
       throw new CrdtError(violation("inconsistent", `${show(value)} was removed and can never return to a 2P-set.`));
     },
     remove: (state, value) => {
-      if (state.live.has(codec.keyOf(value))) return { kind: "remove", value: unshared(value) };
+      if (state.live.has(codec.keyOf(value))) return { kind: "remove", value: copyIn(codec, value) };
       throw new CrdtError(violation("unknown-member", `${show(value)} is not in the set.`));
     },
   };
@@ -125,7 +125,7 @@ export function twoPhaseSet<T>(codec: ValueCodec<T>): TwoPhaseSetType<T> {
 
 function addTo<T>(codec: ValueCodec<T>, members: Map<ValueKey, T>, value: T): void {
   const key = codec.keyOf(value);
-  if (!members.has(key)) members.set(key, unshared(value));
+  if (!members.has(key)) members.set(key, copyIn(codec, value));
 }
 
 function unite<T>(members: Map<ValueKey, T>, others: Map<ValueKey, T>): void {

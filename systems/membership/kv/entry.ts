@@ -48,7 +48,8 @@ export function stateOrEmpty(host: Host, entry: KvEntry): KvState {
     return stateOf(entry);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    host.log(`The value of ${JSON.stringify(entry.key)} is unreadable, and counts as empty: ${error.message}`);
+    const message = `The value of ${JSON.stringify(entry.key)} is unreadable, and counts as empty: ${error.message}`;
+    host.log(message, undefined, "warn");
     host.observe("membership.kv-unreadable", () => ({ key: entry.key, error: error.message }));
     return kvMap.create();
   }
