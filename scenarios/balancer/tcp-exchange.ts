@@ -27,6 +27,8 @@ export type Exchange = {
 
 const HEADER_BYTES = 24;
 const EXCHANGE_US_MAX = 1_500_000;
+/** A proxy that loses power, or whose reset is lost, leaves both ends open. The wait is far above its idle timeout. */
+const KEEP_ALIVE = { idleUs: 6_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
 function byteAt(stream: number, offset: number): number {
   return Math.imul(Math.imul(stream, 0x9e3779b1) ^ offset, 0x85ebca6b) >>> 24;
@@ -90,8 +92,7 @@ function readHeader(bytes: Uint8Array): Exchange | null {
 
 export function serveExchanges(host: Host, port: number): void {
   host.net.listen(port, (connection): ConnectionHandlers => {
-    // A proxy that loses power, or whose reset is lost, leaves this end open. The wait is far above its idle timeout.
-    connection.setKeepAlive({ idleUs: 6_000_000, intervalUs: 1_000_000, probesMax: 5 });
+    connection.setKeepAlive(KEEP_ALIVE);
     let head: Uint8Array = new Uint8Array(0);
     let known: { readonly exchange: Exchange; readonly upload: Reader } | null = null;
     const answer = ({ id, downBytes }: Exchange): void => {
@@ -134,6 +135,7 @@ export function exchangeWith(host: Host, proxy: Address, exchange: Exchange): Pr
     };
     const handlers = (connection: Connection): ConnectionHandlers => {
       giveUp = () => connection.reset();
+      connection.setKeepAlive(KEEP_ALIVE);
       const download = new Reader(host, 2 * id + 1, downBytes);
       let isFirst = true;
       connection.write(concatenate([headerOf(exchange), streamOf(2 * id, upBytes)]));
