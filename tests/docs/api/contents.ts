@@ -11,7 +11,10 @@ export const PAGES: { readonly [name: string]: Page } = {
   host: {
     title: "Host",
     intro: "Import these from `seedbed`. docs/simulation/host.md explains how a program uses its host.",
-    exports: { "sim/host.ts": "Program Host Boot Clock Timers HostRandom Net Disk File *", "index.ts": "jsonCodec" },
+    exports: {
+      "sim/host.ts": "Program Host Boot Clock Timers HostRandom Net Disk File *",
+      "index.ts": "jsonCodec rpc Rpc RpcHandlers RpcClient RpcOptions RpcError",
+    },
   },
   scenarios: {
     title: "Scenarios",

@@ -1,0 +1,189 @@
+/**
+ * Typed calls over datagrams. Each call first fetches a ticket, which names the server's boot and the number of calls
+ * that it has run. The server thus knows whether it could have forgotten a call, without a disk or a clock. A ticket for
+ * a whole session would save a round trip, but the first call after each restart would fail.
+ */
+import { type Address, DATAGRAM_BYTES_MAX, type Host, type Timer } from "../../sim/host.ts";
+import { jsonCodec } from "./json-codec.ts";
+import { strictJson } from "./strict-json.ts";
+import { utf8Length } from "./text.ts";
+
+type Methods<M> = { readonly [Name in keyof M]: (...input: never[]) => unknown };
+
+/** The methods as a server implements them. Each may be async. */
+export type RpcHandlers<M extends Methods<M>> = {
+  readonly [Name in keyof M]: (...input: Parameters<M[Name]>) => ReturnType<M[Name]> | Promise<ReturnType<M[Name]>>;
+};
+
+/** The methods as a client calls them. */
+export type RpcClient<M extends Methods<M>> = {
+  readonly [Name in keyof M]: (...input: Parameters<M[Name]>) => Promise<Awaited<ReturnType<M[Name]>>>;
+};
+
+/** Both sides of a protocol that `rpc` defines. */
+export type Rpc<M extends Methods<M>> = {
+  /** Answers calls until this boot ends. Async handlers run concurrently. */
+  serve(host: Host, handlers: RpcHandlers<M>): void;
+  /** The methods of the server on the host named `to`. Concurrent calls may run in any order. */
+  client(host: Host, to: string): RpcClient<M>;
+};
+
+/** The options of `rpc`. */
+export type RpcOptions = {
+  /** A call rejects after this time. Until then, it resends every 100 ms. Default: 1 s. */
+  readonly timeoutUs?: number;
+  /** The server stores the replies of this many latest calls, for duplicates. Default: 10,000. */
+  readonly repliesMax?: number;
+};
+
+/** The error of a remote call. */
+export class RpcError extends Error {
+  /**
+   * "unreachable": the handler did not run, and never will. "thrown": it threw an error with this message, or its
+   * result could not be sent. "unknown": it may have run, or may still run, because the call timed out, or the server
+   * restarted or ran more than `repliesMax` calls meanwhile.
+   */
+  readonly code: "unreachable" | "thrown" | "unknown";
+  constructor(code: RpcError["code"], message: string) {
+    super(message);
+    this.name = "RpcError";
+    this.code = code;
+  }
+}
+
+type Ticket = readonly [boot: number, calls: number];
+type Result = { readonly value?: unknown; readonly error?: string; readonly code?: RpcError["code"] };
+type Message = Result & {
+  readonly type: string;
+  readonly id: string;
+  readonly args?: unknown[];
+  readonly ticket?: Ticket;
+};
+type Call = (to: Address, name: string, input: unknown[]) => Promise<unknown>;
+
+const RESEND_US = 100_000;
+/** The rest of a datagram is for the other fields. */
+const VALUE_BYTES_MAX = DATAGRAM_BYTES_MAX - 507;
+const ERROR_LENGTH_MAX = 1_000;
+
+/**
+ * Defines remote calls on a port. `names` lists all methods of `M`. A call runs its handler at most once, despite
+ * duplicates, late packets and restarts of either side, and exactly once if it resolves. Otherwise it rejects with
+ * RpcError. Arguments and results are copied as JSON of at most 65,000 bytes; other arguments reject with TypeError or
+ * RangeError. A call of `read` takes two round trips: the messages "rpc-hello", "rpc-ticket", "read" with `args`, and
+ * "read-reply" with `value`.
+ */
+export function rpc<M extends Methods<M>>(
+  port: number,
+  names: readonly (keyof M & string)[],
+  options: RpcOptions = {},
+): Rpc<M> {
+  const { timeoutUs = 1_000_000, repliesMax = 10_000 } = options;
+  for (const [name, value] of Object.entries({ port, timeoutUs, repliesMax }))
+    if (!Number.isSafeInteger(value) || value < 1)
+      throw new RangeError(`rpc(): ${name} must be a positive integer, but is ${value}.`);
+  // The clients of one boot share a socket, so a program may ask for a client at each call.
+  const callers = new WeakMap<Host, Call>();
+  return {
+    serve(host, handlers) {
+      const missing = names.find((name) => typeof handlers[name] !== "function");
+      if (missing !== undefined) throw new TypeError(`serve(): the handler "${missing}" is missing.`);
+      answerCalls(host, { port, repliesMax }, async ({ type, args }) => {
+        const name = names.find((each) => each === type);
+        if (name === undefined) throw new Error(`${host.name} has no method "${type}".`);
+        const result = await handlers[name](...(copy(args, `The arguments of ${name}()`) as never));
+        return copy(result, `The result of ${name}()`);
+      });
+    },
+    client(host, to) {
+      const call = callers.get(host) ?? openCaller(host, timeoutUs);
+      callers.set(host, call);
+      const methods = names.map((name) => [name, (...input: unknown[]) => call({ host: to, port }, name, input)]);
+      return Object.fromEntries(methods);
+    },
+  };
+}
+
+function answerCalls(
+  host: Host,
+  { port, repliesMax }: { readonly port: number; readonly repliesMax: number },
+  handle: (request: Message) => Promise<unknown>,
+): void {
+  /** Those of the latest calls, oldest first. Null while the handler runs. */
+  const results = new Map<string, Result | null>();
+  let calls = 0;
+  const onMessage = async (request: Message, from: Address): Promise<void> => {
+    const { type, id, ticket } = request;
+    if (ticket === undefined)
+      return socket.send(from, { type: "rpc-ticket", id, ticket: [host.boot.incarnation, calls] });
+    const reply = (result: Result): void => socket.send(from, { type: `${type}-reply`, ...result, id });
+    const key = `${from.host} ${from.port} ${id}`;
+    const known = results.get(key);
+    if (known !== undefined) return known === null ? undefined : reply(known);
+    if (ticket[0] !== host.boot.incarnation)
+      return reply({ error: `${host.name} restarted during ${type}()`, code: "unknown" });
+    if (ticket[1] < calls - repliesMax)
+      return reply({ error: `${host.name} ran over ${repliesMax} calls during ${type}()`, code: "unknown" });
+    results.set(key, null);
+    if (++calls > repliesMax) results.delete(results.keys().next().value!);
+    const result = await handle(request).then(
+      (value): Result => (value === undefined ? {} : { value }),
+      (error): Result => ({ error: String(error?.message ?? error).slice(0, ERROR_LENGTH_MAX), code: "thrown" }),
+    );
+    if (results.has(key)) results.set(key, result);
+    reply(result);
+  };
+  const socket = host.net.open({ port, codec: jsonCodec<Message>(), onMessage });
+}
+
+function openCaller(host: Host, timeoutUs: number): Call {
+  const waiting = new Map<string, (reply: Message) => void>();
+  const socket = host.net.open({
+    port: 0,
+    codec: jsonCodec<Message>(),
+    onMessage: (reply) => waiting.get(reply.id)?.(reply),
+  });
+  let calls = 0;
+  return (to, name, input) =>
+    new Promise((resolve, reject) => {
+      const args = copy(
+        input.slice(0, input.findLastIndex((each) => each !== undefined) + 1),
+        `The arguments of ${name}()`,
+      );
+      const id = `${host.boot.incarnation}.${++calls}`;
+      let ticket: Ticket | undefined;
+      let resend: Timer | undefined;
+      const send = (): void => {
+        socket.send(to, ticket === undefined ? { type: "rpc-hello", id } : { type: name, args, id, ticket });
+        resend?.cancel();
+        resend = host.timers.after(RESEND_US, send);
+      };
+      const end = ({ value, error = "", code }: Result): void => {
+        waiting.delete(id);
+        resend?.cancel();
+        deadline.cancel();
+        if (code === undefined) resolve(copy(value, `The result of ${name}()`));
+        else reject(new RpcError(code, error));
+      };
+      const deadline = host.timers.after(timeoutUs, () => {
+        const error = `${to.host} did not reply to ${name}() within ${timeoutUs / 1000} ms`;
+        end({ error, code: ticket === undefined ? "unreachable" : "unknown" });
+      });
+      waiting.set(id, (reply) => {
+        if (reply.ticket === undefined) return end(reply);
+        // With a second ticket, the call could run in two boots.
+        if (ticket !== undefined) return;
+        ticket = reply.ticket;
+        send();
+      });
+      send();
+    });
+}
+
+/** The simulator passes messages by reference, so neither side may hold a part of one. */
+function copy<T>(value: T, what: string): T {
+  if (value === undefined) return value;
+  const text = strictJson(value, what);
+  if (utf8Length(text) > VALUE_BYTES_MAX) throw new RangeError(`${what}: more than ${VALUE_BYTES_MAX} bytes of JSON.`);
+  return JSON.parse(text);
+}
