@@ -104,7 +104,7 @@ export class Control {
     return this.world.stream(name);
   }
 
-  /** Runs the simulation until true time `untilUs`; see `World.run`. */
+  /** Runs the simulation until true time `untilUs`, which is not a duration: a time in the past runs nothing. */
   run(untilUs: number): Promise<Stop> {
     return this.world.run(untilUs);
   }

@@ -306,3 +306,11 @@ test("the test side is told of every boot, end, pause, resume and wipe, in order
     { supervisorDelayUs: null },
   );
 });
+
+test("a run until a time in the past leaves the time as it is", async () => {
+  const script = async (control: Control) => {
+    for (const untilUs of [5_000, 1_000]) await control.run(untilUs);
+    return control.nowUs;
+  };
+  expect(await simulate(() => {}, script)).toBe(5_000);
+});

@@ -259,7 +259,7 @@ export class World implements Kernel {
         if (this.#isPauseAsked) return stopWith("paused");
         const nextUs = this.#queue.nextTimeUs;
         if (nextUs > untilUs || nextUs === Number.POSITIVE_INFINITY) {
-          if (untilUs !== Number.POSITIVE_INFINITY) this.nowUs = untilUs;
+          if (untilUs !== Number.POSITIVE_INFINITY) this.nowUs = Math.max(this.nowUs, untilUs);
           return stopWith(nextUs === Number.POSITIVE_INFINITY ? "idle" : "time");
         }
         if (this.eventCount >= this.eventsMax) return stopWith("events-max");
@@ -337,7 +337,8 @@ export class World implements Kernel {
     if (this.#current !== incarnation) {
       throw new SimulationError(
         `A Host call of ${incarnation.hostName} ran while no event of that host was running, at ${this.nowUs} us. ` +
-          "Real I/O or a real timer leaked into the simulation: use host.net, host.disk and host.timers instead.",
+          "Real I/O or a real timer leaked into the simulation: use host.net, host.disk and host.timers instead. " +
+          "Or the test called the host's code directly: in a scripted() test, t.on(node, task) runs code on a host.",
       );
     }
     return true;

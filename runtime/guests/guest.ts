@@ -44,11 +44,11 @@ function withRedisSettings(options: GuestOptions): GuestOptions {
 }
 
 /** What a client that is a guest exports: a function that runs one operation and resolves to its outcome. */
-type Invoke = (operation: unknown) => Promise<never>;
+type Invoke = { <Result = never>(operation: unknown): Promise<Result>; (operation: unknown): Promise<never> };
 
 /**
  * Returns the `client` of a scenario. The file `entry` must export `invoke(operation)` and may use any package. Each
- * boot of a client host loads a fresh copy.
+ * boot of a client host loads a fresh copy. To read a result yourself, name its type: `invoke<Outcome>(operation)`.
  */
 export function guestClient(
   entry: string | URL,
@@ -61,7 +61,7 @@ export function guestClient(
     const program = programOf(file, root, options.replace);
     const { module } = bootGuest(host, program, options, "client");
     return {
-      invoke: async (operation) => {
+      invoke: async (operation: unknown): Promise<never> => {
         // A mere error would count as an unknown outcome, and the service would get the blame.
         if (!("invoke" in module.exports))
           host.always(false, "guest-runs", () => `${program.name} does not export invoke(operation).`);
