@@ -15,6 +15,8 @@ test.each(Object.entries(LOADERS))(
     const stack = [
       "Error: where",
       "    at scenario (file:///app/node_modules/seedbed/dist/run/scenario.js:4:5)",
+      "    at assemble (file:///app/node_modules/seedbed/dist/workloads/assemble.js:4:5)",
+      "    at lock (file:///app/node_modules/seedbed/dist/workloads/lock.js:4:5)",
       "    at build (/app/build.ts:3:40)",
       "    at Array.map (<anonymous>)",
       "    at file:///app/two%20words.ts:4:23",
@@ -22,7 +24,7 @@ test.each(Object.entries(LOADERS))(
       "    at /app/main.ts:1:1",
     ].join("\n");
     expect(loadedIn(stack, isOwn)).toBe("/app/two words.ts");
-    expect(callerIn(stack, isOwn)).toBe("/app/build.ts");
+    expect(callerIn(stack, (file) => file.includes("/seedbed/"))).toBe("/app/build.ts");
   },
 );
 

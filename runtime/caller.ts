@@ -32,9 +32,15 @@ export function loadedIn(stack: string, isOwn: (file: string) => boolean): strin
   for (const line of stack.split("\n").slice(1)) {
     const file = frameAt(line)?.file ?? null;
     if (file !== null && isOwn(file)) continue;
-    // Node's loader, that of a test runner, or a file that waits for its imports.
-    if (loaded !== null && /^\s+at async |\(?node:|[\\/]node_modules[\\/]/.test(line)) break;
+    // Node's loader, a file that waits for its imports, or another package, which is the loader of a test runner.
+    const isOtherPackage = ![undefined, packageOf(loaded)].includes(packageOf(file));
+    if (loaded !== null && (isOtherPackage || /^\s+at async |\(?node:/.test(line))) break;
     loaded = file ?? loaded;
   }
   return loaded;
+}
+
+/** The folder of the installed package that has this file. */
+export function packageOf(file: string | null): string | undefined {
+  return /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(file ?? "")?.[0];
 }

@@ -12,6 +12,7 @@ import { installGuards } from "./guards.ts";
 import { registerHooks } from "./loader/hooks.mjs";
 import { ENTRY_POINTS } from "./layers.ts";
 import { registerTypeScript } from "./loader/typescript.mjs";
+import { testFile } from "./vitest-worker.ts";
 
 let ready: Promise<void> | null = null;
 
@@ -31,7 +32,7 @@ async function prepare(): Promise<void> {
   const faces: Record<string, string> = {};
   for (const [specifier, folder] of Object.entries(ENTRY_POINTS))
     faces[specifier] = builtUrl(new URL(`../${folder}/index.${extension}`, import.meta.url).href);
-  await registerHooks(new URL("./loader/self.mjs", import.meta.url), faces);
+  await registerHooks(new URL("./loader/self.mjs", import.meta.url), { faces, skipsTests: testFile() === undefined });
   if (isBuilt()) redirectRequire(faces);
 }
 

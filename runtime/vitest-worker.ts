@@ -4,7 +4,11 @@
  */
 import { UsageError } from "./errors.ts";
 
-export type EvaluatedModule = { readonly file: string; readonly imports: ReadonlySet<string> };
+export type EvaluatedModule = {
+  readonly file: string;
+  readonly imports: ReadonlySet<string>;
+  readonly exports?: object;
+};
 
 type Modules = ReadonlyMap<string, EvaluatedModule>;
 

@@ -8,6 +8,7 @@ import type { RunLine } from "../../campaign/store/run-line.ts";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";
+import { packageOf } from "../../runtime/caller.ts";
 import { quoted } from "../../runtime/errors.ts";
 import { portable } from "../../runtime/sources.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
@@ -28,7 +29,7 @@ export async function otherModule(file: string, context: ToolContext): Promise<s
   const mocked = imports.find((id) => modules.has(`mock:${id}`));
   if (mocked !== undefined) return `${shown(file)} uses ${shown(mocked)}, which vi.mock replaces. ${ADVICE}`;
   const { code, stdout, stderr } = await runNode([...ownProgram("loaded-files", import.meta.url), file], context);
-  if (code !== 0) return `${shown(file)} needs an alias or a plugin of vitest: ${stderr.trim()}\n${ADVICE}`;
+  if (code !== 0) return `${shown(file)} needs an alias, a global or a plugin of vitest: ${stderr.trim()}\n${ADVICE}`;
   const loaded = new Set((JSON.parse(stdout.slice(stdout.lastIndexOf("\n"))) as string[]).map(unitOf));
   // JSON is not a script, and so not on the list.
   const other = imports.find((id) => !isBuiltin(id) && !isOwn(id) && !id.endsWith(".json") && !loaded.has(unitOf(id)));
@@ -78,5 +79,5 @@ function isOwn(id: string): boolean {
 /** An installed package counts as one: it may have one entry for `import` and another for `require`. */
 function unitOf(file: string): string {
   const name = portable(file);
-  return /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? name;
+  return packageOf(name) ?? name;
 }

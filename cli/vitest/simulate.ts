@@ -1,7 +1,6 @@
 /** A campaign as a test. */
 import type { Scenario } from "../../run/scenario.ts";
 import { fileOf } from "../../run/scenario-file.ts";
-import { callerIn } from "../../runtime/caller.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
 import { type CampaignDocument, failureText, warningsOf } from "./failure-text.ts";
 import { flagsOf } from "./flags.ts";
@@ -9,7 +8,8 @@ import { freshFolder } from "./folder.ts";
 import { otherDigest, otherModule } from "./same-code.ts";
 import { runTool } from "./tool.ts";
 import { vitest } from "./vitest.ts";
-import { workerState } from "../../runtime/vitest-worker.ts";
+import { portable } from "../../runtime/sources.ts";
+import { testFile, workerState } from "../../runtime/vitest-worker.ts";
 import { printable } from "../../runtime/printable.ts";
 
 const { test, vi } = vitest;
@@ -38,12 +38,13 @@ const AFTERWARDS_MS = 120_000;
  * Registers a vitest test that runs the scenario's corpus, then many seeds, in child processes. If a run fails, the
  * test reports the shrunk failure, its explanation and the command that replays it.
  *
- * The scenario must be created with `scenario()` and exported from a file other than the test file, because the child
- * processes load that file. Otherwise this throws UsageError, or the test fails.
+ * The file that creates the scenario must export it, because the child processes load that file. It may be the test
+ * file, whose tests they skip.
  */
 export function simulate(name: string, scenario: Scenario, options: SimulateOptions = {}): void {
   const place = new Error(name);
-  const file = demandFile(scenario, place);
+  const file = fileOf(scenario);
+  if (file === null) throw new UsageError("simulate: expected what scenario({ … }) or a workload returns.");
   const timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS;
   // A run that hangs is tried twice, and must be named before vitest gives up.
   const timeout = timeLimitMs + 2 * (options.runTimeoutMs ?? 0) + AFTERWARDS_MS;
@@ -54,6 +55,8 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
     const refuse = (difference: string | null): void => {
       if (difference !== null) throw failureAt(place, difference);
     };
+    const unexported = `${quoted(scenario.name)} is not exported by ${file}. Export it: runs execute in child processes, which load it from that file.`;
+    if (isPrivateToTest(scenario, portable(file))) refuse(unexported);
     refuse(await otherModule(file, context));
     const out = freshFolder(context.cwd, scenario.name, task);
     const words = ["campaign", file, "--grep", `^${scenario.name}$`, ...flagsOf(options, timeLimitMs), "--out", out];
@@ -63,29 +66,16 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
     for (const warning of report?.scenarios[0]?.specification?.warnings ?? []) console.warn(printable(warning));
     for (const warning of report === undefined ? [] : warningsOf(report)) console.warn(printable(warning));
     if (code === EXIT.held) return refuse(await otherDigest(scenario, { ...options, file, folder: out }));
-    if (code === EXIT.nothingMatched && stdout === "")
-      throw failureAt(
-        place,
-        `${quoted(scenario.name)} is not exported by ${file}. Export it: runs execute in child processes, which load it from that file.`,
-      );
+    if (code === EXIT.nothingMatched && stdout === "") refuse(unexported);
     const text = report === undefined ? stderr.trim() : await failureText(report, context);
     throw failureAt(place, printable(text));
   });
 }
 
-/** Throws UsageError for a scenario that no other process can load. */
-function demandFile(scenario: Scenario, place: Error): string {
-  const file = fileOf(scenario);
-  if (file === null) throw new UsageError("simulate: expected what scenario({ … }) returns.");
-  if (file === callerIn(place.stack ?? "", isOwn))
-    throw new UsageError(
-      `simulate: ${quoted(scenario.name)} is defined in the test file. Define and export it in a separate file: runs execute in child processes, which load that file.`,
-    );
-  return file;
-}
-
-function isOwn(file: string): boolean {
-  return /[\\/]vitest[\\/]simulate\.[jt]s$/.test(file);
+/** Workloads have default names, so a campaign could find another scenario of the test file under this one's name. */
+function isPrivateToTest(scenario: Scenario, file: string): boolean {
+  const exports = file === testFile() ? workerState().modules.get(file)?.exports : undefined;
+  return exports !== undefined && !Object.values(exports).flat().includes(scenario);
 }
 
 /** An error that stands where the test is, and says no more than its text. */

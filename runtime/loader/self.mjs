@@ -2,18 +2,32 @@
 // the tool would have other classes and other guards. And their TypeScript is an ES module, whatever the package.json above it says.
 // Called by Node either in the main thread or, on old majors, in the loader's.
 let faces = {};
+let skipsTests = false;
+
+// A test file may export scenarios. Outside of vitest, what registers tests does nothing, also in chains like `test.each()()`.
+const REGISTERING = "test it describe suite bench beforeAll beforeEach afterAll afterEach aroundAll aroundEach";
+const INERT = "const inert = new Proxy(() => inert, { get: (_, key) => (key === 'then' ? undefined : inert) });";
 
 // What tsx appends to the URL of a file that it takes for CommonJS; the plain URL is the module.
 const TSX_COMMON = /(\?|%3F)tsx-commonjs.*$/s;
 
 export function initialize(given) {
-  faces = given;
+  ({ faces, skipsTests } = given);
 }
 
 export function resolve(specifier, context, nextResolve) {
+  if (skipsTests && specifier === "seedbed/vitest") return inertModule("simulate");
   if (Object.hasOwn(faces, specifier)) return { url: faces[specifier], format: "module", shortCircuit: true };
   const found = nextResolve(specifier, context);
-  return found instanceof Promise ? found.then(asModule) : asModule(found);
+  const adapt = skipsTests && specifier === "vitest" ? ({ url }) => inertModule(REGISTERING, url) : asModule;
+  return found instanceof Promise ? found.then(adapt) : adapt(found);
+}
+
+/** A module in which `names` do nothing. It has the other exports of the module at `url`. */
+function inertModule(names, url) {
+  const rest = url === undefined ? "" : `export * from ${JSON.stringify(url)};`;
+  const source = `${rest} ${INERT} export { ${names.split(" ").map((name) => `inert as ${name}`)} };`;
+  return { url: `data:text/javascript,${encodeURIComponent(source)}`, format: "module", shortCircuit: true };
 }
 
 function asModule(found) {

@@ -28,6 +28,14 @@ export function addFixtures(project: Project): void {
     project.write({ [name]: fs.readFileSync(path.join(folder, name), "utf8") });
 }
 
+/** A test file that exports its own scenarios. */
+export async function oneFileExample(project: Project): Promise<void> {
+  project.write({ "one-file.test.ts": readPage("tests/acceptance/fixtures/one-file.vitest.mjs") });
+  const output = await project.expect("npx --no-install vitest run one-file.test 2>&1", 1);
+  expect(output).toMatch(/AssertionError: expected 1.*"unique-ids" is not exported.*2 failed \| 2 passed/s);
+  expect(await project.expect(/replay: npx (.*)/.exec(output)![1]!, 1)).toContain("= recorded");
+}
+
 /** Runs the dashboard in a pseudo-terminal (script, of util-linux), and quits once it has drawn its keys. */
 export const DASHBOARD: string = [
   "rm -f screen; touch screen;",
@@ -316,6 +324,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     );
     project.write({ "mocked.test.mjs": project.read("mocked.vitest.mjs") });
     expect(await project.expect("npx --no-install vitest run mocked.test", 1)).toContain("which vi.mock replaces");
+    await oneFileExample(project);
   },
   record: recordExample,
   mutate: async (project) => {
