@@ -82,6 +82,7 @@ export * from "./sim/host.ts";
 export type { Random } from "./sim/random.ts";
 export type { PublicTraceRecord as TraceRecord } from "./sim/trace.ts";
 export { jsonCodec } from "./systems/kit/json-codec.ts";
+export { type JsonJournal, type JsonJournalOptions, openJournal } from "./systems/kit/json-journal.ts";
 export { type Rpc, type RpcClient, RpcError, type RpcHandlers, type RpcOptions, rpc } from "./systems/kit/rpc.ts";
 export type {
   ExplainOptions,

@@ -10,128 +10,42 @@ export const COMPILER_SETTINGS = `{
 }
 `;
 
-const SYSTEM = `/** A register on one node that survives crashes: acknowledged writes are durable, and a duplicate write is applied once. */
-import { type DatagramSocket, type File, type Host, jsonCodec, type Program } from "seedbed";
+const SYSTEM = `/** A register for each key, on one node. It survives crashes, because a write is durable before it is acknowledged. */
+import { type Host, openJournal, rpc } from "seedbed";
 
-type Message = { readonly type: "write" | "written" | "read" | "value"; readonly id: number; readonly value: string | null };
+type Registers = { read(key: string): string | undefined; write(key: string, value: string): void };
 
-/** What is on the disk: the value, and the newest write of each client. */
-type State = { readonly version: number; readonly value: string | null; readonly newest: { readonly [client: string]: number } };
+/** A call runs at most once, even if its messages are duplicated or the node restarts. */
+export const protocol = rpc<Registers>(7000, ["read", "write"]);
 
-const PORT = 7000;
-const EMPTY: State = { version: 0, value: null, newest: {} };
-const encoder = new TextEncoder();
-const decoder = new TextDecoder();
-
-export const register: Program = async (host) => {
-  // Writes alternate between two slots, so a write torn by a power loss leaves the other slot intact.
-  const slots = [await host.disk.open("/a", { create: true }), await host.disk.open("/b", { create: true })] as const;
-  await host.disk.syncDir("/");
-  const stored = await Promise.all(slots.map(readSlot));
-  let state = stored.reduce((x, y) => (y.version > x.version ? y : x), EMPTY);
-  let last: Promise<void> = Promise.resolve();
-
-  const write = async (client: string, { id, value }: Message): Promise<void> => {
-    if (id <= (state.newest[client] ?? 0)) return;
-    const next = { version: state.version + 1, value, newest: { ...state.newest, [client]: id } };
-    const file = slots[next.version % 2]!;
-    const body = JSON.stringify(next);
-    await file.truncate(0);
-    await file.write(0, encoder.encode(\`\${body}\\n\${body}\`));
-    await file.sync();
-    state = next;
-  };
-
-  const socket: DatagramSocket<Message> = host.net.open<Message>({
-    port: PORT,
-    codec: jsonCodec<Message>(),
-    onMessage: async (message, from) => {
-      if (message.type === "read") return socket.send(from, { type: "value", id: message.id, value: state.value });
-      last = last.then(() => write(from.host, message));
-      await last;
-      socket.send(from, { type: "written", id: message.id, value: null });
-    },
-  });
-};
-
-/**
- * A slot holds two copies of the state; if they differ, the write was torn. After a kill, reads can return data that
- * was never synced, so sync the file before relying on it.
- */
-async function readSlot(file: File): Promise<State> {
-  await file.sync();
-  const text = decoder.decode(await file.read({ offset: 0, length: await file.size() }));
-  const [first, second] = text.split("\\n");
-  return first === second ? (JSON.parse(first!) as State) : EMPTY;
-}
-
-/** ask() returns the response, or null after a timeout. A write that timed out may or may not have happened. */
-export function registerClient(host: Host, node: string): { ask(type: "read" | "write", value: string | null): Promise<Message | null> } {
-  const waiting = new Map<number, (answer: Message) => void>();
-  // Ids increase across restarts of this client, so the register can recognize duplicate writes.
-  let nextId = host.boot.incarnation * 1_000_000;
-  const socket = host.net.open<Message>({
-    port: PORT,
-    codec: jsonCodec<Message>(),
-    onMessage: (message) => waiting.get(message.id)?.(message),
+export async function openRegisters(host: Host) {
+  const values = new Map<string, string>();
+  // The journal applies its stored records now, and each new one once it is durable.
+  const journal = await openJournal<[string, string]>(host, {
+    apply: ([key, value]) => values.set(key, value),
+    snapshot: () => values.entries(),
   });
   return {
-    ask: (type, value) =>
-      new Promise((resolve) => {
-        const id = nextId++;
-        const settle = (answer: Message | null): void => {
-          waiting.delete(id);
-          timer.cancel();
-          resolve(answer);
-        };
-        const timer = host.timers.after(500_000, () => settle(null));
-        waiting.set(id, settle);
-        socket.send({ host: node, port: PORT }, { type, id, value });
-      }),
+    read: (key: string) => values.get(key),
+    write: async (key: string, value: string) => {
+      await journal.append([key, value]);
+    },
   };
 }
 `;
 
-const SCENARIO = `/** The register under crashes, power losses and a bad network: what clients see must be linearizable. */
-import { linearizable, type PlannedOperation, scenario } from "seedbed";
-import { register, registerClient } from "./register.js";
+const SCENARIO = `/** The registers under crashes, power losses and a bad network: what clients see must be linearizable. */
+import { keyValue } from "seedbed/workloads";
+import { openRegisters, protocol } from "./register.js";
 
-export const registerScenario = scenario({
+export const registerScenario = keyValue({
   name: "register",
-  title: "a register on one node that syncs before it responds",
-  settings: {
-    nodes: { kind: "choice", of: [1], about: "number of nodes" },
-    clients: { kind: "integer", min: 2, max: 4, about: "client processes" },
-  },
-  // "auto" fits the faults to the program: \`npx seedbed list\` with this file shows what it learned.
-  faults: {
-    kinds: ["kill", "power-loss", "pause", "loss", "delay", "duplicate", "partition"],
-    clientKinds: [], // ["kill", "pause"] if your clients are under test too
-    timing: "auto",
-    storms: true, // most runs repeat one theme of faults throughout
-  },
+  server: async (host) => protocol.serve(host, await openRegisters(host)),
+  participant: (host) => protocol.client(host, "n1"),
+  faults: { also: { servers: ["kill", "power-loss"] } },
+  stress: true, // some runs have concurrent calls of one client, or thousands of keys
   aimsFaults: true,
   hasProductionLimits: true,
-  node: () => register,
-  client: (host, { nodes }) => {
-    const client = registerClient(host, nodes[0]!);
-    return {
-      invoke: async ({ f, value }) => {
-        const answer = await client.ask(f === "write" ? "write" : "read", value === null ? null : String(value));
-        if (answer === null) return f === "write" ? { type: "info", error: "no answer" } : { type: "fail", error: "no answer" };
-        return f === "write" ? { type: "ok" } : { type: "ok", value: answer.value };
-      },
-    };
-  },
-  operations: (random, { clients }) =>
-    Array.from({ length: 400 }, (_, i): PlannedOperation => {
-      const isWrite = random.chance(500_000);
-      const process = random.below(clients.length);
-      return { process, afterUs: random.between(1_000, 30_000), f: isWrite ? "write" : "read", value: isWrite ? \`v\${i}\` : null };
-    }),
-  livenessOperations: (process) => [{ process, afterUs: 1_000, f: "read", value: null }],
-  checks: [linearizable("register")],
-  floors: { operationsMin: 20, catchUpUsMax: 30_000_000 },
 });
 `;
 

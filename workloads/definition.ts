@@ -67,6 +67,8 @@ const PASSED = [
   "uncaughtIsFailure",
   "acceptedGaps",
   "checksLeaks",
+  "aimsFaults",
+  "hasProductionLimits",
 ] as const;
 
 /** The fields that every workload takes. `Functions` are what its participant supplies. */

@@ -33,7 +33,7 @@ test("every file that is written is named, and what to do next", () => {
     wrote .gitignore
     GitHub runs the workflow only if that folder is the top of a repository. For a folder inside of one, run git init before init.
 
-    Next: cd FOLDER && npx seedbed campaign register.scenario.ts --seeds 50
+    Next: cd FOLDER && npx seedbed campaign register.scenario.ts --seeds 200
     "
   `);
   expect(fs.readFileSync(path.join(folder, ".gitignore"), "utf8")).toBe(".seedbed/\nnode_modules/\nseedbed-results/\n");

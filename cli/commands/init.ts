@@ -62,7 +62,8 @@ export function initCommand(args: InitArguments): number {
     terminal.out(
       `GitHub runs the workflow only if that folder is the top of a repository. For a folder inside of one, run git init before init.\n`,
     );
-  const next = `npx seedbed campaign ${starter.scenario} --seeds 50`;
+  // The register has cheap runs, and with fewer a campaign would often name a rare setting as untested.
+  const next = `npx seedbed campaign ${starter.scenario} --seeds ${starter === REGISTER ? 200 : 50}`;
   terminal.out(`\nNext: ${folder === process.cwd() ? next : shellIn(args.folder, next)}\n`);
   return EXIT.held;
 }

@@ -159,7 +159,7 @@ test("the guide's example compiles, and holds as written", () => {
 });
 
 test("the guide's example fails once it must survive kills, and its repro replays", () => {
-  const wrong = example().replace('"pause"]', '"pause", "kill"]').replace("my-register", "forgetful-register");
+  const wrong = example().replace("keyValue({", 'keyValue({ faults: { servers: ["kill"] },');
   fs.writeFileSync(path.join(project.folder, "wrong.ts"), wrong);
   const campaign = seedbed(
     "campaign",
@@ -306,17 +306,17 @@ test("a little world can be driven from the package alone, and is the same each 
   expect(second!.stdout).toBe(first!.stdout);
 });
 
-test("the starter's scenario is a test of vitest, which fails with a small failure once the register does not sync", async () => {
+test("the starter's scenario is a test of vitest, which fails with a small failure once its snapshots are empty", async () => {
   const root = await withVitest();
   await root.expect("npm pkg set type=module && seedbed init tested");
   const folder = root.at("tested");
   for (const { info, text } of blocksOf(readPage("docs/campaigns/testing.md")))
     if (info.startsWith("ts ")) folder.write({ [info.slice("ts ".length)]: seeded(text) });
   expect(await folder.expect("vitest run")).toContain("3 passed");
-  folder.write({ "register.ts": folder.read("register.ts").replace("await file.sync();", "") });
+  folder.write({ "register.ts": folder.read("register.ts").replace("values.entries()", "[]") });
   const said = await folder.expect("vitest run register.test.ts", 1);
   expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail\n/);
-  expect(said).toMatch(/Needs the power-loss on n\d/);
+  expect(said).toMatch(/Needs .*the (kill|power-loss) on n\d/);
   const [, file] = /replay: npx seedbed replay (\S+)/.exec(said)!;
   expect(said).toContain("register.test.ts:4:1");
   await root.expect(`seedbed replay ${path.join("tested", file!)}`, 1);

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { nodeOf } from "../majors/nodes.ts";
 import { plainEnv } from "../package/pack.ts";
+import { oneFileExample } from "./features.ts";
 import { Project } from "./project.ts";
 import { seeded } from "./seeded.ts";
 
@@ -85,7 +86,9 @@ describe.each([
   test("the guide's example fails in one screen, shrunk, once it must survive kills", async () => {
     for (const { info, text } of blocksOf(readPage("docs/guide/your-own-system.md")))
       if (info.startsWith("ts example."))
-        project.write({ [info.slice(3)]: seeded(text).replace('"pause"]', '"pause", "kill"]') });
+        project.write({
+          [info.slice(3)]: seeded(text).replace("keyValue({", 'keyValue({ faults: { servers: ["kill"] },'),
+        });
     const said = await vitest("example");
     expect(said).toMatch(/SimulationFailure: \d+ of 50 runs fail.*Needs the kill on .*example\.test\.ts:4:1.*exit 1/s);
     expect(said.slice(said.indexOf("SimulationFailure"), said.indexOf("report: npx")).split("\n").length).toBeLessThan(
@@ -93,6 +96,21 @@ describe.each([
     );
     expect(await shell(/replay: (.*shrunk\.json)/.exec(said)![1]!)).toMatch(/= recorded.*exit 1/s);
   });
+
+  test("a test file can export its scenarios", () => oneFileExample(project));
+
+  test.runIf(major === 20)(
+    "it accepts every ready workload",
+    async () => {
+      await project.expect("cp -r node_modules/seedbed/examples/workloads node_modules/seedbed/examples/maelstrom .");
+      const source = `import { simulate } from "seedbed/vitest";
+      for (const file of Object.values(import.meta.glob("./{workloads,maelstrom}/*.scenario.mjs", { eager: true })))
+        for (const each of Object.values(file)) simulate(each.name, each, { seeds: ["1"] });`;
+      project.write({ "ready.test.mjs": source });
+      expect(await vitest("ready.test")).toMatch(/13 passed.*exit 0/s);
+    },
+    600_000,
+  );
 
   test("it holds in projects of each pool, with coverage, and keeps results with the project", async () => {
     // Each test compares the digest of counted code with that of a runner.
@@ -104,7 +122,7 @@ describe.each([
 
   test("what vitest does differently is refused by name, and a run that hangs is named by its seed", async () => {
     const said = await vitest("-c odd.config.mjs odd/");
-    expect(said).toMatch(/odd\/alias.ts needs an alias or a plugin of vitest: .*@nowhere/);
+    expect(said).toMatch(/odd\/alias.ts needs an alias, a global or a plugin of vitest: .*@nowhere/);
     expect(said).toContain("odd/swapped.ts uses odd/fake.ts only by an alias");
     expect(said).toContain("odd/mocked.ts uses odd/fake.ts, which vi.mock replaces");
     expect(said).toContain('seed "1" runs differently under vitest');

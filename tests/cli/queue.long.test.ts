@@ -122,7 +122,8 @@ async function rig(fields: string = ""): Promise<Rig> {
 test.concurrent("a seed that kills its workers is singled out, and never executed by the coordinator", async () => {
   // Of the seeds 2 and 3 only one has this number of clients. So would the run that learns the timing.
   const { cwd, campaign, work } = await rig(
-    "faults: { kinds: base.faults.kinds }, node: (name, context) => { if (context.clients.length === 4) killWorker(); return base.node(name, context); }",
+    `settings: { ...base.settings, clients: { kind: "integer", min: 2, max: 4, about: "clients" } },
+    faults: { kinds: base.faults.kinds }, node: (name, context) => { if (context.clients.length === 4) killWorker(); return base.node(name, context); }`,
   );
   const ended = seedbed([...campaign, "--seeds", "2..3", "--json"], { cwd });
   let deaths = 0;

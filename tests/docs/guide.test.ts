@@ -22,6 +22,11 @@ test("the README's failure has commands and output that the guide's test verifie
   expect(shown.filter((line) => !verified.some((each) => isShownAs(`${each}\n`, line)))).toEqual([]);
 });
 
+test("the README's first test is that of the guide", () => {
+  const example = blocksOf(readPage("README.md")).find(({ info }) => info === "ts example.ts");
+  expect(readPage("docs/guide/your-own-system.md")).toContain(example.text);
+});
+
 test("the README's commands reach every scenario of npm start", async () => {
   const cells = [...readPage("README.md").matchAll(/\| `([^`]+)` \|$/gm)];
   const selected = await selectScenarios({

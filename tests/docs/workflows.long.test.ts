@@ -68,7 +68,7 @@ function job(
   };
 }
 
-test("the workflow for pull requests holds, and fails with an annotation once the register forgets to sync", () => {
+test("the workflow for pull requests holds, and fails with an annotation once the snapshots are empty", () => {
   const [campaign, ...more] = linesOf("ci.md");
   expect(more).toEqual([]);
   const held = job(campaign!);
@@ -77,7 +77,7 @@ test("the workflow for pull requests holds, and fails with an annotation once th
 
   const register = path.join(folder, "register.ts");
   const sound = fs.readFileSync(register, "utf8");
-  fs.writeFileSync(register, sound.replace("    await file.sync();\n    state = next;", "    state = next;"));
+  fs.writeFileSync(register, sound.replace("values.entries()", "[]"));
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true });
   const failed = job(campaign!.replace("--seeds 200", "--seeds 200 --shrink-attempts 200"));
   fs.writeFileSync(register, sound);

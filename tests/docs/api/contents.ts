@@ -13,7 +13,8 @@ export const PAGES: { readonly [name: string]: Page } = {
     intro: "Import these from `seedbed`. docs/simulation/host.md explains how a program uses its host.",
     exports: {
       "sim/host.ts": "Program Host Boot Clock Timers HostRandom Net Disk File *",
-      "index.ts": "jsonCodec rpc Rpc RpcHandlers RpcClient RpcOptions RpcError",
+      "index.ts":
+        "jsonCodec rpc Rpc RpcHandlers RpcClient RpcOptions RpcError openJournal JsonJournalOptions JsonJournal",
     },
   },
   scenarios: {
