@@ -59,7 +59,7 @@ test("a stall: the last change of state, what is repeated from then on, and wher
     "catches-up fails: After 1000 ms without faults, the property still does not hold: n2 has count 3
     Needs the partition (isolate) on n2 at 390.000 ms for 20.000 ms, which dropped 1 packet (copy) on
       n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
-    First difference in state, at 401.005 ms: without the fault, n2 gets copy from n1: counter (count 3→4)
+    First difference, at 401.005 ms: without the fault, n2 gets copy from n1: counter (count 3→4)
     Steps that led to it:
         350.005 ms  #8   n1: counter (count 2→3); sends copy to n2
         351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)
@@ -112,7 +112,7 @@ test("a system that reports nothing is explained by its messages, with the step 
       client c2   read -> null                         2089.0 - 2093.8 ms
     Needs the partition (halves) on n3 at 1035.254 ms for 5.000 ms, which dropped 1 packet (copy) on
       n1→n3. 12 of 20 reruns with other timing fail with it, 0 without.
-    First difference in state, at 1037.570 ms: without the fault, n3 gets copy from n1: sends copied to n1
+    First difference, at 1037.570 ms: without the fault, n3 gets copy from n1: sends copied to n1
     1 other fault (partition on n2) had no observable effect before the failure.
     Steps that led to it:
        1035.183 ms  #9   n1 gets write v70 from c1: sends copy {value:v70,version:1,id:1} to n2, n3

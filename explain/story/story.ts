@@ -191,7 +191,7 @@ export function storyOf(
     )
       timeline.add(here, isHereFirst && needed.length === 1 ? "first difference" : "only with the fault");
     if (isHereFirst || there === null) return [sentence];
-    return [sentence, `First difference in state, at ${ms(there.timeUs)}: without the fault, ${timeline.brief(there)}`];
+    return [sentence, `First difference, at ${ms(there.timeUs)}: without the fault, ${timeline.brief(there)}`];
   });
   if (decisive !== undefined) timeline.add(decisive, DECISIVE);
   for (const { from } of isOfOther ? focus.calls : [])
