@@ -8,6 +8,11 @@ export function planWithout(plan: Plan, isRemoved: (fault: Fault, index: number)
   return { ...plan, faults: plan.faults.flatMap((fault, i) => (isRemoved(fault, i) ? rest(fault) : fault)) };
 }
 
+/** Such a hold has no place: the script's filter chooses its messages. */
+export function isHoldOfScript(fault: Fault | undefined): boolean {
+  return fault?.kind === "hold" && fault.step !== undefined && !(fault.hosts ?? fault.groups ?? fault.links);
+}
+
 /** Generated faults follow a script, whose length differs from run to run. */
 export function delayed(fault: Fault, byUs: number): Fault {
   const { atUs = 0, when, struck } = fault;

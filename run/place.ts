@@ -38,8 +38,8 @@ export function callingUserCode(): string | null {
 const CALLERS_SHOWN = 3;
 /** Below the code of a guest lie its packages and the library of Node. */
 const FRAMES_MAX = 50;
-/** The tool's files that only watch a built-in system. */
-const WATCHER = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
+/** The tool's files that only watch a built-in system, or only carry the user's calls. */
+const BYSTANDER = /^(checkers\/|systems\/kit\/rpc\.|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
 
 /**
  * A function that says which code under test called the simulator: "transport.ts:40 < node.ts:212", the innermost first.
@@ -75,7 +75,7 @@ function callersIn(error: Error): string | undefined {
   const frames = framesOf(error);
   // Above the simulator are its listeners. For a patched copy of the tool, those of the original would pass for content.
   const simulator = frames.findIndex(({ file }) => file.startsWith(path.join(TOOL, "sim", path.sep)));
-  const acting = frames.slice(simulator + 1).filter((frame) => isOfContent(frame) && !WATCHER.test(nameOf(frame)));
+  const acting = frames.slice(simulator + 1).filter((frame) => isOfContent(frame) && !BYSTANDER.test(nameOf(frame)));
   // A built-in scenario is named only where it acts by itself, as an operator does.
   const ofSystem = acting.filter((frame) => !nameOf(frame).startsWith("scenarios/"));
   const callers = (ofSystem.length > 0 ? ofSystem : acting).slice(0, CALLERS_SHOWN);

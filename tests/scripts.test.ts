@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { builtIn, cluster, execute, rpc, run, scripted } from "../index.ts";
 import { play } from "../run/script/play.fixture.ts";
+import { keyValue } from "../workloads/index.ts";
 
 const hosts = cluster({ n1: (host) => host, slow: () => new Promise(() => {}) });
 
@@ -19,6 +20,7 @@ test.each([
   ["n1 went down", (t) => t.on("n1", (host) => host.exit("done"))],
   ["kill cannot be injected", (t) => t.kill("n1", "n1")],
   ['has no "forUs"', (t) => t.fault({ kind: "pause", hosts: ["n1"], forUs: 5 })],
+  ["c1 has no handle", (t) => t.peek("c1")],
   ["whole microseconds", (t) => t.sleep(0.5)],
 ])("a mistake fails the script at its line: %s", async (text, script) => {
   const { verdict, properties } = await run(scripted("wrong", hosts, script), { seed: "1" });
@@ -46,6 +48,32 @@ test("held messages are chosen by content, and delivered or dropped", async () =
     expect(await calls).toEqual([3, 2, 1]);
   });
 });
+
+const wire = rpc(1, ["read", "write"]);
+const store = keyValue({
+  server: async (host, _, map = new Map()) =>
+    wire.serve(host, { read: (key) => map.get(key), write: (key, value) => void map.set(key, value) }) ?? "handle",
+  participant: (host) => wire.client(host, "n1"),
+});
+const read = (t, f = "read") => t.invoke("c1", { f, key: "a" });
+
+test.each([
+  [/no operation .*The workload has read, write\./, (t) => assert.rejects(async () => read(t, "get"))],
+  [/began: rpc-hello, rpc-ticket, read, read-reply","steps/, (t) => read(t) && t.hold(() => false).next()],
+  [/read a by c1.* was still running/, (t) => assert.equal(read(t), null)],
+  [/read a by c1 returns null/, async (t) => assert.ok(await read(t))],
+])("a failed script on a ready workload reports %s", async (text, script) => {
+  const outcome = await execute(scripted("wrong", store, script), { seed: "1" }, { isTracing: true });
+  expect([outcome.result.verdict, JSON.stringify(outcome)]).toEqual(["failed", expect.stringMatching(text)]);
+});
+
+test("a workload's server has a handle, and a script resumes when its message is held", () =>
+  play(store, async (t) => {
+    let heldUs = 0;
+    expect(await t.on("n1", String)).toBe("handle");
+    const hold = t.hold(() => (heldUs = t.nowUs));
+    await Promise.all([read(t), hold.next().then(() => hold.release() ?? assert.equal(t.nowUs, heldUs))]);
+  }));
 
 test("generated faults and operations follow a script, whose calls may overlap, and the run replays", async () => {
   const options = { search: true, settings: { hasFaults: true, chaosUs: 1_000_000 } };

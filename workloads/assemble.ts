@@ -7,7 +7,7 @@ import { type Client, type PlannedOperation, type Scenario, type ScenarioContext
 import { US_MAX } from "../run/definition/setting-rules.ts";
 import { FEW_STORMS } from "../run/definition/storm-settings.ts";
 import type { Setting } from "../run/settings.ts";
-import { redisServer } from "../runtime/guests/emulators.ts";
+import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
 import { atRest } from "./at-rest.ts";
 import {
   type Definition,
@@ -56,6 +56,8 @@ export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signature
   Stressed & {
     /** The schemas of the fields that only this workload has. */
     readonly fields: z.ZodRawShape;
+    /** What a script may invoke. */
+    readonly operationNames: readonly string[];
     /** Called at each boot of a participant. */
     readonly invoker: (participant: Participant<Functions>, context: ScenarioContext) => Client["invoke"];
     readonly scenario: Pick<Scenario, "title" | "operations"> & Partial<Scenario>;
@@ -79,19 +81,20 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
   };
   const others = (names: readonly string[], own: string): string[] => names.filter((name) => name !== own);
   const given = passedOn(definition);
+  const client: Scenario["client"] = (host, context) => {
+    const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
+    const hasLateAnswers = context.settings["checksLateAnswers"] === true;
+    const participant = new Participant(host, neighbors, { ...contract, hasLateAnswers });
+    register(context, participant);
+    return { invoke: parts.invoker(participant, context) };
+  };
   return scenario({
     name: parts.workload.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
     ...(named && { nodeNames: named.map(([name]) => name) }),
     ...(isCluster && { nodesAreClients: true }),
     node: (name, { nodes }) =>
       (programs.get(name) ?? common)?.({ peers: others(nodes, name), servers: nodes }) ?? (() => {}),
-    client: (host, context) => {
-      const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
-      const hasLateAnswers = context.settings["checksLateAnswers"] === true;
-      const participant = new Participant(host, neighbors, { ...contract, hasLateAnswers });
-      register(context, participant);
-      return { invoke: parts.invoker(participant, context) };
-    },
+    client: Object.assign(client, { operationNames: parts.operationNames }),
     faults: {
       ...faultsOf(definition, parts),
       ...(isCluster ? {} : { clientTargets: parts.scenario.targets ?? [] }),
@@ -113,7 +116,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     },
     ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
     leftOut: [
-      ...unstressed(stress, parts),
+      ...unstressed(stress, parts, [server, ...Object.values(servers)].some(keepsData)),
       ...(hasSilentConnections ? [] : [SILENT]),
       ...(parts.scenario.leftOut ?? []),
     ],

@@ -25,8 +25,11 @@ export type Neighbors = {
   readonly servers: readonly string[];
 };
 
-/** A Node program, an emulator such as `redisServer` or `etcd()`, or a program that uses a `Host`. */
-export type Server = GuestFile | ((host: Host, neighbors: Neighbors) => void | Promise<void>);
+/**
+ * A Node program, an emulator such as `redisServer` or `etcd()`, or a program that uses a `Host`. What that returns is
+ * its handle in a script.
+ */
+export type Server = GuestFile | ((host: Host, neighbors: Neighbors) => unknown);
 
 /** What every participant may have besides the functions of its workload. */
 export type Startable = {

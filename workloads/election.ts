@@ -32,6 +32,7 @@ export function election(definition: ElectionDefinition): Scenario {
   return assemble(definition, {
     workload: "election",
     fields: HOLDER_FIELDS,
+    operationNames: ["read"],
     signatures: { isLeader: "", "token?": "", "leader??": "" },
     killsParticipants: true,
     isSerial: true,

@@ -78,6 +78,7 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
         keptUs: positive,
         grantedWithinUs: positive,
       },
+      operationNames: ["hold"],
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
       killsParticipants: true,
       isSerial: true,

@@ -26,6 +26,7 @@ export function membership(definition: MembershipDefinition): Scenario {
   return assemble(definition, {
     workload: "membership",
     fields: {},
+    operationNames: ["read"],
     signatures: { view: "" },
     killsParticipants: true,
     needsNoStorage: true,

@@ -68,6 +68,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
       guarantee: z.enum(["linearizable", "sequential", "eventual", "read-your-writes"]).optional(),
       hasCas: z.boolean().optional(),
     },
+    operationNames: ["read", "write", ...(hasCas ? ["cas"] : [])],
     signatures: { read: "key", write: "key, value", [hasCas ? "cas" : "cas?"]: "key, from, to" },
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
@@ -128,6 +129,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
   return assemble(definition, {
     workload: "set",
     fields: {},
+    operationNames: ["add", "read"],
     signatures: { add: "element", read: "" },
     bulks: [(item) => ({ f: "add", value: `b${item}` })],
     killsParticipants: false,
@@ -166,6 +168,7 @@ export function counter(definition: Definition<CounterFunctions>): Scenario {
   return assemble(definition, {
     workload: "counter",
     fields: {},
+    operationNames: ["add", "read"],
     signatures: { add: "amount", read: "" },
     killsParticipants: false,
     loadMax: LOAD_MAX,
@@ -205,6 +208,7 @@ export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
   return assemble(definition, {
     workload: "uniqueIds",
     fields: { guarantee: z.enum(["unique", "increasing"]).optional() },
+    operationNames: ["generate"],
     signatures: { generate: "" },
     killsParticipants: true,
     loadMax: LOAD_MAX,

@@ -19,7 +19,8 @@ const OWN_FOLDERS = [HERE, path.join(HERE, "maelstrom")];
 
 /** To be called while the scenario's file calls the workload. */
 export function serverOf(server: Server): (neighbors: Neighbors) => Program {
-  if (typeof server === "function") return (neighbors) => (host) => server(host, neighbors);
+  if (typeof server === "function")
+    return (neighbors) => Object.assign((host: Host) => server(host, neighbors), { hasHandle: true }) as Program;
   const { file, options } = locate(server);
   return (neighbors) => guest(file, withNeighbors(options, neighbors));
 }

@@ -83,6 +83,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
   return assemble(definition, {
     workload: "pubSub",
     fields: { ...NAME_FIELDS, guarantee: z.enum(GUARANTEES).optional(), isOrdered: z.boolean().optional() },
+    operationNames: ["publish"],
     signatures: { publish: "message", subscribe: "hear" },
     killsParticipants: mayLose,
     needsNoStorage: mayLose,

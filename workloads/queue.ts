@@ -79,6 +79,7 @@ export function queue(definition: QueueDefinition): Scenario {
       jobUs: z.int().min(1).optional(),
       hasHangingJobs: z.boolean().optional(),
     },
+    operationNames: ["enqueue"],
     signatures: { enqueue: "job", work: "handle" },
     // No queue can know whether a worker that died had finished its job.
     killsParticipants: guarantee !== "exactly-once",

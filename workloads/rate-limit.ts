@@ -58,6 +58,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
       windowUs: z.int().min(10_000),
       guarantee: z.enum(ALGORITHMS).optional(),
     },
+    operationNames: ["admit"],
     signatures: { admit: "" },
     // Without a server, the participants keep the count.
     killsParticipants: hasServers(definition ?? {}),

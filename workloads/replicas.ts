@@ -88,6 +88,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
       durableAfterUs: (isDurable ? noBound : z.int().min(1)).optional(),
       hasItemUpdates: z.boolean().optional(),
     },
+    operationNames: ["edit", "add", "update", "remove"],
     signatures: {
       edit: "item",
       read: "",

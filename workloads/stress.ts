@@ -11,6 +11,7 @@ export type Stressed = {
   /** For each bulk, in order, the operation on its item with this number. */
   readonly bulks?: readonly ((item: number) => Step)[];
 };
+type LeftOut = NonNullable<Scenario["leftOut"]>;
 
 const BURSTS = { runsPerMillion: 400_000, beginsPerMillion: 400_000, lengthMax: 8 };
 const BULK_RUNS_PER_MILLION = 50_000;
@@ -33,13 +34,14 @@ export function stressSettings({ isSerial, bulks }: Stressed): SettingsSpec {
 }
 
 /** What a campaign reports as untested: `stress` itself, or the parts of it that none of its seeds drew. */
-export function unstressed(isOn: boolean, { isSerial, bulks }: Stressed): NonNullable<Scenario["leftOut"]> {
+export function unstressed(isOn: boolean, { isSerial, bulks }: Stressed, hasDatabase: boolean): LeftOut {
   const parts = [
     ...(isSerial ? [] : [{ what: "concurrent calls", unless: "hasBursts" }]),
     ...(bulks ? [{ what: "thousands of items at once", unless: "hasBulk" }] : []),
   ];
   if (isOn) return parts.map(({ what, unless }) => ({ what: `${what} (more seeds, or --set ${unless}=true)`, unless }));
-  return [{ what: `${[...parts.map(({ what }) => what), "restarts of Postgres and etcd"].join(", ")} (stress: true)` }];
+  const all = [...parts.map(({ what }) => what), ...(hasDatabase ? ["restarts of Postgres and etcd"] : [])];
+  return all.length === 0 ? [] : [{ what: `${all.join(", ")} (stress: true)` }];
 }
 
 export function stressed(operations: Scenario["operations"], { bulks = [] }: Stressed): Scenario["operations"] {

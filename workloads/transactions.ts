@@ -50,6 +50,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
   return assemble(definition, {
     workload: "transactions",
     fields: { guarantee: z.enum(LEVELS).optional() },
+    operationNames: ["txn"],
     signatures: { transact: "steps" },
     killsParticipants: false,
     loadMax: LOAD_MAX,

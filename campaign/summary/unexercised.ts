@@ -76,7 +76,7 @@ export function neverSentences({ failed, never = {} }: Part): string[] {
   return [
     ...(silent === null ? [] : [[silent, ...notesOf(never)].join("\n")]),
     ...(never.connectionBroke ? ['no connection broke ("reset" in faults.kinds tests reconnection)'] : []),
-    ...(never.clientWasHit ? ["no client was hit (faults.clientKinds aims faults at the clients' hosts)"] : []),
+    ...(never.clientWasHit ? ["no client was hit (faults.clientKinds, or a workload's faults.participants)"] : []),
   ];
 }
 

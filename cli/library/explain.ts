@@ -35,8 +35,8 @@ export type ExplainResult =
 
 const REASONS: { readonly [verdict in RunVerdict]: string } = {
   failed: "it has no plan and no operations to explain",
-  held: "the run no longer fails",
-  unknown: "its verdict is now unknown",
+  held: "the run passes, so there is no failure to explain",
+  unknown: "its verdict is unknown",
 };
 
 export async function explainRepro(target: string, options: ExplainOptions = {}): Promise<ExplainResult> {

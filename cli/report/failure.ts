@@ -1,4 +1,5 @@
 /** A failure in at most 15 lines: the seed, the property, what proves it, the faults before it, and what to do next. */
+import { isHoldOfScript } from "../../nemesis/scripted.ts";
 import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
@@ -165,16 +166,17 @@ function provenAtUs({ verdicts }: FailedRun): number {
 function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): string {
   const { plan, choices = [] } = failure.result.input ?? {};
   // A window has no links. The injected faults of the plan have them, in the same order.
-  const injected = plan?.faults.flatMap(({ struck }) => struck ?? []) ?? [];
+  const injected = plan?.faults.filter(({ struck }) => struck !== undefined) ?? [];
   const violationUs = provenAtUs(failure);
   const before = windows
     .map((window, i) => {
-      const { links = [], order = [] } = injected[i] ?? {};
+      const { links = [], order = [] } = injected[i]?.struck ?? {};
       const named = [...(window.hosts ?? []), ...links];
       const isEverywhere = injected[i] !== undefined && isFaultKind(window.kind) && familyOf(window.kind) === "network";
+      const scope = isHoldOfScript(injected[i]) ? "by the script" : "all links";
       return {
         ...window,
-        targets: [named, order].find(({ length }) => length > 0) ?? (isEverywhere ? ["all links"] : []),
+        targets: [named, order].find(({ length }) => length > 0) ?? (isEverywhere ? [scope] : []),
       };
     })
     .filter(({ startUs }) => startUs <= violationUs)

@@ -115,3 +115,10 @@ test("a small budget allows fewer reruns, leaves the rest unmeasured, and says s
   expect(spent).toEqual(spent.toSorted());
   expect(spent.at(-1)).toBeLessThan(1);
 });
+
+test("a failure at every boot does not depend on timing", async () => {
+  const node = () => (host) => host.always(false, "boots");
+  const details = await execute({ ...lessonStaleRead, node }, STALE_READ);
+  const run = async (_as, inputs) => inputs.map(() => ({ type: "done", summary: details.result }));
+  expect((await explain({ run }, subjectOf(details, [])))!.whole).toEqual({ failed: 20, of: 20 });
+});

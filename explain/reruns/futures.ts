@@ -35,6 +35,8 @@ const QUESTIONS_MIN = 5;
 const COST_MAX = 250_000;
 /** For each question about a failure that all of the first futures have. Few of them show a difference. */
 const CERTAIN_COST_MAX = 12_000;
+/** A failure at the first boot comes after almost no time, so a multiple of that would cut every rerun short. */
+const RERUN_US_MIN = 100_000;
 /** To set up and judge a run takes as long as this many events. */
 const COST_OF_RUN = 400;
 /** Guests load their program at every boot, and run each event through Node's own library. */
@@ -74,7 +76,8 @@ export class Futures {
     const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
     const bounded = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
     this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
-    this.#as = seeking(bounded, this.#property.name, failing);
+    const sought = seeking(bounded, this.#property.name, failing);
+    this.#as = { ...sought, untilUs: Math.max(sought.untilUs, RERUN_US_MIN) };
     this.#onRerun = onRerun;
   }
 

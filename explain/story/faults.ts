@@ -3,6 +3,7 @@ import type { Explanation } from "../reruns/explain.ts";
 import type { Share } from "../reruns/futures.ts";
 import { isTelling, type Suspect, struckBeforeFailure } from "../reruns/without.ts";
 import type { Fault } from "../../nemesis/index.ts";
+import { isHoldOfScript } from "../../nemesis/scripted.ts";
 import { KEPT_DOWN } from "../../nemesis/stage.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { violationUs } from "../../run/verdict/violation-time.ts";
@@ -107,7 +108,7 @@ export function otherFaultsSentence(
     return `The plan injects no fault, but the setting healing=core ${stop}: a majority must recover alone.${reruns}`;
   }
   const placed = ({ index, kind }: (typeof others)[number]): string =>
-    kind + whereText(strikesOf([index], outcome.trace)[0], outcome.trace);
+    kind + whereText(strikesOf([index], outcome.trace)[0], outcome);
   const named = (parts: typeof others): string =>
     `${counted(parts.length, told.length > 0 ? "other fault" : "fault")} (${listed(parts.map(placed))})`;
   const idle = others.filter(({ index }) => !hasEffect(index, outcome.trace));
@@ -134,8 +135,9 @@ function evidenceText(part: { readonly with: Share; readonly without: Share }): 
 }
 
 /** " on n1, n2": the hosts or links that the fault was aimed at, or else the hosts at which it had an effect. */
-function whereText(strike: TraceRecord | undefined, trace: readonly TraceRecord[]): string {
+function whereText(strike: TraceRecord | undefined, { trace, result }: RunOutcome): string {
   const { fault, hosts, links } = strike?.data ?? {};
+  if (isHoldOfScript(result.input.plan?.faults[Number(fault)])) return " by the script";
   const affected = trace.flatMap(({ action, data }, at) =>
     action === "nemesis.effect" && data!["fault"] === fault ? (trace[shownAt(trace, at)]!.host ?? []) : [],
   );
@@ -145,13 +147,14 @@ function whereText(strike: TraceRecord | undefined, trace: readonly TraceRecord[
   return names === undefined ? "" : ` on ${listed(names.map(String))}`;
 }
 
-function faultText(strike: TraceRecord, { trace, result }: RunOutcome): string {
+function faultText(strike: TraceRecord, outcome: RunOutcome): string {
+  const { trace, result } = outcome;
   const { timeUs, data } = strike;
   const { fault, kind } = data!;
   const isOwn = (record: TraceRecord, action: string): boolean =>
     record.action === action && record.data!["fault"] === fault;
   const heal = trace.find((record) => isOwn(record, "nemesis.heal"));
-  const where = whereText(strike, trace);
+  const where = whereText(strike, outcome);
   const planned = result.input.plan!.faults[Number(fault)]!;
   const { remarks, lasts } = variantOf(planned);
   const span =
@@ -213,7 +216,8 @@ function effectsText(effects: readonly TraceRecord[]): string {
     if (action.startsWith("disk.") && of("path") !== "")
       return [`hit ${count(all, action.slice("disk.".length))} of ${of("path")}`];
     // A crash or a pause is its own effect.
-    return action.startsWith("host.") ? [] : [`took effect ${count(all, "time")}`];
+    const total = action === "" ? effects.filter((each) => !each.action.startsWith("host.")) : all;
+    return action.startsWith("host.") ? [] : [`took effect ${count(total, "time")}`];
   });
   return texts.length === 0 ? "" : `, which ${texts.slice(0, 2).join(" and ")}`;
 }

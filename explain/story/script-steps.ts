@@ -14,8 +14,10 @@ export function withScriptSteps(
 ): StoryLine[] {
   const lines = [...story];
   const wrong = story.findLast(({ step }) => step?.mark.includes("violation"))?.step?.event ?? Infinity;
-  const records = trace
-    .filter(({ action, event }) => action === SCRIPT_RECORD && event <= wrong)
+  const own = trace.filter(({ action, event }) => action === SCRIPT_RECORD && event <= wrong);
+  const lastResult = own.findLast(({ data }) => data!["isResult"]);
+  const records = own
+    .filter((record) => hasAll || !record.data!["isResult"] || record === lastResult)
     .filter(({ data }, i, all) => JSON.stringify(data) !== JSON.stringify(all[i - 1]?.data));
   for (const { event, timeUs, data = {} } of records.slice(hasAll ? 0 : -STEPS_MAX).reverse()) {
     const source = typeof data["line"] === "string" && { source: data["line"] };

@@ -31,6 +31,8 @@ export type Step = {
     readonly text?: string | undefined;
     /** What is in the message, if it is from one of several concurrent calls. */
     readonly content?: string | undefined;
+    /** It is one phase of an operation, so the operation's name cannot stand for it. */
+    readonly isPhase?: boolean;
   } | null;
   /** The `client.invoke` of the operation that caused what arrived. */
   request: TraceRecord | null;
@@ -56,6 +58,7 @@ export function stepsOf(
   const steps: Step[] = [];
   const messages = messagesOf(trace);
   const requests = operationsOf(trace, messages);
+  const phases = phasesOf(trace, requests);
   const textsBy = (places: (message: Message) => readonly number[]): Map<number, string> => {
     const texts = new Map<number, string>();
     for (const message of messages.filter(({ text }) => text !== null))
@@ -108,6 +111,7 @@ export function stepsOf(
         isCopy: data["isCopy"] === true,
         text: read.get(at),
         content: contents.get(at),
+        isPhase: phases.has(data["type"]) && data["type"] !== requests.get(at)?.data?.["f"],
       };
       step.cause = record.cause;
       step.request = requests.get(at) ?? null;
@@ -125,6 +129,13 @@ export function stepsOf(
     }
   }
   return { steps, reader };
+}
+
+/** The types of the messages of those operations that send several types. */
+function phasesOf(trace: readonly TraceRecord[], requests: ReadonlyMap<number, TraceRecord>): ReadonlySet<unknown> {
+  const types = new Map<TraceRecord, Set<unknown>>();
+  for (const [at, call] of requests) types.set(call, (types.get(call) ?? new Set()).add(trace[at]!.data!["type"]));
+  return new Set([...types.values()].flatMap((each) => (each.size > 1 ? [...each] : [])));
 }
 
 /** What the record says of a machine, its disk or its log; null for any other record. */

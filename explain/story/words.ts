@@ -65,8 +65,9 @@ function causeText({ received, request, operation, otherOperations, isAfterResta
   if (received === null) return isAfterRestart ? "after its restart" : "";
   const isWords = received.text !== undefined && !received.text.startsWith("<");
   const message = received.text ?? received.type + contentText(received.content ?? "", received.type);
-  const what = request !== null && !isWords ? requestText(request) : cut(message, 2 * REQUEST_MAX);
-  return `gets ${what}${received.isCopy ? " again" : ""} from ${received.from}`;
+  const gets = (what: string): string => `gets ${what}${received.isCopy ? " again" : ""} from ${received.from}`;
+  if (request === null || isWords) return gets(cut(message, 2 * REQUEST_MAX));
+  return received.isPhase ? `${gets(received.type)} (for ${requestText(request)})` : gets(requestText(request));
 }
 
 function requestText(request: TraceRecord): string {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { allSteps } from "../story/all-steps.ts";
 
 const invoke = (process, f, key, value = null) => ({ action: "client.invoke", data: { process, f, key, value } });
-const send = (content) => ({ action: "net.send", data: { to: "n1", type: "ask", content: JSON.stringify(content) } });
+const send = (it, type = "ask") => ({ action: "net.send", data: { to: "n1", type, content: JSON.stringify(it) } });
 
 /** What n1 is said to get, if c1 does all this in one event. */
 function received(...deeds): string[] {
@@ -29,6 +29,10 @@ test("a message belongs to the concurrent call whose key and value it has", () =
 
 test("a message belongs to the call that sent it before the next one began", () => {
   expect(received(A, send({ id: 1 }), B, send({ id: 2 }))).toEqual(["write a first", "ask {id:2}"]);
+});
+
+test("the phases of a call keep their own names", () => {
+  expect(received(A, send({}, "hello"), send({}, "write"))).toEqual(["hello", "write a first"]);
 });
 
 test("a message that fits several calls is shown itself", () => {

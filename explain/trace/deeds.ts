@@ -31,11 +31,14 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
     return name !== null && (host === name || data?.["to"] === name);
   };
   const ofHost = effects.filter((i) => touches(i, near.host));
+  // Of the messages that a script holds, one that it drops says the most.
+  const isDropped = (i: number): boolean =>
+    trace[i]!.data!["kind"] === "hold" && trace[shownAt(trace, i)]!.action === "net.drop";
   const candidates = [
     effects.find((i) => near.events.has(trace[i]!.event)),
     ofHost.find((i) => near.peers?.some((peer) => touches(i, peer))),
     ofHost.at(-1),
-    effects.at(-1),
+    effects.findLast(isDropped) ?? effects.at(-1),
   ];
   const distance = candidates.findIndex((each) => each !== undefined);
   const effect = candidates[distance];

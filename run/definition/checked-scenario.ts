@@ -50,7 +50,8 @@ export function guarded(scenario: Scenario): Scenario {
     ...scenario,
     node: guardedProgram("node", node),
     ...(upgrade && { upgrade: { ...upgrade, from: guardedProgram("upgrade.from", upgrade.from) } }),
-    client: isGiven(client) ? guard("client()", client, checks.requireClient) : client,
+    // The client of a ready workload carries the names of its operations.
+    client: isGiven(client) ? Object.assign(guard("client()", client, checks.requireClient), client) : client,
     operations: isGiven(operations)
       ? guard("operations()", operations, (list, part, [, { clients }]) =>
           checks.requireOperations(list, part, clients.length),

@@ -56,7 +56,8 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
         schedule(0);
       }).finally(() => running.delete(call));
     };
-    return steps.wait(text, work, undefined, () => (readyBoot(name) ? "" : `: ${name}'s program has not returned`));
+    const why = (): string => (readyBoot(name) ? "" : `: ${name}'s program has not returned`);
+    return steps.wait(text, work, { why, isCall: true });
   };
   let fetcher: Fetcher;
   return {
@@ -68,7 +69,7 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
     },
     sleep(delayUs) {
       requireTime(delayUs);
-      return steps.wait(`sleep ${delayUs / 1000} ms`, () => steps.sleep(delayUs), delayUs);
+      return steps.wait(`sleep ${delayUs / 1000} ms`, () => steps.sleep(delayUs), { withinUs: delayUs });
     },
     until(what, probe, withinUs) {
       if (typeof probe !== "function") steps.refuse('expected t.until("what it waits for", () => …)');
@@ -80,12 +81,15 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
           if (value) return value as never;
         }
       };
-      return steps.wait(`wait for ${what}`, poll, withinUs);
+      return steps.wait(`wait for ${what}`, poll, { withinUs });
     },
     on: (node, task) => on(`call on ${node}`, node, ({ handle, host }) => task(handle, host)),
     peek(node) {
       lookAt("host", node, hosts);
-      return readyBoot(node)?.handle;
+      const boot = readyBoot(node);
+      if (boot !== undefined && "handle" in boot && boot.handle === undefined)
+        steps.refuse(`${node} has no handle, because its program returned nothing`);
+      return boot?.handle;
     },
     target(name) {
       lookAt("target", name, Object.keys(watch.targets ?? {}));
@@ -95,6 +99,10 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
       lookAt("client", client, context.clients);
       const operation = { value: null, ...given, process: context.clients.indexOf(client), afterUs: 0 };
       requireOperations([operation], "t.invoke", context.clients.length);
+      // The client of a ready workload would take an unknown operation for one of its own.
+      const { operationNames } = run.scenario.client as { readonly operationNames?: readonly string[] };
+      if (operationNames?.includes(operation.f) === false)
+        steps.refuse(`there is no operation ${showValue(operation.f)}. The workload has ${operationNames.join(", ")}.`);
       const text = `${[operation.f, operation.key ?? []].flat().join(" ")} by ${client}`;
       return on(text, client, async () => {
         const { type, value, result, error } = await workload.invokeNow(operation);

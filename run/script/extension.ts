@@ -26,8 +26,7 @@ export function script({ script }: Scenario): Extension | null {
     },
     prelude(run) {
       steps = new Steps(run);
-      const calls = callsOf(run, steps, boots);
-      const t: Script = Object.assign(calls, faultsOf(run, steps, calls.until));
+      const t: Script = Object.assign(callsOf(run, steps, boots), faultsOf(run, steps));
       return play(run, steps, async () => script.play(t as never));
     },
   };

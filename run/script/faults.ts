@@ -3,20 +3,21 @@ import type { Injected } from "../../nemesis/nemesis.ts";
 import { parsePlan } from "../../nemesis/parse-plan.ts";
 import { shared } from "../../nemesis/kinds/fields.ts";
 import type { StartFault } from "../../nemesis/stage.ts";
-import type { HeldMessage } from "../../sim/net/held.ts";
+import type { HeldMessage, NetworkMessage } from "../../sim/net/held.ts";
 import { planContext } from "../resolve.ts";
 import type { Run } from "../run.ts";
-import type { Script } from "./script.ts";
+import type { Hold, Script } from "./script.ts";
 import type { Steps } from "./steps.ts";
 
 export type FaultVerbs = Pick<Script, "fault" | "isolate" | "kill" | "powerLoss" | "restart" | "heal" | "hold">;
+type Filter = (message: NetworkMessage) => boolean;
 type Given = Parameters<Script["fault"]>[0];
 
 /** A script ends its faults itself. The resolved plan has their real durations. */
 const YEAR_US = 365 * 86_400_000_000;
 const DOWNING: readonly string[] = ["kill", "power-loss", "wipe", "stop", "group-crash", "upgrade"];
 
-export function faultsOf(run: Run, steps: Steps, until: Script["until"]): FaultVerbs {
+export function faultsOf(run: Run, steps: Steps): FaultVerbs {
   const { scenario, context, control, nemesis } = run;
   const active = new Set<Injected>();
   let count = 0;
@@ -71,20 +72,37 @@ export function faultsOf(run: Run, steps: Steps, until: Script["until"]): FaultV
     },
     hold(matches = () => true) {
       if (typeof matches !== "function") steps.refuse('expected a filter, as in t.hold(({ to }) => to === "n1")');
-      const [held, returned] = [new Set<HeldMessage>(), new Set<HeldMessage>()];
-      const onChoice = (text: string): void => void steps.note(text);
-      const release = begin("hold messages", { kind: "hold" }, (fault) =>
-        control.network.holdMessages({ fault, held, matches, onChoice, onError: (error) => steps.fail(error) }),
-      );
-      return {
-        get messages() {
-          steps.hasObserved = true;
-          return [...held];
-        },
-        next: (isWanted = () => true) =>
-          until("a held message", () => [...held].find((it) => !returned.has(it) && isWanted(it) && returned.add(it))),
-        release,
-      };
+      return holdOf(run, steps, matches, (start) => begin("hold messages", { kind: "hold" }, start));
     },
+  };
+}
+
+function holdOf({ control }: Run, steps: Steps, filter: Filter, begin: (start: StartFault) => () => void): Hold {
+  const [held, returned, types] = [new Set<HeldMessage>(), new Set<HeldMessage>(), new Set<string>()];
+  const waiting: (() => void)[] = [];
+  const matches: Filter = (message) => {
+    types.add(message.type);
+    if (!filter(message)) return false;
+    // The script must not go on inside the receiver's event.
+    for (const wake of waiting.splice(0)) control.after(0, wake);
+    return true;
+  };
+  const onChoice = (text: string): void => void steps.note(text);
+  const release = begin((fault) =>
+    control.network.holdMessages({ fault, held, matches, onChoice, onError: (error) => steps.fail(error) }),
+  );
+  const take = async (isWanted: Filter): Promise<HeldMessage> => {
+    steps.hasObserved = true;
+    for (; ; await new Promise<void>((wake) => waiting.push(wake)))
+      for (const it of held) if (!returned.has(it) && isWanted(it) && returned.add(it)) return it;
+  };
+  const why = (): string => `\nmessage types since the hold began: ${[...types].join(", ") || "none"}`;
+  return {
+    get messages() {
+      steps.hasObserved = true;
+      return [...held];
+    },
+    next: (isWanted = () => true) => steps.wait("wait for a held message", () => take(isWanted), { why }),
+    release,
   };
 }

@@ -8,9 +8,10 @@ import type { Settings } from "../settings.ts";
 type Untimed<F> = F extends unknown ? Omit<F, keyof CommonFields> : never;
 
 /**
- * The argument of a script. `Handles` has, by node, what its program in `cluster` returns. Time passes only while the
- * script waits. An unknown host, a call on a host that is down, a fault that cannot be injected, a wait beyond
- * `withinUs` and a step that is never awaited fail the run, and the script cannot catch that.
+ * The argument of a script. `Handles` has, by node, what its program returns. Time passes only while the script waits.
+ * An unknown host, an operation that a ready workload lacks, a `peek` at a program that returned nothing, a call on a
+ * host that is down, a fault that cannot be injected, a wait beyond `withinUs` and a step that is never awaited fail
+ * the run, and the script cannot catch that.
  */
 export type Script<Handles = Record<string, unknown>> = {
   /** The names of the nodes. */
@@ -61,7 +62,7 @@ export type Script<Handles = Record<string, unknown>> = {
 export type Hold = {
   /** Those that are neither delivered nor dropped, oldest first. */
   readonly messages: readonly HeldMessage[];
-  /** Waits for a matching message that `next` has not returned before. */
+  /** Waits for a matching message that `next` has not returned before, and resolves as soon as it is held. */
   next(matches?: (message: NetworkMessage) => boolean): Promise<HeldMessage>;
   /** Delivers the remaining messages, and ends the hold. */
   release(): void;

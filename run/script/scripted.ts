@@ -81,6 +81,8 @@ const argumentsSchema = z.object({
  * Returns a scenario in which `script` replaces the workload and the generated faults of `system`. An error of the
  * script fails the property `script`. Afterwards all faults end, and the scenario's own conditions, final reads and
  * checks follow. If it has none, and the script never looks at a host, the run is unknown. Shrinking keeps all steps.
+ * `name` has only lower-case letters, digits and hyphens, and does not begin with a hyphen. The types of handles are
+ * inferred from a `cluster`. For the servers of a ready workload, write `scripted<Record<string, Handle>>(…)`.
  */
 export function scripted<Handles = Record<string, unknown>>(
   name: string,

@@ -9,6 +9,8 @@ import type { Run } from "../run.ts";
 import { SCRIPT_PROPERTY, SCRIPT_RECORD } from "./records.ts";
 
 type Step = { readonly text: string; readonly site: Error; isAwaited: boolean; isPending: boolean };
+/** `why` adds to the message of a timeout. The trace has the result of a call. */
+type Waiting = { readonly withinUs?: number | undefined; readonly why?: () => string; readonly isCall?: boolean };
 
 const STEPS_MAX = 100_000;
 const STEPS_SHOWN = 5;
@@ -43,11 +45,12 @@ export class Steps {
   }
 
   /** A step that takes time. It settles in an event of its own, so that the script never goes on inside a host. */
-  wait<R>(text: string, work: () => Promise<R>, withinUs?: number, why: () => string = () => ""): Promise<R> {
+  wait<R>(text: string, work: () => Promise<R>, { withinUs, why, isCall }: Waiting): Promise<R> {
     const { control, scenario } = this.#run;
     const limitUs = withinUs ?? scenario.script!.withinUs;
     const step: Step = Object.assign(this.note(text), { isAwaited: false, isPending: true });
-    const expire = (): void => this.fail(`"${text}" did not end within ${limitUs / 1000} ms (withinUs)${why()}`, step);
+    const expire = (): void =>
+      this.fail(`"${text}" did not end within ${limitUs / 1000} ms (withinUs)${why?.() ?? ""}`, step);
     const deadline = control.after(limitUs + 1, expire);
     const result = work().finally(async () => {
       deadline.cancel();
@@ -55,7 +58,19 @@ export class Steps {
       step.isPending = false;
       this.activeUs = control.nowUs;
     });
-    result.catch((error: unknown) => this.rejections.set(error, step));
+    const report = (verb: string, value: unknown): void => {
+      if (!isCall || !control.world.isTracing) return;
+      const shown = value instanceof Error ? String(value) : inspect(value, { customInspect: false });
+      const ending = `${text} ${verb} ${shown.replace(/\s+/g, " ").replace(/(?<=^.{100}).+/, "…")}`;
+      control.world.trace(SCRIPT_RECORD, null, { text: ending, line: lineOf(step.site), isResult: true });
+    };
+    result.then(
+      (value) => report("returns", value),
+      (error: unknown) => {
+        this.rejections.set(error, step);
+        report("throws", error);
+      },
+    );
     // `await` calls no method of a native promise, so only another object can tell whether it was awaited.
     return new Proxy(result, {
       get(target, key) {
@@ -84,13 +99,14 @@ export class Steps {
     const [own, called] = [lineOf(error), lineOf(step?.site)];
     const line = called === undefined || fileOf(own) === fileOf(called) ? own : called;
     const [message = "", ...details] = messageOf(error).split("\n").filter(Boolean);
-    const forgotten = this.all.find((each) => !each.isAwaited && each !== step);
+    // Its await may be missing, or may come later.
+    const open = this.all.find((each) => !each.isAwaited && each.isPending && each !== step);
     const texts = this.all.map(({ text }) => text).filter((text, i, all) => text !== all[i - 1]);
     const earlier = texts.length > STEPS_SHOWN ? [`${texts.length - STEPS_SHOWN} earlier`] : [];
     const lines = [
       `${line ?? "the script"}: ${message}`,
       ...details,
-      ...(forgotten ? [`"${forgotten.text}" (${lineOf(forgotten.site)}) has not been awaited.`] : []),
+      ...(open ? [`"${open.text}" (${lineOf(open.site)}) was still running.`] : []),
       `steps: ${[...earlier, ...texts.slice(-STEPS_SHOWN)].join("; ") || "none"}`,
     ];
     const sort = error instanceof Error ? error.name : "unfinished step";

@@ -17,7 +17,9 @@ export function mapStacks(folder) {
     if (originalSource === undefined) return `${prefix}${name}:${line}:${column}`;
     return `${path.join(folder, decodeURIComponent(originalSource))}:${originalLine + 1}:${originalColumn + 1}`;
   };
-  const frame = new RegExp(`${prefix.replace(/[^\w/]/g, "\\$&")}([\\w-]+\\.js):(\\d+):(\\d+)`, "g");
+  // A file that went through tsx appears with its path instead of its URL.
+  const starts = [prefix, folder + path.sep].map((start) => start.replace(/[^\w/]/g, "\\$&"));
+  const frame = new RegExp(`(?:${starts.join("|")})([\\w-]+\\.js):(\\d+):(\\d+)`, "g");
   const format = Error.prepareStackTrace;
   Error.prepareStackTrace = (error, sites) => {
     const stack = format(error, sites);
