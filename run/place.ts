@@ -107,6 +107,12 @@ function nameOf({ file }: Pick<Frame, "file">): string {
   return path.relative(TOOL, file).split(path.sep).join("/");
 }
 
+/** The user's lines that led to the place of an error, innermost first. */
+export function callersOf(error: Error): string[] {
+  const lines = framesOf(error).flatMap((frame) => (isOfUser(frame) ? `${shownPath(frame.file)}:${frame.line}` : []));
+  return [...new Set(lines)].slice(1);
+}
+
 function framesOf(error: Error): Frame[] {
   return (error.stack ?? "").split("\n").flatMap((text) => frameAt(text) ?? []);
 }

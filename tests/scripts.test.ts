@@ -5,6 +5,7 @@ import { play } from "../run/script/play.fixture.ts";
 import { keyValue } from "../workloads/index.ts";
 
 const hosts = cluster({ n1: (host) => host, slow: () => new Promise(() => {}) });
+const callNobody = (t) => t.on("n2", () => 1);
 
 test.each([
   ['without waiting for "call on n1"', (t) => [t.on("n1", () => 1), t.sleep(5)][1]],
@@ -21,6 +22,8 @@ test.each([
   ["kill cannot be injected", (t) => t.kill("n1", "n1")],
   ['has no "forUs"', (t) => t.fault({ kind: "pause", hosts: ["n1"], forUs: 5 })],
   ["c1 has no handle", (t) => t.peek("c1")],
+  ["cause: Error: closed", () => Promise.reject(new Error("failed", { cause: new Error("closed") }))],
+  ["called from tests/scripts.test.ts", (t) => callNobody(t)],
   ["whole microseconds", (t) => t.sleep(0.5)],
 ])("a mistake fails the script at its line: %s", async (text, script) => {
   const { verdict, properties } = await run(scripted("wrong", hosts, script), { seed: "1" });

@@ -1,4 +1,5 @@
 /** The faults of a failing run in sentences: where and how long each struck, what it did, and whether it is needed. */
+import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 import type { Explanation } from "../reruns/explain.ts";
 import type { Share } from "../reruns/futures.ts";
 import { isTelling, type Suspect, struckBeforeFailure } from "../reruns/without.ts";
@@ -85,7 +86,9 @@ export function otherFaultsSentence(
 ): string | null {
   const { faults, whole, needsNoFault } = explanation;
   if (needsNoFault && struckBeforeFailure(outcome).length > 0)
-    return "Needs no fault: the same input fails in the same way without any.";
+    return outcome.result.properties.some(({ name, verdict }) => name === SCRIPT_PROPERTY && verdict === "invalid")
+      ? "The same line of the script also fails without any fault, perhaps with other values."
+      : "Needs no fault: the same input fails in the same way without any.";
   const struck = struckBeforeFailure(outcome).map((index) => faults[index]!);
   const others = struck.filter(
     ({ index }) => !told.some((suspect) => suspect !== "messages" && suspect.includes(index)),

@@ -162,7 +162,7 @@ export const diskKinds: RecordsOf<DiskFaults> = {
 
   "disk-full": {
     ...ofDisks,
-    does: "Limits the free space, and optionally reduces it every second.",
+    does: "Limits the free space, and reduces it every second; give 0 to keep it.",
     effective: "an operation failed with ENOSPC",
     fields: () => ({ ...onHosts, freeBytes: z.int().min(0), shrinkBytesPerSecond: z.int().min(0) }),
     frequency: usual(300),

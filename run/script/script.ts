@@ -37,7 +37,10 @@ export type Script<Handles = Record<string, unknown>> = {
    * Resolves to the `result` or else the `value` of an `ok`. Otherwise it rejects, with "fail" or "info" as `type`.
    */
   invoke(client: string, operation: { f: string; key?: string; value?: PlainJson }): Promise<PlainJson>;
-  /** Calls Node's `fetch` on the host `from`, by default the first client. A node's name is its name in the URL. */
+  /**
+   * Calls Node's `fetch` on the host `from`, by default the first client. A node's name is its name in the URL. It keeps
+   * connections alive, so a call right after a restart can fail on a dead one: sleep first.
+   */
   fetch(
     url: string,
     options?: { method?: string; headers?: Record<string, string>; body?: string; from?: string },

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { inspect, stripVTControlCharacters } from "node:util";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { runAs } from "../../runtime/guards.ts";
-import { placeOf } from "../place.ts";
+import { callersOf, placeOf } from "../place.ts";
 import type { Run } from "../run.ts";
 import { SCRIPT_PROPERTY, SCRIPT_RECORD } from "./records.ts";
 
@@ -103,13 +103,18 @@ export class Steps {
     const open = this.all.find((each) => !each.isAwaited && each.isPending && each !== step);
     const texts = this.all.map(({ text }) => text).filter((text, i, all) => text !== all[i - 1]);
     const earlier = texts.length > STEPS_SHOWN ? [`${texts.length - STEPS_SHOWN} earlier`] : [];
+    const site = line === own ? error : step?.site;
+    const callers = site instanceof Error ? runAs(null, () => callersOf(site)) : [];
+    const { cause } = Object(error) as Error;
     const lines = [
       `${line ?? "the script"}: ${message}`,
       ...details,
+      ...(cause === undefined ? [] : [`cause: ${messageOf(cause)}`]),
+      ...(callers.length === 0 ? [] : [`called from ${callers.join(", ")}`]),
       ...(open ? [`"${open.text}" (${lineOf(open.site)}) was still running.`] : []),
       `steps: ${[...earlier, ...texts.slice(-STEPS_SHOWN)].join("; ") || "none"}`,
     ];
-    const sort = error instanceof Error ? error.name : "unfinished step";
+    const sort = error instanceof Error ? error.name : "failed step";
     const kinds = codeAt(line).map((code) => (sort === "AssertionError" ? code : `${sort} in ${code}`));
     const evidence = { property: SCRIPT_PROPERTY, lines, proof: [], timeUs: world.nowUs, kinds };
     this.verdict = { kind: "invalid", checker: SCRIPT_PROPERTY, operations: 1, evidence };
