@@ -107,9 +107,11 @@ function nameOf({ file }: Pick<Frame, "file">): string {
   return path.relative(TOOL, file).split(path.sep).join("/");
 }
 
-/** The user's lines that led to the place of an error, innermost first. */
+/** The lines that led to the place of an error, innermost first. */
 export function callersOf(error: Error): string[] {
-  const lines = framesOf(error).flatMap((frame) => (isOfUser(frame) ? `${shownPath(frame.file)}:${frame.line}` : []));
+  const frames = framesOf(error);
+  const own = frames.filter(frames.some(isOfUser) ? isOfUser : isOfContent);
+  const lines = own.map(({ file, line }) => `${shownPath(file)}:${line}`);
   return [...new Set(lines)].slice(1);
 }
 
