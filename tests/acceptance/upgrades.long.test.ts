@@ -32,7 +32,7 @@ test("the campaign of upgrades.md finds the change of format, holds after the fi
   expect(JSON.parse(project.read("repro.json")).shrunk.after).toMatchObject({ faults: 1, operations: 1 });
   expect(JSON.parse(project.read("repro.json")).programs["revision v1"]).toBe(commit);
 
-  const [, fixed, wrong] = /With `([^`]*)` in place of\s`([^`]*)`/.exec(page)!;
+  const [, fixed, wrong] = /With\s`([^`]*)`\sin\splace\sof\s`([^`]*)`/.exec(page)!;
   replaceIn("store.js", wrong!, fixed!);
   expect(await seedbed(campaign, 0)).toContain("held: 8 runs");
 

@@ -52,13 +52,15 @@ test("four shards that are merged equal the campaign in one piece; incomplete or
   expect(await refused(["one"])).toContain("is not a shard");
   await seedbed([...corpus, "--set", "nodes=3", "--shard", "0/4", "--out", "other"], { cwd });
   expect(await refused(["other", ...parts.slice(1)])).toContain('"set"');
+  // The id of the corpus entry decides which shard has one run more.
+  const notRun = linesIn(at(parts[3]!)).length - 5;
   // As a SIGKILL leaves it.
   fs.rmSync(path.join(at(parts[3]!), "report.json"));
   const results = path.join(at(parts[3]!), "results.jsonl");
   fs.writeFileSync(results, fs.readFileSync(results, "utf8").split("\n").slice(0, 5).join("\n").concat("\n"));
   expect(await refused(parts)).toContain("shard 3/4 was interrupted");
   const partial = await seedbed(["merge", ...parts, "--partial", "--out", "partial", "--json"], { cwd });
-  expect(JSON.parse(partial.stdout)).toMatchObject({ stopped: "interrupted", totals: { notRun: 10 } });
+  expect(JSON.parse(partial.stdout)).toMatchObject({ stopped: "interrupted", totals: { notRun } });
   expect(partial.code).toBe(130);
 });
 

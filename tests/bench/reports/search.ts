@@ -51,6 +51,8 @@ export async function search(report: Report, { main, folder, base, budgetSeconds
     while (seconds < budgetSeconds) {
       await sleep(POLL_MS);
       const code = child.exitCode ?? child.signalCode;
+      // A campaign stops by itself if its package cannot be loaded, and then the summary throws the reason.
+      if (code === 1) summarize(report, [...lines, ...nextLines()], seconds);
       if (code !== null) throw new Error(`the campaign ended with ${code}: ${errors.trim()}`);
       seconds = Math.max(seconds, treeMs(child.pid!) / 1000);
       for (const line of nextLines()) {
