@@ -42,7 +42,8 @@ function passes(node: NodeBinary, suite: Suite): boolean {
   const { status, stdout, stderr } = spawnSync(node.execPath, [vitest, "run", ...FILTERS[suite]], {
     cwd: repository,
     encoding: "utf8",
-    env: { ...process.env, CI: "1", NO_COLOR: "1" },
+    // The schedule takes its costs from the scheduled tests alone.
+    env: { ...process.env, CI: "1", NO_COLOR: "1", SEEDBED_TEST_RECORD: undefined },
   });
   if (status !== 0) process.stderr.write(`tests/${suite} on Node ${node.version}:\n${stdout}\n${stderr}\n`);
   return status === 0;
