@@ -511,7 +511,7 @@ describe("docs/simulation/tla.md", () => {
   );
 
   it("lists the modules that are missing", () => {
-    const line = section.split("\n").find((text) => text.startsWith("Missing modules: "));
+    const line = section.split("\n\n").find((text) => text.startsWith("Missing modules: "));
     expect(listed(line)).toEqual([...missingModules].sort());
   });
 });
