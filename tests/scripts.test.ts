@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
-import { builtIn, cluster, execute, rpc, run, scripted } from "../index.ts";
+import { builtIn, cluster, execute, openJournal, rpc, run, scripted } from "../index.ts";
 import { play } from "../run/script/play.fixture.ts";
 import { keyValue } from "../workloads/index.ts";
 
@@ -37,6 +37,14 @@ test.each([
 ])("a script that checks nothing, or whose host fails an assertion, is %s", async (verdict, script) => {
   expect(await run(scripted("idle", hosts, script), { seed: "1" })).toMatchObject({ verdict });
 });
+
+test("a second journal in one folder is refused, because it would delete the files of the first", () =>
+  play(hosts, async (t) => {
+    const open = (folder) => t.on("n1", (host) => openJournal(host, { apply() {}, snapshot: () => [], folder }));
+    await open();
+    await assert.rejects(open(), /not yet in use/);
+    await open("/other");
+  }));
 
 test("held messages are chosen by content, and delivered or dropped", async () => {
   const [api, heard] = [rpc(1, ["say"]), []];

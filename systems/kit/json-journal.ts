@@ -1,5 +1,6 @@
 /** A `Journal` for users' systems: its records are JSON, and their state changes only once a record is durable. */
 import type { Host } from "../../sim/host.ts";
+import { withFolders } from "./demands.ts";
 import { Journal } from "./journal.ts";
 import { strictJson } from "./strict-json.ts";
 
@@ -46,22 +47,24 @@ export async function openJournal<Entry, Result = unknown>(
   const applyBytes = (bytes: Uint8Array): Result => apply(JSON.parse(decoder.decode(bytes)));
   const loaded: Uint8Array[] = [];
   const unapplied = new Set<Uint8Array>();
-  const journal = await Journal.open(host, {
-    folder,
-    name: folder.slice(1),
-    bytesMax,
-    // An empty record begins each snapshot, and discards the records of older files that a crash has left.
-    absorb: (bytes) => {
-      if (bytes.length === 0) loaded.length = 0;
-      else loaded.push(bytes);
-      return true;
-    },
-    snapshot: () => {
-      // The first snapshot is taken when loading has ended.
-      for (const bytes of loaded.splice(0)) applyBytes(bytes);
-      return [new Uint8Array(0), ...Array.from(snapshot(), encode), ...unapplied];
-    },
-  });
+  const journal = await withFolders(host, [folder], () =>
+    Journal.open(host, {
+      folder,
+      name: folder.slice(1),
+      bytesMax,
+      // An empty record begins each snapshot, and discards the records of older files that a crash has left.
+      absorb: (bytes) => {
+        if (bytes.length === 0) loaded.length = 0;
+        else loaded.push(bytes);
+        return true;
+      },
+      snapshot: () => {
+        // The first snapshot is taken when loading has ended.
+        for (const bytes of loaded.splice(0)) applyBytes(bytes);
+        return [new Uint8Array(0), ...Array.from(snapshot(), encode), ...unapplied];
+      },
+    }),
+  );
   return {
     append(record) {
       const bytes = encode(record);
