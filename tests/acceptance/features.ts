@@ -32,6 +32,8 @@ export function addFixtures(project: Project): void {
 export async function oneFileExample(project: Project): Promise<void> {
   project.write({ "one-file.test.ts": readPage("tests/acceptance/fixtures/one-file.vitest.mjs") });
   const output = await project.expect("npx --no-install vitest run one-file.test 2>&1", 1);
+  // The manual asks for vitest 4, because an earlier one cannot be imported outside its own workers.
+  if (output.includes("RUN  v3.")) return expect(output).toContain("which load the scenario without vitest");
   expect(output).toMatch(/AssertionError: expected 1.*"unique-ids" is not exported.*2 failed \| 2 passed/s);
   expect(await project.expect(/replay: npx (.*)/.exec(output)![1]!, 1)).toContain("= recorded");
 }

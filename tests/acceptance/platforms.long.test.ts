@@ -8,7 +8,7 @@ import { lazyProject, NPM_INSTALL, type Project } from "./project.ts";
 const installed = lazyProject("mutex");
 const blocks = ["README.md", "docs/guide/your-own-system.md"].flatMap((page) => blocksOf(readPage(page)));
 const block = (info: string): string => blocks.find((each) => each.info === info).text;
-const [correct, faulty] = [/^-(.*)/m, /^\+(.*)/m].map((line) => line.exec(block("diff example.ts"))[1]);
+const [kept, added] = [/^ (.*)/m, /^\+(.*)/m].map((line) => line.exec(block("diff example.ts"))[1]);
 const { packages } = JSON.parse(readPage("package-lock.json"));
 const NATIVE = ["@esbuild/win32-x64", "@swc/core-win32-x64-msvc"].map(
   (name) => `${name}@${packages[`node_modules/${name}`].version}`,
@@ -24,7 +24,7 @@ describe.each([
     if (!project.has(name)) {
       addFixtures(project);
       for (const file of ["mutex.scenario.mjs", "mutex.cjs"]) project.write({ [file]: block(`js ${file}`) });
-      project.write({ "example.ts": block("ts example.ts").replace(correct, faulty) });
+      project.write({ "example.ts": block("ts example.ts").replace(kept, `${kept}\n${added}`) });
       await project.expect(`seedbed campaign ${campaign} --workers 1 --no-shrink --run-timeout 3m --out ${name}`, 1);
       await project.expect(`cp ${name}/failures/*/repro.json ${name}.repro.json && sed -i 's/\\r*$/\\r/' *.*s *.json`);
     }
