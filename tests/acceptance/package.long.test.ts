@@ -233,10 +233,8 @@ test("the pages are in the package, so that links and messages lead somewhere", 
 
 test("an example in plain JavaScript runs too", () => {
   const plain = example()
-    .replace(/^type Message.*$/m, "")
-    .replace(/type (Address|PlannedOperation|Program), /g, "")
-    .replace(/: (Program|Message|Address|PlannedOperation|void|string \| null)\b/g, "")
-    .replace(/<Message>|nodes\[0\]!| as string \| null/g, (found) => (found.startsWith("nodes") ? "nodes[0]" : ""));
+    .replace(/rpc<.*>\(/, "rpc(")
+    .replace("<string, string>", "");
   fs.writeFileSync(path.join(project.folder, "plain.mjs"), plain);
   const { exitCode, said } = seedbed("campaign", "plain.mjs", "--seeds", "4", "--base", "a", "--workers", "1");
   expect(exitCode, said).toBe(0);
