@@ -1,12 +1,6 @@
 /** Checks and copies of what callers pass in. JavaScript callers have no compiler that checks their types. */
+import { shown } from "../kit/demands.ts";
 import { CrdtError, type Violation, violation } from "./violation.ts";
-
-/** A value of any type in a message. */
-export function shown(value: unknown): string {
-  if (typeof value === "string") return JSON.stringify(value.slice(0, 80));
-  if (typeof value === "bigint") return `${value}n`;
-  return Object(value) === value ? Object.prototype.toString.call(value) : String(value);
-}
 
 /** Throws CrdtError "out-of-range". */
 export function refuse(value: unknown, expected: string): never {

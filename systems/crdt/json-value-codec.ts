@@ -1,4 +1,5 @@
 /** JSON data as a value of a CRDT. Its key and its encoding are its JSON text, with the keys of objects sorted. */
+import { nonJsonName } from "../kit/strict-json.ts";
 import { compareText } from "../kit/text.ts";
 import type { ValueCodec } from "./value-codec.ts";
 import { CrdtError, violation } from "./violation.ts";
@@ -32,13 +33,11 @@ export const jsonValueCodec: ValueCodec<JsonValue> = {
 };
 
 function canonical(value: unknown, path: readonly (string | number)[]): string {
-  if (value === null || typeof value === "string" || typeof value === "boolean" || Number.isFinite(value))
-    return JSON.stringify(value);
-  if (typeof value !== "object") refuse(path, typeof value === "number" ? `${value}` : `of type ${typeof value}`);
+  const found = nonJsonName(value);
+  if (found !== null) refuse(path, found);
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (path.length >= DEPTH_MAX) refuse(path, `circular, or deeper than ${DEPTH_MAX} levels`);
   if (Array.isArray(value)) return `[${Array.from(value, (item, i) => canonical(item, [...path, i])).join()}]`;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) refuse(path, `a ${value.constructor?.name}`);
   const entries = Object.entries(value).sort(([a], [b]) => compareText(a, b));
   return `{${entries.map(([key, item]) => `${JSON.stringify(key)}:${canonical(item, [...path, key])}`).join()}}`;
 }

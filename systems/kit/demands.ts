@@ -3,12 +3,16 @@ import type { Boot } from "../../sim/host.ts";
 
 const CLAIMS = Symbol("claims");
 
+/** A value of any type in a message. */
+export function shown(value: unknown): string {
+  if (typeof value === "string") return JSON.stringify(value.slice(0, 80));
+  if (typeof value === "bigint") return `${value}n`;
+  return Object(value) === value ? Object.prototype.toString.call(value) : String(value);
+}
+
 /** The message for a value that is not what a function expects. */
 export function mismatch(what: string, expected: string, found: unknown): string {
-  const isObject = Object(found) === found;
-  const text = isObject ? Object.prototype.toString.call(found) : String(found).slice(0, 80);
-  const shown = typeof found === "string" ? JSON.stringify(text) : typeof found === "bigint" ? `${text}n` : text;
-  return `${what}: expected ${expected}, found ${shown}.`;
+  return `${what}: expected ${expected}, found ${shown(found)}.`;
 }
 
 /** Throws RangeError unless `isMet`. */

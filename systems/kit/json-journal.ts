@@ -43,7 +43,7 @@ export async function openJournal<Entry, Result = unknown>(
     throw new RangeError(`openJournal(): folder must be like "/journal", but is "${folder}".`);
   if (!(bytesMax >= 0)) throw new RangeError(`openJournal(): bytesMax must be at least 0, but is ${bytesMax}.`);
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
-  const encode = (record: Entry): Uint8Array => encoder.encode(strictJson(record, `A record of ${folder}`));
+  const encode = (record: Entry): Uint8Array => encoder.encode(strictJson(record, `The records of ${folder}`));
   const applyBytes = (bytes: Uint8Array): Result => apply(JSON.parse(decoder.decode(bytes)));
   const loaded: Uint8Array[] = [];
   const unapplied = new Set<Uint8Array>();

@@ -61,11 +61,17 @@ const calls = rpc<typeof methods>(1, ["echo", "map", "fail"]);
 test.each([
   [(n1) => n1.echo({ a: [1], b: undefined }, undefined), '{"a":[1]}'],
   [(n1) => n1.fail(), "thrown: no"],
-  [(n1) => n1.map(), "thrown: The result of map(): JSON cannot hold the Map."],
-  [(n1) => n1.echo({ at: new Date(0) }), 'TypeError: The arguments of echo(): JSON cannot hold the Date at "at".'],
+  [(n1) => n1.map(), "thrown: The results of map() must be JSON data, but one holds a Map."],
+  [
+    (n1) => n1.echo({ at: new Date(0) }),
+    'TypeError: The arguments of echo() must be JSON data, but one holds a Date at "0.at".',
+  ],
   [(n1) => n1.echo("x".repeat(65_000)), "RangeError: The arguments of echo(): more than 65000 bytes of JSON."],
   [(_, host) => calls.client(host, "n2").echo(), "unreachable: n2 did not reply to echo() within 1000 ms"],
-  [async (_, host) => (await openList(host)).add(0 / 0), "TypeError: A record of /journal: JSON cannot hold NaN."],
+  [
+    async (_, host) => (await openList(host)).add(0 / 0),
+    "TypeError: The records of /journal must be JSON data, but one holds NaN.",
+  ],
 ])("call %# gives $1", async (call, expected) => {
   let outcome = "";
   const program = async (host: Host) => {

@@ -92,7 +92,7 @@ export function rpc<M extends Methods<M>>(
         const name = names.find((each) => each === type);
         if (name === undefined) throw new Error(`${host.name} has no method "${type}".`);
         const result = await handlers[name](...(copy(args, `The arguments of ${name}()`) as never));
-        return copy(result, `The result of ${name}()`);
+        return copy(result, `The results of ${name}()`);
       });
     },
     client(host, to) {
@@ -162,7 +162,7 @@ function openCaller(host: Host, timeoutUs: number): Call {
         waiting.delete(id);
         resend?.cancel();
         deadline.cancel();
-        if (code === undefined) resolve(copy(value, `The result of ${name}()`));
+        if (code === undefined) resolve(copy(value, `The results of ${name}()`));
         else reject(new RpcError(code, error));
       };
       const deadline = host.timers.after(timeoutUs, () => {

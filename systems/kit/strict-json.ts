@@ -1,19 +1,34 @@
 /** JSON for values that must come back as they were. `JSON.stringify` silently turns a Map into {} and NaN into null. */
 
-/** Throws TypeError, which begins with `what`, for a value that JSON would change. Undefined fields are left out. */
-export function strictJson(value: unknown, what: string): string {
-  return JSON.stringify(value, function (this: { readonly [key: string]: unknown }, key: string): unknown {
-    // The replacer's second argument has already been through toJSON.
-    const item = this[key];
-    const unfit = item === undefined && value !== undefined && !Array.isArray(this) ? null : unfitName(item);
-    if (unfit === null) return item;
-    throw new TypeError(`${what}: JSON cannot hold ${unfit}${key === "" ? "" : ` at ${JSON.stringify(key)}`}.`);
+/** Returns what to write for a value. `converted` has been through `toJSON`. */
+export type Replacer = (given: unknown, converted: unknown, refuse: (found: string) => never) => unknown;
+
+/** Throws TypeError, which begins with the plural `what`, if JSON would change a value. It omits undefined fields. */
+export function strictJson(value: unknown, what: string, replace: Replacer = (given) => given): string {
+  /** The objects from the root to the present value, and the key that is being written in each. */
+  const [holders, keys]: [object[], string[]] = [[], []];
+  const refuse = (found: string): never => {
+    const place = holders.length > 1 ? ` at ${JSON.stringify(keys.slice(1, holders.length).join("."))}` : "";
+    throw new TypeError(`${what} must be JSON data, but one holds ${found}${place}.`);
+  };
+  const text = JSON.stringify(value, function (this: { readonly [key: string]: unknown }, key, converted: unknown) {
+    const known = holders.lastIndexOf(this);
+    if (known < 0) holders.push(this);
+    else holders.length = known + 1;
+    keys[holders.length - 1] = key;
+    const given = this[key];
+    const found = given === undefined && !Array.isArray(this) ? null : nonJsonName(given);
+    return found === null ? replace(given, converted, refuse) : refuse(found);
   });
+  return text ?? refuse("undefined");
 }
 
-function unfitName(item: unknown): string | null {
-  if (item === null || typeof item === "string" || typeof item === "boolean" || Array.isArray(item)) return null;
-  if (typeof item === "number" || item === undefined) return Number.isFinite(item) ? null : `${item}`;
-  const name: string = Object.getPrototypeOf(item)?.constructor?.name ?? "Object";
-  return name === "Object" ? null : `the ${name || "object"}`;
+/** Names a value that JSON cannot hold, such as "NaN" or "a Map". Null for any other, whatever its members are. */
+export function nonJsonName(value: unknown): string | null {
+  if (value === null || typeof value === "string" || typeof value === "boolean" || Array.isArray(value)) return null;
+  if (typeof value === "number" || value === undefined) return Number.isFinite(value) ? null : `${value}`;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (typeof value === "object" && (prototype === null || Object.getPrototypeOf(prototype) === null)) return null;
+  const name = value.constructor?.name || "Object";
+  return name === "Object" ? "an Object with a changed __proto__" : `a ${name}`;
 }

@@ -5,6 +5,7 @@
  * loses of a state that `apply` has built: an object that is in two places, an object without a prototype, `undefined`
  * and -0. Format 1 is plain JSON. Format 2, for a state with such values, has three lines: "2", the repairs, the JSON.
  */
+import { type Replacer, strictJson } from "../kit/strict-json.ts";
 
 /** Converts the state to and from the bytes of a snapshot. */
 export type StateCodec<State> = { encode(state: State): Uint8Array; decode(bytes: Uint8Array): State };
@@ -14,26 +15,11 @@ type Repair = readonly [at: number, kind: "no-prototype" | "undefined" | "-0"] |
 type Holder = { [key: string]: unknown };
 
 const FORMAT_2 = "2\n";
+const WHAT = "Commands and states";
 
 /** Throws TypeError for a value that would not survive, such as a Map, a Date or NaN. */
 export function toJson(value: unknown): string {
-  return stringify(value, (converted) => converted);
-}
-
-function stringify(value: unknown, replace: (converted: unknown) => unknown, isState = false): string {
-  /** The objects from the root to the present value, and the key that is being written in each. */
-  const [holders, keys]: [Holder[], string[]] = [[], []];
-  return JSON.stringify(value, function (this: Holder, key, converted: unknown) {
-    const given = this[key];
-    const known = holders.lastIndexOf(this);
-    const depth = known < 0 ? holders.length : known;
-    holders.length = depth + 1;
-    holders[depth] = this;
-    keys[depth] = key;
-    if (survives(given, Array.isArray(this)) && (!isState || isWhole(given, converted))) return replace(converted);
-    const path = JSON.stringify(keys.slice(1, depth + 1).join("."));
-    throw new TypeError(`Commands and states must be JSON data, but one holds ${describe(given)} at ${path}.`);
-  });
+  return strictJson(value, WHAT, (_, converted) => converted);
 }
 
 /** False if JSON leaves out a part, as after `list[-1] = x`. All members lose that of a command, but not of a state. */
@@ -41,23 +27,6 @@ function isWhole(given: unknown, converted: unknown): boolean {
   if (typeof given !== "object" || given === null) return true;
   if (given !== converted || Object.keys(Object.getPrototypeOf(given) ?? {}).length > 0) return false;
   return !Array.isArray(given) || Object.keys(given).length <= given.length;
-}
-
-function describe(value: unknown): string {
-  if (typeof value === "number" || value === undefined) return String(value);
-  const name = value?.constructor?.name ?? "Object";
-  return name === "Object" || name === "Array"
-    ? `an ${name} with a changed __proto__ or extra properties`
-    : `a ${name}`;
-}
-
-function survives(value: unknown, isInArray: boolean): boolean {
-  if (value === undefined) return !isInArray;
-  if (typeof value === "number") return Number.isFinite(value);
-  if (typeof value !== "object") return typeof value === "string" || typeof value === "boolean";
-  if (value === null || Array.isArray(value)) return true;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 export function jsonState<State>(): StateCodec<State> {
@@ -72,7 +41,9 @@ function writeState(state: unknown): string {
   const repairs: Repair[] = [];
   const places = new Map<object, number>();
   let count = 0;
-  const replace = (value: unknown): unknown => {
+  const replace: Replacer = (value, converted, refuse) => {
+    if (!isWhole(value, converted))
+      refuse(`an ${Array.isArray(value) ? "Array" : "Object"} with a changed __proto__ or extra properties`);
     const at = count++;
     if (value === undefined || Object.is(value, -0)) {
       repairs.push([at, value === undefined ? "undefined" : "-0"]);
@@ -88,7 +59,7 @@ function writeState(state: unknown): string {
     if (Object.getPrototypeOf(value) === null) repairs.push([at, "no-prototype"]);
     return value;
   };
-  const json = stringify(state, replace, true);
+  const json = strictJson(state, WHAT, replace);
   return repairs.length === 0 ? json : `${FORMAT_2}${JSON.stringify(repairs)}\n${json}`;
 }
 

@@ -1,7 +1,6 @@
 /** The options that all replica classes share: their defaults, their checks, and the claim to a folder. */
 import type { PlainData } from "../../../sim/host.ts";
-import { withFolders } from "../../kit/demands.ts";
-import { shown } from "../arguments.ts";
+import { shown, withFolders } from "../../kit/demands.ts";
 import type { CrdtType } from "../crdt.ts";
 import { JOURNAL } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
