@@ -7,7 +7,7 @@
  */
 import Module from "node:module";
 import { fileURLToPath } from "node:url";
-import { builtUrl, isBuilt } from "./loader/build.mjs";
+import { builtUrl, bundleUrl, isBuilt } from "./loader/build.mjs";
 import { installGuards } from "./guards.ts";
 import { registerHooks } from "./loader/hooks.mjs";
 import { ENTRY_POINTS } from "./layers.ts";
@@ -32,7 +32,8 @@ async function prepare(): Promise<void> {
   const faces: Record<string, string> = {};
   for (const [specifier, folder] of Object.entries(ENTRY_POINTS))
     faces[specifier] = builtUrl(new URL(`../${folder}/index.${extension}`, import.meta.url).href);
-  await registerHooks(new URL("./loader/self.mjs", import.meta.url), { faces, skipsTests: testFile() === undefined });
+  const given = { faces, bundle: bundleUrl, skipsTests: testFile() === undefined };
+  await registerHooks(new URL("./loader/self.mjs", import.meta.url), given);
   if (isBuilt()) redirectRequire(faces);
 }
 

@@ -175,6 +175,8 @@ export function outcomeOf<T, const Ok>(
 
 /** A copy as JSON. Bytes become text, and a missing value null. */
 export function toJson(value: unknown): PlainJson {
+  // Each element of each list that is read comes through here.
+  if (typeof value === "string" || (Number.isFinite(value) && value !== 0)) return value as PlainJson;
   if (ArrayBuffer.isView(value)) return new TextDecoder().decode(value as Uint8Array);
   return JSON.parse(JSON.stringify(value, (_, each) => (typeof each === "bigint" ? `${each}` : each)) ?? "null");
 }

@@ -3,7 +3,9 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { initialize, load, resolve } from "./self.mjs";
 
 const LOADER = import.meta.dirname;
 let folder = "";
@@ -59,4 +61,15 @@ it("leaves each source its place: import.meta.url, and lines of stacks", () => {
 it("reports a source that does not compile by its name", () => {
   write("said.ts", "const = 1;\n");
   expect(() => boot()).toThrow(/said\.ts:1:6/);
+});
+
+it("keeps only the files of the bundle from the later hooks", () => {
+  const bundle = `${pathToFileURL(folder)}/inner/`;
+  const next = () => ({ url: "next", source: "next" });
+  initialize({ faces: {}, bundle });
+  const { url } = resolve("./fail.ts", { parentURL: `${bundle}main.js` }, next);
+  expect(load(url, {}, next).source).toContain("function fail");
+  expect(resolve("zod", { parentURL: url }, next)).toEqual(next());
+  expect(resolve("./fail.ts", { parentURL: import.meta.url }, next)).toEqual(next());
+  expect(load(import.meta.url, {}, next)).toEqual(next());
 });

@@ -1,7 +1,11 @@
 // A loader hook for files of users. "seedbed" and its subpaths mean the tool that is running, wherever the file lies: a second copy of
 // the tool would have other classes and other guards. And their TypeScript is an ES module, whatever the package.json above it says.
 // Called by Node either in the main thread or, on old majors, in the loader's.
+import { readFileSync } from "node:fs";
+
 let faces = {};
+/** The URL of the folder with the tool's bundle, or null. Its hundreds of imports need nothing from tsx, which is slow. */
+let bundle = null;
 let skipsTests = false;
 
 // A test file may export scenarios. Outside of vitest, what registers tests does nothing, also in chains like `test.each()()`.
@@ -12,15 +16,26 @@ const INERT = "const inert = new Proxy(() => inert, { get: (_, key) => (key === 
 const TSX_COMMON = /(\?|%3F)tsx-commonjs.*$/s;
 
 export function initialize(given) {
-  ({ faces, skipsTests } = given);
+  ({ faces, bundle, skipsTests } = given);
 }
 
 export function resolve(specifier, context, nextResolve) {
+  if (specifier.startsWith("./") && isBundled(context.parentURL))
+    return { url: new URL(specifier, context.parentURL).href, format: "module", shortCircuit: true };
   if (skipsTests && specifier === "seedbed/vitest") return inertModule("simulate");
   if (Object.hasOwn(faces, specifier)) return { url: faces[specifier], format: "module", shortCircuit: true };
   const found = nextResolve(specifier, context);
   const adapt = skipsTests && specifier === "vitest" ? ({ url }) => inertModule(REGISTERING, url) : asModule;
   return found instanceof Promise ? found.then(adapt) : adapt(found);
+}
+
+export function load(url, context, nextLoad) {
+  if (!isBundled(url)) return nextLoad(url, context);
+  return { source: readFileSync(new URL(url), "utf8"), format: "module", shortCircuit: true };
+}
+
+function isBundled(url = "") {
+  return bundle !== null && url.startsWith(bundle);
 }
 
 /** A module in which `names` do nothing. It has the other exports of the module at `url`. */
