@@ -1,4 +1,5 @@
 /** `checksLeaks`: what a host may still hold at the end of a run. */
+import { countsOf } from "../checkers/values.ts";
 import type { Control } from "../sim/control.ts";
 import type { Eventually, Scenario, ScenarioContext } from "./scenario.ts";
 
@@ -53,9 +54,7 @@ export function noLeak(control: Control, bounds: Required<ResourceBounds>, withi
 }
 
 function mostFrequent(names: readonly string[]): string {
-  const counts = new Map<string, number>();
-  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const sorted = [...counts].sort(([x, ofX], [y, ofY]) => ofY - ofX || (x < y ? -1 : 1));
+  const sorted = [...countsOf(names)].sort(([x, ofX], [y, ofY]) => ofY - ofX || (x < y ? -1 : 1));
   const shown = sorted.slice(0, EXAMPLES_MAX).map(([name, count]) => (count === 1 ? name : `${name}: ${count} times`));
   return [...shown, ...(sorted.length > EXAMPLES_MAX ? ["…"] : [])].join("; ");
 }

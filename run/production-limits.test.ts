@@ -47,12 +47,12 @@ test.each([new Uint8Array(1), new Map(), new Date(0), Number.NaN, undefined])("J
   const message = { type: "put", absent: undefined, zero: -0, list: [1, item] };
   const named = expect.stringContaining("type put: message.list[1] is ");
   const { digest } = await sending(message, {}, { checksCodecs: false });
-  expect(await sending(message, {})).toMatchObject({ verdict: "held", digest, notes: [named] });
+  expect(await sending(message, {})).toMatchObject({ verdict: "held", digest, warnings: [named] });
   const strict = await sending(message, { hasProductionLimits: true });
   expect([strict.verdict, strict.digest, strict.properties.at(-1)?.reason]).toEqual(["failed", digest, named]);
 });
 
 test.each(["chance(0.5)", "chance(NaN)", "between(0.1, 0.9)", "below(2.5)"])("a run names %s", async (call) => {
   const node = runInThisContext(`() => (host) => void host.random.${call}`, { filename: "/app/node.js" });
-  expect((await sending(1, { node })).notes).toEqual([expect.stringContaining(`node.js:1: random.${call} needs`)]);
+  expect((await sending(1, { node })).warnings).toEqual([expect.stringContaining(`node.js:1: random.${call} needs`)]);
 });

@@ -96,6 +96,7 @@ export type OperationRow = {
 
 /** What became of all that a scenario declares (docs/simulation/scenarios.md#the-account). A campaign adds it up. */
 export type Tested = {
+  /** The names after the first 100 of a run share the row "(other operations)". */
   readonly operations: { readonly [f: string]: OperationRow };
   /** The successful writes of the workload, and the successful reads of all phases. */
   readonly writes: number;
@@ -157,7 +158,9 @@ export type RunResult = {
   readonly happened?: Happened;
   /** Absent if the run could not begin, or used real processes. */
   readonly tested?: Tested;
-  /** Warnings about codecs and random draws. A run that held also names here each loop that never waited. */
+  /** Fractions that were passed to random streams, and messages that their codec cannot carry. */
+  readonly warnings?: readonly string[];
+  /** In a run that held: each loop that never waited. */
   readonly notes?: readonly string[];
   /** Only for a run of episodes: what it covered and found. */
   readonly episodes?: EpisodeReport;

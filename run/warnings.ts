@@ -1,4 +1,4 @@
-/** Warnings about mistakes that make a run test something other than its author meant. They are among its notes. */
+/** Warnings about mistakes that make a run test something other than its author meant. */
 import { fractions } from "../sim/random.ts";
 import { callingUserCode } from "./place.ts";
 
@@ -21,9 +21,9 @@ export function watchFractions(warnings: Set<string>): () => void {
 
 const WARNINGS_MAX = 5;
 
-/** Keeps one warning for each draw and each type of message (codecs.ts), whatever the order of the notes. */
-export function warningsAmong(notes: readonly string[]): string[] {
-  const subjectOf = (note = ""): string | undefined => /^the (draw at|codec) .*?: /.exec(note)?.[0];
-  const sorted = notes.filter((note) => subjectOf(note) !== undefined).sort();
-  return sorted.filter((note, i) => subjectOf(note) !== subjectOf(sorted[i - 1])).slice(0, WARNINGS_MAX);
+/** Keeps one warning for each subject, which is the text before its colon, whatever their order. */
+export function distinctWarnings(warnings: Iterable<string>): string[] {
+  const subjectOf = (warning = ""): string => warning.split(": ")[0]!;
+  const sorted = [...warnings].sort();
+  return sorted.filter((each, i) => subjectOf(each) !== subjectOf(sorted[i - 1])).slice(0, WARNINGS_MAX);
 }

@@ -1,7 +1,7 @@
 /** For `replicas`: what is wrong with the reports of the replicas, given the edits that were made. */
 import type { Difference } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
-import { canonicalText } from "../checkers/values.ts";
+import { canonicalText, countsOf } from "../checkers/values.ts";
 import { type Problem, some } from "./polling.ts";
 
 export type Entry = { readonly host: string; readonly timeUs: number; isCertain: boolean };
@@ -65,7 +65,7 @@ function recordProblem({ add, updated }: Ledger, reports: readonly Named[]): Pro
 /** For replicas that agree. */
 function serverProblem(reports: readonly Named[]): Problem | null {
   const { items, serverItems = items } = reports[0]!; // there is at least one participant
-  const [own, server] = [timesOf(items), timesOf(serverItems)];
+  const [own, server] = [countsOf(items), countsOf(serverItems)];
   const wrong = [...new Set([...items, ...serverItems])].filter((item) => own.get(item) !== server.get(item));
   const [first, ...rest] = wrong.map((item) => JSON.stringify(item));
   if (first === undefined) return null;
@@ -80,14 +80,8 @@ function serverProblem(reports: readonly Named[]): Problem | null {
   };
 }
 
-function timesOf(items: readonly PlainJson[]): Map<PlainJson, number> {
-  const times = new Map<PlainJson, number>();
-  for (const item of items) times.set(item, (times.get(item) ?? 0) + 1);
-  return times;
-}
-
 function divergence({ add, remove, updated }: Ledger, reports: readonly Named[]): Problem | null {
-  const counted = reports.map(({ host, items }) => ({ host, times: timesOf(items) }));
+  const counted = reports.map(({ host, items }) => ({ host, times: countsOf(items) }));
   const hostsWith = (item: PlainJson, isWanted: (times: number) => boolean): string[] =>
     counted.filter(({ times }) => isWanted(times.get(item) ?? 0)).map(({ host }) => host);
   const onServer = reports[0]?.serverItems && new Set(reports[0].serverItems);

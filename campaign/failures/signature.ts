@@ -11,6 +11,7 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import { SAME_TERM, SAME_TOKEN } from "../../checkers/holders.ts";
 import { type Evidence, sentencesOf, type Verdict } from "../../checkers/verdict.ts";
 import type { PropertyResult } from "../../run/result.ts";
+import { errorKind, placeKind, sentenceKind } from "../../run/verdict/text-kinds.ts";
 
 export type Signature = {
   readonly property: string;
@@ -88,65 +89,4 @@ function anomalyOf(evidence: Evidence, { name, monitor }: PropertyResult, keys: 
   if (monitor && property !== name) return property;
   if (monitor) return sentence === undefined ? "" : sentenceKind(sentence.split(": ")[0]!, keys); // there is a first part
   return sentenceKind(signatureLine ?? lines[0] ?? "", keys);
-}
-
-/**
- * "at Node.step (file:///project/systems/raft/node.ts:12:9)" is "at Node.step (node.ts)": lines move, and so do
- * folders.
- */
-function placeKind(frame: string): string {
-  return frame
-    .trim()
-    .replace(/(\(|at )[^()]*[\\/]/, "$1")
-    .replace(/(:\d+){1,2}(?=\)?$)/, "");
-}
-
-const ANY = "…";
-/** A long message may have been cut, at a place that depends on the length of its data. */
-const ERROR_WORDS_MAX = 18;
-/** V8 has about twenty sentences for invalid JSON, and programs quote them in errors of their own. */
-const INVALID_JSON =
-  /(?:Unexpected token '|\b(?:Unexpected|Expected|Unterminated|Bad|No number|Exponent) (?:(?!: ).)*JSON (?:at position|input)|".*is not valid JSON).*/;
-
-/** A message of the system may have more than Seedbed's sentences: paths, ids, other quotes, and damaged data. */
-function errorKind(error: string, history: readonly HistoryEvent[]): string {
-  const [message = "", frame = ""] = error.split("\n");
-  // A short value may also be an ordinary word.
-  const values = history.flatMap(({ value }) => (typeof value === "string" && value.length > 3 ? value : []));
-  const bare = message
-    .replace(INVALID_JSON, "invalid JSON")
-    .replace(/[^ ]*(?!\t)[\p{Cc}\uFFFD].*/su, ANY)
-    .replace(/"(?:[^"\\]|\\.)*"|(?<!\w)(['`]).*?\1(?!\w)/g, ANY)
-    .replace(/[^\s(]*[\\/][^\s),]*|(?<=\w=)[^\s),]+|\b(?:undefined|NaN|Infinity|[a-f]{6,})\b/g, ANY);
-  const words = sentenceKind(bare, new Set([...history.flatMap(({ key }) => key ?? []), ...values]))
-    .replace(/(?:["[{]|(?<!\w)').*/, ANY)
-    .replace(/[\w.+…-]*…(?:[\w.+…-]|: …)*/g, ANY)
-    .replace(/:[ …]*$/, "")
-    .split(" ", ERROR_WORDS_MAX);
-  return [...words, ...(/^\s+at /.test(frame) ? [placeKind(frame)] : [])].join(" ");
-}
-
-/**
- * A sentence without what is peculiar to one run: quoted texts, numbers, hosts, keys, and remarks in parentheses about
- * them. A list counts as one of its members.
- */
-function sentenceKind(sentence: string, keys: ReadonlySet<string>): string {
-  const bare = sentence
-    // A value that was cut short has no closing bracket or quote.
-    .replace(/(?<=^|\s)(?=[[{"])(?:"(?:[^"\\]|\\.)*"|[^\s"])*?(?:"[^"]*?)?\.\.\./g, ANY)
-    .replace(/"(?:[^"\\]|\\.)*"/g, ANY)
-    .replace(/\b(?:null|true|false)\b/g, ANY)
-    .replace(/[\w.:-]*\d[\w.:-]*/g, ANY)
-    .replace(/[\p{L}\p{N}_-]+/gu, (word) => (keys.has(word) ? ANY : word));
-  return withoutBrackets(bare)
-    .replace(/ \([^()]*…[^()]*\)/g, "")
-    .replace(/…(?:(?:,| and| or|\s)+…)+(?: more\b)?/g, ANY)
-    .replace(/(… \p{L}+ )\1+/gu, "$1")
-    .replace(/…\.$/, ANY)
-    .trim();
-}
-
-function withoutBrackets(text: string): string {
-  const flatter = text.replace(/\[[^[\]]*\]|\{[^{}]*\}/g, ANY);
-  return flatter === text ? text : withoutBrackets(flatter);
 }

@@ -1,4 +1,5 @@
 /** What a campaign keeps of its runs: a line for each, and a folder with the details of the first that did not hold. */
+import { countsOf } from "../../checkers/values.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Task } from "../workers/crew.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
@@ -44,7 +45,7 @@ export class Records {
       operations: summary.operations,
       faults: summary.faults,
       planned: summary.planned,
-      unstruck: countsBy(summary.unstruck.map(({ code }) => code)),
+      unstruck: Object.fromEntries(countsOf(summary.unstruck.map(({ code }) => code))),
       counts: summary.counts,
       sometimes: summary.sometimes,
       ...(summary.distances === undefined ? {} : { distances: summary.distances }),
@@ -54,6 +55,7 @@ export class Records {
       ...(summary.happened === undefined ? {} : { happened: summary.happened }),
       ...(summary.tested === undefined ? {} : { tested: summary.tested }),
       ...(summary.notes === undefined ? {} : { notes: summary.notes }),
+      ...(summary.warnings === undefined ? {} : { warnings: summary.warnings }),
       ...(summary.episodes === undefined ? {} : { episodes: summary.episodes }),
       marks: summary.marks,
       ...(summary.states === undefined ? {} : { states: summary.states }),
@@ -157,10 +159,4 @@ function signatureOf(details: FailureDetails | null): Pick<RunLine, "signature" 
   const [first] = details === null ? [] : signaturesOf(details);
   if (first === undefined) return {};
   return { signature: describeSignature(first), kinds: describeKinds(details!), ...formerKindsOf(details!) };
-}
-
-function countsBy(words: readonly string[]): { readonly [word: string]: number } {
-  const counts: Record<string, number> = {};
-  for (const word of words) counts[word] = (counts[word] ?? 0) + 1;
-  return counts;
 }

@@ -79,6 +79,7 @@ export type RunLine = {
   /** Only for a run that was killed, which has no repro. */
   readonly settings?: RunResult["input"]["settings"];
   readonly notes?: NonNullable<RunResult["notes"]>;
+  readonly warnings?: NonNullable<RunResult["warnings"]>;
   /** For programs that append their own lines. Campaigns count repeated runs in their report instead. */
   readonly determinism?: "same" | "differed";
 };
@@ -180,6 +181,7 @@ const lineSchema = z.looseObject({
   reason: z.string().optional(),
   settings: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
   notes: z.array(z.string()).optional(),
+  warnings: z.array(z.string()).optional(),
 });
 
 /** What tells one run of a campaign from every other. */

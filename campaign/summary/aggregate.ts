@@ -1,5 +1,5 @@
 /** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
-import { warningsAmong } from "../../run/warnings.ts";
+import { distinctWarnings } from "../../run/warnings.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { FaultCounts } from "../../run/result.ts";
 import { quoted } from "../../runtime/errors.ts";
@@ -223,7 +223,7 @@ export class Aggregate {
     else sum.lines++;
     sum[isKnown(line) ? "known" : line.verdict]++;
     this.kinds.add(line);
-    if (line.notes !== undefined) sum.warnings = warningsAmong([...(sum.warnings ?? []), ...line.notes]);
+    if (line.warnings !== undefined) sum.warnings = distinctWarnings([...(sum.warnings ?? []), ...line.warnings]);
     if (line.isCorpus) this.corpusLines.push(line);
     sum.events += line.events;
     sum.virtualUs += line.virtualUs;

@@ -40,11 +40,19 @@ const times = (count, change) => Array(count).fill(change);
 const readOnly = { operations: () => steps("read") };
 const withCas = { operations: () => steps("add", "read", "cas") };
 const caught = { ...withCas, client: answering({ type: "info", error: "TypeError: x" }) };
+const passing = [{ name: "c", check: () => ({ kind: "valid", checker: "c", operations: 1 }) }];
+const manyNames = [...Array.from({ length: 100 }, (_, i) => `add${i}`), "cas"];
+const crowded = {
+  ...caught,
+  checks: passing,
+  operations: () => steps(...manyNames).map((step) => ({ ...step, afterUs: 1 })),
+};
+const quoting = (key) => ({ ...withCas, client: answering({ type: "info", error: `TypeError: no key '${key}'` }) });
 const thin = { floors: { operationsMin: 3 } };
 const reading = (outcome, written = 1) => ({
   operations: () => [{ ...steps("add")[0], value: written }, ...steps("read", "read")],
   client: () => ({ invoke: async ({ f }) => (f === "read" ? { type: "ok", ...outcome } : { type: "ok" }) }),
-  checks: [{ name: "c", check: () => ({ kind: "valid", checker: "c", operations: 1 }) }],
+  checks: passing,
 });
 const late = { operations: () => [{ ...steps("add")[0], afterUs: 600e6 }], acceptedGaps: ["workload"] };
 const onClients = {
@@ -61,6 +69,8 @@ test.each([
   ["reads alone in a few runs", times(2, readOnly), /^held\n.*no successful write/],
   ["an accepted gap", times(8, { ...readOnly, acceptedGaps: ["writes"] }), /^held$/],
   ["a caught error in every call", times(8, caught), /^unknown\nno "cas".*TypeError: x.*\n.*threw 8 times .*seed "0"/],
+  ["errors that differ only in their data", ["x", "y"].map(quoting), /threw 2 times/],
+  ["more names than rows", times(8, crowded), /^unknown\nno "\(other operations\)".*TypeError: x/],
   ["a refusal in every call", times(8, withCas), /^held\n.*no "cas" of s succeeded/],
   ["empty reads", times(8, reading({ value: null })), /^unknown\n.*no read that saw a write/],
   ["one read with data", [...times(8, reading({ value: [] })), reading({ value: [0] })], /^held$/],

@@ -185,7 +185,7 @@ function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Co
   return [`no fault had an effect in ${which} of ${name}: ${next}`];
 }
 
-/** A sentence where the runs of a scenario had faults planned and none of them ever struck. */
+/** Says so if none of the faults that were planned for a scenario was injected. */
 function idlePlan({ name, plans }: ScenarioReport): string[] {
   const unstruck = Object.values(plans.unstruck).reduce((sum, count) => sum + count, 0);
   if (plans.faults === 0 || unstruck < plans.faults) return [];

@@ -68,7 +68,7 @@ const WARNINGS_MAX = 10;
  * What a reader should know besides the verdict: faults that showed nothing or never struck, and what clients threw.
  */
 export function warningsOf(result: RunResult): string[] {
-  const warnings = [...(result.specification?.warnings ?? [])];
+  const warnings = [...(result.warnings ?? []), ...(result.specification?.warnings ?? [])];
   for (const [kind, { injected, effective }] of Object.entries(result.faults)) {
     if (injected > 0 && effective === 0)
       warnings.push(`${kind} was injected ${counted(injected, "time")} and had no observable effect`);

@@ -44,7 +44,8 @@ test("a pass with everything to report has eight lines, and drops nothing", () =
   };
   const untested = { reasons: ["n1 crashed in a loop"], isStrict: false };
   const happened = { leftOut: ["tokens"], clientWasHit: false };
-  const lines = [line("mine", "1", "held", { untested, happened }), line("mine", "2", "failed", known)];
+  const warnings = ["the draw at a.ts:1: needs integers"];
+  const lines = [line("mine", "1", "held", { untested, happened, warnings }), line("mine", "2", "failed", known)];
   const report = {
     ...reportOf(lines, { mine: 3 }),
     verdict: "held",
@@ -63,6 +64,7 @@ test("a pass with everything to report has eight lines, and drops nothing", () =
   expect(text.split("\n")).toHaveLength(8);
   for (const part of [
     "crashed in a loop",
+    "needs integers",
     "tokens",
     "no client was hit",
     "were not run",

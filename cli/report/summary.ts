@@ -1,6 +1,6 @@
 /**
  * What a campaign prints at its end: a block for each kind of failure, what was tested and checked, what was not, and
- * the verdict. A pass has at most eight lines, and one more for warnings and each further scenario (tests/output).
+ * the verdict. A pass has at most eight lines, and one more for each further scenario (tests/output).
  */
 import type { ChalkInstance } from "chalk";
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
@@ -73,7 +73,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   ];
 }
 
-/** Everything that was left out, skipped or tested little: in one line, or two with warnings, unless verbose. */
+/** Everything that was left out, skipped or tested little: in one line, unless verbose. */
 export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: SummaryWish): readonly string[] {
   const { scenarios, unreached } = report;
   const gaps = [
@@ -87,16 +87,12 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
         ...(specification?.warnings ?? []),
       ].map((line) => `${name}: ${line}`),
     ),
-  ];
-  const remarks = [
     ...gapRemarks(scenarios, isVerbose),
     ...(unreached.length === 0 || isVerbose
       ? []
       : [`untested: ${counted(unreached.length, "rare situation")} that no run reached (see --verbose)`]),
   ];
-  if (isVerbose) return [...gaps, ...remarks];
-  const hasWarnings = scenarios.some(({ warnings = [] }) => warnings.length > 0);
-  return (hasWarnings ? [gaps, remarks] : [[...gaps, ...remarks]]).flatMap(oneLine);
+  return isVerbose ? gaps : oneLine(gaps);
 }
 
 /** A field that a codec cannot carry is often in every type of message, and one example is enough. */

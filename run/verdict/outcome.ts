@@ -7,7 +7,7 @@ import type { NodeState, ResolvedInput, RunOutcome, RunResult } from "../result.
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
 import type { Stuck } from "../stuck/stuck.ts";
-import { warningsAmong } from "../warnings.ts";
+import { distinctWarnings } from "../warnings.ts";
 import { halfOpenNotes, unansweredNotes } from "./connections.ts";
 import { withErrors } from "./errors.ts";
 import { exercisedIn } from "./exercised.ts";
@@ -82,10 +82,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
   const { verdict, verdicts } = judged;
   const plan = nemesis.resolved();
   const faults = withUnplanned(nemesis.stats(), run.unplanned);
-  const notes = [
-    ...warningsAmong([...run.warnings]),
-    ...(verdict === "held" ? stuck.flatMap((each) => each.notes) : []),
-  ];
+  const notes = verdict === "held" ? stuck.flatMap((each) => each.notes) : [];
   return {
     scenario: scenario.name,
     seed: input.seed,
@@ -101,6 +98,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     thrown: workload.thrown.list(),
     ...unusedIn(run),
     ...(notes.length === 0 ? {} : { notes }),
+    ...(run.warnings.size === 0 ? {} : { warnings: distinctWarnings(run.warnings) }),
     ...untestedIn(scenario, {
       isHeld: verdict === "held" && (run.options.soleProperty ?? null) === null,
       hasFaults: context.settings.hasFaults,

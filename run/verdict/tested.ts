@@ -1,4 +1,5 @@
 /** A run's part of its scenario's account: what became of each operation, fault kind and property that was declared. */
+import { countsOf } from "../../checkers/values.ts";
 import { writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
 import type { CallFate } from "../clients/call-fates.ts";
@@ -8,9 +9,11 @@ import type { Counts, FaultWindow, OperationRow, Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Judgement } from "./judge.ts";
 import { readData } from "./read-data.ts";
+import { errorKind } from "./text-kinds.ts";
 
 /** A workload may put an id into each name, or into each error. */
 const NAMES_MAX = 100;
+const OTHER_NAMES = "(other operations)";
 const ERRORS_MAX = 5;
 const ERROR_LENGTH_MAX = 160;
 
@@ -59,9 +62,9 @@ export function testedIn(run: Run, { verdicts, counts }: Judgement, windows: rea
   };
 }
 
-/** Errors that differ only in their numbers are the same. */
+/** Errors of one operation are counted by their kind. */
 export function errorKey({ f, error }: Tested["errors"][number]): string {
-  return `${f} ${error.replace(/[\da-f-]*\d[\da-f-]*/g, "#")}`;
+  return `${f} ${errorKind(error, [])}`;
 }
 
 /** Whether an operation throws in place of succeeding. Faults may make some of its calls time out instead. */
@@ -70,9 +73,11 @@ export function alwaysThrows({ invoked, succeeded, threw }: OperationRow): boole
 }
 
 function operationRows(run: Run, own: readonly CallFate[], windows: readonly FaultWindow[]): Tested["operations"] {
-  const planned = countsOf(run.input.workload.map(({ f }) => f));
-  const rows = [...planned].slice(0, NAMES_MAX).map(([f, count]): [string, OperationRow] => {
-    const calls = own.filter(({ operation }) => operation.f === f);
+  const planned = run.input.workload.map(({ f }) => f);
+  const named = new Set([...new Set(planned)].slice(0, NAMES_MAX));
+  const rowOf = (f: string): string => (named.has(f) ? f : OTHER_NAMES);
+  const rows = [...countsOf(planned.map(rowOf))].map(([f, count]): [string, OperationRow] => {
+    const calls = own.filter(({ operation }) => rowOf(operation.f) === f);
     const thrown = calls.filter(({ isThrown }) => isThrown);
     const succeeded = calls.filter(({ isOk }) => isOk).length;
     const duringFaults = calls.filter((call) => windows.some((window) => overlap(window, call))).length;
@@ -89,8 +94,9 @@ function errorsOf(calls: readonly CallFate[]): Tested["errors"] {
   for (const { operation, error } of calls) {
     if (error === undefined) continue;
     const first = { f: operation.f, error: error.split("\n")[0]!.slice(0, ERROR_LENGTH_MAX), times: 0 };
-    const entry = found.get(errorKey(first)) ?? first;
-    found.set(errorKey(first), { ...entry, times: entry.times + 1 });
+    const key = errorKey(first);
+    const entry = found.get(key) ?? first;
+    found.set(key, { ...entry, times: entry.times + 1 });
   }
   return [...found.values()].sort((x, y) => y.times - x.times);
 }
@@ -100,12 +106,6 @@ function kindsOn(role: readonly string[], windows: readonly FaultWindow[]): Coun
   const reaches = ({ kind, hosts = [] }: FaultWindow): boolean =>
     familyOf(kind as FaultKind) === "network" || hosts.some((host) => role.includes(host));
   return Object.fromEntries(countsOf(windows.filter(reaches).map(({ kind }) => kind)));
-}
-
-function countsOf(names: readonly string[]): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
-  return counts;
 }
 
 function overlap(fault: FaultWindow, { startUs, endUs }: Pick<CallFate, "startUs" | "endUs">): boolean {

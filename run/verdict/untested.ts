@@ -1,4 +1,5 @@
 /** What makes a passing run say little: a host that crashes in a loop, faults without effect, a check without data. */
+import { countsOf } from "../../checkers/values.ts";
 import { allKindsOf } from "../../nemesis/reach.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
@@ -38,7 +39,7 @@ export function untestedIn(
   facts: RunFacts,
 ): Pick<RunResult, "restarts" | "untested" | "failedWrites"> {
   const exits = facts.exits.filter(({ reason }) => reason !== SETUP_DONE && reason !== EPISODE_KILL);
-  const restarts = countByHost(exits);
+  const restarts = countsOf(exits.map(({ host }) => host));
   const loops = crashLoops({ ...facts, exits });
   const reasons = facts.isHeld ? reasonsOf(scenario, facts, [...loops.keys()]) : [];
   const errors = loops.size === 0 ? {} : { errors: Object.fromEntries(loops) };
@@ -61,7 +62,7 @@ function crashLoops({ exits, windows, damageOf }: RunFacts): Map<string, string>
     ({ timeUs }) => !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US),
   );
   const loops = new Map<string, string>();
-  for (const [host, count] of countByHost(unprovoked)) {
+  for (const [host, count] of countsOf(unprovoked.map(({ host }) => host))) {
     if (count < LOOP_EXITS) continue;
     const own = unprovoked.filter((exit) => exit.host === host);
     // Damage does not explain a loop that had begun before it.
@@ -92,10 +93,4 @@ function reasonsOf(scenario: Scenario, facts: RunFacts, loops: readonly string[]
     ...(isCalm ? [NO_EFFECT] : []),
     ...blind.map(({ name }) => `the check ${JSON.stringify(name)} saw no data`),
   ];
-}
-
-function countByHost(exits: readonly Exit[]): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const { host } of exits) counts.set(host, (counts.get(host) ?? 0) + 1);
-  return counts;
 }
