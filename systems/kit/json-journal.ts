@@ -11,7 +11,10 @@ export type JsonJournalOptions<Entry, Result = unknown> = {
    * `openJournal`, and then for each appended one once that is durable. An error crashes the host.
    */
   readonly apply: (record: Entry) => Result;
-  /** Records from which `apply` rebuilds the present state. They replace the stored ones, also at each boot. */
+  /**
+   * Records from which `apply` rebuilds the present state. They replace the stored ones, also at each boot. If one is
+   * not JSON data, the host crashes and the stored ones stay, so validate a record before you append it.
+   */
   readonly snapshot: () => Iterable<Entry>;
   /** A directory directly below the root, for this journal alone. Default: "/journal". */
   readonly folder?: string;
@@ -43,7 +46,8 @@ export async function openJournal<Entry, Result = unknown>(
     throw new RangeError(`openJournal(): folder must be like "/journal", but is "${folder}".`);
   if (!(bytesMax >= 0)) throw new RangeError(`openJournal(): bytesMax must be at least 0, but is ${bytesMax}.`);
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
-  const encode = (record: Entry): Uint8Array => encoder.encode(strictJson(record, `The records of ${folder}`));
+  const encode = (record: Entry, source: string): Uint8Array =>
+    encoder.encode(strictJson(record, `The records of ${source}`));
   const applyBytes = (bytes: Uint8Array): Result => apply(JSON.parse(decoder.decode(bytes)));
   const loaded: Uint8Array[] = [];
   const unapplied = new Set<Uint8Array>();
@@ -61,13 +65,14 @@ export async function openJournal<Entry, Result = unknown>(
       snapshot: () => {
         // The first snapshot is taken when loading has ended.
         for (const bytes of loaded.splice(0)) applyBytes(bytes);
-        return [new Uint8Array(0), ...Array.from(snapshot(), encode), ...unapplied];
+        const records = Array.from(snapshot(), (record) => encode(record, `snapshot() for ${folder}`));
+        return [new Uint8Array(0), ...records, ...unapplied];
       },
     }),
   );
   return {
     append(record) {
-      const bytes = encode(record);
+      const bytes = encode(record, folder);
       unapplied.add(bytes);
       const durable = journal.append(bytes);
       return new Promise((resolve) =>

@@ -55,12 +55,21 @@ test("every crash leaves a prefix of the journal with all applied records", asyn
   expect(verdict, text).toBe("held");
 }, 600_000);
 
-const methods = { echo: (value) => value, map: () => new Map(), fail: () => Promise.reject(new Error("no")) };
+const methods = {
+  echo: (value) => value,
+  map: () => new Map(),
+  fail: (isBare) => Promise.reject(isBare ? Object.create(null) : new Error("no")),
+};
 const calls = rpc<typeof methods>(1, ["echo", "map", "fail"]);
 
 test.each([
   [(n1) => n1.echo({ a: [1], b: undefined }, undefined), '{"a":[1]}'],
   [(n1) => n1.fail(), "thrown: no"],
+  [(n1) => n1.fail(true), "thrown: [object Object]"],
+  [
+    (_, host) => openJournal(host, { apply() {}, snapshot: () => [new Error("no")] }),
+    "TypeError: The records of snapshot() for /journal must be JSON data, but one holds an Error.",
+  ],
   [(n1) => n1.map(), "thrown: The results of map() must be JSON data, but one holds a Map."],
   [
     (n1) => n1.echo({ at: new Date(0) }),

@@ -5,6 +5,7 @@
  */
 import { type Address, DATAGRAM_BYTES_MAX, type Host, type Timer } from "../../sim/host.ts";
 import { jsonCodec } from "./json-codec.ts";
+import { shown } from "./demands.ts";
 import { strictJson } from "./strict-json.ts";
 import { utf8Length } from "./text.ts";
 
@@ -128,7 +129,7 @@ function answerCalls(
     if (++calls > repliesMax) results.delete(results.keys().next().value!);
     const result = await handle(request).then(
       (value): Result => (value === undefined ? {} : { value }),
-      (error): Result => ({ error: String(error?.message ?? error).slice(0, ERROR_LENGTH_MAX), code: "thrown" }),
+      (error): Result => ({ error: messageOf(error).slice(0, ERROR_LENGTH_MAX), code: "thrown" }),
     );
     if (results.has(key)) results.set(key, result);
     reply(result);
@@ -186,4 +187,10 @@ function copy<T>(value: T, what: string): T {
   const text = strictJson(value, what);
   if (utf8Length(text) > VALUE_BYTES_MAX) throw new RangeError(`${what}: more than ${VALUE_BYTES_MAX} bytes of JSON.`);
   return JSON.parse(text);
+}
+
+/** A handler may throw anything, also an object that has no conversion to text. */
+function messageOf(error: unknown): string {
+  const message: unknown = Object(error).message ?? error;
+  return typeof message === "string" ? message : shown(message);
 }

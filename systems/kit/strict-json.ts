@@ -29,6 +29,7 @@ export function nonJsonName(value: unknown): string | null {
   if (typeof value === "number" || value === undefined) return Number.isFinite(value) ? null : `${value}`;
   const prototype: unknown = Object.getPrototypeOf(value);
   if (typeof value === "object" && (prototype === null || Object.getPrototypeOf(prototype) === null)) return null;
-  const name = value.constructor?.name || "Object";
-  return name === "Object" ? "an Object with a changed __proto__" : `a ${name}`;
+  const name = value.constructor?.name ?? "Object";
+  if (name === "Object") return "an Object with a changed __proto__";
+  return `${/^[AEIO]/.test(name) ? "an" : "a"} ${name || "class instance"}`;
 }
