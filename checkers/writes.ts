@@ -16,7 +16,7 @@ type Call = Pick<HistoryEvent, "f" | "value">;
 type IsWrite = (call: Call) => boolean;
 
 const WRITES =
-  /^(write|put|post|patch|set|add|append|insert|create|update|upsert|save|cas|inc|incr|increment|faa|transfer|enq|enqueue|push|send|acquire|txn)$/;
+  /^(write|put|post|patch|set|add|append|insert|create|edit|update|upsert|save|cas|inc|incr|increment|faa|transfer|enq|enqueue|push|send|acquire|txn)$/;
 const READS = /^(r|read|get|head|options|scan|range|list|select|query|contains|peek|poll|watch|ping)$/;
 const NAMES_MAX = 4;
 

@@ -82,14 +82,14 @@ export type Happened = {
 
 export type Counts = { readonly [name: string]: number };
 
-/** The calls of one `f` by the workload, without liveness and final operations. */
+/** The calls of one `f`, or of one function of a participant, without liveness and final operations. */
 export type OperationRow = {
   readonly planned: number;
   readonly invoked: number;
   readonly succeeded: number;
   readonly duringFaults: number;
   readonly threw: number;
-  /** If none succeeded: the usual error, and in a campaign's report a seed that has it. */
+  /** If none succeeded, or no write did: the usual error, and in a campaign's report a seed that has it. */
   readonly error?: string;
   readonly seed?: string;
 };
@@ -111,7 +111,7 @@ export type Tested = {
   readonly runsWithOverlap: number;
   /** By kind: the faults in that period that had an effect. */
   readonly faults: { readonly nodes: Counts; readonly clients: Counts };
-  /** The power losses of each host that synced a file. */
+  /** The power losses of each host that wrote a file. */
   readonly disks: Counts;
   /** For each declared property: the runs in which it had something to check. */
   readonly properties: Counts;

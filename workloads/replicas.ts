@@ -2,6 +2,7 @@
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import { LATENCIES } from "../run/definition/latencies.ts";
+import { noteFunction } from "../run/clients/call-fates.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { assemble, stepsOf } from "./assemble.ts";
@@ -186,12 +187,14 @@ function invoker(
     reading ??= (async () => new Set(itemsOf(await functions.read())))().finally(() => (reading = null));
     return (await reading).has(item) ? item : undefined;
   };
-  return async ({ f, value }) => {
+  return async (operation) => {
+    const { f, value } = operation;
     const item = unique(value);
     const id = Number(item.slice(1));
     const answer = await participant.call(async (functions) => {
       const key = `k${id % KEYS}`;
       if (f === "edit" && functions.update && id % 5 < 2) {
+        noteFunction(operation, "update");
         if ((await functions.update(key, item)) === "refused") return "refused";
         participant.host.observe("replica.update", () => ({ key, item }));
         return `update ${key}`;
@@ -199,6 +202,7 @@ function invoker(
       if (f === "update" && context.settings["updatesItems"] === true) {
         const target = chooseUpdate(ledgerOf(context), recordsOf(participant, await functions.readRecords!()), id);
         if (target === undefined) return recorded("add", item, () => functions.edit(item));
+        noteFunction(operation, "updateItem");
         if ((await functions.updateItem!(target, item)) === "refused") return "refused";
         participant.host.observe("replica.update-item", () => ({ item: target, value: item }));
         return `update ${target}`;
@@ -208,6 +212,7 @@ function invoker(
       const old = isOfBulk ? await ofBulk(functions, value) : items.at(-1 - (id % Math.min(4, items.length)));
       if (typeof old !== "string" || chosen.has(old)) return recorded("add", item, () => functions.edit(item));
       if (isStressed) chosen.add(old);
+      noteFunction(operation, "remove");
       return recorded("remove", old, () => functions.remove!(old));
     });
     return outcomeOf(answer, (result) => ({ type: "ok", result }));

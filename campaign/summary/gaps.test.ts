@@ -6,6 +6,7 @@ import { satisfies } from "../../run/named-checks.ts";
 import { scenario } from "../../run/scenario.ts";
 import { redisServer } from "../../runtime/guests/emulators.ts";
 import { guest } from "../../runtime/guests/guest.ts";
+import { keyValue, replicas } from "../../workloads/index.ts";
 import { numberedSeeds, planRuns } from "../runs/run-plan.ts";
 import { Aggregate } from "./aggregate.ts";
 import { conclude } from "./campaign-report.ts";
@@ -60,6 +61,28 @@ const onClients = {
   faults: { kinds: [], clientKinds: ["kill"] },
   plan: () => ({ format: 1, faults: [{ kind: "kill", hosts: ["c1"], atUs: 1_000_000, forUs: 1000 }] }),
 };
+const unsynced = {
+  ...onClients,
+  node:
+    () =>
+    async ({ disk }) =>
+      (await disk.open("/log", { create: true })).write(0, new Uint8Array(1)),
+  faults: { kinds: ["kill"], clientKinds: ["kill", "power-loss"] },
+};
+const onlyReading = {
+  checks: passing,
+  operations: () => ["r", "w"].map((verb) => ({ ...steps("txn")[0], value: [[verb]] })),
+  client: () => ({ invoke: async ({ value }) => (value[0][0] === "r" ? { type: "ok" } : value.missing()) }),
+};
+const ready = (workload, participant) => ({
+  ...workload({ name: "s", participants: 1, participant }),
+  faults: BASE.faults,
+});
+const unremovable = ready(replicas, () => {
+  const items = [];
+  return { edit: (item) => void items.push(item), read: () => items, remove: () => items.missing() };
+});
+const forgetful = { ...ready(keyValue, () => ({ read: () => null, write() {} })), checks: passing };
 const undecided = {
   checks: [{ name: "c", check: () => ({ kind: "unknown", checker: "c", operations: 0, reason: "budget" }) }],
 };
@@ -81,6 +104,10 @@ test.each([
   ["a late workload", times(8, late), /^unknown\n.*never began.*chaosUs\n.*or check operations/],
   ["faults on clients alone", [onClients], /^held\n.*none hit n1/],
   ["faults on the clients of Redis", [{ ...onClients, nodeNames: ["db"], node: () => guest(redisServer) }], /^held$/],
+  ["a file that is never synced", [unsynced], /^held\n.*n1, n2, n3 of s wrote to a disk/],
+  ["transactions that throw if they write", [onlyReading], /^unknown\nno write succeeded.*missing is not a function/],
+  ["a participant's function that always throws", times(8, unremovable), /^unknown\nno "remove\(\)".*TypeError/],
+  ["a ready workload's empty reads", times(8, forgetful), /^unknown\n.*Check what the participant's/],
   ["one thin run in ten", [...times(9, {}), thin], /^held\n.*in 1 run, enough-operations.*seed "9"/],
   ["more thin runs", [...times(9, {}), thin, thin], /^unknown\n.*finalOperations/],
   ["one undecided run in ten", [...times(9, {}), undecided], /^unknown$/],

@@ -4,9 +4,10 @@
  */
 import { isNamedRead, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
-import { isSpared, sparedHostsOf } from "../../nemesis/reach.ts";
+import { allKindsOf, isSpared, sparedHostsOf } from "../../nemesis/reach.ts";
 import { acceptsGap, type GapKind } from "../../run/definition/floors.ts";
-import { isGiven } from "../../run/definition/optional-parts.ts";
+import { isGiven, readyOperations } from "../../run/definition/optional-parts.ts";
+import type { OperationRow } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { alwaysThrows } from "../../run/verdict/tested.ts";
 import { quoted } from "../../runtime/errors.ts";
@@ -64,6 +65,11 @@ function gap(what: string, remedy: string, accept: string | null, isUnknown = fa
   return { text: isUnknown ? `${what}. ${next[0]!.toUpperCase()}${next.slice(1)}` : `${what} (${next})`, isUnknown };
 }
 
+/** A ready workload has none of the fields that the remedies for other scenarios name. */
+function remedyFor(scenario: Scenario, remedy: string): string {
+  return readyOperations(scenario) === undefined ? remedy : "check what the participant's functions do and return";
+}
+
 function workload({ name, runs, tested, scenario, minds, failedWrites }: Account): Gap[] {
   if (!isGiven(scenario.operations)) return [];
   const { writes, reads, runsWithData, emptyReads = 0, runsWithFaults: all, runsWithOverlap: some } = tested;
@@ -72,7 +78,7 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
   const isAcceptable = tested.thinRuns * 10 <= runs;
   const lack = (kind: GapKind, what: string, remedy: string, isUnknown = false): Gap[] =>
     minds(kind) || (kind === "workload" && !isAcceptable)
-      ? [gap(`the workload of ${name} ${what}`, remedy, isAcceptable ? kind : null, isUnknown)]
+      ? [gap(`the workload of ${name} ${what}`, remedyFor(scenario, remedy), isAcceptable ? kind : null, isUnknown)]
       : [];
   if (rows.length === 0) return lack("workload", "is empty", "check what operations() returns", true);
   const pauses = "spread its pauses (afterUs, in microseconds) over chaosUs";
@@ -98,17 +104,16 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
   const rows = Object.entries({ ...Object.fromEntries(absent.map((f) => [f, unused])), ...tested.operations });
   const needsRead =
     scenario.checks.length > 0 && minds("reads") && !rows.some(([f, row]) => isNamedRead(f) && row.succeeded > 0);
-  return rows.flatMap(([f, row]: [string, TestedReport["operations"][string]]) => {
-    const { invoked, succeeded, duringFaults, error, seed } = row;
+  return rows.flatMap(([f, row]: [string, OperationRow]) => {
+    const { invoked, succeeded, duringFaults } = row;
     const isMeantToFail = declared?.length === 0 && writeTest([])({ f, value: null });
     if (isMeantToFail || !minds("operations", f)) return [];
     const never = (what: string, remedy: string, isUnknown = false): Gap =>
       gap(`no ${quoted(f)} of ${name} ${what}`, remedy, `operations: ${f}`, isUnknown);
     const isSure = invoked - duringFaults >= CALLS_MIN || (runs >= RUNS_MIN && invoked >= RUNS_MIN);
     const isGrave = alwaysThrows(row) || (needsRead && isNamedRead(f) && invoked - duringFaults >= CALLS_MIN);
-    const cause = error === undefined ? "" : `; ${runLabel({ seed: seed! }, quoted)}: ${error}`;
     if (succeeded === 0 && (isSure || row.threw > 0))
-      return never(`succeeded (${invoked} invoked${cause})`, "fix that operation", isSure && isGrave);
+      return never(`succeeded (${invoked} invoked${causeOf(row)})`, "fix that operation", isSure && isGrave);
     if (tested.runsWithOverlap < RUNS_MIN) return [];
     if (invoked === 0) return never("was invoked by the workload", "check operations()");
     return duringFaults === 0 && invoked >= 2 * runs ? never("overlapped a fault", "spread it over chaosUs") : [];
@@ -125,9 +130,11 @@ function errors({ name, tested, minds }: Account): Gap[] {
 }
 
 /** If they are few, the aggregate has counted them as held, with their reasons. */
-function thinRuns({ name, runs, tested: { thinRuns: count } }: Account): Gap[] {
-  const last = count * 2 > runs && runs >= RUNS_MIN ? "check operations()" : "run more seeds";
-  const remedy = `add a read to finalOperations, set floors.catchUpUsMax, or ${last}`;
+function thinRuns({ name, runs, scenario, tested: { thinRuns: count } }: Account): Gap[] {
+  const last = count * 2 > runs && runs >= RUNS_MIN ? remedyFor(scenario, "check operations()") : "run more seeds";
+  const remedy = readyOperations(scenario)
+    ? last
+    : `add a read to finalOperations, set floors.catchUpUsMax, or ${last}`;
   const text = `${count} of ${runs} runs of ${name} had too little to check, and a pass allows one in ten (${remedy})`;
   return count * 10 <= runs ? [] : [{ text, isUnknown: false }];
 }
@@ -143,13 +150,14 @@ function untouchedNodes({ name, tested, scenario: { faults }, minds }: Account):
 }
 
 /** A kill keeps the page cache, so only a power loss tests a sync. */
-function disks({ name, tested, scenario: { faults }, minds }: Account): Gap[] {
-  const isDeclared = [...faults.kinds, ...(faults.clientKinds ?? [])].includes("power-loss");
-  if (tested.runsWithFaults < (isDeclared ? RUNS_FOR_KINDS_MIN : 1)) return [];
-  const hosts = Object.keys(tested.disks).filter(
-    (host) => tested.disks[host] === 0 && minds("crashes", host) && !isSpared(faults.spared, "power-loss", host),
-  );
-  const what = `${hosts.join(", ")} of ${name} synced a disk, and never crashed with a power loss`;
+function disks({ name, tested, scenario: { faults, nodesAreClients }, minds }: Account): Gap[] {
+  const hosts = Object.keys(tested.disks).filter((host) => {
+    const isOnlyNode = !nodesAreClients && Object.hasOwn(tested.nodes ?? {}, host);
+    const kinds = isOnlyNode ? faults.kinds : allKindsOf(faults);
+    if (tested.runsWithFaults < (kinds.includes("power-loss") ? RUNS_FOR_KINDS_MIN : 1)) return false;
+    return tested.disks[host] === 0 && minds("crashes", host) && !isSpared(faults.spared, "power-loss", host);
+  });
+  const what = `${hosts.join(", ")} of ${name} wrote to a disk, and never crashed with a power loss`;
   return hosts.length === 0 ? [] : [gap(what, 'give these hosts the fault "power-loss"', "crashes")];
 }
 
@@ -166,11 +174,19 @@ function faultKinds({ name, tested, faults: injected, scenario: { faults, plan }
   });
 }
 
-export function belowFloors({ name, runs, untested, failedWrites }: ScenarioReport): string[] {
+export function belowFloors({ name, runs, tested, untested, failedWrites }: ScenarioReport): string[] {
   const reasons = Object.keys(untested?.reasons ?? {}).join("; ");
   if (untested?.isStrict === true && untested.runs * 2 > runs)
     return [`${untested.runs} of ${runs} runs of ${name} tested too little: ${reasons}`];
-  return failedWrites === undefined ? [] : [`no write succeeded in any run of ${name} (${failedWrites} invoked)`];
+  if (failedWrites === undefined) return [];
+  const [worst] = Object.values(tested?.operations ?? {}).sort((x, y) => y.threw - x.threw);
+  // An operation that never succeeded has its own gap, with its error.
+  const cause = worst?.threw && worst.succeeded > 0 ? causeOf(worst) : "";
+  return [`no write succeeded in any run of ${name} (${failedWrites} invoked${cause})`];
+}
+
+function causeOf({ error, seed }: OperationRow): string {
+  return error === undefined ? "" : `; ${runLabel({ seed: seed! }, quoted)}: ${error}`;
 }
 
 function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Conclusion): string[] {

@@ -46,7 +46,7 @@ export class TestedSum {
     if (this.#sums.size === 0) return {};
     const sums = plain(this.#sums) as TestedReport;
     for (const { f, error, seed } of this.#failures.values())
-      if (sums.operations[f]!.succeeded === 0) Object.assign(sums.operations[f]!, { error, seed });
+      if (sums.operations[f]!.succeeded === 0 || sums.writes === 0) Object.assign(sums.operations[f]!, { error, seed });
     const errors = [...this.#errors].sort(([a, x], [b, y]) => y.times - x.times || compareText(a, b));
     return { tested: { ...sums, errors: errors.slice(0, ERRORS_MAX).map(([, example]) => example) } };
   }

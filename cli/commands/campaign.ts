@@ -114,7 +114,7 @@ export async function campaignWithShrinking(
         done = `${event.done} of ${event.total} runs done; `;
         // An entry of the corpus names the property that it was recorded with, which may be gone.
         for (const { name, verdict } of event.line.isCorpus ? [] : (event.properties ?? []))
-          if (verdict === "valid") checked.add(name);
+          if (verdict === "valid" && event.line.tested?.properties[name] !== 0) checked.add(name);
         onRun(event.line);
       },
       onShrinkRun: onRun,

@@ -7,6 +7,8 @@ export type CallFate = {
   readonly isOfWorkload: boolean;
   readonly startUs: number;
   endUs: number;
+  /** See `noteFunction`. */
+  called?: string | undefined;
   isOk?: boolean;
   hasResult?: boolean;
   isThrown?: boolean;
@@ -16,8 +18,17 @@ export type CallFate = {
 /** How an error begins that a client has caught, and returns as text. */
 const CAUGHT = /^\w*Error\b/;
 
+const functions: WeakMap<PlannedOperation, string> = new WeakMap();
+
+/** For an operation that chooses among the user's functions. Each gets a row in the account, or one could hide another. */
+export function noteFunction(operation: PlannedOperation, name: string): void {
+  functions.set(operation, `${name}()`);
+}
+
 /** A late answer settles a call for the second time. */
 export function settle(fate: CallFate, outcome: GivenOutcome, nowUs: number): void {
+  fate.called ??= functions.get(fate.operation);
+  functions.delete(fate.operation);
   fate.endUs = nowUs;
   fate.isOk = outcome.type === "ok";
   if (outcome.type === "ok") {

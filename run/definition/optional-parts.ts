@@ -62,3 +62,8 @@ export function missingPart(parts: Parts): { readonly field: "client" | "operati
   if (isGiven(parts.operations) || parts.watch !== undefined || parts.service?.realTime !== undefined) return null;
   return { field: isGiven(parts.client) ? "operations" : "client", why: "there is no watch" };
 }
+
+/** The operations of a ready workload, whose client carries them. Undefined for any other scenario. */
+export function readyOperations({ client }: Scenario): readonly string[] | undefined {
+  return (client as { readonly operationNames?: readonly string[] }).operationNames;
+}

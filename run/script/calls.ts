@@ -3,6 +3,7 @@ import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { fetchClient } from "../../runtime/guests/fetch/client.ts";
 import type { Host } from "../../sim/host.ts";
 import { simulatedClients } from "../clients/client-stage.ts";
+import { readyOperations } from "../definition/optional-parts.ts";
 import { requireOperations } from "../definition/return-checks.ts";
 import type { Run } from "../run.ts";
 import type { FaultVerbs } from "./faults.ts";
@@ -100,7 +101,7 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
       const operation = { value: null, ...given, process: context.clients.indexOf(client), afterUs: 0 };
       requireOperations([operation], "t.invoke", context.clients.length);
       // The client of a ready workload would take an unknown operation for one of its own.
-      const { operationNames } = run.scenario.client as { readonly operationNames?: readonly string[] };
+      const operationNames = readyOperations(run.scenario);
       if (operationNames?.includes(operation.f) === false)
         steps.refuse(`there is no operation ${showValue(operation.f)}. The workload has ${operationNames.join(", ")}.`);
       const text = `${[operation.f, operation.key ?? []].flat().join(" ")} by ${client}`;

@@ -41,9 +41,10 @@ export function testedIn(run: Run, { verdicts, counts }: Judgement, windows: rea
   const isCalm = ({ endUs }: CallFate): boolean =>
     context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity);
   const calm = windows.length + run.input.choices.length === 0 ? workload.fates.filter(isCalm) : [];
+  const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   return {
-    operations: operationRows(run, own, windows),
-    writes: own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length,
+    operations: operationRows(run, own, windows, writes > 0),
+    writes,
     reads: workload.fates.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation))).length,
     ...readData(workload.history, isWrite, work.endUs),
     nodes: Object.fromEntries(countsOf(run.testedNodes)),
@@ -52,7 +53,7 @@ export function testedIn(run: Run, { verdicts, counts }: Judgement, windows: rea
     faults: { nodes: kindsOn(context.nodes, effective), clients: kindsOn(context.clients, effective) },
     disks: Object.fromEntries(
       [...context.nodes, ...context.clients]
-        .filter((host) => control.host(host).disk.hasSynced)
+        .filter((host) => control.host(host).disk.hasWritten)
         .map((host) => [host, kindsOn([host], windows)["power-loss"] ?? 0]),
     ),
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
@@ -72,16 +73,22 @@ export function alwaysThrows({ invoked, succeeded, threw }: OperationRow): boole
   return succeeded === 0 && threw * 2 > invoked;
 }
 
-function operationRows(run: Run, own: readonly CallFate[], windows: readonly FaultWindow[]): Tested["operations"] {
+function operationRows(
+  run: Run,
+  own: readonly CallFate[],
+  windows: readonly FaultWindow[],
+  hasWritten: boolean,
+): Tested["operations"] {
   const planned = run.input.workload.map(({ f }) => f);
   const named = new Set([...new Set(planned)].slice(0, NAMES_MAX));
   const rowOf = (f: string): string => (named.has(f) ? f : OTHER_NAMES);
-  const rows = [...countsOf(planned.map(rowOf))].map(([f, count]): [string, OperationRow] => {
-    const calls = own.filter(({ operation }) => rowOf(operation.f) === f);
+  const names = [...planned.map(rowOf), ...own.flatMap(({ called }) => called ?? [])];
+  const rows = [...countsOf(names)].map(([f, count]): [string, OperationRow] => {
+    const calls = own.filter(({ operation, called }) => rowOf(operation.f) === f || called === f);
     const thrown = calls.filter(({ isThrown }) => isThrown);
     const succeeded = calls.filter(({ isOk }) => isOk).length;
     const duringFaults = calls.filter((call) => windows.some((window) => overlap(window, call))).length;
-    const [first] = succeeded > 0 ? [] : errorsOf(thrown.length > 0 ? thrown : calls);
+    const [first] = succeeded > 0 && hasWritten ? [] : errorsOf(thrown.length > 0 ? thrown : calls);
     const row = { planned: count, invoked: calls.length, succeeded, duringFaults, threw: thrown.length };
     return [f, first === undefined ? row : { ...row, error: first.error }];
   });

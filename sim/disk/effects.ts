@@ -38,7 +38,7 @@ export class DiskEffects {
   readonly #faults: ActiveDiskFaults;
   /** Counts what may have changed the durable state. */
   durableVersion = 0;
-  hasSynced = false;
+  hasWritten = false;
   /** True while an operation is done that nobody will hear of: faults that strike it make no observed difference. */
   isUnseen = false;
 
@@ -81,6 +81,7 @@ export class DiskEffects {
 
   write(operation: Operation, file: OpenFile, offset: number, bytes: Uint8Array): void {
     const { data } = file.node;
+    this.hasWritten = true;
     if (this.#faults.isEmpty && data.harm === null) {
       this.#files.write(file, offset, bytes);
       return;
@@ -156,7 +157,6 @@ export class DiskEffects {
 
   sync(operation: Operation, file: OpenFile): void {
     this.#files.require(file, "sync");
-    this.hasSynced = true;
     if (!this.#faults.isEmpty && this.losesSync(operation, file)) return;
     this.#makeStable(file.node.data);
     this.#commitNames();

@@ -103,9 +103,9 @@ export class HostDisk {
     return this.#faults.harmDone;
   }
 
-  /** Whether a program has synced a file. */
-  get hasSynced(): boolean {
-    return this.#effects.hasSynced;
+  /** Whether a program has written a file, or synced one that it may have mapped. */
+  get hasWritten(): boolean {
+    return this.#effects.hasWritten;
   }
 
   get hasLastingHarm(): boolean {

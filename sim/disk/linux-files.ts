@@ -38,7 +38,7 @@ export class LinuxFiles {
     const { path, node } = file;
     const { data } = node;
     files.require(file, "sync");
-    this.#effects.hasSynced = true;
+    this.#effects.hasWritten = true;
     const commitNames = this.#namesOf(node, scope);
     const flush = beginFlush(data, scope);
     return () => {
