@@ -115,6 +115,8 @@ export function serveExchanges(host: Host, port: number): void {
       onEnd: () => {
         if (known?.upload.isComplete !== true) connection.reset();
         else if (known.exchange.mode === "after-end") answer(known.exchange);
+        // The kernel of a killed proxy goes on answering probes.
+        else if (known.exchange.mode === "silent") host.timers.after(KEEP_ALIVE.idleUs, () => connection.reset());
       },
     };
   });

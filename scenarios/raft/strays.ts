@@ -16,6 +16,8 @@ const NOBODY = 65_535;
 const PAUSE_US_MAX = 300_000;
 const VERSION_OFFSET = 4;
 const KIND_OFFSET = 9;
+/** A member that loses power never ends its side of a connection. */
+const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
 export type Strays = {
   /** The Raft addresses of members 1, 2, … */
@@ -66,6 +68,7 @@ function malformed(cluster: number, to: number): Uint8Array[] {
 async function deliver(host: Host, address: Address, bytes: Uint8Array): Promise<void> {
   const handlers = { onData: () => undefined };
   const connection = await host.net.connect(address, () => handlers, { timeoutUs: PAUSE_US_MAX }).catch(() => null);
+  connection?.setKeepAlive(KEEP_ALIVE);
   connection?.write(streamFrame(bytes));
   connection?.end();
 }
