@@ -111,7 +111,7 @@ function watchLeader(control: Control, context: KvContext, options: WatchOptions
     });
   }
   const verdict = (): Verdict => {
-    if (usurpers.length === 0) return validVerdict("keeps-the-leader", 0);
+    if (usurpers.length === 0) return validVerdict("keeps-the-leader", leader === null ? 0 : 1);
     return invalidVerdict("keeps-the-leader", 0, [
       `${leader} led when the cut came at ${CUT_US / 1000} ms, heard a quorum all the while, and was deposed by ${usurpers[0]}.`,
     ]);
