@@ -17,10 +17,18 @@ declare module "vitest" {
 }
 
 export function setup(project: TestProject): () => void {
-  const base = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-compiled-"));
+  const kept = process.env["SEEDBED_TEST_BUILD"];
+  const base = kept ? path.resolve(kept) : fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-compiled-"));
   const staged = path.join(base, "staged");
-  stage(staged);
-  fs.symlinkSync(path.join(repository, "node_modules"), path.join(staged, "node_modules"));
+  const packages = path.join(staged, "node_modules");
+  if (fs.existsSync(packages)) console.warn(`The tests use the earlier build in ${staged}. Remove it to build again.`);
+  else {
+    fs.mkdirSync(base, { recursive: true });
+    stage(staged);
+    fs.symlinkSync(path.join(repository, "node_modules"), packages);
+  }
   project.provide("compiledMain", path.join(staged, "dist", "cli", "main.js"));
-  return () => fs.rmSync(base, { recursive: true, force: true });
+  return () => {
+    if (!kept) fs.rmSync(base, { recursive: true, force: true });
+  };
 }
