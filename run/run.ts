@@ -127,6 +127,7 @@ export class Run {
     world.followsLinux = context.settings["followsLinux"] === true;
     if (context.settings["followsRedis"] !== true) world.redisSeed = null;
     world.spreadsStalls = context.settings["spreadsStalls"] === true;
+    world.hasFixes07 = context.settings["hasFixes07"] === true;
     this.undecided = watchUndecided(control, this.stopEarly);
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
     if (context.settings["checksCodecs"] === true) checkCodecs(this);

@@ -136,6 +136,12 @@ export const COMMON_SETTINGS = {
     inOlderRepros: false,
     about: "a sample of the datagrams must survive encoding and decoding; off in repros of 0.5.0",
   },
+  hasFixes07: {
+    kind: "boolean",
+    truePerMillion: 1_000_000,
+    inOlderRepros: false,
+    about: "the corrections of 0.7.0 that change a run; off in repros of 0.6.0",
+  },
 } as const;
 
 /** The values that a declared setting can have. `--set` may hold a choice of numbers at another number. */
@@ -154,7 +160,13 @@ export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> &
   ValuesOf<
     Omit<
       typeof COMMON_SETTINGS,
-      "findsStuck" | "followsLinux" | "spreadsStalls" | "followsRedis" | "backsOffRetries" | "checksCodecs"
+      | "findsStuck"
+      | "followsLinux"
+      | "spreadsStalls"
+      | "followsRedis"
+      | "backsOffRetries"
+      | "checksCodecs"
+      | "hasFixes07"
     >
   >;
 

@@ -35,4 +35,5 @@ export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
   followsRedis: BOOLEAN,
   backsOffRetries: BOOLEAN,
   checksCodecs: BOOLEAN,
+  hasFixes07: BOOLEAN,
 };
