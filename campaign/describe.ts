@@ -1,9 +1,9 @@
 /** Describes a scenario without executing any of its events. */
 import type { FaultKind } from "../nemesis/index.ts";
 import type { DeclaredPoints } from "../nemesis/parse-plan.ts";
-import type { Profile } from "../nemesis/fitted/profile.ts";
+import type { Profile } from "../nemesis/draw/fitted/profile.ts";
 import type { Spared } from "../nemesis/reach.ts";
-import { BUILT_IN_TARGETS } from "../nemesis/targets.ts";
+import { BUILT_IN_TARGETS } from "../nemesis/execute/targets.ts";
 import { learnTiming, run } from "../run/execute.ts";
 import { boundsOf, contextOf, groupsOf } from "../run/resolve.ts";
 import type { Scenario } from "../run/scenario.ts";

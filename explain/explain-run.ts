@@ -16,7 +16,7 @@ import { isCrash } from "./story/file-steps.ts";
 import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
 import { type Contrast, failedIn, storyOf } from "./story/story.ts";
-import { planWithout } from "../nemesis/scripted.ts";
+import { planWithout } from "../nemesis/execute/scripted.ts";
 import { unplannedIn } from "../run/unplanned-faults.ts";
 import { scriptCaveats, withScriptSteps } from "./story/script-steps.ts";
 

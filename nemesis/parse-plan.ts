@@ -6,14 +6,14 @@
 import type { z } from "zod";
 import { hostsOf } from "./reach.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
-import { BUSIEST } from "./busiest.ts";
+import { BUSIEST } from "./execute/busiest.ts";
 import { describeIssue, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
 import { checkFields, KNOWN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan, When } from "./plan.ts";
 import { fieldsOf, planSchema } from "./plan-schema.ts";
-import type { Versions } from "./rollout.ts";
+import type { Versions } from "./draw/rollout.ts";
 import { nearest } from "./suggest.ts";
-import { BUILT_IN_TARGETS, RANDOM_TARGETS } from "./targets.ts";
+import { BUILT_IN_TARGETS, RANDOM_TARGETS } from "./execute/targets.ts";
 
 export type PlanContext = {
   /** Every host that a fault may name: nodes and clients. */

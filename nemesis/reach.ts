@@ -1,5 +1,5 @@
 /** Which hosts the faults of a scenario may hit: the kinds that reach its clients, and the hosts that it spares. */
-import { BUSIEST } from "./busiest.ts";
+import { BUSIEST } from "./execute/busiest.ts";
 import { type FaultKind, KNOWN_KINDS } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
 

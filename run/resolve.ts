@@ -1,5 +1,5 @@
 /** What the seed leaves to be drawn, before a run: settings, plan and workload, each from random streams of its own. */
-import { pairHitsSchema } from "../nemesis/aiming.ts";
+import { pairHitsSchema } from "../nemesis/execute/aiming.ts";
 import {
   drawPlan as drawFaults,
   type GenerateOptions,

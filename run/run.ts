@@ -1,6 +1,6 @@
 /** A simulated run under way: its parts, how far it has come, and whether it goes on. phases.ts drives it. */
 import type { Verdict } from "../checkers/verdict.ts";
-import { Aiming, type PairHits } from "../nemesis/aiming.ts";
+import { Aiming, type PairHits } from "../nemesis/execute/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
 import type { Undecided } from "../runtime/undecided.ts";
 import type { Topic } from "../sim/channel.ts";
@@ -46,7 +46,7 @@ type Provided = {
   /** Null for a run that no specification judges. */
   readonly validate: ValidateRun | null;
   readonly describeWrite: DescribeWrite | undefined;
-  /** Only for an aimed run, which adds faults at the points that it reaches (nemesis/aiming.ts). */
+  /** Only for an aimed run, which adds faults at the points that it reaches (nemesis/execute/aiming.ts). */
   readonly aim: PairHits | undefined;
   readonly warnings: Set<string>;
 };

@@ -1,5 +1,5 @@
 /** The faults of a workload: its defaults, and what the user's definition adds to them or puts in their place. */
-import { CONDITIONS } from "../nemesis/fitted/conditions.ts";
+import { CONDITIONS } from "../nemesis/draw/fitted/conditions.ts";
 import type { FaultKind } from "../nemesis/kinds/registry.ts";
 import { type Spared, sparingAlso } from "../nemesis/reach.ts";
 import type { FaultPolicy } from "../run/definition/fault-policy.ts";

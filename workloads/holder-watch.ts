@@ -10,7 +10,7 @@ import {
 } from "../checkers/holders.ts";
 import type { Moment } from "../checkers/monitor.ts";
 import { thin, type Verdict, withMismatch } from "../checkers/verdict.ts";
-import { type InjectedFault, injectedFaults } from "../nemesis/injected.ts";
+import { type InjectedFault, injectedFaults } from "../nemesis/execute/injected.ts";
 import { familyOf } from "../nemesis/kinds/registry.ts";
 import { unknownVerdict, validVerdict } from "../run/checks.ts";
 import { listenTo } from "../run/monitors.ts";

@@ -1,6 +1,6 @@
 /** `durableAfterUs` of `replicas`: which edits a participant has had the time to store. */
 import { type Interval, without } from "../checkers/holders.ts";
-import { type InjectedFault, injectedFaults } from "../nemesis/injected.ts";
+import { type InjectedFault, injectedFaults } from "../nemesis/execute/injected.ts";
 import { familyOf } from "../nemesis/kinds/registry.ts";
 import type { ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";

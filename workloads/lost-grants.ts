@@ -3,7 +3,7 @@
  * fault, the reply of a correct lock may be out of date too, and a participant cannot tell the two apart.
  */
 import type { Interval } from "../checkers/holders.ts";
-import { injectedFaults } from "../nemesis/injected.ts";
+import { injectedFaults } from "../nemesis/execute/injected.ts";
 import type { Floors, ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 

@@ -6,7 +6,7 @@
  * the script of a directed scenario keeps its times.
  */
 import type { Fault, Plan } from "../../nemesis/index.ts";
-import { movedTo } from "../../nemesis/triggers.ts";
+import { movedTo } from "../../nemesis/execute/triggers.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";

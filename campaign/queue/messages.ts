@@ -1,7 +1,7 @@
 /** What a coordinator and its workers exchange through Redis. Each reader validates it before use. */
 import { z } from "zod";
 import { testedSchema } from "../store/stored-schemas.ts";
-import { aimedCoverageSchema, pairHitsSchema } from "../../nemesis/aiming.ts";
+import { aimedCoverageSchema, pairHitsSchema } from "../../nemesis/execute/aiming.ts";
 import { formatPath } from "../../nemesis/issue.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Sources } from "../../runtime/sources.ts";

@@ -1,5 +1,5 @@
 /** The aimed runs of a campaign: which runs they are, and which pairs of point and fault kind they have hit. */
-import { interruptionsOf } from "../../nemesis/chains.ts";
+import { interruptionsOf } from "../../nemesis/draw/chains.ts";
 import type { AimedCoverage, PairHits } from "../../nemesis/index.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { numberedSeeds, type SeedList } from "../runs/run-plan.ts";

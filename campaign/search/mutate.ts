@@ -6,7 +6,7 @@
  * draws, and operations only change their timing: checkers rely on what a workload writes.
  */
 import type { Fault } from "../../nemesis/index.ts";
-import { movedTo } from "../../nemesis/triggers.ts";
+import { movedTo } from "../../nemesis/execute/triggers.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import { contextOf, resolvePlan, type WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";

@@ -11,7 +11,7 @@ import { demandDocument, parseJson } from "../../runtime/json-document.ts";
 import { demandVersion } from "./formats.ts";
 import { type RawLine, rawLines } from "./raw-lines.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
-import { type AimedCoverage, aimedCoverageSchema } from "../../nemesis/aiming.ts";
+import { type AimedCoverage, aimedCoverageSchema } from "../../nemesis/execute/aiming.ts";
 import type { EpisodeReport } from "../../run/episodes/episodes.ts";
 import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdict } from "../../run/result.ts";
 import type { StateVisit } from "../../run/states.ts";

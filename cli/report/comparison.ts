@@ -10,7 +10,7 @@ import type { RunInput, RunOutcome } from "../../run/result.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { Choice } from "../../sim/kernel.ts";
 import { formatTraceData, type TraceRecord } from "../../sim/trace.ts";
-import { planWithout } from "../../nemesis/scripted.ts";
+import { planWithout } from "../../nemesis/execute/scripted.ts";
 
 export type Comparison = {
   /** The faults that the other run does not have. */

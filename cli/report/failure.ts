@@ -1,5 +1,5 @@
 /** A failure in at most 15 lines: the seed, the property, what proves it, the faults before it, and what to do next. */
-import { isHoldOfScript } from "../../nemesis/scripted.ts";
+import { isHoldOfScript } from "../../nemesis/execute/scripted.ts";
 import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import type { Hosts, ScenarioDescription } from "../../campaign/describe.ts";
 import { type FaultKind, KINDS, KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { ownFieldsOf } from "../../nemesis/plan-schema.ts";
-import type { Profile } from "../../nemesis/fitted/profile.ts";
+import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { Spared } from "../../nemesis/reach.ts";
 import type { Setting } from "../../run/settings.ts";
 import { printable } from "../../runtime/printable.ts";

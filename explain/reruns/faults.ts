@@ -4,7 +4,7 @@
  */
 import type { Plan } from "../../nemesis/index.ts";
 import type { Share } from "./futures.ts";
-import { planWithout } from "../../nemesis/scripted.ts";
+import { planWithout } from "../../nemesis/execute/scripted.ts";
 
 export type FaultPart = {
   /** Its index in the plan. */

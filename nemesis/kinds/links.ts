@@ -6,7 +6,7 @@ import { z } from "zod";
 import type { RuleProperties } from "../../sim/net/properties.ts";
 import type { RuleScope } from "../../sim/net/rule.ts";
 import type { Random } from "../../sim/random.ts";
-import { pairsBetween, splitLink } from "../targets.ts";
+import { pairsBetween, splitLink } from "../execute/targets.ts";
 import { drawLinks } from "./draw-targets.ts";
 import { count, type OnLinks, onLinks, type Rate, rate, rates, type CommonFields } from "./fields.ts";
 import { type Executor, type Hosts, type RecordsOf, usual, type Where } from "./record.ts";

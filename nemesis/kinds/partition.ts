@@ -1,7 +1,7 @@
 /** Partitions: which directed links each shape cuts. */
 import { z } from "zod";
 import type { Random } from "../../sim/random.ts";
-import { majorityOf, pairsBetween, splitLink } from "../targets.ts";
+import { majorityOf, pairsBetween, splitLink } from "../execute/targets.ts";
 import { drawHost, leaderOr, sideOfLeader } from "./draw-targets.ts";
 import { type LinkEntry, links, onHosts, type OnHosts } from "./fields.ts";
 import type { Complain, DrawContext, FaultFrom, Hosts, RecordsOf, Where } from "./record.ts";

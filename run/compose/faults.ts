@@ -1,9 +1,9 @@
 /** The fault policy of a composition: the faults that every part survives, at the trigger points of any part. */
-import type { FaultChains } from "../../nemesis/chains.ts";
+import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { Points } from "../../nemesis/kinds/record.ts";
 import { type FaultKind, KNOWN_KINDS, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { isSpared, type Spared, sparedHostsOf } from "../../nemesis/reach.ts";
-import type { Timing } from "../../nemesis/timing.ts";
+import type { Timing } from "../../nemesis/draw/timing.ts";
 import { type FaultPolicy, policyOf } from "../definition/fault-policy.ts";
 import type { Settings } from "../settings.ts";
 import type { Part } from "./part.ts";

@@ -1,11 +1,11 @@
 /** The field `faults` of a scenario: what its system must survive, and how plans are drawn for it. */
-import type { Condition } from "../../nemesis/fitted/conditions.ts";
-import type { FaultChains } from "../../nemesis/chains.ts";
-import type { GenerateOptions } from "../../nemesis/generate.ts";
+import type { Condition } from "../../nemesis/draw/fitted/conditions.ts";
+import type { FaultChains } from "../../nemesis/draw/chains.ts";
+import type { GenerateOptions } from "../../nemesis/draw/generate.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
-import type { Profile } from "../../nemesis/fitted/profile.ts";
+import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { Spared } from "../../nemesis/reach.ts";
-import type { Timing } from "../../nemesis/timing.ts";
+import type { Timing } from "../../nemesis/draw/timing.ts";
 import type { Settings, SettingsSpec } from "../settings.ts";
 
 /** The field `faults` of a scenario, from which plans are generated. docs/simulation/faults.md lists the kinds. */

@@ -1,8 +1,8 @@
 /** Validates what the functions `faults.episodes` and `faults.timing` of a scenario return. */
 import { z } from "zod";
-import type { FaultChains } from "../../nemesis/chains.ts";
+import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { describeIssue, formatPath, showValue, valueAt } from "../../nemesis/issue.ts";
-import type { Timing } from "../../nemesis/timing.ts";
+import type { Timing } from "../../nemesis/draw/timing.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import { pointsSchema } from "./faults-schema.ts";
 

@@ -1,6 +1,6 @@
 /** The shape of a scenario's field `faults`, and what its fields must have in common with the hosts. */
 import { z } from "zod";
-import { CONDITIONS } from "../../nemesis/fitted/conditions.ts";
+import { CONDITIONS } from "../../nemesis/draw/fitted/conditions.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import { type FaultKind, KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { type Spared, sparedHostsOf } from "../../nemesis/reach.ts";

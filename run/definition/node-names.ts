@@ -1,6 +1,6 @@
 /** Which names a scenario may give to its nodes. */
-import { BUSIEST } from "../../nemesis/busiest.ts";
-import { BUILT_IN_TARGETS } from "../../nemesis/targets.ts";
+import { BUSIEST } from "../../nemesis/execute/busiest.ts";
+import { BUILT_IN_TARGETS } from "../../nemesis/execute/targets.ts";
 
 // A node may be named "busiest": in a plan, its name then takes precedence over the target.
 const TARGETS = BUILT_IN_TARGETS.filter((target) => target !== BUSIEST);

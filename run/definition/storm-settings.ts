@@ -1,5 +1,5 @@
 /** The settings of a scenario with `faults.storms`. */
-import type { Storm, Theme } from "../../nemesis/storms/storm.ts";
+import type { Storm, Theme } from "../../nemesis/draw/storms/storm.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Setting, Settings, SettingsSpec } from "../settings.ts";
 

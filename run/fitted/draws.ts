@@ -1,5 +1,5 @@
 /** What a scenario's profile adds to the settings and the plan that resolve.ts draws. */
-import { drawExtension } from "../../nemesis/fitted/conditions.ts";
+import { drawExtension } from "../../nemesis/draw/fitted/conditions.ts";
 import type { GenerateOptions } from "../../nemesis/index.ts";
 import { Random } from "../../sim/random.ts";
 import type { RunInput } from "../result.ts";

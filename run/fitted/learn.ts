@@ -2,9 +2,9 @@
  * `faults.timing: "auto"`: learns a scenario's profile from one run without faults, and for storms from a busy one. They
  * have a fixed seed and fixed settings, so the profile is a function of the scenario alone, the same in every process.
  */
-import { BUSIEST } from "../../nemesis/busiest.ts";
-import { interrupt, interruptionsOf } from "../../nemesis/chains.ts";
-import type { Profile } from "../../nemesis/fitted/profile.ts";
+import { BUSIEST } from "../../nemesis/execute/busiest.ts";
+import { interrupt, interruptionsOf } from "../../nemesis/draw/chains.ts";
+import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import { noteSettings } from "../../runtime/progress.ts";
 import { policyOf } from "../definition/fault-policy.ts";
 import type { Execute, Extension } from "../extension.ts";

@@ -8,7 +8,7 @@ import {
   type Profile,
   type ProfiledPoint,
   timeoutsOf,
-} from "../../nemesis/fitted/profile.ts";
+} from "../../nemesis/draw/fitted/profile.ts";
 import type { Control } from "../../sim/control.ts";
 import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
 import { clientHostsOf } from "../resolve.ts";

@@ -1,5 +1,5 @@
-/** What conditions (nemesis/fitted/conditions.ts) aim at in a planned workload. All times are as if operations took none. */
-import type { Conditioning } from "../../nemesis/fitted/conditions.ts";
+/** What conditions (nemesis/draw/fitted/conditions.ts) aim at in a planned workload. All times are as if operations took none. */
+import type { Conditioning } from "../../nemesis/draw/fitted/conditions.ts";
 import type { PlannedOperation } from "../scenario.ts";
 
 /** A bulk has more concurrent operations than this. */

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { showValue } from "../../nemesis/issue.ts";
-import type { TargetResolvers } from "../../nemesis/targets.ts";
+import type { TargetResolvers } from "../../nemesis/execute/targets.ts";
 import { requireHosts } from "../definition/return-checks.ts";
 import { type LiveClock, TIMED_OUT, until, within } from "./clock.ts";
 import type { LiveInput } from "./input.ts";

@@ -1,5 +1,5 @@
 /** The plans of live runs: which faults they can have, and how they are generated. */
-import { namesBusiest } from "../../nemesis/busiest.ts";
+import { namesBusiest } from "../../nemesis/execute/busiest.ts";
 import { showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import type { DrawContext } from "../../nemesis/kinds/record.ts";
 import { drawFault, isFaultKind } from "../../nemesis/kinds/registry.ts";

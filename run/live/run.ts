@@ -6,7 +6,7 @@ import * as path from "node:path";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { Where } from "../../nemesis/kinds/record.ts";
-import { Nemesis } from "../../nemesis/nemesis.ts";
+import { Nemesis } from "../../nemesis/execute/nemesis.ts";
 import { Properties } from "../../sim/properties.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { invalidVerdict, validVerdict } from "../checks.ts";

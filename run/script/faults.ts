@@ -1,8 +1,8 @@
 /** The steps with which a script injects faults. They go through the nemesis, so results list them like any other. */
-import type { Injected } from "../../nemesis/nemesis.ts";
+import type { Injected } from "../../nemesis/execute/nemesis.ts";
 import { parsePlan } from "../../nemesis/parse-plan.ts";
 import { shared } from "../../nemesis/kinds/fields.ts";
-import type { StartFault } from "../../nemesis/stage.ts";
+import type { StartFault } from "../../nemesis/execute/stage.ts";
 import type { HeldMessage, NetworkMessage } from "../../sim/net/held.ts";
 import { planContext } from "../resolve.ts";
 import type { Run } from "../run.ts";

@@ -3,7 +3,7 @@
  * program running, so it fails the run only if it began after a fault, outlasts the deadline, and is not usual: part of
  * how the program runs without faults.
  */
-import { injectedFaults } from "../../nemesis/injected.ts";
+import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Loop } from "../../sim/loops.ts";
 import { faultBefore, milliseconds, type Stuck, stuckVerdict } from "./stuck.ts";

@@ -1,6 +1,6 @@
 /** What the reports of stuck programs share: crash-loops.ts and endless-loops.ts. */
 import type { Verdict } from "../../checkers/verdict.ts";
-import { injectedFaults } from "../../nemesis/injected.ts";
+import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import type { Control } from "../../sim/control.ts";
 
 export type Stuck = {

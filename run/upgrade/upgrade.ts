@@ -2,7 +2,7 @@
  * The end of an upgrade: healing moves the remaining hosts to the new version. It does so only if a fault has begun the
  * upgrade, so that shrinking and explaining can tell whether a failure needs it.
  */
-import type { Versions } from "../../nemesis/rollout.ts";
+import type { Versions } from "../../nemesis/draw/rollout.ts";
 import type { Control } from "../../sim/control.ts";
 import { unknownVerdict } from "../checks.ts";
 import type { Extension } from "../extension.ts";

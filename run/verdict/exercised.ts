@@ -1,6 +1,6 @@
 /** What a run had the chance to exercise, and whether it did. A campaign reports what happened in none of its runs. */
 import type { Verdict } from "../../checkers/verdict.ts";
-import { injectedFaults } from "../../nemesis/injected.ts";
+import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import type { Topic } from "../../sim/channel.ts";
 import type { Control } from "../../sim/control.ts";
 import { HALF_OPEN, halfOpenNotes } from "./connections.ts";

@@ -1,5 +1,5 @@
 /** Follows what the servers of a run say that they cannot do. */
-import { injectedFaults } from "../../nemesis/injected.ts";
+import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
 import { POSTGRES, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/undecided.ts";
 import type { Control } from "../../sim/control.ts";

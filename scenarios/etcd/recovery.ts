@@ -2,7 +2,7 @@
  * The storage of `serve etcd`, with crashes within each path of several steps. That member never repairs its disk, so runs
  * with `hasRepair` use `etcdServer` instead.
  */
-import { interrupt } from "../../nemesis/chains.ts";
+import { interrupt } from "../../nemesis/draw/chains.ts";
 import { SETUP_US } from "../../run/timeline.ts";
 import type { Eventually, PlannedOperation, Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";

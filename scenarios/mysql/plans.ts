@@ -1,5 +1,5 @@
 /** Fault plans. No disk suffers lasting harm. */
-import { generatePlan } from "../../nemesis/generate.ts";
+import { generatePlan } from "../../nemesis/draw/generate.ts";
 import { FAULT_KINDS, type FaultKind, harmOf } from "../../nemesis/kinds/registry.ts";
 import type { Fault, Plan } from "../../nemesis/plan.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";

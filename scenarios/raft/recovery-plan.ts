@@ -2,7 +2,7 @@
  * Fault plans for a Raft state machine in the LSM engine. Its paths of several steps last milliseconds, so drawn times
  * seldom hit them. In each round, one node falls behind, and is interrupted while it boots and while it catches up.
  */
-import { interrupt } from "../../nemesis/chains.ts";
+import { interrupt } from "../../nemesis/draw/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import type { When } from "../../nemesis/plan.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";

@@ -1,6 +1,6 @@
 /** Fault plans. Only agents suffer lasting harm: a scheduler without its state refuses to start. */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
-import { generatePlan } from "../../nemesis/generate.ts";
+import { generatePlan } from "../../nemesis/draw/generate.ts";
 import { FAULT_KINDS, type FaultKind, harmOf, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Fault, Plan } from "../../nemesis/plan.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";

@@ -3,7 +3,7 @@
  * an exit is no failure. A program that cannot start for another reason exits again after the faults, and fails then.
  */
 import type { Control } from "../../sim/control.ts";
-import { injectedFaults } from "../../nemesis/injected.ts";
+import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import { familyOf } from "../../nemesis/kinds/registry.ts";
 import type { Connections } from "./connections.ts";
 

@@ -2,7 +2,7 @@
 import type { Fault, Plan } from "../../nemesis/index.ts";
 import type { DrawContext } from "../../nemesis/kinds/record.ts";
 import { drawFault } from "../../nemesis/kinds/registry.ts";
-import { inOrder } from "../../nemesis/order.ts";
+import { inOrder } from "../../nemesis/draw/order.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { ScenarioContext } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";

@@ -1,0 +1,197 @@
+/**
+ * Chains of faults that independent draws almost never produce. A scenario opts in with `faults.episodes`,
+ * and a plan has at most one. See docs/simulation/storms.md.
+ */
+import type { Random } from "../../sim/random.ts";
+import { drawFailovers } from "./failover.ts";
+import { sideOfLeader } from "../kinds/draw-targets.ts";
+import type { DrawContext, Points } from "../kinds/record.ts";
+import type { FaultKind } from "../kinds/registry.ts";
+import type { Fault, When } from "../plan.ts";
+
+/** The chains that a run may have. One that needs a fault kind, a target or time that the run lacks is not drawn. */
+export type FaultChains = {
+  /** Hits a node again while it recovers from a fault: soon after it, or at one of these points. */
+  readonly recovery?: Partial<Points>;
+  /** Message types of multi-message transfers. A node falls behind, and its transfer is interrupted at either end. */
+  readonly transfers?: readonly string[];
+  /** Cuts the leader off from its peers, but not from clients, for longer than this. */
+  readonly deposedUs?: number;
+  /** A `reader-stall` stalls the stream readers of a host for longer than this. */
+  readonly stalledUs?: number;
+  /**
+   * How long the system needs to carry on without a silent node. Adds chains of faults around failovers, which need no
+   * names of messages or roles. They need a chaos phase of about eight times this.
+   */
+  readonly failoverUs?: number;
+  /** A node's disk suffers one of these again and again, and each time the node boots before it has replaced the files. */
+  readonly damage?: readonly ("disk-rot" | "wipe")[];
+  /**
+   * For a while, a client's requests arrive again after their responses, up to this late. Comes in addition to a chain.
+   */
+  readonly lateCopiesUs?: number;
+  /** The share of plans with a failover chain, and of the other plans with another chain. Default: 400,000. */
+  readonly perMillion?: number;
+};
+
+type Chain = {
+  readonly faults: readonly Fault[];
+  /** No other fault of the plan lasts beyond this time, so that nothing masks or repairs what the chain caused. */
+  readonly calmFromUs: number | null;
+};
+
+type Stage = DrawContext & { readonly kinds: readonly FaultKind[] };
+type Time = ({ readonly atUs: number } | { readonly when: When }) & { readonly forUs: number };
+
+const CHAIN_PER_MILLION = 400_000;
+const DAMAGE_PER_MILLION = 300_000;
+const LATE_COPIES_PER_MILLION = 300_000;
+export type Interruption = "kill" | "power-loss" | "pause" | "partition";
+const INTERRUPTIONS: readonly Interruption[] = ["kill", "power-loss", "pause", "partition"];
+
+const OUTAGE_US = { min: 150_000, max: 1_500_000 };
+export const INTERRUPTION_US: { readonly min: number; readonly max: number } = { min: 5_000, max: 600_000 };
+const RECOVERY_US = { min: 200, max: 300_000 };
+/** How much longer than the scenario's duration a long fault lasts. */
+const EXCESS_PER_MILLE = { min: 1_100, max: 1_800 };
+
+/** The plan's faults with a chain among them, or unchanged if none is drawn. */
+export function withChain(random: Random, faults: readonly Fault[], chains: FaultChains, stage: Stage): Fault[] {
+  const chain =
+    drawDamage(random.fork("damage"), chains, stage) ??
+    drawFailover(random.fork("failover"), chains, stage) ??
+    drawOther(random, chains, stage);
+  const { faults: chained, calmFromUs } = chain ?? { faults: [], calmFromUs: null };
+  // A triggered fault may fire at any later time.
+  const isKept = ({ atUs, forUs }: Fault): boolean =>
+    calmFromUs === null || (atUs !== undefined && atUs + forUs <= calmFromUs);
+  return [...faults.filter(isKept), ...chained, ...drawLateCopies(random.fork("late-copies"), chains, stage)];
+}
+
+/** `reorder` delays the original, but not its copy. So a request arrives again after its response, and after later ones. */
+function drawLateCopies(random: Random, { lateCopiesUs }: FaultChains, stage: Stage): Fault[] {
+  const isPossible = stage.clients.length > 0 && stage.kinds.includes("duplicate") && stage.kinds.includes("reorder");
+  if (lateCopiesUs === undefined || !isPossible || !random.chance(LATE_COPIES_PER_MILLION)) return [];
+  const spanUs = stage.endUs - stage.startUs;
+  const forUs = random.between(Math.ceil(spanUs / 4), spanUs);
+  const scope = { links: ["clients>all"], atUs: stage.startUs + random.below(spanUs - forUs + 1), forUs };
+  const delayUsMax = random.logarithmic(Math.ceil(lateCopiesUs / 16), lateCopiesUs);
+  return [
+    { kind: "duplicate", ...scope, perMillion: 1_000_000 },
+    { kind: "reorder", ...scope, perMillion: random.between(200_000, 800_000), delayUsMax },
+  ];
+}
+
+function drawDamage(random: Random, { damage = [] }: FaultChains, stage: Stage): Chain | null {
+  const kinds = damage.filter((kind) => stage.kinds.includes(kind) && stage.kinds.includes("kill"));
+  if (kinds.length === 0 || !random.chance(DAMAGE_PER_MILLION)) return null;
+  const { startUs, endUs } = stage;
+  const [kind, hosts] = [random.pick(kinds), [random.pick(stage.nodes)]];
+  const faults: Fault[] = [];
+  // Without its disk, a node can tell its boots apart only by its clock.
+  if (kind === "wipe" && stage.kinds.includes("clock-backward") && random.chance(500_000))
+    faults.push({ kind: "clock-backward", hosts, atUs: startUs, forUs: endUs - startUs });
+  const gapUs = (): number => random.between(OUTAGE_US.min, Math.max(OUTAGE_US.min, (endUs - startUs) >> 1));
+  for (let atUs = startUs + gapUs(); atUs + 1 < endUs; atUs += gapUs()) {
+    if (kind === "disk-rot") faults.push({ kind, hosts, atUs, forUs: 1, sectors: random.between(1, 3), bits: 32 });
+    const forUs = Math.min(random.logarithmic(INTERRUPTION_US.min, INTERRUPTION_US.max), endUs - atUs - 1);
+    faults.push({ kind: kind === "wipe" ? kind : "kill", hosts, atUs: atUs + 1, forUs });
+  }
+  return { faults, calmFromUs: null };
+}
+
+function drawFailover(random: Random, { failoverUs, perMillion }: FaultChains, stage: Stage): Chain | null {
+  if (failoverUs === undefined || !random.chance(perMillion ?? CHAIN_PER_MILLION)) return null;
+  const faults = drawFailovers(random, failoverUs, stage);
+  return faults.length === 0 ? null : { faults, calmFromUs: Math.min(...faults.flatMap(({ atUs }) => atUs ?? [])) };
+}
+
+function drawOther(random: Random, chains: FaultChains, stage: Stage): Chain | null {
+  if (!random.chance(chains.perMillion ?? CHAIN_PER_MILLION)) return null;
+  const { recovery, transfers = [], deposedUs, stalledUs } = chains;
+  const possible = [
+    recovery === undefined ? null : drawRecovery(random.fork("recovery"), recovery, stage),
+    transfers.length === 0 ? null : drawTransfer(random.fork("transfer"), transfers, stage),
+    deposedUs === undefined ? null : drawDeposed(random.fork("deposed"), deposedUs, stage),
+    stalledUs === undefined ? null : drawStalled(random.fork("stalled"), stalledUs, stage),
+  ].filter((chain) => chain !== null);
+  return possible.length === 0 ? null : random.pick(possible);
+}
+
+function drawRecovery(random: Random, points: Partial<Points>, stage: Stage): Chain | null {
+  const kinds = interruptionsOf(stage);
+  if (kinds.length === 0) return null;
+  const host = random.pick(stage.nodes);
+  const outage = drawOutage(random, host, kinds, stage);
+  const choices = (["disk", "message", "mark", "state"] as const).flatMap((on) =>
+    (points[on] ?? []).map((name) => ({ on, name })),
+  );
+  const faults = [outage];
+  let backUs = outage.atUs! + outage.forUs; // an outage has a time
+  const calmFromUs = random.chance(500_000) ? backUs : null;
+  for (let left = random.logarithmic(1, 3); left > 0 && backUs < stage.endUs - 1; left--) {
+    const forUs = random.logarithmic(INTERRUPTION_US.min, INTERRUPTION_US.max);
+    const atUs = Math.min(backUs + random.logarithmic(RECOVERY_US.min, RECOVERY_US.max), stage.endUs - 1);
+    const time: Time =
+      choices.length > 0 && random.chance(600_000)
+        ? { when: { ...random.pick(choices), target: host, count: random.logarithmic(1, 4), afterUs: backUs }, forUs }
+        : { atUs, forUs };
+    faults.push(interrupt(random.pick(kinds), host, time));
+    backUs = atUs + forUs;
+  }
+  return { faults, calmFromUs };
+}
+
+function drawTransfer(random: Random, types: readonly string[], stage: Stage): Chain | null {
+  const kinds = interruptionsOf(stage);
+  if (kinds.length === 0 || stage.nodes.length < 2) return null;
+  const host = random.pick(stage.nodes);
+  const outage = drawOutage(random, host, kinds, stage);
+  const afterUs = outage.atUs! + outage.forUs; // an outage has a time
+  // The node that fell behind may be the receiver or, as in anti-entropy, the sender.
+  const target = random.chance(600_000) ? { target: host } : {};
+  const when: When = { on: "message", name: random.pick(types), ...target, count: random.logarithmic(1, 6), afterUs };
+  const forUs = random.logarithmic(INTERRUPTION_US.min, INTERRUPTION_US.max);
+  const end = random.pick(["trigger", "sender"]);
+  return { faults: [outage, interrupt(random.pick(kinds), end, { when, forUs })], calmFromUs: afterUs };
+}
+
+function drawDeposed(random: Random, leastUs: number, stage: Stage): Chain | null {
+  if (!stage.kinds.includes("partition") || !stage.targets.includes("leader") || stage.nodes.length < 3) return null;
+  const hosts = random.chance(700_000) ? ["leader"] : sideOfLeader(stage);
+  return drawLong(random, leastUs, stage, (time) => ({ kind: "partition", shape: "halves", hosts, ...time }));
+}
+
+function drawStalled(random: Random, leastUs: number, stage: Stage): Chain | null {
+  if (!stage.kinds.includes("reader-stall")) return null;
+  const ofClients = stage.clients.length === 0 ? [] : ["clients", random.pick(stage.clients)];
+  const hosts = [random.pick([...ofClients, ...ofClients, random.pick(stage.nodes)])];
+  return drawLong(random, leastUs, stage, (time) => ({ kind: "reader-stall", hosts, ...time }));
+}
+
+/** One fault that outlasts `leastUs`; null if the chaos phase is too short for it. */
+function drawLong(random: Random, leastUs: number, stage: Stage, make: (time: Time) => Fault): Chain | null {
+  const spanUs = stage.endUs - stage.startUs;
+  if (leastUs >= spanUs) return null;
+  const excess = random.between(EXCESS_PER_MILLE.min, EXCESS_PER_MILLE.max);
+  const forUs = Math.min(spanUs, Math.ceil((leastUs * excess) / 1000));
+  const atUs = stage.startUs + random.below(spanUs - forUs + 1);
+  return { faults: [make({ atUs, forUs })], calmFromUs: random.chance(600_000) ? atUs : null };
+}
+
+/** Takes a node out within the first two thirds of the chaos phase, so that it has something to recover. */
+function drawOutage(random: Random, host: string, kinds: readonly Interruption[], stage: Stage): Fault {
+  const spanUs = Math.max(1, Math.floor(((stage.endUs - stage.startUs) * 2) / 3));
+  const forUs = Math.min(spanUs, random.logarithmic(OUTAGE_US.min, OUTAGE_US.max));
+  const time = { atUs: stage.startUs + random.below(spanUs - forUs + 1), forUs };
+  if (stage.kinds.includes("wipe") && random.chance(150_000)) return { kind: "wipe", hosts: [host], ...time };
+  return interrupt(random.pick(kinds), host, time);
+}
+
+export function interruptionsOf({ kinds, nodes }: Pick<Stage, "kinds" | "nodes">): readonly Interruption[] {
+  return INTERRUPTIONS.filter((kind) => kinds.includes(kind) && (kind !== "partition" || nodes.length > 1));
+}
+
+export function interrupt(kind: Interruption, host: string, time: Time): Fault {
+  return kind === "partition" ? { kind, shape: "isolate", hosts: [host], ...time } : { kind, hosts: [host], ...time };
+}

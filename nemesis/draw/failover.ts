@@ -1,0 +1,160 @@
+/**
+ * Chains around failovers. A node that forgets a promise, or trusts an old message, rarely affects a client by that
+ * alone: the others must also carry on without the node that knows better, and clients must then reach that node. Each
+ * chain provokes such a mistake and arranges its consequences. None needs the name of a message or a role.
+ */
+import type { Random } from "../../sim/random.ts";
+import { BUSIEST } from "../execute/busiest.ts";
+import type { DrawContext } from "../kinds/record.ts";
+import type { FaultKind } from "../kinds/registry.ts";
+import type { Fault } from "../plan.ts";
+
+type Stage = DrawContext & { readonly kinds: readonly FaultKind[] };
+
+/** What one round of a chain is drawn from. `lasting` draws a duration, in thousandths of the failover time. */
+type Round = Stage & {
+  readonly random: Random;
+  readonly atUs: number;
+  readonly lasting: (min: number, max: number) => number;
+};
+
+/** A chain may return further kinds than those it needs. Those that the scenario lacks are left out. */
+type Chain = (round: Round) => readonly Fault[];
+
+/** A chain around failovers needs about this many times their length. */
+const FAILOVERS_IN_CHAIN = 8;
+const ROUNDS_MAX = 4;
+const TAKEOVERS_MAX = 4;
+/** A usual sync. A write takes a hundredth of that, and so still completes on a slow disk. */
+const SYNC_US = 1_000;
+const SLOW_FACTOR = { min: 2, max: 1_000_000 };
+const DELAY_US_MAX = 60_000_000;
+const FAST_CLOCK_PPM = 900_000;
+
+/** One chain, repeated while it fits into the chaos phase. Empty if the stage allows none. */
+export function drawFailovers(random: Random, failoverUs: number, stage: Stage): readonly Fault[] {
+  const chains = possibleChains(stage);
+  if (chains.length === 0) return [];
+  const chain = random.pick(chains);
+  const lasting = (min: number, max: number): number => Math.ceil((failoverUs * random.between(min, max)) / 1000);
+  const faults: Fault[] = [];
+  let atUs = stage.startUs + lasting(0, 2000);
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    const drawn = chain({ ...stage, random, atUs, lasting }).filter(({ kind }) => stage.kinds.includes(kind));
+    const endUs = Math.max(...drawn.map(endOf));
+    if (endUs > stage.endUs) continue;
+    faults.push(...drawn);
+    atUs = endUs + lasting(500, 1200);
+  }
+  return faults;
+}
+
+/** Any timeout may be the one that detects a silent node, and the longer ones are more likely. Null if none fits. */
+export function failoverUsOf(random: Random, timeoutsUs: readonly number[], spanUs: number): number | null {
+  const fitting = timeoutsUs.filter((us) => us * FAILOVERS_IN_CHAIN <= spanUs);
+  return fitting.length === 0 ? null : Math.max(random.pick(fitting), random.pick(fitting));
+}
+
+function possibleChains({ kinds, nodes }: Stage): readonly Chain[] {
+  const has = (...needed: FaultKind[]): boolean => needed.every((kind) => kinds.includes(kind));
+  return [
+    ...(has("power-loss") || has("kill") ? [forgottenPromises] : []),
+    ...(has("partition", "hold") && nodes.length > 1 ? [lateReplies] : []),
+    ...(has("delay", "loss") && nodes.length > 1 ? [oldReplies] : []),
+  ];
+}
+
+/**
+ * All nodes but a bystander go through a failover with disks so slow that hardly a sync completes. Then they crash, and
+ * carry on without the bystander, which remembers what they said. Finally it returns, and clients must turn to it.
+ */
+function forgottenPromises({ random, atUs, lasting, nodes, kinds, points }: Round): readonly Fault[] {
+  const bystander = random.pick(nodes);
+  const hosts = nodes.length === 1 ? nodes : nodes.filter((node) => node !== bystander);
+  const failover = { atUs: atUs + lasting(100, 400), forUs: lasting(1000, 1600) };
+  const away = { atUs: endOf(failover), forUs: lasting(1500, 2500) };
+  // The disks are still slow at the crash.
+  const slow = { hosts, atUs, forUs: away.atUs + 1 - atUs };
+  const factor = Math.min(Math.max(Math.ceil((2 * slow.forUs) / SYNC_US), SLOW_FACTOR.min), SLOW_FACTOR.max);
+  const disks: Fault[] = [
+    { kind: "disk-slow", ...slow, factor },
+    { kind: "disk-torn", ...slow, tearPerMillion: 1_000_000 },
+  ];
+  const kind = kinds.includes("power-loss") ? "power-loss" : "kill";
+  const crash: Fault = { kind, hosts, atUs: away.atUs, forUs: lasting(20, 200) };
+  const amnesia = points.disk.length === 0 ? [crash] : [...disks, crash];
+  if (nodes.length === 1) return amnesia;
+  return [
+    ...amnesia,
+    isolate(BUSIEST, failover),
+    hurry(bystander, failover),
+    isolate(bystander, away),
+    // Or it would notice that it is alone, and give up its role.
+    { kind: "pause", hosts: [bystander], ...away },
+    makeWay(endOf(away), lasting(1000, 2000)),
+  ];
+}
+
+/**
+ * During a failover, the others hear a node, but their replies to it are held. Then they carry on without it. Finally
+ * it gets replies that are no longer true, and clients must turn to it.
+ */
+function lateReplies({ random, atUs, lasting, nodes }: Round): readonly Fault[] {
+  const host = random.pick(nodes);
+  const failover = { atUs, forUs: lasting(900, 1400) };
+  const away = { atUs: endOf(failover), forUs: lasting(1500, 2500) };
+  const both = { atUs, forUs: failover.forUs + away.forUs };
+  return [
+    isolate(BUSIEST, failover),
+    { kind: "hold", links: [`all>${host}`], ...both },
+    hurry(host, both),
+    { kind: "partition", shape: "one-way", direction: "out", hosts: [host], ...away },
+    makeWay(endOf(away), lasting(1000, 2000)),
+  ];
+}
+
+/**
+ * The replies to the busiest node take several failovers to arrive. Meanwhile, each node that takes over loses contact
+ * with its peers at once. If that is the first node again, it hears only replies from its last turn.
+ */
+function oldReplies({ atUs, lasting, endUs }: Round): readonly Fault[] {
+  const forUs = lasting(2000, 3000);
+  const minUs = Math.min(forUs, DELAY_US_MAX);
+  const meanUs = Math.min(forUs + lasting(2000, 3500), DELAY_US_MAX);
+  const faults: Fault[] = [{ kind: "delay", links: [`all>${BUSIEST}`], shape: "uniform", minUs, meanUs, atUs, forUs }];
+  // Unlike a partition, a loss spares the messages that are on their way.
+  const cut = { kind: "loss", links: [`all>${BUSIEST}`, `${BUSIEST}>all`], perMillion: 1_000_000 } as const;
+  let afterUs = atUs + forUs;
+  for (let takeover = 0; takeover < TAKEOVERS_MAX; takeover++) {
+    const fault: Fault = {
+      ...cut,
+      when: { on: "state", name: BUSIEST, count: 1, afterUs },
+      forUs: lasting(1800, 2500),
+    };
+    if (takeover > 0 && endOf(fault) > endUs) break;
+    faults.push(fault);
+    afterUs = endOf(fault) + lasting(400, 1000);
+  }
+  return faults;
+}
+
+type Span = { readonly atUs: number; readonly forUs: number };
+
+function isolate(host: string, span: Span): Fault {
+  return { kind: "partition", shape: "isolate", hosts: [host], ...span };
+}
+
+/** The host's timeouts expire before those of its peers, so it is the one that acts. */
+function hurry(host: string, span: Span): Fault {
+  return { kind: "clock-rho", hosts: [host], driftPpm: FAST_CLOCK_PPM, ...span };
+}
+
+/** Cuts the busiest node off from peers and clients, just before another node returns. */
+function makeWay(returnUs: number, forUs: number): Fault {
+  return { kind: "partition", shape: "isolate", hosts: [BUSIEST], cutClients: true, atUs: returnUs - 1, forUs };
+}
+
+/** For a triggered fault, its earliest end. */
+function endOf({ atUs, when, forUs }: Pick<Fault, "atUs" | "when" | "forUs">): number {
+  return (atUs ?? when?.afterUs ?? 0) + forUs;
+}

@@ -1,0 +1,300 @@
+/**
+ * Conditions (`faults.conditions`): faults that a fitted plan gets in addition to its sequence, because the sequence
+ * is unlikely to produce them. Each uses only kinds that the scenario allows. See docs/simulation/storms.md.
+ */
+import type { Random } from "../../../sim/random.ts";
+import { CHANCES } from "./chances.ts";
+import { type Cluster, canAffect, isAllowed, offline, profileOf } from "./hosts.ts";
+import type { DrawContext } from "../../kinds/record.ts";
+import type { FaultKind } from "../../kinds/registry.ts";
+import type { Fault } from "../../plan.ts";
+import { type Period, type Profile, timeoutsOf } from "./profile.ts";
+
+export const CONDITIONS = [
+  "slow-storage",
+  "refused-connections",
+  "periodic-work",
+  "between-commands",
+  "paused-role",
+  "missed-bulk",
+  "silent-connections",
+  "slow-resets",
+  "quiet-period",
+] as const;
+
+export type Condition = (typeof CONDITIONS)[number];
+
+export type Conditioning = {
+  readonly conditions?: readonly Condition[];
+  /** Whether the chaos phase has the length that `drawExtension` has drawn. */
+  readonly isExtended?: boolean;
+  /** When the workload invokes hundreds of operations at once, in ascending order. */
+  readonly bulksUs?: readonly number[];
+  /** A long time in which the workload invokes nothing. */
+  readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
+};
+
+type Stage = Cluster &
+  Conditioning &
+  Pick<DrawContext, "startUs" | "endUs" | "targets"> & { readonly clientTargets?: readonly string[] };
+type Draw = (random: Random, stage: Stage) => Fault[];
+
+/** From a local disk under load to a network volume that is failing. */
+const STORAGE_US = { min: 2_000, max: 500_000 };
+/** Shares of the chaos phase. */
+const LASTING_PER_MILLE = { min: 250, max: 800 };
+/** A client may back off for as long as an outage has lasted, and must still meet a deadline of 120 s. */
+export const OUTAGE_US_MAX = 40_000_000;
+/** Start-up, and with it the phase of a timer, differs by this much between runs. */
+const LEAD_US = { min: 100_000, max: 2_000_000 };
+/** How long an outage goes on after periodic work was due, so that its retries fail too. */
+const TAIL_US = { min: 200_000, max: 10_000_000 };
+const PERIODIC_FAULTS_MAX = 4;
+/** Many commands occur only after a failover or a restart, so most of these triggers never fire. */
+const COMMAND_FAULTS = { min: 3, max: 10 };
+/** Of a timeout: a reply is then late, but comes before the next timeout. */
+const LATE_PER_MILLE = { min: 1_050, max: 1_600 };
+const ROLE_PAUSES = { min: 3, max: 8 };
+const RESETS = { min: 2, max: 6 };
+/** The delay of a slow link, unless a timeout suggests one. */
+const SLOW_US = { min: 20_000, max: 500_000 };
+/** A handshake takes this many trips one way. */
+const TRIPS = { min: 3, max: 8 };
+const QUIET_FAULTS = { min: 2, max: 3 };
+const BRIEF_US = { min: 10_000, max: 2_000_000 };
+
+const DRAWS: { readonly [name in Condition]: Draw } = {
+  "slow-storage": slowStorage,
+  "refused-connections": refusedConnections,
+  "periodic-work": (random, stage) => aimAtPeriods(random, stage, 0),
+  "between-commands": betweenCommands,
+  "paused-role": pausedRole,
+  "missed-bulk": missedBulk,
+  "silent-connections": silentConnections,
+  "slow-resets": slowResets,
+  "quiet-period": quietPeriod,
+};
+
+/** Adds conditions to `faults`. A run that is extended, or has a bulk or a quiet period, gets only what that is for, if allowed. */
+export function withConditions(random: Random, faults: readonly Fault[], stage: Stage): Fault[] {
+  const { conditions = [], isExtended = false, bulksUs = [] } = stage;
+  const draw = (name: Condition): Fault[] => (conditions.includes(name) ? DRAWS[name](random.fork(name), stage) : []);
+  const own = draw(bulksUs.length > 0 ? "missed-bulk" : "quiet-period");
+  if (own.length > 0) return own;
+  if (isExtended) {
+    const aimed = aimAtPeriods(random.fork("extended"), stage, stage.endUs - 2 * TAIL_US.max);
+    if (aimed.length > 0) return aimed;
+    const refusals = draw("refused-connections");
+    if (refusals.length > 0) return [...refusals, ...draw("silent-connections")];
+  }
+  if (faults.some(({ layer }) => layer !== undefined) && !random.fork("storm").chance(CHANCES.conditionsInStorm))
+    return [...faults];
+  const isOn = (name: Condition): boolean => random.fork(`${name}/on`).chance(CHANCES.conditions[name]);
+  return [...faults, ...conditions.filter(isOn).flatMap(draw)];
+}
+
+/**
+ * For a few seeds, returns a chaos phase longer than `usualUs`: one that includes the first run of a rare timer, or
+ * a long outage. Null for the others, and if the programs are too busy for it.
+ */
+export function drawExtension(
+  random: Random,
+  { profile, conditions = [], usualUs }: Conditioning & { readonly profile: Profile; readonly usualUs: number },
+): number | null {
+  const periods = conditions.includes("periodic-work") ? Object.values(profile.hosts).flatMap(periodsOf) : [];
+  const hasConnections = Object.values(profile.hosts).some((host) => host.hasConnections);
+  const lengthsUs = [
+    ...new Set(periods.map(({ firstUs }) => firstUs + TAIL_US.max)),
+    ...(conditions.includes("refused-connections") && hasConnections ? [OUTAGE_US_MAX + TAIL_US.max] : []),
+  ].filter((us) => us > usualUs + TAIL_US.max && us <= (profile.chaosUsMax ?? 0));
+  return lengthsUs.length > 0 && random.chance(CHANCES.extendedRun) ? random.pick(lengthsUs) : null;
+}
+
+function periodsOf(host: Profile["hosts"][string]): readonly Period[] {
+  return host.periods ?? [];
+}
+
+function hostsWhere({ nodes, clients }: Stage, isFit: (host: string) => boolean): string[] {
+  return [...nodes, ...clients].filter(isFit);
+}
+
+function lasting(random: Random, { startUs, endUs }: Stage): { readonly atUs: number; readonly forUs: number } {
+  const shareUs = Math.ceil(((endUs - startUs) * random.between(LASTING_PER_MILLE.min, LASTING_PER_MILLE.max)) / 1_000);
+  const forUs = Math.min(shareUs, OUTAGE_US_MAX);
+  return { atUs: startUs + random.below(endUs - startUs - forUs + 1), forUs };
+}
+
+function slowStorage(random: Random, stage: Stage): Fault[] {
+  const hasDisk = (host: string): boolean => profileOf(stage, host).hasDisk === true;
+  const hosts = hostsWhere(stage, (host) => isAllowed(stage, "disk-slow", host) && hasDisk(host));
+  if (hosts.length === 0) return [];
+  const minUs = random.logarithmic(STORAGE_US.min, STORAGE_US.max);
+  return [
+    {
+      kind: "disk-slow",
+      hosts: random.pick([hosts, [random.pick(hosts)]]),
+      factor: 2,
+      minUs,
+      ...lasting(random, stage),
+    },
+  ];
+}
+
+/** A system that survives both resets and partitions claims to reconnect after an outage. */
+function mayRefuse(stage: Stage, host: string): boolean {
+  return canAffect(stage, "reset", host) && canAffect(stage, "partition", host);
+}
+
+function refusedConnections(random: Random, stage: Stage): Fault[] {
+  const hosts = hostsWhere(stage, (host) => mayRefuse(stage, host));
+  return hosts.length === 0
+    ? []
+    : [{ kind: "reset", refuses: true, hosts: [random.pick(hosts)], ...lasting(random, stage) }];
+}
+
+function silentConnections(random: Random, stage: Stage): Fault[] {
+  const hosts = hostsWhere(stage, (host) => canAffect(stage, "blackhole", host));
+  if (hosts.length === 0) return [];
+  const { atUs } = lasting(random, stage);
+  const which = random.pick([{}, { pick: random.below(1_000) }]);
+  return [{ kind: "blackhole", isSilent: true, hosts: [random.pick(hosts)], ...which, atUs, forUs: BRIEF_US.max }];
+}
+
+/** Each new connection takes about as long as a timeout, so it may be ready just after its caller has given up. */
+function slowResets(random: Random, stage: Stage): Fault[] {
+  const hosts = hostsWhere(stage, (host) => canAffect(stage, "reset", host) && canAffect(stage, "delay", host));
+  if (hosts.length === 0) return [];
+  const [host, time] = [random.pick(hosts), lasting(random, stage)];
+  const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => 2 * us <= time.forUs);
+  const fitted = timeouts.map((us) => Math.ceil(us / random.between(TRIPS.min, TRIPS.max)));
+  const meanUs = random.pick([
+    random.logarithmic(SLOW_US.min, SLOW_US.max),
+    ...fitted.filter((us) => us >= SLOW_US.min),
+  ]);
+  const resets = inSlots(random, time, random.between(RESETS.min, RESETS.max));
+  return [
+    { kind: "delay", shape: "constant", meanUs, hosts: [host], ...time },
+    ...resets.map((atUs): Fault => ({ kind: "reset", hosts: [host], atUs, forUs: BRIEF_US.min })),
+  ];
+}
+
+/** One host recovers several times with no traffic in between, so each recovery begins with what the last one left. */
+function quietPeriod(random: Random, stage: Stage): Fault[] {
+  const kindsOf = (host: string) => (["reset", "kill"] as const).filter((kind) => canAffect(stage, kind, host));
+  const hosts = hostsWhere(stage, (host) => kindsOf(host).length > 0);
+  if (stage.quiet === undefined || hosts.length === 0) return [];
+  const { fromUs, untilUs } = stage.quiet;
+  const host = random.pick(hosts);
+  const kind = random.pick([kindsOf(host)[0]!, ...kindsOf(host)]);
+  // Operations take time, so the period begins later than planned.
+  const atUs = fromUs + Math.ceil((untilUs - fromUs) / 8);
+  const timesUs = inSlots(random, { atUs, forUs: untilUs - atUs }, random.between(QUIET_FAULTS.min, QUIET_FAULTS.max));
+  return timesUs.map((each) => ({ kind, hosts: [host], atUs: each, forUs: BRIEF_US.min }));
+}
+
+/** A time early in each of `count` equal parts, so that there is time to recover before the next. */
+function inSlots(random: Random, { atUs, forUs }: ReturnType<typeof lasting>, count: number): number[] {
+  const slotUs = Math.floor(forUs / count);
+  return Array.from({ length: count }, (_, i) => atUs + i * slotUs + random.below(1 + Math.floor(slotUs / 4)));
+}
+
+/** Outages, each of which begins just before a timer is due, if that timer is first due after `fromUs`. */
+function aimAtPeriods(random: Random, stage: Stage, fromUs: number): Fault[] {
+  const due = hostsWhere(stage, () => true).flatMap((host) =>
+    periodsOf(profileOf(stage, host)).flatMap(({ firstUs, periodUs }) => {
+      const first = Math.max(0, Math.ceil((stage.startUs - firstUs) / periodUs));
+      const last = Math.floor((stage.endUs - TAIL_US.min - firstUs) / periodUs);
+      return first > last || firstUs < fromUs
+        ? []
+        : [{ host, periodUs, dueUs: firstUs + random.between(first, last) * periodUs }];
+    }),
+  );
+  // Short periods meet the other faults anyway.
+  const longest = random.shuffle(due).sort((x, y) => y.periodUs - x.periodUs);
+  return longest.slice(0, random.between(1, PERIODIC_FAULTS_MAX)).flatMap(({ host, dueUs }): Fault[] => {
+    const atUs = Math.max(stage.startUs, dueUs - random.between(LEAD_US.min, LEAD_US.max));
+    const time = { atUs, forUs: Math.max(0, dueUs - atUs) + random.logarithmic(TAIL_US.min, TAIL_US.max) };
+    const peers = profileOf(stage, host).peers.filter((peer) => canAffect(stage, "kill", peer));
+    const when = { on: "message", name: "stream", target: host, count: 1, afterUs: dueUs } as const;
+    const choices: Fault[] = [];
+    if (mayRefuse(stage, host)) choices.push({ kind: "reset", refuses: true, hosts: [host], ...time });
+    if (canAffect(stage, "reset", host)) choices.push({ kind: "reset", hosts: [host], when, forUs: BRIEF_US.min });
+    if (canAffect(stage, "partition", host)) choices.push(offline(host, time)[0]!);
+    if (peers.length > 0) choices.push({ kind: "kill", hosts: [random.pick(peers)], ...time });
+    return choices.length === 0 ? [] : [random.pick(choices)];
+  });
+}
+
+/** The second command is never sent, is sent on a new connection, or arrives late. */
+const INTERRUPTIONS = ["kill", "power-loss", "reset", "hold"] as const satisfies readonly FaultKind[];
+
+/** Each pair of commands has the same chance, however seldom it occurs. */
+function betweenCommands(random: Random, stage: Stage): Fault[] {
+  const kindsOf = (host: string) => INTERRUPTIONS.filter((kind) => canAffect(stage, kind, host));
+  const commandsOf = (host: string): readonly string[] => profileOf(stage, host).commands ?? [];
+  const hosts = hostsWhere(stage, (host) => commandsOf(host).length > 0 && kindsOf(host).length > 0);
+  if (hosts.length === 0) return [];
+  const spanUs = stage.endUs - stage.startUs;
+  const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us * 6 <= spanUs);
+  const kind = random.pick(kindsOf(random.pick(hosts)));
+  const fitting = hosts.filter((host) => kindsOf(host).includes(kind));
+  const late = kind === "hold" ? fitting.flatMap((host) => lateReply(random.fork(host), stage, host)) : [];
+  const brief = Array.from({ length: random.between(COMMAND_FAULTS.min, COMMAND_FAULTS.max) }, () => {
+    const host = random.pick(fitting);
+    // Any client may be the one that takes a lock or a job.
+    const target =
+      stage.clients.every((client) => fitting.includes(client)) && stage.clients.includes(host) ? "clients" : host;
+    const afterUs = stage.startUs + random.below(Math.ceil((spanUs * LASTING_PER_MILLE.max) / 1_000));
+    const when = { on: "command", name: random.pick(commandsOf(host)), target, count: 1, afterUs } as const;
+    const longestUs = kind === "hold" ? 2 * random.pick([BRIEF_US.max, ...timeouts]) : BRIEF_US.max;
+    const forUs = random.logarithmic(BRIEF_US.min, Math.max(BRIEF_US.min, Math.min(longestUs, spanUs >> 3)));
+    return { kind, hosts: ["trigger"], when, forUs };
+  });
+  return [...brief, ...late];
+}
+
+/**
+ * A reply arrives just after its client has given up, while the next command may wait for its own. A reset comes
+ * first, since many commands occur only on a new connection.
+ */
+function lateReply(random: Random, stage: Stage, host: string): Fault[] {
+  const { commands = [], timeoutsUs } = profileOf(stage, host);
+  const { startUs, endUs } = stage;
+  const longest = timeoutsUs.filter((us) => 2 * us <= endUs - startUs).sort((x, y) => y - x);
+  if (longest.length === 0) return [];
+  const forUs = Math.ceil(
+    (random.pick(longest.slice(0, 2)) * random.between(LATE_PER_MILLE.min, LATE_PER_MILLE.max)) / 1_000,
+  );
+  const atUs = startUs + random.below(Math.ceil((endUs - startUs - forUs) / 2));
+  const when = { on: "command", name: random.pick(commands), target: host, count: 1, afterUs: atUs } as const;
+  const hold: Fault = { kind: "hold", hosts: ["trigger"], when, forUs };
+  return canAffect(stage, "reset", host) ? [{ kind: "reset", hosts: [host], atUs, forUs: BRIEF_US.min }, hold] : [hold];
+}
+
+/** The holder of a lock or a leader is suspended again and again, often for long enough to be replaced. */
+function pausedRole(random: Random, stage: Stage): Fault[] {
+  const { clientTargets = [], clients, nodes, startUs, endUs } = stage;
+  const hostsOf = (target: string): readonly string[] => (clientTargets.includes(target) ? clients : nodes);
+  const targets = stage.targets.filter((target) => hostsOf(target).some((host) => canAffect(stage, "pause", host)));
+  if (targets.length === 0) return [];
+  const count = random.between(ROLE_PAUSES.min, ROLE_PAUSES.max);
+  const slotUs = Math.ceil((endUs - startUs) / count);
+  return Array.from({ length: count }, (_, i) => {
+    const forUs = random.between(Math.ceil(slotUs / 8), Math.ceil(slotUs / 2));
+    return { kind: "pause", hosts: [random.pick(targets)], atUs: startUs + i * slotUs + random.below(forUs), forUs };
+  });
+}
+
+/** A client is offline during a bulk, so that it has to catch up on all of it, or to send all of it, at once. */
+function missedBulk(random: Random, stage: Stage): Fault[] {
+  const { bulksUs = [], nodes, clients, startUs, endUs } = stage;
+  const hosts = (clients.length > 0 ? clients : nodes).filter((host) => canAffect(stage, "partition", host));
+  return random.shuffle(hosts).flatMap((host, i) => {
+    // The last bulk is the first to be missed, by a host that has seen the earlier ones.
+    const dueUs = bulksUs.at(-1 - i);
+    if (dueUs === undefined || i === hosts.length - 1) return [];
+    const atUs = Math.max(startUs, dueUs - Math.ceil((endUs - startUs) / 20));
+    const forUs = Math.max(1, Math.min(OUTAGE_US_MAX, Math.ceil((endUs - startUs) / 3), endUs - atUs));
+    return offline(host, { atUs, forUs }).filter(({ kind }) => canAffect(stage, kind, host));
+  });
+}

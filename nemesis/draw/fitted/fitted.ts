@@ -1,0 +1,227 @@
+/**
+ * Fitted plans (`faults.timing: "auto"`): faults that are drawn from a profile of the programs.
+ *
+ * A kind is drawn only for hosts where it can have an effect, starts at a point that they reach, and often outlasts one
+ * of their timeouts. Faults follow one another, because a host that is down reaches no trigger. Overlaps are deliberate:
+ * the pairs of each kind. See docs/simulation/timing.md.
+ */
+import type { Random } from "../../../sim/random.ts";
+import type { Conditioning } from "./conditions.ts";
+import { CHANCES } from "./chances.ts";
+import {
+  type Candidate,
+  type Cluster,
+  canAffect,
+  candidatesOf,
+  crashesOf,
+  isMesh,
+  isWrite,
+  offline,
+  profileOf,
+  trafficGapUs,
+} from "./hosts.ts";
+import type { DrawContext } from "../../kinds/record.ts";
+import { drawFault, type FaultKind, familyOf, harmOf, KINDS } from "../../kinds/registry.ts";
+import type { Fault, When } from "../../plan.ts";
+import { type Profile, type ProfiledPoint, timeoutsOf } from "./profile.ts";
+import { onHost, onHostAlone, type Reach, sparedHostsOf } from "../../reach.ts";
+
+export type Fitting = Conditioning & {
+  readonly profile: Profile;
+  /** When the programs run out of work. Faults start before that. */
+  readonly busyUntilUs: number;
+  /** Symbolic targets that match only clients, such as the holder of a lock. */
+  readonly clientTargets?: readonly string[];
+  /** Whether the scenario allows permanent damage. */
+  readonly mayHarm: boolean;
+};
+
+export type FittedOptions = Reach & Fitting & { readonly intensityPerMille?: number; readonly isAtPoints?: boolean };
+
+type Stage = Cluster & FittedOptions & { readonly context: DrawContext; readonly isMesh: boolean };
+
+/** A fault before it has a time. */
+type Step = { readonly kind: FaultKind; readonly host: string; readonly forUs: number };
+
+const STEPS = { min: 3, max: 16 };
+const STEPS_MAX = 40;
+/** The rest of the phase is left for the programs to recover and to work. */
+const FAULTY_PER_MILLE = 600;
+const SHORTEST_US = 10_000;
+const EXCESS_PER_MILLE = { min: 1_050, max: 3_000 };
+const OUTAGE_EXCESS_PER_MILLE = { min: 1_050, max: 1_500 };
+/** Kinds under which a host is silent, so that its peers' timers expire. */
+const SILENCING: readonly string[] = ["kill", "power-loss", "stop", "pause", "partition", "hold", "blackhole"];
+/** A fault with a rate lasts for about this many messages or writes, and its rate is raised until it hits some. */
+const AFFECTED_MIN = 3;
+/** Above this rate of lost or delayed messages, a fault would be a partition. */
+const NETWORK_PER_MILLION_MAX = 600_000;
+const BURST_CRASHES = { min: 10, max: 20 };
+
+/** The faults of one plan, in no particular order. */
+export function drawFitted(random: Random, context: DrawContext, options: FittedOptions): Fault[] {
+  const { nodes, clients } = context;
+  const harmed = options.mayHarm
+    ? random.fork("harmed").pick([...nodes, ...((options.clientKinds ?? []).some(isLasting) ? clients : [])])
+    : null;
+  const cluster = { ...options, nodes, clients, harmed };
+  const stage: Stage = { ...cluster, context, isMesh: isMesh(cluster) };
+  const possible = candidatesOf(cluster).filter(({ kind }) => KINDS[kind].isPossible?.(context) ?? true);
+  if (possible.length === 0) return [];
+  const on = possible.filter(({ kind, isOnClients }) =>
+    random.fork(`${kind}/${isOnClients}/on`).chance(CHANCES.kindEnabled),
+  );
+  const enabled = on.length > 0 ? on : [random.fork("only").pick(possible)];
+  const busyUntilUs = Math.max(context.startUs + 1, Math.min(options.busyUntilUs, context.endUs));
+  const crashes = possible.filter(({ kind }) => kind === "kill" || kind === "power-loss");
+  if (crashes.length > 0 && random.fork("burst/on").chance(CHANCES.crashBurst))
+    return drawBurst(random.fork("burst"), stage, crashes, busyUntilUs);
+  const outage = drawOutage(random.fork("outage"), stage, enabled, busyUntilUs);
+  const steps = drawSequence(random.fork("sequence"), stage, enabled, outage?.atUs ?? busyUntilUs);
+  return outage === null ? steps : [...steps, outage];
+}
+
+function isLasting(kind: FaultKind): boolean {
+  return harmOf({ kind }) !== "passing";
+}
+
+/** Many brief crashes, and nothing else. */
+function drawBurst(random: Random, stage: Stage, crashes: readonly Candidate[], untilUs: number): Fault[] {
+  const { kind, hosts } = random.pick(crashes);
+  const { startUs } = stage.context;
+  const count = random.between(BURST_CRASHES.min, BURST_CRASHES.max);
+  const slotUs = Math.floor(((untilUs - startUs) * 9) / 10 / count);
+  return Array.from({ length: count }, (_, i) => {
+    const step = { kind, host: random.pick(hosts), forUs: random.logarithmic(1_000, Math.max(1_000, slotUs >> 2)) };
+    const window = { atUs: startUs + i * slotUs + random.below((slotUs >> 1) + 1), untilUs };
+    return placed(random, stage, step, drawStart(random, { ...stage, isAtPoints: true }, step, window));
+  });
+}
+
+/** A silence that outlasts a timeout which is too long for the sequence. Clients give up, and leases expire. */
+function drawOutage(random: Random, stage: Stage, enabled: readonly Candidate[], busyUntilUs: number): Fault | null {
+  const { startUs, endUs } = stage.context;
+  const isLong = (us: number): boolean => us * 6 > busyUntilUs - startUs && us * 1.2 <= endUs - startUs;
+  const timeouts = timeoutsOf(stage.profile.hosts).filter(isLong);
+  const silencing = enabled.filter(({ kind }) => SILENCING.includes(kind));
+  if (timeouts.length === 0 || silencing.length === 0 || !random.chance(CHANCES.longOutage)) return null;
+  const timeoutUs = random.chance(CHANCES.longestTimeout) ? timeouts.at(-1)! : random.pick(timeouts);
+  const forUs = Math.min(exceeding(random, timeoutUs, OUTAGE_EXCESS_PER_MILLE), endUs - startUs - 1);
+  const atUs = random.between(startUs, Math.min(busyUntilUs, endUs - forUs) - 1);
+  const { kind, hosts } = random.pick(silencing);
+  return placed(random, stage, { kind, host: random.pick(hosts), forUs }, { atUs });
+}
+
+function drawSequence(random: Random, stage: Stage, enabled: readonly Candidate[], untilUs: number): Fault[] {
+  const { startUs } = stage.context;
+  const spanUs = Math.floor(((untilUs - startUs) * 9) / 10);
+  const wanted = Math.ceil((random.logarithmic(STEPS.min, STEPS.max) * (stage.intensityPerMille ?? 1_000)) / 1_000);
+  const steps: Step[] = [];
+  let faultyUs = 0;
+  const roomUs = Math.floor((spanUs * FAULTY_PER_MILLE) / 1_000);
+  while (steps.length < Math.min(wanted, STEPS_MAX) && faultyUs + SHORTEST_US <= roomUs) {
+    const { kind, hosts } = pickByFrequency(random, enabled);
+    const host = random.pick(hosts);
+    const longestUs = Math.max(SHORTEST_US, Math.min(roomUs - faultyUs, Math.floor(roomUs / 2)));
+    steps.push({ kind, host, forUs: drawForUs(random, stage, { kind, host, forUs: longestUs }) });
+    faultyUs += steps.at(-1)!.forUs;
+  }
+  // The time without faults is cut at random places, one for each step.
+  const cuts = steps.map(() => random.below(spanUs - faultyUs + 1)).sort((x, y) => x - y);
+  let earlierUs = startUs;
+  return random.shuffle(steps).flatMap((step, i) => {
+    const atUs = earlierUs + cuts[i]!;
+    earlierUs += step.forUs;
+    return withSecond(random.fork(String(i)), stage, step, { atUs, untilUs });
+  });
+}
+
+/** Kinds that the swarm draws often are frequent here too. */
+function pickByFrequency(random: Random, candidates: readonly Candidate[]): Candidate {
+  const weightOf = ({ kind }: Candidate): number => Math.max(1, KINDS[kind].frequency.perMille);
+  let left = random.below(candidates.reduce((sum, candidate) => sum + weightOf(candidate), 0));
+  return candidates.find((candidate) => (left -= weightOf(candidate)) < 0)!; // the weights sum to more than `left`
+}
+
+/** `forUs` of the step is the longest duration that there is room for. */
+function drawForUs(random: Random, stage: Stage, { kind, host, forUs: longestUs }: Step): number {
+  const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us < longestUs);
+  if (SILENCING.includes(kind) && timeouts.length > 0 && random.chance(CHANCES.outlastsTimeout))
+    return Math.min(longestUs, exceeding(random, random.pick(timeouts), EXCESS_PER_MILLE));
+  const gapUs = SILENCING.includes(kind) ? 0 : (trafficGapUs(stage, kind, host) ?? 0);
+  return random.logarithmic(Math.min(longestUs, Math.max(SHORTEST_US, gapUs * AFFECTED_MIN)), longestUs);
+}
+
+function exceeding(random: Random, us: number, excess: { readonly min: number; readonly max: number }): number {
+  return Math.ceil((us * random.logarithmic(excess.min, excess.max)) / 1_000);
+}
+
+type Window = { readonly atUs: number; readonly untilUs: number };
+
+/** The step's fault, and sometimes a second one on the same host. A disk fault that only a crash shows always has one. */
+function withSecond(random: Random, stage: Stage, step: Step, window: Window): Fault[] {
+  const { kind, host, forUs } = step;
+  if (kind === "partition" && canAffect(stage, "reset", host) && random.fork("offline").chance(CHANCES.offline))
+    return offline(host, { atUs: window.atUs, forUs });
+  const { pairs = [], shownBy } = KINDS[kind];
+  const paired = pairs.map(([second]) => second).filter((second) => canAffect(stage, second, host));
+  const seconds =
+    shownBy !== undefined ? crashesOf(stage, kind, host) : random.chance(CHANCES.secondFault) ? paired : [];
+  if (seconds.length === 0) return [placed(random, stage, step, drawStart(random, stage, step, window))];
+  const atUs = window.atUs + random.below(forUs);
+  const second = { kind: random.pick(seconds), host, forUs: random.logarithmic(1_000, Math.max(1_000, forUs)) };
+  const hasSyncs = profileOf(stage, host).points.some(({ on, name }) => on === "disk" && name === "sync");
+  const when = { on: "disk", name: "sync", target: host, count: 1, afterUs: window.atUs } as const;
+  // The host boots again while its disk is still faulty.
+  const first = familyOf(kind) === "disk" ? { ...step, forUs: forUs + second.forUs + SHORTEST_US } : step;
+  const fixed = { ...stage, isMesh: false, clientTargets: [] };
+  return [
+    placed(random, fixed, first, { atUs: window.atUs }),
+    placed(random, fixed, second, shownBy === "crash-in-sync" && hasSyncs ? { when } : { atUs }),
+  ];
+}
+
+type Start = { readonly atUs: number } | { readonly when: When };
+
+/** A point of the host or of one of its peers, which is likely to come before the work ends. Otherwise a time. */
+function drawStart(random: Random, stage: Stage, { kind, host }: Step, { atUs, untilUs }: Window): Start {
+  const family = familyOf(kind);
+  const needsPoint = family === "network" || family === "disk" || stage.isAtPoints === true;
+  const perMillion = needsPoint ? CHANCES.trafficTrigger : family === "process" ? CHANCES.processTrigger : 0;
+  if (!random.chance(perMillion)) return { atUs };
+  const peers = profileOf(stage, host).peers.filter((peer) => stage.nodes.includes(peer));
+  const target =
+    family !== "disk" && peers.length > 0 && random.chance(CHANCES.peerTrigger) ? random.pick(peers) : host;
+  const isFit = (point: ProfiledPoint): boolean =>
+    point.gapUs * 3 <= untilUs - atUs &&
+    (family === "disk" ? isWrite(point) : family !== "network" || point.on === "message");
+  const points = profileOf(stage, target).points.filter(isFit);
+  if (points.length === 0) return { atUs };
+  // Each sort of point has the same chance, however many names it has.
+  const sort = random.pick([...new Set(points.map(({ on }) => on))]);
+  const { on, name, gapUs } = random.pick(points.filter((point) => point.on === sort));
+  // Points come in bursts, such as the messages of one exchange: a count reaches into the middle.
+  const count = random.logarithmic(1, Math.max(1, Math.min(4, Math.floor((untilUs - atUs) / gapUs / 8))));
+  // Monitors expect the records of one event to be complete, so only disk and message points interrupt an event.
+  const delay = on === "disk" || on === "message" ? {} : { delayUs: 0 };
+  const isAnyNode = stage.isMesh && stage.nodes.includes(target);
+  return { when: { on, name, ...(isAnyNode ? {} : { target }), count, afterUs: atUs, ...delay } };
+}
+
+/** Draws the fields of the step's fault. In a mesh the kind chooses its own targets, such as the leader or a minority. */
+function placed(random: Random, stage: Stage, { kind, host, forUs }: Step, start: Start): Fault {
+  const drawn = drawFault(kind, random, stage.context, { ...start, forUs });
+  if (drawn.groups !== undefined) return drawn;
+  const isNode = stage.nodes.includes(host);
+  const isFree = isNode && sparedHostsOf(stage.spared).length === 0 && harmOf(drawn) === "passing";
+  if (stage.isMesh && isFree && familyOf(kind) !== "disk") return drawn;
+  const hasNodePeers = isNode && profileOf(stage, host).peers.some((peer) => stage.nodes.includes(peer));
+  const roles = isNode || harmOf(drawn) !== "passing" || familyOf(kind) === "disk" ? [] : (stage.clientTargets ?? []);
+  const target = roles.length > 0 && random.chance(CHANCES.clientRole) ? random.pick(roles) : host;
+  const fault = hasNodePeers && random.chance(CHANCES.keepsClients) ? onHost(drawn, host) : onHostAlone(drawn, target);
+  const gapUs = trafficGapUs(stage, kind, host);
+  if (gapUs === null || !("perMillion" in fault) || fault.perMillion === undefined) return fault;
+  const neededPerMillion = Math.ceil((AFFECTED_MIN * gapUs * 1_000_000) / forUs);
+  const highest = familyOf(kind) === "disk" ? 1_000_000 : NETWORK_PER_MILLION_MAX;
+  return { ...fault, perMillion: Math.max(fault.perMillion, Math.min(highest, neededPerMillion)) };
+}

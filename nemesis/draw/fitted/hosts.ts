@@ -1,0 +1,91 @@
+/** For fitted plans: on which hosts a kind of fault can have an effect, according to the profile. */
+import { CONNECTION_KINDS } from "../../kinds/connections.ts";
+import { type FaultKind, familyOf, harmOf, KINDS, KNOWN_KINDS } from "../../kinds/registry.ts";
+import type { Fault } from "../../plan.ts";
+import { CLIENTS, gapUsOf, type HostProfile, type Profile, type ProfiledPoint } from "./profile.ts";
+import { isSpared, type Reach } from "../../reach.ts";
+
+export type Cluster = Reach & {
+  readonly nodes: readonly string[];
+  readonly clients: readonly string[];
+  readonly profile: Pick<Profile, "hosts">;
+  /** The only node or client that may suffer permanent damage; null if none may. */
+  readonly harmed: string | null;
+};
+
+/** A kind with the nodes, or the clients, that it can affect. */
+export type Candidate = { readonly kind: FaultKind; readonly hosts: readonly string[]; readonly isOnClients: boolean };
+
+const ON_CONNECTIONS: readonly FaultKind[] = [...CONNECTION_KINDS, "reader-stall"];
+/** TCP hides these from the program. */
+const ON_DATAGRAMS: readonly FaultKind[] = ["duplicate"];
+
+export function candidatesOf(cluster: Cluster): Candidate[] {
+  return KNOWN_KINDS.flatMap((kind) =>
+    [cluster.nodes, cluster.clients].map((all, i) => ({
+      kind,
+      hosts: all.filter((host) => canAffect(cluster, kind, host)),
+      isOnClients: i === 1,
+    })),
+  ).filter(({ hosts }) => hosts.length > 0);
+}
+
+export function isAllowed({ nodes, kinds, clientKinds = [], spared }: Cluster, kind: FaultKind, host: string): boolean {
+  return (nodes.includes(host) ? kinds : clientKinds).includes(kind) && !isSpared(spared, kind, host);
+}
+
+export function canAffect(cluster: Cluster, kind: FaultKind, host: string): boolean {
+  if (!isAllowed(cluster, kind, host)) return false;
+  if (harmOf({ kind }) !== "passing" && host !== cluster.harmed) return false;
+  const profile = profileOf(cluster, host);
+  if (ON_CONNECTIONS.includes(kind)) return profile.hasConnections;
+  if (ON_DATAGRAMS.includes(kind)) return profile.hasDatagrams;
+  if (familyOf(kind) === "network") return profile.peers.length > 0;
+  if (familyOf(kind) !== "disk") return true;
+  const hasWrites = profile.points.some(isWrite);
+  return hasWrites && (KINDS[kind].shownBy === undefined || crashesOf(cluster, kind, host).length > 0);
+}
+
+/** The crashes of this host that would show what a disk fault did. */
+export function crashesOf(cluster: Cluster, kind: FaultKind, host: string): FaultKind[] {
+  const crashes = (KINDS[kind].pairs ?? []).map(([second]) => second);
+  return [...crashes, "power-loss" as const].filter((crash) => canAffect(cluster, crash, host));
+}
+
+/** A node that the profiled run did not have behaves like the last one that it had. */
+export function profileOf({ profile: { hosts }, nodes }: Cluster, host: string): HostProfile {
+  if (!nodes.includes(host)) return hosts[CLIENTS] ?? IDLE;
+  const known = Object.hasOwn(hosts, host) ? host : nodes.findLast((node) => Object.hasOwn(hosts, node));
+  return known === undefined ? IDLE : hosts[known]!;
+}
+
+const IDLE: HostProfile = { timeoutsUs: [], points: [], peers: [], hasConnections: false, hasDatagrams: false };
+
+/** In a mesh, every node talks to two others. Their roles then differ from run to run, and partitions have shapes. */
+export function isMesh(cluster: Cluster): boolean {
+  const peersOf = (node: string): number => profileOf(cluster, node).peers.filter((peer) => peer !== CLIENTS).length;
+  return cluster.nodes.length >= 3 && cluster.nodes.every((node) => peersOf(node) >= 2);
+}
+
+/** The mean time between two messages or disk writes that this kind can affect; null for other kinds. */
+export function trafficGapUs(cluster: Cluster, kind: FaultKind, host: string): number | null {
+  const family = familyOf(kind);
+  if (family !== "network" && family !== "disk") return null;
+  const gapUs = gapUsOf(profileOf(cluster, host), family === "disk" ? isWrite : ({ on }) => on === "message");
+  return Number.isFinite(gapUs) ? gapUs : null;
+}
+
+/** How long the reset of `offline` waits for a connection. */
+const RESET_US = 10_000;
+
+/** The host loses its connections and cannot open new ones, as a device without a network. */
+export function offline(host: string, { atUs, forUs }: { readonly atUs: number; readonly forUs: number }): Fault[] {
+  return [
+    { kind: "partition", shape: "isolate", hosts: [host], cutClients: true, atUs, forUs },
+    { kind: "reset", hosts: [host], atUs, forUs: Math.min(forUs, RESET_US) },
+  ];
+}
+
+export function isWrite({ on, name }: ProfiledPoint): boolean {
+  return on === "disk" && (name === "write" || name === "append");
+}

@@ -1,0 +1,138 @@
+/** The layers of a storm in which hosts crash, at the points of their profile and soon after. */
+import type { Random } from "../../../sim/random.ts";
+import { profileOf } from "../fitted/hosts.ts";
+import { CLIENTS } from "../fitted/profile.ts";
+import type { Fault, When } from "../../plan.ts";
+import {
+  beats,
+  HALF,
+  hostsFor,
+  type Layer,
+  type Point,
+  pickPoint,
+  pointsOf,
+  rounds,
+  type Span,
+  type Stage,
+  THIRD,
+  throughout,
+  triggerIn,
+} from "./stage.ts";
+
+const CRASHES = ["kill", "power-loss"] as const;
+/** The host is back before its peers notice, so it gets the messages that were meant for its last boot. */
+const DOWN_US = { min: 200, max: 20_000 };
+/** Long enough to store something and to answer. */
+const SOON_US = { min: 300, max: 20_000 };
+/** About this many boots at most, because a boot of a real server takes much processor time. */
+const BOOTS = 24;
+/** Half of a usual sync, so that one which is slowed by a duration over this outlasts that duration. */
+const HALF_SYNC_US = 500;
+
+type Victims = { readonly hosts: readonly string[]; readonly kinds: readonly (typeof CRASHES)[number][] };
+
+/** The hosts of one side that may crash, and the kinds that all of them allow. */
+function victimsOf(stage: Stage, side: readonly string[]): Victims[] {
+  const [hosts = []] = CRASHES.map((kind) => hostsFor(stage, kind, side)).sort((x, y) => y.length - x.length);
+  const kinds = CRASHES.filter((kind) => hostsFor(stage, kind, hosts).length === hosts.length);
+  return hosts.length === 0 ? [] : [{ hosts, kinds }];
+}
+
+/** At the point, just after it, or once more work has been acknowledged on top of it. */
+function aim(random: Random, stage: Stage, { hosts }: Victims, point: Point, round: Span): When {
+  const isOnNodes = stage.nodes.includes(hosts[0]!);
+  const isWholeSide = hosts.length === (isOnNodes ? stage.nodes : stage.clients).length;
+  const target = !isWholeSide ? { target: random.pick(hosts) } : isOnNodes ? {} : { target: CLIENTS };
+  const soon = { delayUs: random.logarithmic(SOON_US.min, SOON_US.max) };
+  const later = { delayUs: beats(random, stage, 0.05, 1) };
+  // A crash at a message itself would only lose that message.
+  const delays = point.on !== "disk" ? [soon] : point.isRare ? [{}, soon, later] : [{}, {}, soon];
+  return { ...triggerIn(random, point, round), ...target, ...random.pick(delays) };
+}
+
+/** Sometimes a second crash follows, while the host recovers or before it has synced what it recovered. */
+function crash(random: Random, { hosts, kinds }: Victims, start: When | number, downUs?: number): Fault[] {
+  const after = (us: number) =>
+    typeof start === "number"
+      ? { atUs: start + us }
+      : { when: us === 0 ? start : { ...start, delayUs: (start.delayUs ?? 0) + us } };
+  const [worst, forUs] = [kinds.at(-1)!, downUs ?? random.logarithmic(DOWN_US.min, DOWN_US.max)];
+  if (!random.chance(150_000)) return [{ kind: random.pick([worst, worst, ...kinds]), hosts, ...after(0), forUs }];
+  return [
+    { kind: random.pick(kinds), hosts, ...after(0), forUs },
+    { kind: worst, hosts, ...after(forUs + random.logarithmic(SOON_US.min, 16 * SOON_US.max)), forUs },
+  ];
+}
+
+/** More work arrives during each write and each compaction, and several hosts are writing at any time. */
+function slowDisks(random: Random, stage: Stage, victims: Victims): Fault[] {
+  const hosts = hostsFor(stage, "disk-slow", victims.hosts);
+  if (hosts.length === 0 || !random.chance(THIRD)) return [];
+  return [{ kind: "disk-slow", hosts, factor: random.logarithmic(4, 40), ...throughout(stage) }];
+}
+
+/** One host at a time crashes. In most runs it is back at once, and in the others its peers go on without it. */
+export const restarts: Layer = (random, stage) => {
+  const sides = [stage.nodes, stage.nodes, stage.nodes, stage.clients].flatMap((side) => victimsOf(stage, side));
+  if (sides.length === 0) return [];
+  const victims = random.pick(sides);
+  const points = pointsOf(stage, victims.hosts);
+  // A rare point is met only if all rounds wait for it.
+  const focus = random.chance(2 * THIRD) ? pickPoint(random, points) : null;
+  const staysDown = victims.hosts.length > 1 && random.chance(250_000);
+  const gapUs = staysDown
+    ? 4 * stage.beatUs
+    : Math.ceil(throughout(stage).forUs / (focus?.isRare ? BOOTS : random.between(BOOTS / 4, BOOTS)));
+  const crashes = rounds(
+    stage,
+    () => random.between(1, 2 * gapUs),
+    (round) => {
+      const point = focus ?? pickPoint(random, points);
+      const downUs = staysDown ? beats(random, stage, 1, 3.5) : undefined;
+      return point === null
+        ? crash(random, { ...victims, hosts: [random.pick(victims.hosts)] }, round.atUs, downUs)
+        : crash(random, { ...victims, hosts: ["trigger"] }, aim(random, stage, victims, point, round), downUs);
+    },
+  );
+  return [...slowDisks(random, stage, victims), ...crashes];
+};
+
+/** All nodes crash together, so that none can repair what another has lost. So do clients that have disks. */
+export const blackouts: Layer = (random, stage) => {
+  const storing = stage.clients.filter((client) => profileOf(stage, client).hasDisk);
+  const sides = [stage.nodes, storing].flatMap((side) => victimsOf(stage, side));
+  if (sides.length === 0) return [];
+  const victims = random.pick(sides);
+  const points = pointsOf(stage, victims.hosts).filter(({ on }) => on === "disk");
+  // Only a stall makes several hosts lose the same write.
+  const stalled = random.chance(victims.hosts.length > 1 ? 450_000 : 150_000)
+    ? hostsFor(stage, "disk-slow", victims.hosts)
+    : [];
+  const countMax = Math.max(4, Math.floor(BOOTS / Math.max(2, victims.hosts.length)));
+  const gapUs = Math.ceil(throughout(stage).forUs / random.between(countMax >> 1, countMax));
+  const crashes = rounds(
+    stage,
+    () => random.between(Math.ceil(gapUs / 2), Math.ceil(1.5 * gapUs)),
+    (round) => {
+      // The system recovers and does new work first.
+      const calmUs = random.between(round.forUs >> 2, round.forUs >> 1);
+      const rest = { atUs: round.atUs + calmUs, forUs: round.forUs - calmUs };
+      if (stalled.length === 0) {
+        const point = random.chance(800_000) ? pickPoint(random, points) : null;
+        return crash(random, victims, point === null ? rest.atUs : aim(random, stage, victims, point, rest));
+      }
+      const stallUs = Math.min(beats(random, stage, 0.3, 2), rest.forUs);
+      const factor = Math.max(2, Math.ceil(stallUs / HALF_SYNC_US));
+      const stall: Fault = { kind: "disk-slow", hosts: stalled, factor, atUs: rest.atUs, forUs: stallUs + 1 };
+      return [stall, ...crash(random, { ...victims, kinds: victims.kinds.slice(-1) }, rest.atUs + stallUs)];
+    },
+  );
+  // A client that survives repeats its requests and finishes its work, which hides that the nodes have lost them.
+  const clients = hostsFor(stage, "kill", stage.clients).filter((client) => !victims.hosts.includes(client));
+  const joined = (clients.length > 0 && random.chance(HALF) ? random.shuffle(crashes) : [])
+    .flatMap((fault): Fault | [] =>
+      fault.kind === "kill" || fault.kind === "power-loss" ? { ...fault, kind: "kill", hosts: clients } : [],
+    )
+    .slice(0, Math.ceil(BOOTS / 2 / clients.length));
+  return [...(stalled.length > 0 ? [] : slowDisks(random, stage, victims)), ...crashes, ...joined];
+};

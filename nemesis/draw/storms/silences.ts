@@ -1,0 +1,212 @@
+/** The layers of a storm in which hosts keep their memory, but do not hear each other in time. */
+import type { Random } from "../../../sim/random.ts";
+import { BUSIEST } from "../../execute/busiest.ts";
+import { OUTAGE_US_MAX } from "../fitted/conditions.ts";
+import { canAffect, offline, profileOf } from "../fitted/hosts.ts";
+import type { Fault } from "../../plan.ts";
+import { minorityOf, pairsBetween } from "../../execute/targets.ts";
+import {
+  beats,
+  HALF,
+  hostsFor,
+  type Layer,
+  partOf,
+  pickPoint,
+  pointsOf,
+  rounds,
+  type Span,
+  type Stage,
+  THIRD,
+  throughout,
+  triggerIn,
+} from "./stage.ts";
+
+type Move = (random: Random, stage: Stage, time: Span) => Fault[];
+
+/** A late message must not use up the time that the system has to recover. */
+const LATE_US_MAX = 5_000_000;
+/** Under load, copies multiply in a protocol that answers each reply, until the run reaches its limit of events. */
+export const COPIES_MAX = 3_000;
+
+function between(left: readonly string[], right: readonly string[]): string[] {
+  return pairsBetween(left, right).flatMap(([x, y]) => [`${x}>${y}`, `${y}>${x}`]);
+}
+
+function cut(links: readonly string[], time: Span): Fault[] {
+  return links.length === 0 ? [] : [{ kind: "partition", shape: "link", links, ...time }];
+}
+
+/** Whoever leads is cut off from the nodes and from some clients, so that clients see both it and its successor. */
+export const chase: Layer = (random, stage) => {
+  const { nodes, clients, clientTargets = [] } = stage;
+  const isOpen = (hosts: readonly string[]): boolean =>
+    hosts.length > 1 && hosts.every((host) => canAffect(stage, "partition", host));
+  const roles = [BUSIEST, ...stage.targets].filter((role) => isOpen(clientTargets.includes(role) ? clients : nodes));
+  if (roles.length === 0) return [];
+  const role = random.pick(roles);
+  const mayHold = hostsFor(stage, "partition").every((host) => canAffect(stage, "hold", host));
+  // At a random time, mostly no operation is under way. A write to a disk shows that one is.
+  const work = random.chance(250_000)
+    ? pointsOf(stage, nodes).filter(({ on, isRare }) => on === "disk" && !isRare)
+    : [];
+  // What was held arrives when its sender has been replaced.
+  const isHeld = mayHold && random.chance(THIRD);
+  return rounds(
+    stage,
+    () => beats(random, stage, 2, 7),
+    (round) => {
+      const others = clientTargets.includes(role) ? [] : clients.filter(() => random.chance(HALF));
+      const { atUs, forUs } = partOf(random, round, 55, 100);
+      const point = pickPoint(random, work);
+      const start = point === null ? { atUs } : { when: triggerIn(random, point, round) };
+      const scope = { links: between([role], ["all", ...others]), ...start, forUs };
+      return [isHeld ? { kind: "hold", ...scope } : { kind: "partition", shape: "link", ...scope }];
+    },
+  );
+};
+
+/** A minority of the nodes and some clients are on one side. */
+const split: Move = (random, stage, time) => {
+  const { nodes, clients } = stage;
+  const few = random.shuffle(hostsFor(stage, "partition", nodes)).slice(0, random.between(1, minorityOf(nodes.length)));
+  const side = [...few, ...hostsFor(stage, "partition", clients).filter(() => random.chance(400_000))];
+  return cut(
+    between(
+      side,
+      [...nodes, ...clients].filter((host) => !side.includes(host)),
+    ),
+    time,
+  );
+};
+
+/** Each direction of a link is held or not, so hosts disagree on who is alive, and old messages arrive after new ones. */
+const clog: Move = (random, stage, { atUs, forUs }) => {
+  const all = [...new Set(between(hostsFor(stage, "hold"), [...stage.nodes, ...stage.clients]))];
+  return [forUs, random.between(1, 2 * forUs)].flatMap((forUs) => {
+    const links = all.filter(() => random.chance(150_000));
+    return links.length === 0 ? [] : { kind: "hold", links, atUs, forUs };
+  });
+};
+
+/** TCP hides a brief partition, so only this makes a host connect again and resume its session. */
+const disconnect: Move = (random, stage, time) =>
+  random
+    .shuffle(hostsFor(stage, "reset"))
+    .slice(0, 1)
+    .flatMap((host) => offline(host, partOf(random, time, 1, 100)).filter(({ kind }) => canAffect(stage, kind, host)));
+
+/** The network changes its shape without a break. A run has one or two sorts of change. */
+export const churn: Layer = (random, stage) => {
+  const possible = (
+    [
+      ["partition", split],
+      ["hold", clog],
+      ["reset", disconnect],
+    ] as const
+  ).filter(([kind]) => hostsFor(stage, kind).length > 0);
+  const moves = random.shuffle(possible).slice(0, random.between(1, 2));
+  if (moves.length === 0) return [];
+  return rounds(
+    stage,
+    () => beats(random, stage, 1, 4),
+    (round) => random.pick(moves)[1](random, stage, partOf(random, round, 70, 140)),
+  );
+};
+
+/** A host is paused with a message in hand, and acts on it when it is no longer true. */
+const freezes: Layer = (random, stage) =>
+  hostsFor(stage, "pause").flatMap((target, _, all) => {
+    const points = pointsOf(stage, [target]).filter(({ on }) => on === "message" || on === "disk");
+    // Each host has its own rounds, in which one or two hosts are paused at a time.
+    return rounds(
+      stage,
+      () => beats(random, stage, 1 + all.length / 2, 2 + 2 * all.length),
+      (round) => {
+        const point = pickPoint(random, points);
+        const start = point === null ? { atUs: round.atUs } : { when: { ...triggerIn(random, point, round), target } };
+        return [
+          {
+            kind: "pause",
+            hosts: [target],
+            ...start,
+            forUs: Math.min(beats(random, stage, 1, 3.5), (round.forUs >> 1) + 1),
+          },
+        ];
+      },
+    );
+  });
+
+/** The timers of hosts that resume together have all expired, so they compete however well the timers are randomized. */
+const together: Move = (random, stage, time) => {
+  const sides = [stage.nodes, stage.nodes, stage.clients].map((side) => hostsFor(stage, "pause", side));
+  const hosts = random.shuffle(sides).find(({ length }) => length > 1) ?? hostsFor(stage, "pause");
+  const count = random.between(Math.min(2, hosts.length), hosts.length);
+  return [{ kind: "pause", hosts: random.shuffle(hosts).slice(0, count), ...partOf(random, time, 40, 80) }];
+};
+
+export const jointPauses: Layer = (random, stage) =>
+  hostsFor(stage, "pause").length === 0
+    ? []
+    : rounds(
+        stage,
+        () => beats(random, stage, 2, 7),
+        (round) => together(random, stage, round),
+      );
+
+export const pauses: Layer = (random, stage) => random.pick([freezes, freezes, jointPauses])(random, stage);
+
+/** Two nodes never hear each other, so they compete for the others. */
+export const rivals: Layer = (random, stage) => {
+  const [x, y] = random.shuffle(hostsFor(stage, "partition", stage.nodes));
+  const time = { atUs: stage.startUs, forUs: Math.min(throughout(stage).forUs, OUTAGE_US_MAX) };
+  return y === undefined || stage.nodes.length < 3 ? [] : cut(between([x!], [y]), time);
+};
+
+/** All links lose and duplicate messages, and deliver some of them several timeouts late. */
+export const noise: Layer = (random, stage) => {
+  // TCP backs off after each lost or late packet, and would stand still at the rates that datagrams get.
+  const divisor = stage.nodes.some((node) => profileOf(stage, node).hasDatagrams) ? 1 : 5;
+  const on = <Kind extends Fault["kind"]>(kind: Kind, min: number, max: number) => ({
+    kind,
+    hosts: hostsFor(stage, kind),
+    perMillion: Math.ceil(random.logarithmic(min, max) / divisor),
+    ...throughout(stage),
+  });
+  const all = [
+    on("loss", 30_000, 300_000),
+    { ...on("reorder", 50_000, 400_000), delayUsMax: Math.min(beats(random, stage, 0.1, 8), LATE_US_MAX) },
+    {
+      ...on("delay", 100_000, 600_000),
+      shape: "exponential" as const,
+      meanUs: Math.min(beats(random, stage, 0.01, 0.3), LATE_US_MAX / 10),
+    },
+  ];
+  const copies = { ...on("duplicate", 100_000, 500_000), copiesMax: COPIES_MAX };
+  // With late copies alone, the system gets many stale messages and still keeps its full speed.
+  const isLate = copies.hosts.length > 0 && random.chance(2 * THIRD);
+  const late = { ...copies, perMillion: 1_000_000, delayUsMax: Math.min(beats(random, stage, 0.25, 7), LATE_US_MAX) };
+  const others = all.filter(() => random.chance(isLate ? 200_000 : 2 * THIRD));
+  return [isLate ? late : copies, ...others].filter(({ hosts }) => hosts.length > 0);
+};
+
+/** One client at a time gets its replies late or never. It repeats a request that has taken effect, while the others go on. */
+export const lostReplies: Layer = (random, stage) => {
+  const { nodes, clients } = stage;
+  if (clients.length === 0) return [];
+  return rounds(
+    stage,
+    () => beats(random, stage, 2, 8),
+    (round) => {
+      const client = random.pick(clients);
+      const linksFor = (kind: Fault["kind"]): string[] =>
+        (canAffect(stage, kind, client) ? nodes : hostsFor(stage, kind, nodes)).map((node) => `${node}>${client}`);
+      const time = clients.length === 1 ? partOf(random, round, 10, 50) : round;
+      const choices = [
+        { kind: "reset", loses: "reply", links: linksFor("reset"), ...time },
+        { kind: "hold", links: linksFor("hold"), ...time },
+        { kind: "loss", perMillion: 1_000_000, links: linksFor("loss"), ...time },
+      ] as const;
+      return random.shuffle(choices.filter(({ links }) => links.length > 0)).slice(0, 1);
+    },
+  );
+};

@@ -1,0 +1,79 @@
+/**
+ * Search strategies: other ways to draw a plan than the swarm (generate.ts), by which docs/simulation/strategies.md
+ * compares them. Each is a function of the same options; what a scenario cannot execute is never drawn.
+ */
+import type { Random } from "../../sim/random.ts";
+import { withReach } from "./client-faults.ts";
+import { contextOf, type GenerateOptions, generatePlan, withRollout } from "./generate.ts";
+import { drawFault, type FaultKind, familyOf } from "../kinds/registry.ts";
+import type { Fault, Plan } from "../plan.ts";
+
+export type Strategy = "swarm" | "targeted" | "pct" | "jepsen";
+
+type Draw = (random: Random, options: GenerateOptions) => Plan;
+
+const DRAW: { readonly [name in Strategy]: Draw } = {
+  /** Enables a random subset of the kinds, and injects faults at random times. */
+  swarm: generatePlan,
+  /** Like swarm, but each fault is triggered by a message, a disk operation or a mark. */
+  targeted: (random, options) => generatePlan(random, { ...options, isAtPoints: true }),
+  /** Gives hosts priorities that change a few times, and delays the messages of the lowest-priority host. */
+  pct: drawPct,
+  /** Injects one fault at a time at fixed intervals, like a Jepsen test. This is the baseline for comparisons. */
+  jepsen: (random, options) => withRollout(random, withReach(random, drawJepsen, options), options),
+};
+
+export const STRATEGIES: readonly Strategy[] = Object.keys(DRAW) as Strategy[]; // the keys that the type lists
+
+export function drawPlan(strategy: Strategy, random: Random, options: GenerateOptions): Plan {
+  return DRAW[strategy](random, options);
+}
+
+/** Jepsen's usual ones, as far as a simulated host has them: github.com/jepsen-io/jepsen, jepsen.nemesis.combined. */
+const JEPSEN_KINDS: readonly FaultKind[] = ["partition", "kill", "pause", "clock-step"];
+/** A test of 60 s waits for 5 s, lets a fault last 5 s, and so on. A run here is shorter by a factor, and so is the beat. */
+const BEATS = 12;
+
+function drawJepsen(random: Random, options: GenerateOptions): Plan {
+  const context = contextOf(options);
+  const { startUs, endUs } = context;
+  const beatUs = Math.max(1, Math.floor((endUs - startUs) / BEATS));
+  const usual = JEPSEN_KINDS.filter((kind) => options.kinds.includes(kind));
+  const kinds = usual.length > 0 ? usual : options.kinds.filter((kind) => kind !== "upgrade");
+  if (kinds.length === 0) return { format: 1, faults: [] };
+  const faults = Array.from({ length: BEATS / 2 }, (_, i): Fault => {
+    const draws = random.fork(`jepsen/${i}`);
+    const time = { atUs: startUs + (2 * i + 1) * beatUs, forUs: beatUs };
+    return drawFault(draws.pick(kinds), draws.fork("fault"), context, time);
+  });
+  return { format: 1, faults: faults.filter(({ atUs }) => atUs! < endUs) };
+}
+
+/**
+ * After Burckhardt et al., "A randomized scheduler with probabilistic guarantees of finding bugs" (ASPLOS 2010), with
+ * hosts for threads and messages for steps: between two change points a host of rank r sends r steps late, and at a
+ * change point one host becomes the last. Order of events at one time: the setting `ties`. Crashes, disks and clocks
+ * are as in the swarm.
+ */
+function drawPct(random: Random, options: GenerateOptions): Plan {
+  const { kinds, nodes, startUs, endUs } = options;
+  if (!kinds.includes("delay") || nodes.length < 2) return generatePlan(random, options);
+  const others = generatePlan(random, { ...options, kinds: kinds.filter((kind) => familyOf(kind) !== "network") });
+  const draws = random.fork("pct");
+  const stepUs = draws.logarithmic(2_000, 64_000);
+  const changes = Array.from({ length: draws.between(1, 4) }, () => draws.between(startUs, endUs - 1));
+  const times = [startUs, ...changes, endUs].sort((x, y) => x - y);
+  let order = draws.shuffle(nodes);
+  const faults = times.slice(0, -1).flatMap((atUs, i) => {
+    const forUs = times[i + 1]! - atUs;
+    const ranked = order;
+    const last = draws.pick(order);
+    order = [...order.filter((node) => node !== last), last];
+    if (forUs === 0) return [];
+    return ranked.slice(1).map((node, rank): Fault => {
+      const meanUs = (rank + 1) * stepUs;
+      return { kind: "delay", atUs, forUs, hosts: [node], direction: "out", shape: "constant", meanUs };
+    });
+  });
+  return { format: 1, faults: [...faults, ...others.faults] };
+}

@@ -1,0 +1,293 @@
+/**
+ * The nemesis executes a plan in a running simulation, or on the stage of a live run.
+ *
+ * Each fault is injected at its time or trigger, and healed after its duration. It is effective only if it had an
+ * observable effect. A fault whose target matches no host is retried for a while, and one that exceeds the damage
+ * budget is skipped. Conflicting faults never overlap: a host that is down cannot be killed, and a clock has one drift.
+ */
+import type { Control } from "../../sim/control.ts";
+import { assertInvariant } from "../../sim/invariant.ts";
+import { TargetSelector } from "./target-selector.ts";
+import type { HarmOptions } from "./budget.ts";
+import { BUSIEST, namesBusiest } from "./busiest.ts";
+import type { Hosts, Where } from "../kinds/record.ts";
+import type { FaultKind } from "../kinds/registry.ts";
+import type { Fault, Plan } from "../plan.ts";
+import { type FaultStage, type PointListener, type StartFault, simulatedStage } from "./stage.ts";
+import { hostsOf } from "../reach.ts";
+import { delayed, recorded } from "./scripted.ts";
+import { advance, makeStrike, statsOf, struckAt, whyNotFired, whyNotInjected } from "./strike.ts";
+import type { FaultStats, Miss, MissCode, Strike } from "./strike.ts";
+import type { TargetResolvers } from "./targets.ts";
+import { type TriggerPoint, Triggers } from "./triggers.ts";
+
+export type NemesisOptions = {
+  /** Members of the system. */
+  readonly nodes: readonly string[];
+  readonly clients?: readonly string[];
+  /** Resolvers for the scenario's symbolic targets. They override built-in targets of the same name. */
+  readonly targets?: TargetResolvers;
+  /** How long to retry a fault whose target matches no host. Default: 1 s. */
+  readonly waitUsMax?: number;
+} & Partial<HarmOptions>;
+
+export type FaultWindow = Readonly<{ kind: FaultKind; hosts?: readonly string[]; startUs: number; endUs: number }>;
+
+/** A planned fault that was never injected, with its index in the plan and the reason. */
+export type Unstruck = {
+  readonly index: number;
+  readonly kind: FaultKind;
+  readonly code: MissCode;
+  readonly reason: string;
+};
+
+export type { FaultStats };
+
+/** A fault of a script. `hosts` has both its entries and what they stood for. */
+export type Injected = { readonly kind: FaultKind; readonly hosts: readonly string[]; end(): void };
+
+const RETRY_US = 5_000;
+const WAIT_US_MAX = 1_000_000;
+/** Mixed into the digest with the fault's index: a strike is part of what happened. */
+const STRIKE_NOTE = 0x5712_0000;
+const HEAL_NOTE = 0x4ea1_0000;
+
+export class Nemesis {
+  readonly #stage: FaultStage;
+  readonly #hosts: Hosts;
+  readonly #selector: TargetSelector;
+  readonly #waitUsMax: number;
+  readonly #strikes: Strike[];
+  readonly #plannedCount: number;
+  readonly #triggers: Triggers = new Triggers();
+  readonly #quarantined: Set<string> = new Set();
+  /** How many points have counted for the trigger of a fault; and the faults whose trigger has fired. */
+  readonly #counted: Map<Strike, () => number> = new Map();
+  readonly #fired: Set<Strike> = new Set();
+  #hasStarted = false;
+  #isOver = false;
+
+  constructor(control: Control | FaultStage, plan: Plan, options: NemesisOptions) {
+    this.#hosts = { nodes: options.nodes, clients: options.clients ?? [] };
+    this.#stage = "world" in control ? simulatedStage(control, this.#hosts) : control;
+    this.#waitUsMax = options.waitUsMax ?? WAIT_US_MAX;
+    this.#selector = new TargetSelector(this.#stage, this.#hosts, options.targets ?? {}, {
+      lastingHarmMax: options.lastingHarmMax ?? 0,
+      selfQuarantined: options.selfQuarantined ?? [],
+      downMax: options.downMax ?? options.nodes.length,
+      spared: options.spared,
+    });
+    this.#strikes = plan.faults.map(makeStrike);
+    this.#plannedCount = plan.faults.length;
+  }
+
+  /**
+   * Schedules every fault. A fault whose time has passed is injected immediately. `onPoint` sees each point before the
+   * triggers do, and may `add` a fault for it. `delayUs` is added to all times of the plan.
+   */
+  start(onPoint?: PointListener, delayUs = 0): void {
+    const stage = this.#stage;
+    this.#hasStarted = true;
+    for (const strike of this.#strikes.filter(({ fault }) => fault.step === undefined)) {
+      if (delayUs !== 0) strike.fault = delayed(strike.fault, delayUs);
+      this.#schedule(strike);
+    }
+    const countsTraffic = this.#strikes.some(({ fault }) => namesBusiest(fault));
+    if (this.#triggers.isEmpty && onPoint === undefined && !countsTraffic) return;
+    stage.onPoint((on, name, incarnation, sender) => {
+      if (this.#isOver) return;
+      if (
+        countsTraffic &&
+        on === "message" &&
+        incarnation !== null &&
+        this.#selector.traffic.received(incarnation.hostName)
+      )
+        this.#triggers.offer("state", BUSIEST, incarnation, stage.nowUs());
+      if (!this.#triggers.isFiring) onPoint?.(on, name, incarnation, sender);
+      this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
+      if (on === "message") this.#triggers.offerNamed(name, stage.nameAtPoint?.(), incarnation, stage.nowUs(), sender);
+    });
+  }
+
+  /** True once `healAll` has been called. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Appends a fault to the plan after the start, and returns its index. */
+  add(fault: Fault): number {
+    const strike = makeStrike(fault, this.#strikes.length);
+    this.#strikes.push(strike);
+    this.#schedule(strike);
+    return strike.index;
+  }
+
+  /** Injects a script's fault now, in the place that a resolved plan has for its step. Throws if that is impossible. */
+  inject(fault: Fault, start?: StartFault): Injected {
+    const known = this.#strikes.find((each) => each.fault.step === fault.step);
+    const index = known?.index ?? this.#strikes.length;
+    const strike = { ...makeStrike(known?.fault.isDummy ? { ...fault, isDummy: true } : fault, index), start };
+    this.#strikes[index] = strike;
+    this.#attempt(strike, null, this.#stage.nowUs());
+    const why = strike.state === "refused" ? strike.miss!.reason : "its target is absent, down, or has it already";
+    if (strike.struck === null) throw new RangeError(`${fault.kind} cannot be injected: ${why}`);
+    return {
+      kind: fault.kind,
+      hosts: [...(hostsOf(fault) ?? []), ...strike.struck.hosts],
+      end: () => this.#heal(strike),
+    };
+  }
+
+  /**
+   * Ends all faults, resumes paused hosts and boots stopped ones. Permanent damage and quarantine remain. The hosts in
+   * `keepDown` are killed and stay down.
+   */
+  healAll(options: { readonly keepDown?: readonly string[] } = {}): void {
+    this.#isOver = true;
+    for (const name of options.keepDown ?? []) this.#stage.keepDown(name);
+    for (const strike of this.#strikes) {
+      if (strike.state === "active") this.#heal(strike);
+      else if (strike.state === "waiting") this.#miss(strike, this.#whyWaiting(strike));
+    }
+    assertInvariant(!this.#strikes.some(({ state }) => state === "active"), "no fault is active after healing");
+    for (const name of [...this.#hosts.nodes, ...this.#hosts.clients]) this.#stage.revive(name);
+  }
+
+  /** Returns the plan with where and when each fault was injected. With the same seed, it reproduces the run. */
+  resolved(): Plan {
+    return { format: 1, faults: this.#strikes.map((strike) => recorded(strike, this.#stage.nowUs())) };
+  }
+
+  /** Counts the injected and the effective faults of each kind, in plan order. */
+  stats(): FaultStats {
+    return statsOf(this.#strikes);
+  }
+
+  /** Returns when each fault, or each effective one, was active. The window of one that is still active ends now. */
+  windows({ isEffective = false }: { readonly isEffective?: boolean } = {}): readonly FaultWindow[] {
+    return this.#strikes.flatMap(({ fault, struck, state, endUs, active }) => {
+      if (struck === null || (isEffective && active.effects === 0)) return [];
+      const { hosts = [], timeUs: startUs } = struck;
+      return [{ kind: fault.kind, hosts, startUs, endUs: state === "active" ? this.#stage.nowUs() : endUs }];
+    });
+  }
+
+  /** Returns the nodes with permanent damage, including quarantined ones. */
+  harmedNodes(): readonly string[] {
+    return this.#selector.budget.harmed;
+  }
+
+  /** Returns the faults that have not been injected, including those still waiting, with the reasons. */
+  notInjected(): readonly Unstruck[] {
+    return this.#strikes.flatMap((strike) => {
+      const { index, fault, struck } = strike;
+      if (struck !== null) return [];
+      const { code, reason } = strike.miss ?? this.#whyWaiting(strike);
+      return [{ index, kind: fault.kind, code, reason }];
+    });
+  }
+
+  #whyWaiting(strike: Strike): Miss {
+    const { when } = strike.fault;
+    if (when === undefined || this.#fired.has(strike))
+      return whyNotInjected(strike, this.#stage.nowUs(), this.#hasStarted);
+    return whyNotFired(strike, when, this.#triggers.reached(when.on), this.#counted.get(strike)?.() ?? 0);
+  }
+
+  // ---- Striking ----
+
+  #schedule(strike: Strike): void {
+    const stage = this.#stage;
+    const { atUs, when, struck } = strike.fault;
+    if (when === undefined) {
+      stage.schedule(Math.max(atUs ?? 0, stage.nowUs()), () => this.#attempt(strike, null, null));
+      return;
+    }
+    const matches = (host: string): boolean => this.#selector.watched(when.target).includes(host);
+    const counted = this.#triggers.add(when, struck?.at ?? null, matches, (at, sender) => {
+      strike.sender = sender;
+      strike.connection = stage.connectionAtPoint?.();
+      this.#fired.add(strike);
+      if (when.delayUs === undefined) this.#attempt(strike, at, null);
+      else stage.schedule(stage.nowUs() + when.delayUs, () => this.#attempt(strike, at, null));
+    });
+    this.#counted.set(strike, counted);
+  }
+
+  #attempt(strike: Strike, at: TriggerPoint | null, deadlineUs: number | null): void {
+    if (this.#isOver || strike.state !== "waiting") return;
+    const stage = this.#stage;
+    const where = this.#selector.at(strike, at?.host ?? null);
+    if (where !== null) {
+      this.#execute(strike, where, at);
+      return;
+    }
+    const untilUs = deadlineUs ?? stage.nowUs() + this.#waitUsMax;
+    if (stage.nowUs() + RETRY_US > untilUs) {
+      const reason = `its target matched no host for ${this.#waitUsMax / 1000} ms`;
+      this.#miss(strike, { code: "no-target", reason });
+      return;
+    }
+    stage.schedule(stage.nowUs() + RETRY_US, () => this.#attempt(strike, at, untilUs));
+  }
+
+  #execute(strike: Strike, found: Where, at: TriggerPoint | null): void {
+    const stage = this.#stage;
+    const { fault } = strike;
+    const hosts = this.#selector.cover(fault, found.hosts);
+    if (hosts.length === 0 && found.hosts.length > 0) {
+      this.#refuse(strike, found.hosts);
+      return;
+    }
+    const where = { ...found, hosts, connection: strike.connection };
+    const isDummy = fault.isDummy === true;
+    if (!isDummy && this.#selector.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
+    this.#selector.occupy(strike, hosts);
+    advance(strike, "active");
+    // The points of an added fault were not counted from the start. Its trigger identifies the point instead.
+    strike.struck = struckAt(stage.nowUs(), where, strike.index < this.#plannedCount ? at : null);
+    stage.note(STRIKE_NOTE ^ strike.index);
+    stage.trace("nemesis.strike", null, { fault: strike.index, kind: fault.kind, hosts, links: where.links });
+    strike.heal = isDummy ? () => {} : stage.strike(fault, where, strike.active, strike.start);
+    stage.schedule(stage.nowUs() + fault.forUs, () => {
+      if (strike.state === "active") this.#heal(strike);
+    });
+  }
+
+  #heal(strike: Strike): void {
+    const stage = this.#stage;
+    advance(strike, "healed");
+    strike.endUs = stage.nowUs();
+    this.#selector.release(strike);
+    stage.note(HEAL_NOTE ^ strike.index);
+    stage.trace("nemesis.heal", null, { fault: strike.index, kind: strike.fault.kind, effects: strike.active.effects });
+    strike.heal();
+  }
+
+  #miss(strike: Strike, miss: Miss): void {
+    advance(strike, "missed");
+    strike.miss = miss;
+    const { index, fault } = strike;
+    this.#stage.trace("nemesis.miss", null, { fault: index, kind: fault.kind, reason: miss.reason });
+  }
+
+  #refuse(strike: Strike, hosts: readonly string[]): void {
+    const isHarm = hosts.every((host) => !this.#selector.budget.allows(strike.fault, host));
+    const what = isHarm ? "damaged" : "down";
+    advance(strike, "refused");
+    const reason = hosts.every((host) => this.#selector.budget.spares(strike.fault, host))
+      ? `the scenario spares its target (${hosts.join(", ")})`
+      : `the limit on nodes that are ${what} was reached (target: ${hosts.join(", ")})`;
+    strike.miss = { code: "over-budget", reason };
+    const { index, fault } = strike;
+    this.#stage.trace("nemesis.refuse", null, { fault: index, kind: fault.kind, reason });
+  }
+
+  /** Nothing that the node sends arrives any more: it never votes, acks or counts. No fault is credited for it. */
+  #quarantine(host: string): void {
+    if (this.#quarantined.has(host)) return;
+    this.#quarantined.add(host);
+    this.#stage.quarantine(host);
+    this.#stage.trace("nemesis.quarantine", host);
+  }
+}
