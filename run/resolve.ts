@@ -56,13 +56,16 @@ export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   }
 }
 
+/** Every release has stored these settings. An input that lacks one was written by hand. */
+const ALWAYS_STORED = ["nodes", "clients", "chaosUs", "latencyUs", "hasFaults", "healing", "ties", "isBuggified"];
+
 function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !== undefined): Settings {
-  const { seed, settings, plan, workload } = input;
+  const { seed, settings = {}, plan, workload } = input;
   if (needsProfile(scenario) && drawsFromProfile(input))
     throw new UsageError(
       `scenario ${scenario.name} has timing: "auto". Pass the result of await learnTiming(scenario) instead.`,
     );
-  const isStored = settings !== undefined && plan !== undefined && workload !== undefined;
+  const isStored = plan !== undefined && workload !== undefined && ALWAYS_STORED.every((name) => name in settings);
   const implied = isStored
     ? olderSettings(scenario)
     : { ...longerChaos(scenario, seed), ...affordableLoads(scenario, input) };

@@ -88,7 +88,9 @@ test("the profile is learned without volleys, which would shorten the chaos phas
 });
 
 test("an older repro has neither a storm nor a load", () => {
-  const stored = { seed: "1", settings: { chaosUs: 1e6 }, plan: { format: 1, faults: [] }, workload: [] };
+  const input = { seed: "1", settings: { chaosUs: 1e6 }, plan: { format: 1, faults: [] }, workload: [] };
+  const { storm: _, loadFactor: __, hasVolleys: ___, ...settings } = resolveInput(local(), input).settings;
+  const stored = { ...input, settings };
   expect(resolveInput(local(), stored).settings).toMatchObject({ storm: "none", loadFactor: 1, hasVolleys: false });
 });
 

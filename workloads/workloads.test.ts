@@ -126,8 +126,9 @@ test("a server that resumes accepts the oldest connection first, except in older
     return order.slice(-6).map((port) => port - 49_152);
   };
   const settings = { chaosUs: 4e6, ties: "random" };
-  expect(await orderOf({ settings: { ...settings, acceptsInOrder: true } })).toEqual([0, 1, 2, 3, 4, 5]);
+  expect(await orderOf({ settings })).toEqual([0, 1, 2, 3, 4, 5]);
   expect(await orderOf({ settings, workload: undefined })).toEqual([0, 1, 2, 3, 4, 5]);
-  const older = await orderOf({ settings });
+  const stored = { nodes: 1, clients: 1, latencyUs: 1000, hasFaults: true, healing: "all", isBuggified: false };
+  const older = await orderOf({ settings: { ...settings, ...stored } });
   expect(older).not.toEqual(older.toSorted());
 });

@@ -12,6 +12,8 @@ import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { Random } from "../../sim/random.ts";
 import { aimedAnew, anchoredFaults } from "../shrink/plans.ts";
+import { isCorrection } from "../../run/definition/corrections.ts";
+import { settingsSpec } from "../../run/settings.ts";
 
 /** A stored run of an entry, whose plan has been checked. `events` is the length of today's exact replay. */
 export type Origin = { readonly input: RunInput; readonly isShrunk: boolean; readonly events: number };
@@ -60,7 +62,7 @@ export function neighbourOf(origins: readonly Origin[], number: number, scenario
   const atEvent = 1 + Math.floor(move.keptShare * events);
   const earlier = (input.reseeds ?? []).filter((reseed) => reseed.atEvent < atEvent);
   // Choices stay: in a shrunk run they stand for a fault, and one that no draw reaches has no effect.
-  const reseeded = { ...input, reseeds: [...earlier, { atEvent, seed }] };
+  const reseeded = { ...withCorrections(input, scenario), reseeds: [...earlier, { atEvent, seed }] };
   if (input.plan === undefined) return reseeded;
   const plan = input.plan as Plan;
   const chaosUs = input.settings?.["chaosUs"];
@@ -68,12 +70,18 @@ export function neighbourOf(origins: readonly Origin[], number: number, scenario
     return { ...reseeded, plan: aimedAnew(plan) };
   // Shrinking ends the faults right at the failure, which leaves no time for an event that comes later today.
   const addedUs = isShrunk && move.shift !== "none" ? SHIFT_US_MAX : 0;
-  const settings = { ...input.settings, chaosUs: chaosUs + addedUs };
+  const settings = { ...reseeded.settings, chaosUs: chaosUs + addedUs };
   // A scenario's own timing may forbid early faults, and the first planned one is known to be late enough.
   const firstUs = Math.min(...aimedAnew(plan).faults.map(timeOf));
   const startUs = Math.max(SETUP_US, scenario.faults.timing === undefined ? 0 : firstUs);
   const window = { startUs, endUs: chaosEndUs(settings) };
   return { ...reseeded, settings, plan: movedPlan(plan, move, new Random(seed, "faults"), window) };
+}
+
+/** A neighbour has no digest to keep, so it runs with today's simulator and checks. */
+function withCorrections(input: RunInput, scenario: Scenario): RunInput {
+  const today = Object.entries(settingsSpec(scenario)).flatMap((it) => (isCorrection(...it) ? [[it[0], true]] : []));
+  return input.settings ? { ...input, settings: { ...input.settings, ...Object.fromEntries(today) } } : input;
 }
 
 function movedPlan(plan: Plan, { aim, shift }: Move, random: Random, window: FaultTime): Plan {

@@ -11,6 +11,7 @@ import { episodeLines, episodeRemarks } from "./episodes.ts";
 import { type FailureText, formatFailure } from "./failure.ts";
 import type { Terminal } from "./reporters.ts";
 import { counted } from "./style.ts";
+import { shownSettings } from "../../run/definition/corrections.ts";
 
 export type RunText = {
   readonly outcome: RunOutcome;
@@ -27,7 +28,7 @@ export function printRun(
   const { outcome, wallMs, warnings, hasStory } = text;
   const { result } = outcome;
   if (terminal.isVerbose) printTrace(terminal, outcome);
-  if (hasStory && !terminal.isQuiet) printStory(terminal, outcome);
+  if (hasStory && !terminal.isQuiet) printStory(terminal, outcome, text.scenario);
   printVerdict(terminal, text, `  ${result.scenario}  seed ${JSON.stringify(result.seed)}  digest ${result.digest}`);
   if (result.specification !== undefined) {
     const { steps, module, verdict } = result.specification;
@@ -104,11 +105,12 @@ export function printTrace(terminal: Terminal, outcome: RunOutcome): void {
  * Settings first, so that they are on the screen before anything else is; then operations and faults in their order of
  * time.
  */
-export function printStory(terminal: Terminal, outcome: RunOutcome): void {
+export function printStory(terminal: Terminal, outcome: RunOutcome, scenario: Scenario): void {
   const { result, history, prints, faultWindows } = outcome;
   // Hundreds of episodes print the same lines.
   if (result.episodes !== undefined && !terminal.isVerbose) return;
-  const settings = Object.entries(result.input.settings).map(([name, value]) => `${name}=${value}`);
+  const shown = shownSettings(result.input.settings, scenario.settings);
+  const settings = Object.entries(shown).map(([name, value]) => `${name}=${value}`);
   terminal.out(`settings ${settings.join(" ")}\n`);
   type Line = { timeUs: number; text: string };
   const lines: Line[] = faultWindows.flatMap(({ kind, startUs, endUs }) => [

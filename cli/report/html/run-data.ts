@@ -13,6 +13,7 @@ import type { PageComparison, PageExplanation, PageOperation, PageProperty, RunP
 import { recordsOf } from "./records-data.ts";
 import { awayOf, rolesOf } from "./roles-data.ts";
 import { serviceOf } from "./service-data.ts";
+import { shownSettings } from "../../../run/definition/corrections.ts";
 
 /** What a page needs of a run: of one that just ended, or of one in a store. */
 export type PageSource = Pick<RunOutcome, "history" | "trace" | "verdicts"> & {
@@ -69,7 +70,7 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
     events: result.events,
     ...(options.isLive === true ? { isLive: true } : {}),
     replay: options.replay,
-    settings: result.input.settings,
+    settings: shownSettings(result.input.settings),
     properties,
     explanation: options.explanation ?? null,
     comparison:

@@ -15,6 +15,7 @@ const SETTINGS = {
   stalePerMillion: 0,
   latePerMillion: 0,
   snapshotCount: 30,
+  isOnDisk: false,
 };
 
 /** Times in milliseconds. */
