@@ -22,7 +22,7 @@ const NAMES_MAX = 4;
 
 /** `declared` names the functions that write. By default they are recognized. */
 export function writeTest(calls: readonly Call[], declared?: readonly string[]): IsWrite {
-  return declared === undefined ? recognizer(calls) : ({ f }) => declared.includes(f);
+  return declared === undefined ? recognizer(calls) : (call) => declared.includes(call.f) && !isReadOnly(call);
 }
 
 /** Whether a function has the name of a read that returns data. */
@@ -93,7 +93,7 @@ function recognizer(calls: readonly Call[]): IsWrite {
     if (!verbs.has(f)) verbs.set(f, firstWord(f));
     return verbs.get(f)!;
   };
-  const isRead: IsWrite = ({ f, value }) => READS.test(verbOf(f)) || (f === "txn" && isReadOnly(value));
+  const isRead: IsWrite = (call) => READS.test(verbOf(call.f)) || isReadOnly(call);
   const isNamed: IsWrite = (call) => WRITES.test(verbOf(call.f)) && !isRead(call);
   return calls.some(isNamed) ? isNamed : (call) => !isRead(call);
 }
@@ -104,8 +104,10 @@ function firstWord(f: string): string {
   return words.find((word) => WRITES.test(word) || READS.test(word)) ?? "";
 }
 
-function isReadOnly(transaction: PlainJson): boolean {
-  return Array.isArray(transaction) && transaction.every((micro) => Array.isArray(micro) && READS.test(`${micro[0]}`));
+function isReadOnly({ f, value }: Call): boolean {
+  return (
+    f === "txn" && Array.isArray(value) && value.every((micro) => Array.isArray(micro) && READS.test(`${micro[0]}`))
+  );
 }
 
 /** A compare-and-set that returned false has changed nothing. */

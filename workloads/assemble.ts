@@ -58,6 +58,8 @@ export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signature
     readonly fields: z.ZodRawShape;
     /** What a script may invoke. */
     readonly operationNames: readonly string[];
+    /** The operations that change the system. The account takes all others for reads. */
+    readonly writes: readonly string[];
     /** Called at each boot of a participant. */
     readonly invoker: (participant: Participant<Functions>, context: ScenarioContext) => Client["invoke"];
     readonly scenario: Pick<Scenario, "title" | "operations"> & Partial<Scenario>;
@@ -108,6 +110,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       acceptsInOrder: settings["acceptsInOrder"] === true,
     }),
     ...parts.scenario,
+    floors: { operationsMin: 1, ...parts.scenario.floors, writes: parts.writes },
     watch: (control, context, options) => {
       const watch = parts.scenario.watch?.(control, context, options) ?? {};
       const { silently = [], eventually = [] } = watch;

@@ -33,6 +33,7 @@ export function election(definition: ElectionDefinition): Scenario {
     workload: "election",
     fields: HOLDER_FIELDS,
     operationNames: ["read"],
+    writes: [],
     signatures: { isLeader: "", "token?": "", "leader??": "" },
     killsParticipants: true,
     isSerial: true,

@@ -79,6 +79,7 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
         grantedWithinUs: positive,
       },
       operationNames: ["hold"],
+      writes: ["hold"],
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
       killsParticipants: true,
       isSerial: true,

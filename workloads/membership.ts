@@ -27,6 +27,7 @@ export function membership(definition: MembershipDefinition): Scenario {
     workload: "membership",
     fields: {},
     operationNames: ["read"],
+    writes: [],
     signatures: { view: "" },
     killsParticipants: true,
     needsNoStorage: true,

@@ -84,6 +84,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
     workload: "pubSub",
     fields: { ...NAME_FIELDS, guarantee: z.enum(GUARANTEES).optional(), isOrdered: z.boolean().optional() },
     operationNames: ["publish"],
+    writes: ["publish"],
     signatures: { publish: "message", subscribe: "hear" },
     killsParticipants: mayLose,
     needsNoStorage: mayLose,

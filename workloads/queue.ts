@@ -80,6 +80,7 @@ export function queue(definition: QueueDefinition): Scenario {
       hasHangingJobs: z.boolean().optional(),
     },
     operationNames: ["enqueue"],
+    writes: ["enqueue"],
     signatures: { enqueue: "job", work: "handle" },
     // No queue can know whether a worker that died had finished its job.
     killsParticipants: guarantee !== "exactly-once",

@@ -59,6 +59,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
       guarantee: z.enum(ALGORITHMS).optional(),
     },
     operationNames: ["admit"],
+    writes: ["admit"],
     signatures: { admit: "" },
     // Without a server, the participants keep the count.
     killsParticipants: hasServers(definition ?? {}),

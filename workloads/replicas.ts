@@ -90,6 +90,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
       hasItemUpdates: z.boolean().optional(),
     },
     operationNames: ["edit", "add", "update", "remove"],
+    writes: ["edit", "add", "update", "remove"],
     signatures: {
       edit: "item",
       read: "",

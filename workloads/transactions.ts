@@ -51,6 +51,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     workload: "transactions",
     fields: { guarantee: z.enum(LEVELS).optional() },
     operationNames: ["txn"],
+    writes: ["txn"],
     signatures: { transact: "steps" },
     killsParticipants: false,
     loadMax: LOAD_MAX,

@@ -106,6 +106,7 @@ test.each([
   ["faults on the clients of Redis", [{ ...onClients, nodeNames: ["db"], node: () => guest(redisServer) }], /^held$/],
   ["a file that is never synced", [unsynced], /^held\n.*n1, n2, n3 of s wrote to a disk/],
   ["transactions that throw if they write", [onlyReading], /^unknown\nno write succeeded.*missing is not a function/],
+  ["the same with declared writes", [{ ...onlyReading, floors: { writes: ["txn"] } }], /^unknown\nno write succeeded/],
   ["a participant's function that always throws", times(8, unremovable), /^unknown\nno "remove\(\)".*TypeError/],
   ["a ready workload's empty reads", times(8, forgetful), /^unknown\n.*Check what the participant's/],
   ["one thin run in ten", [...times(9, {}), thin], /^held\n.*in 1 run, enough-operations.*seed "9"/],

@@ -99,7 +99,9 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
 
 function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
   const declared = scenario.floors?.writes;
-  const absent = (declared ?? []).filter((f) => !Object.hasOwn(tested.operations, f));
+  const absent = (readyOperations(scenario) ? [] : (declared ?? [])).filter(
+    (f) => !Object.hasOwn(tested.operations, f),
+  );
   const unused = { planned: 0, invoked: 0, succeeded: 0, duringFaults: 0, threw: 0 };
   const rows = Object.entries({ ...Object.fromEntries(absent.map((f) => [f, unused])), ...tested.operations });
   const needsRead =
