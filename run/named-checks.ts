@@ -16,7 +16,7 @@ export function linearizable(model: string, options: ModelOptions = {}): Check {
   const checker = requireModel("linearizable", model, options);
   return {
     name: "linearizable",
-    needsFinal: READ_THE_END.has(model),
+    needsFinal: readsTheEnd(model, options),
     check: (run) => checkRun(run, checker, options),
   };
 }
@@ -27,7 +27,11 @@ export function linearizable(model: string, options: ModelOptions = {}): Check {
  */
 export function satisfies(model: string, options: ModelOptions = {}): Check {
   const checker = requireModel("satisfies", model, options);
-  return { name: model, needsFinal: READ_THE_END.has(model), check: (run) => checkRun(run, checker, options) };
+  return { name: model, needsFinal: readsTheEnd(model, options), check: (run) => checkRun(run, checker, options) };
+}
+
+function readsTheEnd(model: string, options: ModelOptions): boolean {
+  return READ_THE_END.has(model) || String(options["polled-to-end"]) === "true";
 }
 
 function requireModel(by: string, model: string, options: ModelOptions): HistoryChecker {

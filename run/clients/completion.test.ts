@@ -95,6 +95,9 @@ test("a check that needs the final operations is unknown without them, and any o
     "final-reads invalid, own unknown",
   );
   expect(linearizable("register").needsFinal).toBe(false);
+  const checks = [satisfies("kafka", { "polled-to-end": true })];
+  expect(await verdictsOf({ checks })).toBe("liveness invalid, kafka unknown");
+  expect(satisfies("kafka", { "polled-to-end": false }).needsFinal).toBe(false);
 });
 
 test("retries back off, notice a recovery just before the deadline, and report the last error", async () => {
