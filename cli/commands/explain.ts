@@ -19,6 +19,7 @@ export type ExplainArguments = Partial<InputFlags> & {
   readonly workers?: string | undefined;
   readonly all?: boolean | undefined;
   readonly json: boolean;
+  readonly quiet?: boolean | undefined;
   readonly color?: boolean | undefined;
 };
 

@@ -1,6 +1,6 @@
 /** The commands that examine one run. */
 import { type CommandGroup, command } from "../../runtime/command/definition.ts";
-import { ISOLATION, OUTPUT, RUN_INPUT, TARGET, VALIDATE, WORKERS } from "./flags.ts";
+import { ISOLATION, OUTPUT, QUIET, RUN_INPUT, TARGET, VALIDATE, WORKERS } from "./flags.ts";
 import { enabled, JSON_OUTPUT, list, optional, required, text, toggle } from "../../runtime/command/flags.ts";
 
 const REPRO = required("a repro file: repro.json or shrunk.json");
@@ -53,6 +53,7 @@ export const DEBUGGING: CommandGroup = {
         all: toggle("list every step of every layer, instead of a selection"),
         workers: WORKERS,
         json: JSON_OUTPUT,
+        quiet: QUIET,
       },
       run: async (args) => (await import("../commands/explain.ts")).explainCommand(args),
     }),
