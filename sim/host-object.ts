@@ -138,6 +138,7 @@ export class SimulatedHost {
         if (this.#enter()) world.properties.see(property, true);
       },
       buggify: (site) => this.#enter() && this.#buggify(site),
+      ...(world.hasFixes07 ? {} : { hasFixes07: false }),
     };
   }
 

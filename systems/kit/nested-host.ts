@@ -122,6 +122,7 @@ export function nestHost(parent: Host, options: NestOptions): NestedHost {
       if (life.isAlive) parent.reachable(property);
     },
     buggify: (site) => life.isAlive && parent.buggify(site),
+    ...(parent.hasFixes07 === false ? { hasFixes07: false } : {}),
   };
   report(true);
   return {
