@@ -14,5 +14,6 @@ export type { FaultChains as Episodes } from "./draw/chains.ts";
 export type { HostProfile, Profile, ProfiledPoint } from "./draw/fitted/profile.ts";
 export type { Spared } from "./reach.ts";
 export type { Timing } from "./draw/timing.ts";
-export { type GenerateOptions, generatePlan } from "./draw/generate.ts";
+export type { GenerateOptions } from "./draw/stage.ts";
+export { generatePlan } from "./draw/generate.ts";
 export { drawPlan, STRATEGIES, type Strategy } from "./draw/strategies.ts";

@@ -3,11 +3,13 @@
  * and a plan has at most one. See docs/simulation/storms.md.
  */
 import type { Random } from "../../sim/random.ts";
-import { drawFailovers } from "./failover.ts";
+import { drawFailovers, failoverUsOf } from "./failover.ts";
 import { sideOfLeader } from "../kinds/draw-targets.ts";
-import type { DrawContext, Points } from "../kinds/record.ts";
-import type { FaultKind } from "../kinds/registry.ts";
+import type { Points } from "../kinds/record.ts";
 import type { Fault, When } from "../plan.ts";
+import { CHANCES } from "./fitted/chances.ts";
+import { isMesh, profileOf } from "./fitted/hosts.ts";
+import { type Stage, whileBusy } from "./stage.ts";
 
 /** The chains that a run may have. One that needs a fault kind, a target or time that the run lacks is not drawn. */
 export type FaultChains = {
@@ -34,13 +36,12 @@ export type FaultChains = {
   readonly perMillion?: number;
 };
 
-type Chain = {
+export type Chain = {
   readonly faults: readonly Fault[];
-  /** No other fault of the plan lasts beyond this time, so that nothing masks or repairs what the chain caused. */
+  /** No fault of an earlier pattern lasts beyond this time, so that nothing masks or repairs what the chain caused. */
   readonly calmFromUs: number | null;
 };
 
-type Stage = DrawContext & { readonly kinds: readonly FaultKind[] };
 type Time = ({ readonly atUs: number } | { readonly when: When }) & { readonly forUs: number };
 
 const CHAIN_PER_MILLION = 400_000;
@@ -55,24 +56,26 @@ const RECOVERY_US = { min: 200, max: 300_000 };
 /** How much longer than the scenario's duration a long fault lasts. */
 const EXCESS_PER_MILLE = { min: 1_100, max: 1_800 };
 
-/** The plan's faults with a chain among them, or unchanged if none is drawn. */
-export function withChain(random: Random, faults: readonly Fault[], chains: FaultChains, stage: Stage): Fault[] {
-  const chain =
-    drawDamage(random.fork("damage"), chains, stage) ??
-    drawFailover(random.fork("failover"), chains, stage) ??
-    drawOther(random, chains, stage);
-  const { faults: chained, calmFromUs } = chain ?? { faults: [], calmFromUs: null };
-  // A triggered fault may fire at any later time.
-  const isKept = ({ atUs, forUs }: Fault): boolean =>
-    calmFromUs === null || (atUs !== undefined && atUs + forUs <= calmFromUs);
-  return [...faults.filter(isKept), ...chained, ...drawLateCopies(random.fork("late-copies"), chains, stage)];
+export type DrawChain = (random: Random, chains: FaultChains, stage: Stage) => Chain | null;
+
+/** Draws from the declared chains, and in a mesh from the learned time of a failover. */
+export function drawChain(draw: DrawChain): (random: Random, stage: Stage) => Chain | null {
+  return (random, whole) => {
+    const stage = whileBusy(whole);
+    const timeoutsUs =
+      stage.isLearned && isMesh(stage) ? stage.nodes.flatMap((node) => profileOf(stage, node).timeoutsUs) : [];
+    const failoverUs = failoverUsOf(random.fork("failover"), timeoutsUs, stage.endUs - stage.startUs);
+    const learned = failoverUs === null ? {} : { failoverUs, perMillion: CHANCES.failoverChain };
+    return draw(random.fork("episode"), { ...learned, ...stage.episodes }, stage);
+  };
 }
 
 /** `reorder` delays the original, but not its copy. So a request arrives again after its response, and after later ones. */
-function drawLateCopies(random: Random, { lateCopiesUs }: FaultChains, stage: Stage): Fault[] {
+export function drawLateCopies(random: Random, stage: Stage): Fault[] {
+  const { lateCopiesUs } = stage.episodes ?? {};
   const isPossible = stage.clients.length > 0 && stage.kinds.includes("duplicate") && stage.kinds.includes("reorder");
   if (lateCopiesUs === undefined || !isPossible || !random.chance(LATE_COPIES_PER_MILLION)) return [];
-  const spanUs = stage.endUs - stage.startUs;
+  const spanUs = stage.busyUntilUs - stage.startUs;
   const forUs = random.between(Math.ceil(spanUs / 4), spanUs);
   const scope = { links: ["clients>all"], atUs: stage.startUs + random.below(spanUs - forUs + 1), forUs };
   const delayUsMax = random.logarithmic(Math.ceil(lateCopiesUs / 16), lateCopiesUs);
@@ -82,7 +85,8 @@ function drawLateCopies(random: Random, { lateCopiesUs }: FaultChains, stage: St
   ];
 }
 
-function drawDamage(random: Random, { damage = [] }: FaultChains, stage: Stage): Chain | null {
+export function drawDamage(shared: Random, { damage = [] }: FaultChains, stage: Stage): Chain | null {
+  const random = shared.fork("damage");
   const kinds = damage.filter((kind) => stage.kinds.includes(kind) && stage.kinds.includes("kill"));
   if (kinds.length === 0 || !random.chance(DAMAGE_PER_MILLION)) return null;
   const { startUs, endUs } = stage;
@@ -100,22 +104,26 @@ function drawDamage(random: Random, { damage = [] }: FaultChains, stage: Stage):
   return { faults, calmFromUs: null };
 }
 
-function drawFailover(random: Random, { failoverUs, perMillion }: FaultChains, stage: Stage): Chain | null {
+export function drawFailover(shared: Random, { failoverUs, perMillion }: FaultChains, stage: Stage): Chain | null {
+  const random = shared.fork("failover");
   if (failoverUs === undefined || !random.chance(perMillion ?? CHAIN_PER_MILLION)) return null;
   const faults = drawFailovers(random, failoverUs, stage);
   return faults.length === 0 ? null : { faults, calmFromUs: Math.min(...faults.flatMap(({ atUs }) => atUs ?? [])) };
 }
 
-function drawOther(random: Random, chains: FaultChains, stage: Stage): Chain | null {
-  if (!random.chance(chains.perMillion ?? CHAIN_PER_MILLION)) return null;
-  const { recovery, transfers = [], deposedUs, stalledUs } = chains;
-  const possible = [
-    recovery === undefined ? null : drawRecovery(random.fork("recovery"), recovery, stage),
-    transfers.length === 0 ? null : drawTransfer(random.fork("transfer"), transfers, stage),
-    deposedUs === undefined ? null : drawDeposed(random.fork("deposed"), deposedUs, stage),
-    stalledUs === undefined ? null : drawStalled(random.fork("stalled"), stalledUs, stage),
-  ].filter((chain) => chain !== null);
-  return possible.length === 0 ? null : random.pick(possible);
+/** Four chains share one chance. The seed picks one of those that are possible, and the others draw nothing. */
+export function ifPicked(name: "recovery" | "transfer" | "deposed" | "stalled"): DrawChain {
+  return (random, { recovery, transfers = [], deposedUs, stalledUs, perMillion = CHAIN_PER_MILLION }, stage) => {
+    if (!random.chance(perMillion)) return null;
+    const all = {
+      recovery: recovery === undefined ? null : drawRecovery(random.fork("recovery"), recovery, stage),
+      transfer: transfers.length === 0 ? null : drawTransfer(random.fork("transfer"), transfers, stage),
+      deposed: deposedUs === undefined ? null : drawDeposed(random.fork("deposed"), deposedUs, stage),
+      stalled: stalledUs === undefined ? null : drawStalled(random.fork("stalled"), stalledUs, stage),
+    };
+    const possible = Object.values(all).filter((chain) => chain !== null);
+    return possible.length > 0 && random.pick(possible) === all[name] ? all[name] : null;
+  };
 }
 
 function drawRecovery(random: Random, points: Partial<Points>, stage: Stage): Chain | null {

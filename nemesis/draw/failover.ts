@@ -5,11 +5,9 @@
  */
 import type { Random } from "../../sim/random.ts";
 import { BUSIEST } from "../execute/busiest.ts";
-import type { DrawContext } from "../kinds/record.ts";
 import type { FaultKind } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
-
-type Stage = DrawContext & { readonly kinds: readonly FaultKind[] };
+import type { Stage } from "./stage.ts";
 
 /** What one round of a chain is drawn from. `lasting` draws a duration, in thousandths of the failover time. */
 type Round = Stage & {

@@ -4,8 +4,5 @@ import type { Fault } from "../plan.ts";
 /** By time; ties by the order of drawing. */
 export function inOrder(faults: readonly Fault[]): readonly Fault[] {
   const timeUs = (fault: Fault): number => fault.atUs ?? fault.when?.afterUs ?? 0;
-  return faults
-    .map((fault, i) => ({ fault, i }))
-    .sort((x, y) => timeUs(x.fault) - timeUs(y.fault) || x.i - y.i)
-    .map(({ fault }) => fault);
+  return [...faults].sort((x, y) => timeUs(x) - timeUs(y));
 }

@@ -1,8 +1,9 @@
 /** The upgrades of a generated plan, with crashes in the first boot of the new version, and rollbacks. */
 import type { Random } from "../../sim/random.ts";
 import type { DrawContext } from "../kinds/record.ts";
-import { type FaultKind, KINDS } from "../kinds/registry.ts";
+import { KINDS } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
+import type { Stage } from "./stage.ts";
 
 /** The nodes that have two versions, and whether they may return to the old one. */
 export type Versions = { readonly nodes: readonly string[]; readonly allowsRollbacks: boolean };
@@ -18,13 +19,9 @@ const DOWN_US = { min: 5_000, max: 200_000 };
 const ROLLBACK_PER_MILLION = 400_000;
 
 /** Draws at least one upgrade, at a time within the chaos phase. It uses only the crashes that are in `kinds`. */
-export function drawRollout(
-  random: Random,
-  context: DrawContext,
-  kinds: readonly FaultKind[],
-  { nodes, allowsRollbacks }: Versions = { nodes: context.nodes, allowsRollbacks: false },
-): Fault[] {
-  const crashes = CRASHES.filter((kind) => kinds.includes(kind));
+export function drawRollout(random: Random, context: Stage): Fault[] {
+  const { nodes, allowsRollbacks } = context.versions ?? { nodes: context.nodes, allowsRollbacks: false };
+  const crashes = CRASHES.filter((kind) => context.kinds.includes(kind));
   const spanUs = context.endUs - context.startUs;
   // The old version gets time to store something.
   const firstUs = context.startUs + Math.floor((spanUs * random.between(100, 600)) / 1000);

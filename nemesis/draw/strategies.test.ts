@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
-import type { GenerateOptions } from "./generate.ts";
+import type { GenerateOptions } from "./stage.ts";
 import { FAULT_KINDS } from "../kinds/registry.ts";
 import { parsePlan } from "../parse-plan.ts";
 import type { Fault } from "../plan.ts";

@@ -3,10 +3,12 @@
  * compares them. Each is a function of the same options; what a scenario cannot execute is never drawn.
  */
 import type { Random } from "../../sim/random.ts";
-import { withReach } from "./client-faults.ts";
-import { contextOf, type GenerateOptions, generatePlan, withRollout } from "./generate.ts";
+import { onClients } from "./client-faults.ts";
+import { drawPatterns, generatePlan, planOf } from "./generate.ts";
 import { drawFault, type FaultKind, familyOf } from "../kinds/registry.ts";
 import type { Fault, Plan } from "../plan.ts";
+import { type Pattern, ROLLOUT } from "./patterns.ts";
+import type { GenerateOptions, Stage } from "./stage.ts";
 
 export type Strategy = "swarm" | "targeted" | "pct" | "jepsen";
 
@@ -20,7 +22,7 @@ const DRAW: { readonly [name in Strategy]: Draw } = {
   /** Gives hosts priorities that change a few times, and delays the messages of the lowest-priority host. */
   pct: drawPct,
   /** Injects one fault at a time at fixed intervals, like a Jepsen test. This is the baseline for comparisons. */
-  jepsen: (random, options) => withRollout(random, withReach(random, drawJepsen, options), options),
+  jepsen: (random, options) => planOf(drawPatterns(random, options, JEPSEN)),
 };
 
 export const STRATEGIES: readonly Strategy[] = Object.keys(DRAW) as Strategy[]; // the keys that the type lists
@@ -34,19 +36,24 @@ const JEPSEN_KINDS: readonly FaultKind[] = ["partition", "kill", "pause", "clock
 /** A test of 60 s waits for 5 s, lets a fault last 5 s, and so on. A run here is shorter by a factor, and so is the beat. */
 const BEATS = 12;
 
-function drawJepsen(random: Random, options: GenerateOptions): Plan {
-  const context = contextOf(options);
-  const { startUs, endUs } = context;
+const JEPSEN: readonly Pattern[] = [
+  { name: "jepsen", draw: drawJepsen, stream: null },
+  { name: "clients", draw: onClients(drawJepsen) },
+  ROLLOUT,
+];
+
+function drawJepsen(random: Random, stage: Stage): Fault[] {
+  const { startUs, endUs } = stage;
   const beatUs = Math.max(1, Math.floor((endUs - startUs) / BEATS));
-  const usual = JEPSEN_KINDS.filter((kind) => options.kinds.includes(kind));
-  const kinds = usual.length > 0 ? usual : options.kinds.filter((kind) => kind !== "upgrade");
-  if (kinds.length === 0) return { format: 1, faults: [] };
+  const usual = JEPSEN_KINDS.filter((kind) => stage.kinds.includes(kind));
+  const kinds = usual.length > 0 ? usual : stage.kinds.filter((kind) => kind !== "upgrade");
+  if (kinds.length === 0) return [];
   const faults = Array.from({ length: BEATS / 2 }, (_, i): Fault => {
     const draws = random.fork(`jepsen/${i}`);
     const time = { atUs: startUs + (2 * i + 1) * beatUs, forUs: beatUs };
-    return drawFault(draws.pick(kinds), draws.fork("fault"), context, time);
+    return drawFault(draws.pick(kinds), draws.fork("fault"), stage, time);
   });
-  return { format: 1, faults: faults.filter(({ atUs }) => atUs! < endUs) };
+  return faults.filter(({ atUs }) => atUs! < endUs);
 }
 
 /**

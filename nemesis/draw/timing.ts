@@ -1,8 +1,8 @@
-/** Fits a generated plan to a program with its own time scale, so that faults outlast its timeouts and expiry times. */
+/** Fits the swarm to a program with a declared time scale, so that faults outlast its timeouts and expiry times. */
 import type { Random } from "../../sim/random.ts";
-import type { DrawContext } from "../kinds/record.ts";
 import type { FaultKind } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
+import type { Stage } from "./stage.ts";
 
 /** The time scale of the programs, as a scenario declares it instead of `timing: "auto"`. */
 export type Timing = {
@@ -43,15 +43,9 @@ const LATE_US = { min: 50_000, max: 500_000 };
  * Faults at random times rarely come between two steps of one request. These kills wait for a message to a program, and
  * in most plans some replies of the other nodes are late for a long part of the phase.
  */
-export function interrupting(
-  random: Random,
-  { interruptsWork, hosts }: Timing,
-  { nodes, points, startUs, endUs }: DrawContext,
-  kinds: readonly FaultKind[],
-): Fault[] {
-  if (interruptsWork !== true) return [];
+export function interruptedWork(random: Random, { timing, kinds, nodes, points, startUs, endUs }: Stage): Fault[] {
   const halfUs = Math.max(1, Math.floor((endUs - startUs) / 2));
-  const programs = hosts ?? nodes;
+  const programs = timing?.hosts ?? nodes;
   const canKill = kinds.includes("kill") && points.message.length > 0;
   const faults = Array.from({ length: canKill ? random.between(1, KILLS_MAX) : 0 }, (): Fault => {
     const [target, name] = [random.pick(programs), random.pick(points.message)];
@@ -67,27 +61,21 @@ export function interrupting(
 }
 
 /** Spreads the durations of pauses and partitions over all magnitudes, and adds some that outlast a timeout. */
-export function fitted(
-  random: Random,
-  faults: readonly Fault[],
-  timing: Timing,
-  context: DrawContext,
-  kinds: readonly FaultKind[],
-): Fault[] {
-  const spanUs = context.endUs - context.startUs;
+export function withTimeouts(random: Random, faults: readonly Fault[], timing: Timing, stage: Stage): Fault[] {
+  const spanUs = stage.endUs - stage.startUs;
   const longestUs = Math.max(SHORTEST_US, Math.floor(spanUs / 3));
   const durations = random.fork("durations");
   const stretched = faults.map((fault) =>
     STRETCHED.includes(fault.kind) ? { ...fault, forUs: durations.logarithmic(SHORTEST_US, longestUs) } : fault,
   );
-  const allowed = STRETCHED.filter((kind) => kinds.includes(kind));
+  const allowed = STRETCHED.filter((kind) => stage.kinds.includes(kind));
   const fitting = fittingTimeouts(timing, spanUs);
   if (allowed.length === 0 || fitting.length === 0) return stretched;
   const outlasting = Array.from({ length: random.between(OUTLASTING_COUNT.min, OUTLASTING_COUNT.max) }, (): Fault => {
     const forUs = drawOutlastingUs(random, fitting);
-    const atUs = context.startUs + random.below(spanUs - forUs);
-    const target = random.pick(timing.hosts ?? context.nodes);
-    const { message } = context.points;
+    const atUs = stage.startUs + random.below(spanUs - forUs);
+    const target = random.pick(timing.hosts ?? stage.nodes);
+    const { message } = stage.points;
     const count = random.between(1, MESSAGES_MAX);
     const time =
       message.length === 0
@@ -95,27 +83,23 @@ export function fitted(
         : { when: { on: "message", name: random.pick(message), target, count, afterUs: atUs } as const, forUs };
     const isPause = allowed.includes("pause") && (allowed.length === 1 || random.chance(700_000));
     if (isPause) return { kind: "pause", hosts: [target], ...time };
-    return { kind: "partition", shape: "isolate", hosts: [target], cutClients: context.nodes.length === 1, ...time };
+    return { kind: "partition", shape: "isolate", hosts: [target], cutClients: stage.nodes.length === 1, ...time };
   });
   return [...stretched, ...outlasting];
 }
 
 /** Clients retry for a while and then give up, or stop reconnecting. Only an outage that outlasts them shows that. */
-export function longOutages(
-  random: Random,
-  timing: Timing,
-  context: DrawContext,
-  kinds: readonly FaultKind[],
-): Fault[] {
-  const spanUs = context.endUs - context.startUs;
-  const allowed = OUTAGES.filter((kind) => kinds.includes(kind));
+export function longOutage(random: Random, stage: Stage): Fault[] {
+  const { timing = { timeoutsUs: [] } } = stage;
+  const spanUs = stage.endUs - stage.startUs;
+  const allowed = OUTAGES.filter((kind) => stage.kinds.includes(kind));
   const fitting = fittingTimeouts(timing, spanUs);
-  if (timing.hasLongOutages !== true || allowed.length === 0 || fitting.length === 0) return [];
+  if (allowed.length === 0 || fitting.length === 0) return [];
   if (!random.chance(OUTAGE_PER_MILLION)) return [];
-  const servers = context.nodes.filter((node) => timing.hosts?.includes(node) === false);
-  const hosts = [random.pick(servers.length > 0 ? servers : context.nodes)];
+  const servers = stage.nodes.filter((node) => timing.hosts?.includes(node) === false);
+  const hosts = [random.pick(servers.length > 0 ? servers : stage.nodes)];
   const forUs = drawOutlastingUs(random, fitting);
-  return [{ kind: random.pick(allowed), hosts, atUs: context.startUs + random.below(spanUs - forUs), forUs } as Fault];
+  return [{ kind: random.pick(allowed), hosts, atUs: stage.startUs + random.below(spanUs - forUs), forUs } as Fault];
 }
 
 /** The longest first. */

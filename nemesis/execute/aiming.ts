@@ -10,7 +10,7 @@ import type { Control } from "../../sim/control.ts";
 import type { Incarnation } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
 import { INTERRUPTION_US, type Interruption, interrupt, interruptionsOf } from "../draw/chains.ts";
-import type { GenerateOptions } from "../draw/generate.ts";
+import type { GenerateOptions } from "../draw/stage.ts";
 import type { Nemesis } from "./nemesis.ts";
 import type { When } from "../plan.ts";
 

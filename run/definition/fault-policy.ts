@@ -1,7 +1,7 @@
 /** The field `faults` of a scenario: what its system must survive, and how plans are drawn for it. */
 import type { Condition } from "../../nemesis/draw/fitted/conditions.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
-import type { GenerateOptions } from "../../nemesis/draw/generate.ts";
+import type { GenerateOptions } from "../../nemesis/draw/stage.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { Spared } from "../../nemesis/reach.ts";

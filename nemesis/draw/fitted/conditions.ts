@@ -4,11 +4,11 @@
  */
 import type { Random } from "../../../sim/random.ts";
 import { CHANCES } from "./chances.ts";
-import { type Cluster, canAffect, isAllowed, offline, profileOf } from "./hosts.ts";
-import type { DrawContext } from "../../kinds/record.ts";
+import { canAffect, isAllowed, offline, profileOf } from "./hosts.ts";
 import type { FaultKind } from "../../kinds/registry.ts";
 import type { Fault } from "../../plan.ts";
 import { type Period, type Profile, timeoutsOf } from "./profile.ts";
+import type { Draw, Stage } from "../stage.ts";
 
 export const CONDITIONS = [
   "slow-storage",
@@ -34,11 +34,6 @@ export type Conditioning = {
   readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };
 
-type Stage = Cluster &
-  Conditioning &
-  Pick<DrawContext, "startUs" | "endUs" | "targets"> & { readonly clientTargets?: readonly string[] };
-type Draw = (random: Random, stage: Stage) => Fault[];
-
 /** From a local disk under load to a network volume that is failing. */
 const STORAGE_US = { min: 2_000, max: 500_000 };
 /** Shares of the chaos phase. */
@@ -63,7 +58,7 @@ const TRIPS = { min: 3, max: 8 };
 const QUIET_FAULTS = { min: 2, max: 3 };
 const BRIEF_US = { min: 10_000, max: 2_000_000 };
 
-const DRAWS: { readonly [name in Condition]: Draw } = {
+export const CONDITION_DRAWS: { readonly [name in Condition]: Draw } = {
   "slow-storage": slowStorage,
   "refused-connections": refusedConnections,
   "periodic-work": (random, stage) => aimAtPeriods(random, stage, 0),
@@ -75,22 +70,19 @@ const DRAWS: { readonly [name in Condition]: Draw } = {
   "quiet-period": quietPeriod,
 };
 
-/** Adds conditions to `faults`. A run that is extended, or has a bulk or a quiet period, gets only what that is for, if allowed. */
-export function withConditions(random: Random, faults: readonly Fault[], stage: Stage): Fault[] {
-  const { conditions = [], isExtended = false, bulksUs = [] } = stage;
-  const draw = (name: Condition): Fault[] => (conditions.includes(name) ? DRAWS[name](random.fork(name), stage) : []);
-  const own = draw(bulksUs.length > 0 ? "missed-bulk" : "quiet-period");
-  if (own.length > 0) return own;
-  if (isExtended) {
-    const aimed = aimAtPeriods(random.fork("extended"), stage, stage.endUs - 2 * TAIL_US.max);
-    if (aimed.length > 0) return aimed;
-    const refusals = draw("refused-connections");
-    if (refusals.length > 0) return [...refusals, ...draw("silent-connections")];
-  }
-  if (faults.some(({ layer }) => layer !== undefined) && !random.fork("storm").chance(CHANCES.conditionsInStorm))
-    return [...faults];
-  const isOn = (name: Condition): boolean => random.fork(`${name}/on`).chance(CHANCES.conditions[name]);
-  return [...faults, ...conditions.filter(isOn).flatMap(draw)];
+/** Whether the seed adds this condition to its other faults. */
+export function isConditionOn(random: Random, name: Condition, isInStorm: boolean): boolean {
+  if (isInStorm && !random.fork("storm").chance(CHANCES.conditionsInStorm)) return false;
+  return random.fork(`${name}/on`).chance(CHANCES.conditions[name]);
+}
+
+/** What the chaos phase was extended for: outages around a rare timer, or else a long refusal of connections. */
+export function drawExtended(random: Random, stage: Stage): Fault[] {
+  const aimed = aimAtPeriods(random.fork("extended"), stage, stage.endUs - 2 * TAIL_US.max);
+  const draw = (name: Condition): readonly Fault[] =>
+    stage.conditions?.includes(name) ? CONDITION_DRAWS[name](random.fork(name), stage) : [];
+  const refusals = aimed.length > 0 ? [] : draw("refused-connections");
+  return refusals.length === 0 ? aimed : [...refusals, ...draw("silent-connections")];
 }
 
 /**
@@ -182,7 +174,7 @@ function slowResets(random: Random, stage: Stage): Fault[] {
 function quietPeriod(random: Random, stage: Stage): Fault[] {
   const kindsOf = (host: string) => (["reset", "kill"] as const).filter((kind) => canAffect(stage, kind, host));
   const hosts = hostsWhere(stage, (host) => kindsOf(host).length > 0);
-  if (stage.quiet === undefined || hosts.length === 0) return [];
+  if (stage.quiet === undefined || stage.bulksUs?.length || hosts.length === 0) return [];
   const { fromUs, untilUs } = stage.quiet;
   const host = random.pick(hosts);
   const kind = random.pick([kindsOf(host)[0]!, ...kindsOf(host)]);

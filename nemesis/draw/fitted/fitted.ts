@@ -10,7 +10,6 @@ import type { Conditioning } from "./conditions.ts";
 import { CHANCES } from "./chances.ts";
 import {
   type Candidate,
-  type Cluster,
   canAffect,
   candidatesOf,
   crashesOf,
@@ -20,11 +19,11 @@ import {
   profileOf,
   trafficGapUs,
 } from "./hosts.ts";
-import type { DrawContext } from "../../kinds/record.ts";
 import { drawFault, type FaultKind, familyOf, harmOf, KINDS } from "../../kinds/registry.ts";
 import type { Fault, When } from "../../plan.ts";
 import { type Profile, type ProfiledPoint, timeoutsOf } from "./profile.ts";
-import { onHost, onHostAlone, type Reach, sparedHostsOf } from "../../reach.ts";
+import { onHost, onHostAlone, sparedHostsOf } from "../../reach.ts";
+import { type Stage, withClientKills } from "../stage.ts";
 
 export type Fitting = Conditioning & {
   readonly profile: Profile;
@@ -36,9 +35,7 @@ export type Fitting = Conditioning & {
   readonly mayHarm: boolean;
 };
 
-export type FittedOptions = Reach & Fitting & { readonly intensityPerMille?: number; readonly isAtPoints?: boolean };
-
-type Stage = Cluster & FittedOptions & { readonly context: DrawContext; readonly isMesh: boolean };
+type FittedStage = Stage & { readonly isMesh: boolean };
 
 /** A fault before it has a time. */
 type Step = { readonly kind: FaultKind; readonly host: string; readonly forUs: number };
@@ -59,20 +56,18 @@ const NETWORK_PER_MILLION_MAX = 600_000;
 const BURST_CRASHES = { min: 10, max: 20 };
 
 /** The faults of one plan, in no particular order. */
-export function drawFitted(random: Random, context: DrawContext, options: FittedOptions): Fault[] {
-  const { nodes, clients } = context;
-  const harmed = options.mayHarm
-    ? random.fork("harmed").pick([...nodes, ...((options.clientKinds ?? []).some(isLasting) ? clients : [])])
+export function drawFitted(random: Random, given: Stage): Fault[] {
+  const { nodes, clients, clientKinds = [], mayHarm, busyUntilUs } = given;
+  const harmed = mayHarm
+    ? random.fork("harmed").pick([...nodes, ...(clientKinds.some(isLasting) ? clients : [])])
     : null;
-  const cluster = { ...options, nodes, clients, harmed };
-  const stage: Stage = { ...cluster, context, isMesh: isMesh(cluster) };
-  const possible = candidatesOf(cluster).filter(({ kind }) => KINDS[kind].isPossible?.(context) ?? true);
+  const stage = { ...withClientKills(given), harmed, isMesh: isMesh(given) };
+  const possible = candidatesOf(stage).filter(({ kind }) => KINDS[kind].isPossible?.(stage) ?? true);
   if (possible.length === 0) return [];
   const on = possible.filter(({ kind, isOnClients }) =>
     random.fork(`${kind}/${isOnClients}/on`).chance(CHANCES.kindEnabled),
   );
   const enabled = on.length > 0 ? on : [random.fork("only").pick(possible)];
-  const busyUntilUs = Math.max(context.startUs + 1, Math.min(options.busyUntilUs, context.endUs));
   const crashes = possible.filter(({ kind }) => kind === "kill" || kind === "power-loss");
   if (crashes.length > 0 && random.fork("burst/on").chance(CHANCES.crashBurst))
     return drawBurst(random.fork("burst"), stage, crashes, busyUntilUs);
@@ -86,9 +81,9 @@ function isLasting(kind: FaultKind): boolean {
 }
 
 /** Many brief crashes, and nothing else. */
-function drawBurst(random: Random, stage: Stage, crashes: readonly Candidate[], untilUs: number): Fault[] {
+function drawBurst(random: Random, stage: FittedStage, crashes: readonly Candidate[], untilUs: number): Fault[] {
   const { kind, hosts } = random.pick(crashes);
-  const { startUs } = stage.context;
+  const { startUs } = stage;
   const count = random.between(BURST_CRASHES.min, BURST_CRASHES.max);
   const slotUs = Math.floor(((untilUs - startUs) * 9) / 10 / count);
   return Array.from({ length: count }, (_, i) => {
@@ -99,8 +94,13 @@ function drawBurst(random: Random, stage: Stage, crashes: readonly Candidate[], 
 }
 
 /** A silence that outlasts a timeout which is too long for the sequence. Clients give up, and leases expire. */
-function drawOutage(random: Random, stage: Stage, enabled: readonly Candidate[], busyUntilUs: number): Fault | null {
-  const { startUs, endUs } = stage.context;
+function drawOutage(
+  random: Random,
+  stage: FittedStage,
+  enabled: readonly Candidate[],
+  busyUntilUs: number,
+): Fault | null {
+  const { startUs, endUs } = stage;
   const isLong = (us: number): boolean => us * 6 > busyUntilUs - startUs && us * 1.2 <= endUs - startUs;
   const timeouts = timeoutsOf(stage.profile.hosts).filter(isLong);
   const silencing = enabled.filter(({ kind }) => SILENCING.includes(kind));
@@ -112,8 +112,8 @@ function drawOutage(random: Random, stage: Stage, enabled: readonly Candidate[],
   return placed(random, stage, { kind, host: random.pick(hosts), forUs }, { atUs });
 }
 
-function drawSequence(random: Random, stage: Stage, enabled: readonly Candidate[], untilUs: number): Fault[] {
-  const { startUs } = stage.context;
+function drawSequence(random: Random, stage: FittedStage, enabled: readonly Candidate[], untilUs: number): Fault[] {
+  const { startUs } = stage;
   const spanUs = Math.floor(((untilUs - startUs) * 9) / 10);
   const wanted = Math.ceil((random.logarithmic(STEPS.min, STEPS.max) * (stage.intensityPerMille ?? 1_000)) / 1_000);
   const steps: Step[] = [];
@@ -144,7 +144,7 @@ function pickByFrequency(random: Random, candidates: readonly Candidate[]): Cand
 }
 
 /** `forUs` of the step is the longest duration that there is room for. */
-function drawForUs(random: Random, stage: Stage, { kind, host, forUs: longestUs }: Step): number {
+function drawForUs(random: Random, stage: FittedStage, { kind, host, forUs: longestUs }: Step): number {
   const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us < longestUs);
   if (SILENCING.includes(kind) && timeouts.length > 0 && random.chance(CHANCES.outlastsTimeout))
     return Math.min(longestUs, exceeding(random, random.pick(timeouts), EXCESS_PER_MILLE));
@@ -159,7 +159,7 @@ function exceeding(random: Random, us: number, excess: { readonly min: number; r
 type Window = { readonly atUs: number; readonly untilUs: number };
 
 /** The step's fault, and sometimes a second one on the same host. A disk fault that only a crash shows always has one. */
-function withSecond(random: Random, stage: Stage, step: Step, window: Window): Fault[] {
+function withSecond(random: Random, stage: FittedStage, step: Step, window: Window): Fault[] {
   const { kind, host, forUs } = step;
   if (kind === "partition" && canAffect(stage, "reset", host) && random.fork("offline").chance(CHANCES.offline))
     return offline(host, { atUs: window.atUs, forUs });
@@ -184,7 +184,7 @@ function withSecond(random: Random, stage: Stage, step: Step, window: Window): F
 type Start = { readonly atUs: number } | { readonly when: When };
 
 /** A point of the host or of one of its peers, which is likely to come before the work ends. Otherwise a time. */
-function drawStart(random: Random, stage: Stage, { kind, host }: Step, { atUs, untilUs }: Window): Start {
+function drawStart(random: Random, stage: FittedStage, { kind, host }: Step, { atUs, untilUs }: Window): Start {
   const family = familyOf(kind);
   const needsPoint = family === "network" || family === "disk" || stage.isAtPoints === true;
   const perMillion = needsPoint ? CHANCES.trafficTrigger : family === "process" ? CHANCES.processTrigger : 0;
@@ -209,8 +209,8 @@ function drawStart(random: Random, stage: Stage, { kind, host }: Step, { atUs, u
 }
 
 /** Draws the fields of the step's fault. In a mesh the kind chooses its own targets, such as the leader or a minority. */
-function placed(random: Random, stage: Stage, { kind, host, forUs }: Step, start: Start): Fault {
-  const drawn = drawFault(kind, random, stage.context, { ...start, forUs });
+function placed(random: Random, stage: FittedStage, { kind, host, forUs }: Step, start: Start): Fault {
+  const drawn = drawFault(kind, random, stage, { ...start, forUs });
   if (drawn.groups !== undefined) return drawn;
   const isNode = stage.nodes.includes(host);
   const isFree = isNode && sparedHostsOf(stage.spared).length === 0 && harmOf(drawn) === "passing";

@@ -1,4 +1,4 @@
-/** For fitted plans: on which hosts a kind of fault can have an effect, according to the profile. */
+/** On which hosts a kind of fault can have an effect, according to the profile. */
 import { CONNECTION_KINDS } from "../../kinds/connections.ts";
 import { type FaultKind, familyOf, harmOf, KINDS, KNOWN_KINDS } from "../../kinds/registry.ts";
 import type { Fault } from "../../plan.ts";
@@ -8,7 +8,7 @@ import { isSpared, type Reach } from "../../reach.ts";
 export type Cluster = Reach & {
   readonly nodes: readonly string[];
   readonly clients: readonly string[];
-  readonly profile: Pick<Profile, "hosts">;
+  readonly profile: Pick<Profile, "hosts" | "busyHosts" | "loadMax">;
   /** The only node or client that may suffer permanent damage; null if none may. */
   readonly harmed: string | null;
 };

@@ -13,11 +13,11 @@ import {
   pointsOf,
   rounds,
   type Span,
-  type Stage,
+  type StormStage,
   THIRD,
   throughout,
   triggerIn,
-} from "./stage.ts";
+} from "./rounds.ts";
 
 const CRASHES = ["kill", "power-loss"] as const;
 /** The host is back before its peers notice, so it gets the messages that were meant for its last boot. */
@@ -32,14 +32,14 @@ const HALF_SYNC_US = 500;
 type Victims = { readonly hosts: readonly string[]; readonly kinds: readonly (typeof CRASHES)[number][] };
 
 /** The hosts of one side that may crash, and the kinds that all of them allow. */
-function victimsOf(stage: Stage, side: readonly string[]): Victims[] {
+function victimsOf(stage: StormStage, side: readonly string[]): Victims[] {
   const [hosts = []] = CRASHES.map((kind) => hostsFor(stage, kind, side)).sort((x, y) => y.length - x.length);
   const kinds = CRASHES.filter((kind) => hostsFor(stage, kind, hosts).length === hosts.length);
   return hosts.length === 0 ? [] : [{ hosts, kinds }];
 }
 
 /** At the point, just after it, or once more work has been acknowledged on top of it. */
-function aim(random: Random, stage: Stage, { hosts }: Victims, point: Point, round: Span): When {
+function aim(random: Random, stage: StormStage, { hosts }: Victims, point: Point, round: Span): When {
   const isOnNodes = stage.nodes.includes(hosts[0]!);
   const isWholeSide = hosts.length === (isOnNodes ? stage.nodes : stage.clients).length;
   const target = !isWholeSide ? { target: random.pick(hosts) } : isOnNodes ? {} : { target: CLIENTS };
@@ -65,7 +65,7 @@ function crash(random: Random, { hosts, kinds }: Victims, start: When | number, 
 }
 
 /** More work arrives during each write and each compaction, and several hosts are writing at any time. */
-function slowDisks(random: Random, stage: Stage, victims: Victims): Fault[] {
+function slowDisks(random: Random, stage: StormStage, victims: Victims): Fault[] {
   const hosts = hostsFor(stage, "disk-slow", victims.hosts);
   if (hosts.length === 0 || !random.chance(THIRD)) return [];
   return [{ kind: "disk-slow", hosts, factor: random.logarithmic(4, 40), ...throughout(stage) }];

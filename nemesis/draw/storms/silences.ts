@@ -15,13 +15,13 @@ import {
   pointsOf,
   rounds,
   type Span,
-  type Stage,
+  type StormStage,
   THIRD,
   throughout,
   triggerIn,
-} from "./stage.ts";
+} from "./rounds.ts";
 
-type Move = (random: Random, stage: Stage, time: Span) => Fault[];
+type Move = (random: Random, stage: StormStage, time: Span) => Fault[];
 
 /** A late message must not use up the time that the system has to recover. */
 const LATE_US_MAX = 5_000_000;

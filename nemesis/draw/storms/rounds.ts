@@ -1,21 +1,19 @@
 /** What the layers of a storm are drawn from, and the draws that they share. */
 import type { Random } from "../../../sim/random.ts";
 import { OUTAGE_US_MAX } from "../fitted/conditions.ts";
-import { type Cluster, canAffect, profileOf } from "../fitted/hosts.ts";
+import { canAffect, profileOf } from "../fitted/hosts.ts";
 import type { ProfiledPoint } from "../fitted/profile.ts";
-import type { DrawContext } from "../../kinds/record.ts";
 import type { FaultKind } from "../../kinds/registry.ts";
 import type { Fault, When } from "../../plan.ts";
+import type { Stage } from "../stage.ts";
 
-export type Stage = Cluster &
-  DrawContext & {
-    readonly clientTargets?: readonly string[];
-    /** This run's guess at the time that the system needs to notice a silent host. */
-    readonly beatUs: number;
-  };
+export type StormStage = Stage & {
+  /** This run's guess at the time that the system needs to notice a silent host. */
+  readonly beatUs: number;
+};
 
 /** Empty if the scenario lacks the kinds or the hosts for it. */
-export type Layer = (random: Random, stage: Stage) => readonly Fault[];
+export type Layer = (random: Random, stage: StormStage) => readonly Fault[];
 export type Span = { readonly atUs: number; readonly forUs: number };
 
 export const HALF = 500_000;
@@ -23,20 +21,20 @@ export const THIRD = 333_000;
 /** A point is rare if another one of its sort occurs this many times as often. */
 const RARE_TIMES = 5;
 
-export function beats(random: Random, { beatUs }: Stage, min: number, max: number): number {
+export function beats(random: Random, { beatUs }: StormStage, min: number, max: number): number {
   return Math.min(OUTAGE_US_MAX, random.logarithmic(Math.ceil(min * beatUs), Math.ceil(max * beatUs)));
 }
 
-export function hostsFor(stage: Stage, kind: FaultKind, among?: readonly string[]): string[] {
+export function hostsFor(stage: StormStage, kind: FaultKind, among?: readonly string[]): string[] {
   return (among ?? [...stage.nodes, ...stage.clients]).filter((host) => canAffect(stage, kind, host));
 }
 
-export function throughout({ startUs, endUs }: Stage): Span {
+export function throughout({ startUs, endUs }: StormStage): Span {
   return { atUs: startUs, forUs: endUs - startUs };
 }
 
 /** Fills the storm with rounds, one after another. */
-export function rounds(stage: Stage, lengthUs: () => number, draw: (round: Span) => readonly Fault[]): Fault[] {
+export function rounds(stage: StormStage, lengthUs: () => number, draw: (round: Span) => readonly Fault[]): Fault[] {
   const faults: Fault[] = [];
   for (let atUs = stage.startUs; atUs < stage.endUs; ) {
     const forUs = Math.min(lengthUs(), stage.endUs - atUs);

@@ -1,0 +1,129 @@
+/**
+ * Which faults a run gets. generate.ts goes through this table from top to bottom. Each row whose needs are met draws
+ * its faults, and if it has drawn any, removes those of earlier rows that it displaces.
+ */
+import type { Random } from "../../sim/random.ts";
+import type { Fault } from "../plan.ts";
+import { type Chain, type DrawChain, drawChain, drawDamage, drawFailover, drawLateCopies, ifPicked } from "./chains.ts";
+import { onClients } from "./client-faults.ts";
+import { drawLongCut } from "./cut-patterns.ts";
+import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./fitted/conditions.ts";
+import { drawFitted } from "./fitted/fitted.ts";
+import { isMesh } from "./fitted/hosts.ts";
+import { drawRollout } from "./rollout.ts";
+import { type Stage, whileBusy } from "./stage.ts";
+import type { Layer } from "./storms/rounds.ts";
+import { lostReplies, noise } from "./storms/silences.ts";
+import { drawLayer, isReplacedByStorm, isStorageTested, THEMES, type Theme } from "./storms/storm.ts";
+import { drawSwarm } from "./swarm.ts";
+import { interruptedWork, longOutage } from "./timing.ts";
+
+export type Pattern = {
+  readonly name: string;
+  /** Of the rows of a group, a plan has only the first that draws a fault. */
+  readonly group?: "chain" | "storm";
+  /** `earlier` has the groups that the plan has so far. Default: every run. */
+  readonly needs?: (stage: Stage, earlier: ReadonlySet<Pattern["group"]>, random: Random) => boolean | undefined;
+  readonly draw: (random: Random, stage: Stage) => readonly Fault[] | Chain | null;
+  /** Whether it removes this fault of an earlier row. Default: none. */
+  readonly displaces?: (fault: Fault, drawn: Chain) => boolean;
+  /** A run cannot pass without it, so neither `spared` nor an intensity of 0 applies. */
+  readonly isRequired?: true;
+  /** The name of its random stream, or null for that of the whole plan. Default: `name`. */
+  readonly stream?: string | null;
+};
+
+export const ROLLOUT: Pattern = {
+  name: "rollout",
+  needs: ({ kinds }) => kinds.includes("upgrade"),
+  draw: drawRollout,
+  isRequired: true,
+};
+
+export const PATTERNS: readonly Pattern[] = [
+  // The base, from what the scenario declares.
+  { name: "swarm", needs: (it) => !it.isLearned, draw: drawSwarm, stream: null },
+  { name: "interrupted-work", needs: (it) => it.timing?.interruptsWork, draw: interruptedWork, stream: "interrupting" },
+  { name: "long-outages", needs: (it) => it.timing?.hasLongOutages, draw: longOutage },
+  // The base, with `timing: "auto"`.
+  { name: "fitted", needs: (it) => it.isLearned, draw: drawFitted },
+  { name: "long-cut", needs: maySplitMesh, draw: (random, it) => drawLongCut(random, whileBusy(it)) },
+
+  // `faults.episodes`
+  chain("damage", drawDamage),
+  chain("failover", drawFailover),
+  chain("recovery", ifPicked("recovery")),
+  chain("transfer", ifPicked("transfer")),
+  chain("deposed", ifPicked("deposed")),
+  chain("stalled", ifPicked("stalled")),
+  { name: "late-copies", needs: (it) => !it.isCalm, draw: drawLateCopies, stream: "episode/late-copies" },
+
+  // `faults.clientKinds`, which "fitted" covers by itself.
+  { name: "client-swarm", needs: (it) => !it.isLearned, draw: onClients(drawSwarm), stream: "clients" },
+
+  // `faults.storms`. If the seed's theme is not possible, blackouts may take its place.
+  theme("chase"),
+  theme("restarts"),
+  theme("churn"),
+  theme("pauses"),
+  theme("failovers"),
+  { ...theme("blackouts"), needs: (it) => it.storm && (it.storm.theme === "blackouts" || isStorageTested(it)) },
+  layer("noise", "hasNoise", noise),
+  layer("lost-replies", "hasLostReplies", lostReplies),
+
+  // `faults.conditions`
+  condition("slow-storage"),
+  condition("refused-connections"),
+  condition("periodic-work"),
+  condition("between-commands"),
+  condition("paused-role"),
+  condition("silent-connections"),
+  condition("slow-resets"),
+  // A run whose length or workload was drawn for one purpose gets only the faults for that purpose.
+  { name: "extended", needs: (it) => it.isExtended, draw: drawExtended, displaces: () => true, stream: "conditions" },
+  soleCondition("quiet-period"),
+  soleCondition("missed-bulk"),
+
+  ROLLOUT,
+];
+
+function maySplitMesh(stage: Stage): boolean {
+  return stage.isLearned && isMesh(stage) && stage.kinds.includes("partition");
+}
+
+function chain(name: string, draw: DrawChain): Pattern {
+  return {
+    name,
+    group: "chain",
+    needs: (it) => !it.isCalm,
+    draw: drawChain(draw),
+    displaces: breaksCalm,
+    stream: null,
+  };
+}
+
+/** A triggered fault may fire at any later time. */
+function breaksCalm({ atUs, forUs }: Fault, { calmFromUs }: Chain): boolean {
+  return calmFromUs !== null && (atUs === undefined || atUs + forUs > calmFromUs);
+}
+
+function theme(name: Theme): Pattern {
+  const needs: Pattern["needs"] = ({ storm }) => storm?.theme === name;
+  const draw = drawLayer(name, THEMES[name]);
+  return { name, group: "storm", needs, draw, displaces: isReplacedByStorm, stream: "storm" };
+}
+
+function layer(name: string, setting: "hasNoise" | "hasLostReplies", draw: Layer): Pattern {
+  const needs: Pattern["needs"] = ({ storm }, earlier) => earlier.has("storm") && storm?.[setting];
+  return { name, needs, draw: drawLayer(name, draw), stream: "storm" };
+}
+
+function condition(name: Condition): Pattern {
+  const needs: Pattern["needs"] = ({ conditions }, earlier, random) =>
+    conditions?.includes(name) && isConditionOn(random.fork("conditions"), name, earlier.has("storm"));
+  return { name, needs, draw: CONDITION_DRAWS[name], stream: `conditions/${name}` };
+}
+
+function soleCondition(name: Condition): Pattern {
+  return { ...condition(name), needs: ({ conditions }) => conditions?.includes(name), displaces: () => true };
+}
