@@ -2,12 +2,16 @@
  * Typed calls over datagrams. Each call first fetches a ticket, which names the server's boot and the number of calls
  * that it has run. The server thus knows whether it could have forgotten a call, without a disk or a clock. A ticket for
  * a whole session would save a round trip, but the first call after each restart would fail.
+ *
+ * Random numbers name the boots of both sides, because addresses are reused and a new data directory counts its
+ * incarnations from 1 again. Each side only echoes the other's numbers, so it also works with a peer of 0.6.0.
  */
 import { type Address, DATAGRAM_BYTES_MAX, type Host, type Timer } from "../../sim/host.ts";
 import { jsonCodec } from "./json-codec.ts";
 import { shown } from "./demands.ts";
-import { strictJson } from "./strict-json.ts";
+import { depthMaxOn, strictJson } from "./strict-json.ts";
 import { utf8Length } from "./text.ts";
+import { warnOfUnknown } from "./unknown-options.ts";
 
 type Methods<M> = { readonly [Name in keyof M]: (...input: never[]) => unknown };
 
@@ -31,7 +35,7 @@ export type Rpc<M extends Methods<M>> = {
 
 /** The options of `rpc`. */
 export type RpcOptions = {
-  /** A call rejects after this time. Until then, it resends every 100 ms. Default: 1 s. */
+  /** A call rejects after this time. Until then, it retries at intervals that grow from 100 ms to 1 s. Default: 1 s. */
   readonly timeoutUs?: number;
   /** The server stores the replies of this many latest calls, for duplicates. Default: 10,000. */
   readonly repliesMax?: number;
@@ -62,7 +66,8 @@ type Message = Result & {
 };
 type Call = (to: Address, name: string, input: unknown[]) => Promise<unknown>;
 
-const RESEND_US = 100_000;
+const RETRY_US_MIN = 100_000;
+const RETRY_US_MAX = 1_000_000;
 /** The rest of a datagram is for the other fields. */
 const VALUE_BYTES_MAX = DATAGRAM_BYTES_MAX - 507;
 const ERROR_LENGTH_MAX = 1_000;
@@ -70,9 +75,9 @@ const ERROR_LENGTH_MAX = 1_000;
 /**
  * Defines remote calls on a port. `names` lists all methods of `M`. A call runs its handler at most once, despite
  * duplicates, late packets and restarts of either side, and exactly once if it resolves. Otherwise it rejects with
- * RpcError. Arguments and results are copied as JSON of at most 65,000 bytes; other arguments reject with TypeError or
- * RangeError. A call of `read` takes two round trips: the messages "rpc-hello", "rpc-ticket", "read" with `args`, and
- * "read-reply" with `value`.
+ * RpcError. The list of arguments and the result are copied as JSON of at most 65,000 bytes and 1,000 levels; other
+ * arguments reject with TypeError or RangeError. A call of `read` takes two round trips: the messages "rpc-hello",
+ * "rpc-ticket", "read" with `args`, and "read-reply" with `value`. Each retry begins with "rpc-hello" again.
  */
 export function rpc<M extends Methods<M>>(
   port: number,
@@ -85,18 +90,21 @@ export function rpc<M extends Methods<M>>(
       throw new RangeError(`rpc(): ${name} must be a positive integer, but is ${value}.`);
   // The clients of one boot share a socket, so a program may ask for a client at each call.
   const callers = new WeakMap<Host, Call>();
+  const warn = (host: Host): void => warnOfUnknown(host, "rpc", options, { names: "timeoutUs repliesMax" });
   return {
     serve(host, handlers) {
       const missing = names.find((name) => typeof handlers[name] !== "function");
       if (missing !== undefined) throw new TypeError(`serve(): the handler "${missing}" is missing.`);
+      warn(host);
       answerCalls(host, { port, repliesMax }, async ({ type, args }) => {
         const name = names.find((each) => each === type);
         if (name === undefined) throw new Error(`${host.name} has no method "${type}".`);
         const result = await handlers[name](...(copy(args, `The arguments of ${name}()`) as never));
-        return copy(result, `The results of ${name}()`);
+        return copy(result, `The results of ${name}()`, depthMaxOn(host));
       });
     },
     client(host, to) {
+      if (!callers.has(host)) warn(host);
       const call = callers.get(host) ?? openCaller(host, timeoutUs);
       callers.set(host, call);
       const methods = names.map((name) => [name, (...input: unknown[]) => call({ host: to, port }, name, input)]);
@@ -112,17 +120,17 @@ function answerCalls(
 ): void {
   /** Those of the latest calls, oldest first. Null while the handler runs. */
   const results = new Map<string, Result | null>();
+  const boot = nameBoot(host);
   let calls = 0;
   const onMessage = async (request: Message, from: Address): Promise<void> => {
     const { type, id, ticket } = request;
-    if (ticket === undefined)
-      return socket.send(from, { type: "rpc-ticket", id, ticket: [host.boot.incarnation, calls] });
+    if (ticket === undefined) return socket.send(from, { type: "rpc-ticket", id, ticket: [boot, calls] });
     const reply = (result: Result): void => socket.send(from, { type: `${type}-reply`, ...result, id });
-    const key = `${from.host} ${from.port} ${id}`;
+    // Clients of 0.6.0 repeat their ids, so only the ticket distinguishes the successive owners of a port.
+    const key = `${from.host} ${from.port} ${id} ${host.hasFixes07 === false ? "" : ticket}`;
     const known = results.get(key);
     if (known !== undefined) return known === null ? undefined : reply(known);
-    if (ticket[0] !== host.boot.incarnation)
-      return reply({ error: `${host.name} restarted during ${type}()`, code: "unknown" });
+    if (ticket[0] !== boot) return reply({ error: `${host.name} restarted during ${type}()`, code: "unknown" });
     if (ticket[1] < calls - repliesMax)
       return reply({ error: `${host.name} ran over ${repliesMax} calls during ${type}()`, code: "unknown" });
     results.set(key, null);
@@ -144,25 +152,36 @@ function openCaller(host: Host, timeoutUs: number): Call {
     codec: jsonCodec<Message>(),
     onMessage: (reply) => waiting.get(reply.id)?.(reply),
   });
+  const [boot, backsOff] = [nameBoot(host), host.hasFixes07 !== false];
   let calls = 0;
   return (to, name, input) =>
     new Promise((resolve, reject) => {
       const args = copy(
         input.slice(0, input.findLastIndex((each) => each !== undefined) + 1),
         `The arguments of ${name}()`,
+        depthMaxOn(host),
       );
-      const id = `${host.boot.incarnation}.${++calls}`;
+      const id = `${boot}.${++calls}`;
       let ticket: Ticket | undefined;
+      let retry: Timer | undefined;
       let resend: Timer | undefined;
-      const send = (): void => {
-        socket.send(to, ticket === undefined ? { type: "rpc-hello", id } : { type: name, args, id, ticket });
-        resend?.cancel();
-        resend = host.timers.after(RESEND_US, send);
+      let retryUs = RETRY_US_MIN;
+      let isAsking = true;
+      const sendCall = (): void => socket.send(to, { type: name, args, id, ticket: ticket! });
+      // A retry first asks for a ticket again. On a slow link, those small messages queue behind the call and its
+      // reply, so the call is resent only after its last copy has left the link.
+      const sendAndRetry = (): void => {
+        if (isAsking) socket.send(to, { type: "rpc-hello", id });
+        else sendCall();
+        retry?.cancel();
+        retry = host.timers.after(retryUs, () => {
+          if (backsOff) [isAsking, retryUs] = [true, Math.min(Math.floor(retryUs * 1.5), RETRY_US_MAX)];
+          sendAndRetry();
+        });
       };
       const end = ({ value, error = "", code }: Result): void => {
         waiting.delete(id);
-        resend?.cancel();
-        deadline.cancel();
+        for (const timer of [retry, resend, deadline]) timer?.cancel();
         if (code === undefined) resolve(copy(value, `The results of ${name}()`));
         else reject(new RpcError(code, error));
       };
@@ -172,19 +191,30 @@ function openCaller(host: Host, timeoutUs: number): Call {
       });
       waiting.set(id, (reply) => {
         if (reply.ticket === undefined) return end(reply);
+        if (!isAsking) return;
+        isAsking = false;
         // With a second ticket, the call could run in two boots.
-        if (ticket !== undefined) return;
-        ticket = reply.ticket;
-        send();
+        if (ticket === undefined) {
+          [ticket, retryUs] = [reply.ticket, RETRY_US_MIN];
+          return sendAndRetry();
+        }
+        // The call may have arrived just before the hello, so its handler gets some time.
+        resend?.cancel();
+        resend = host.timers.after(retryUs >> 2, sendCall);
       });
-      send();
+      sendAndRetry();
     });
 }
 
+/** 53 random bits. */
+function nameBoot({ hasFixes07, boot, random }: Host): number {
+  return hasFixes07 === false ? boot.incarnation : (random.uint32() >>> 11) * 0x1_0000_0000 + random.uint32();
+}
+
 /** The simulator passes messages by reference, so neither side may hold a part of one. */
-function copy<T>(value: T, what: string): T {
+function copy<T>(value: T, what: string, depthMax?: number): T {
   if (value === undefined) return value;
-  const text = strictJson(value, what);
+  const text = strictJson(value, what, undefined, depthMax);
   if (utf8Length(text) > VALUE_BYTES_MAX) throw new RangeError(`${what}: more than ${VALUE_BYTES_MAX} bytes of JSON.`);
   return JSON.parse(text);
 }

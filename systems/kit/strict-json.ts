@@ -1,10 +1,24 @@
 /** JSON for values that must come back as they were. `JSON.stringify` silently turns a Map into {} and NaN into null. */
+import type { Host } from "../../sim/host.ts";
 
 /** Returns what to write for a value. `converted` has been through `toJSON`. */
 export type Replacer = (given: unknown, converted: unknown, refuse: (found: string) => never) => unknown;
 
-/** Throws TypeError, which begins with the plural `what`, if JSON would change a value. It omits undefined fields. */
-export function strictJson(value: unknown, what: string, replace: Replacer = (given) => given): string {
+/** For new values of `rpc` and journals. Far deeper ones overflow the stack, at a depth that varies between calls. */
+export function depthMaxOn(host: Pick<Host, "hasFixes07">): number {
+  return host.hasFixes07 === false ? Infinity : 1_000;
+}
+
+/**
+ * Throws TypeError, which begins with the plural `what`, if JSON would change a value, and RangeError for more than
+ * `depthMax` levels of arrays and objects. It omits undefined fields.
+ */
+export function strictJson(
+  value: unknown,
+  what: string,
+  replace: Replacer = (given) => given,
+  depthMax: number = Infinity,
+): string {
   /** The objects from the root to the present value, and the key that is being written in each. */
   const [holders, keys]: [object[], string[]] = [[], []];
   const refuse = (found: string): never => {
@@ -17,6 +31,8 @@ export function strictJson(value: unknown, what: string, replace: Replacer = (gi
     else holders.length = known + 1;
     keys[holders.length - 1] = key;
     const given = this[key];
+    if (holders.length > depthMax && Object(given) === given)
+      throw new RangeError(`${what}: more than ${depthMax} levels of arrays and objects.`);
     const found = given === undefined && !Array.isArray(this) ? null : nonJsonName(given);
     return found === null ? replace(given, converted, refuse) : refuse(found);
   });
