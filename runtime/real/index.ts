@@ -12,6 +12,8 @@ export type {
   Program,
 } from "../../sim/host.ts";
 export { DATAGRAM_BYTES_MAX, DiskError, NetError } from "../../sim/host.ts";
+export { type JsonJournal, type JsonJournalOptions, openJournal } from "../../systems/kit/json-journal.ts";
+export { type Rpc, type RpcClient, RpcError, type RpcHandlers, type RpcOptions, rpc } from "../../systems/kit/rpc.ts";
 export type { DataFormat } from "./directory.ts";
 export { StartError, type StartErrorCode } from "./errors.ts";
 export { type OpenHost, openHost } from "./host.ts";

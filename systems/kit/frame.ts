@@ -27,16 +27,21 @@ export function frame(payload: Uint8Array): Uint8Array {
 export function readFrames(bytes: Uint8Array): { readonly payloads: readonly Uint8Array[]; readonly isWhole: boolean } {
   const payloads: Uint8Array[] = [];
   let offset = 0;
-  while (offset + FRAME_HEADER <= bytes.length) {
-    const end = offset + FRAME_HEADER + getU32(bytes, offset);
-    if (end > bytes.length) break;
-    const payload = bytes.slice(offset + FRAME_HEADER, end);
-    const checksum = crc32(payload, crc32OfRange(bytes, offset, offset + LENGTH_BYTES));
-    if (checksum !== getU32(bytes, offset + LENGTH_BYTES)) break;
+  for (let payload = payloadAt(bytes, 0); payload !== null; payload = payloadAt(bytes, offset)) {
     payloads.push(payload);
-    offset = end;
+    offset += FRAME_HEADER + payload.length;
   }
   return { payloads, isWhole: offset === bytes.length };
+}
+
+/** Null unless an intact frame begins at the offset. */
+export function payloadAt(bytes: Uint8Array, offset: number): Uint8Array | null {
+  if (offset + FRAME_HEADER > bytes.length) return null;
+  const end = offset + FRAME_HEADER + getU32(bytes, offset);
+  if (end > bytes.length) return null;
+  const payload = bytes.slice(offset + FRAME_HEADER, end);
+  const checksum = crc32(payload, crc32OfRange(bytes, offset, offset + LENGTH_BYTES));
+  return checksum === getU32(bytes, offset + LENGTH_BYTES) ? payload : null;
 }
 
 /** A frame for a connection. */

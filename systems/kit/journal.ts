@@ -3,8 +3,8 @@
  * checksums.
  *
  * A boot begins a new pair, so a torn end of a journal is never appended to. The old pair goes once the new one is
- * durable by name. A file that fails a checksum counts only up to there: who must not lose what follows keeps it
- * elsewhere as well.
+ * durable by name. A file that fails a checksum counts only up to there, with a warning. That suits a replica, whose
+ * peers have the rest. For the only copy, see sealed-journal.ts.
  *
  * EIO and ENOSPC are met as files.ts says: reads are repeated, and a full disk is waited for, with all records that
  * come meanwhile. Any other error ends this boot, since nothing may be believed after a failed sync; the next boot
@@ -30,6 +30,10 @@ export type JournalOptions = {
   absorb(record: Uint8Array): boolean;
   /** Records that hold everything that was absorbed, and everything for which `append` was called. */
   snapshot(): Iterable<Uint8Array>;
+  /** Replaces the loading through `absorb`. It gets the names in the folder, and may reject to leave them unchanged. */
+  load?(names: readonly string[]): Promise<void>;
+  /** A frame that ends the snapshot of this number, and is added to its journal after each sync. */
+  sealOf?(number: number): Uint8Array;
 };
 
 type Waiting = { readonly bytes: Uint8Array; readonly done: () => void };
@@ -54,8 +58,20 @@ export class Journal {
       const { folder } = options;
       await makeFolder(host, folder);
       const names = await host.disk.list(folder);
-      for (const name of namesToLoad(names)) await load(host, `${folder}/${name}`, options);
       const numbers = numbersOf(names);
+      if (options.load !== undefined) await options.load(names);
+      else {
+        warnOfMissing(host, folder, names);
+        for (const name of namesToLoad(names)) await load(host, `${folder}/${name}`, options);
+      }
+      if (options.sealOf !== undefined) {
+        // Invariant: some journal is durable before a sealed snapshot is, so a folder without one has lost it.
+        if (!hasJournal(names)) {
+          await (await createJournal(host, folder, 0)).close();
+          numbers.unshift(0);
+        }
+        await host.disk.syncDir(folder);
+      }
       const pair = await beginPair(host, options, (numbers.at(-1) ?? 0) + 1);
       await removePairs(host, folder, numbers);
       return new Journal(host, options, pair);
@@ -89,10 +105,11 @@ export class Journal {
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
-    const { file, bytes: offset } = this.#pair;
+    const { file, bytes: offset, seal } = this.#pair;
     await writeAt(this.#host, file, offset, bytes);
     await file.sync();
-    this.#pair.bytes += bytes.length;
+    if (seal.length > 0) await writeAt(this.#host, file, offset + bytes.length, seal);
+    this.#pair.bytes += bytes.length + seal.length;
   }
 
   async #compact(): Promise<void> {
@@ -109,14 +126,16 @@ type Pair = {
   /** The journal. */
   readonly file: File;
   readonly snapshotBytes: number;
-  /** Of the journal; all of them are synced between writes. */
+  /** Empty without `sealOf`. */
+  readonly seal: Uint8Array;
+  /** Of the journal; all but the last seal are synced between writes. */
   bytes: number;
 };
 
-const namesOf = (number: number): readonly [string, string] => [`snapshot-${number}`, `journal-${number}`];
+export const namesOf = (number: number): readonly [string, string] => [`snapshot-${number}`, `journal-${number}`];
 
 /** The numbers of the pairs on the disk, ascending. */
-function numbersOf(names: readonly string[]): number[] {
+export function numbersOf(names: readonly string[]): number[] {
   const numbers = names.flatMap((name) => {
     const match = /^(?:snapshot|journal)-(\d+)$/.exec(name);
     return match === null ? [] : [Number(match[1])];
@@ -129,26 +148,47 @@ export function namesToLoad(names: readonly string[]): string[] {
   return numbersOf(names).flatMap(namesOf);
 }
 
+export function hasJournal(names: readonly string[]): boolean {
+  return names.some((name) => /^journal-\d+$/.test(name));
+}
+
+/** The newest snapshot is durable before its journal exists, and only a first boot can end without any journal. */
+function warnOfMissing(host: Host, folder: string, names: readonly string[]): void {
+  const [snapshot, journal] = namesToLoad(names).slice(-2);
+  if (snapshot === undefined || (names.includes(snapshot) && hasJournal(names))) return;
+  const missing = names.includes(snapshot) ? journal : snapshot;
+  host.log(`${folder}/${missing} is missing, so records may be lost.`, undefined, "warn");
+}
+
 async function load(host: Host, path: string, { name, absorb }: JournalOptions): Promise<void> {
   const bytes = await readFile(host, path);
   if (bytes === null) return;
   const { payloads, isWhole } = readFrames(bytes);
-  if (!isWhole) host.mark(`${name}.torn-file`);
+  const warn = (why: string, count: number): void =>
+    host.log(`${path} ${why} after ${count} records. The rest of it is discarded.`, undefined, "warn");
+  if (!isWhole) {
+    warn("is torn or damaged", payloads.length);
+    host.mark(`${name}.torn-file`);
+  }
   for (const payload of payloads) {
     if (absorb(payload)) continue;
+    warn("depends on missing data", payloads.indexOf(payload));
     host.mark(`${name}.journal-gap`);
     return;
   }
 }
 
-async function beginPair(host: Host, { folder, snapshot }: JournalOptions, number: number): Promise<Pair> {
-  const bytes = concatenate([...snapshot()].map(frame));
-  const [snapshotName, journalName] = namesOf(number);
-  await replaceFile(host, { folder, name: snapshotName }, bytes);
-  const path = `${folder}/${journalName}`;
-  const file = await waitForRoom(host, () => host.disk.open(path, { create: true, exclusive: true }));
+async function beginPair(host: Host, { folder, snapshot, sealOf }: JournalOptions, number: number): Promise<Pair> {
+  const seal = sealOf?.(number) ?? new Uint8Array(0);
+  const bytes = concatenate([...Array.from(snapshot(), frame), seal]);
+  await replaceFile(host, { folder, name: namesOf(number)[0] }, bytes);
+  const file = await createJournal(host, folder, number);
   await host.disk.syncDir(folder);
-  return { number, file, snapshotBytes: bytes.length, bytes: 0 };
+  return { number, file, seal, snapshotBytes: bytes.length, bytes: 0 };
+}
+
+function createJournal(host: Host, folder: string, number: number): Promise<File> {
+  return waitForRoom(host, () => host.disk.open(`${folder}/${namesOf(number)[1]}`, { create: true, exclusive: true }));
 }
 
 async function removePairs(host: Host, folder: string, numbers: readonly number[]): Promise<void> {

@@ -1,10 +1,12 @@
 /** `rpc` and `openJournal`, alone and under storms. */
 import { expect, test } from "vitest";
-import { checkEveryCrash, type Host, openJournal, rpc, run } from "../../index.ts";
+import { cluster, type Host, jsonCodec, openJournal, rpc, run, scripted } from "../../index.ts";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { sweep } from "../../tests/sweep.ts";
 import { set } from "../../workloads/index.ts";
+import { nestHost } from "./nested-host.ts";
+import { inProgram } from "./program.fixture.ts";
 
 async function openList(host: Host) {
   const all: string[] = [];
@@ -41,29 +43,31 @@ test("under storms, no call runs twice or after it was unreachable, and no recor
   }
 }, 600_000);
 
-test("every crash leaves a prefix of the journal with all applied records", async () => {
-  const { verdict, text } = await checkEveryCrash(
-    {
-      program: openList,
-      workload: async ({ add }, note) => {
-        for (const batch of ["abc", "d"]) await Promise.all([...batch].map((one) => add(one).then(() => note(one))));
-      },
-      verify: ({ read }, notes) => expect(read()).toEqual([..."abcd"].slice(0, Math.max(notes.length, read().length))),
-    },
-    { recoveryChecksMax: sweep(100, 10_000) },
-  );
-  expect(verdict, text).toBe("held");
-}, 600_000);
-
+const nested = (depth: number) => JSON.parse("[".repeat(depth) + "]".repeat(depth));
 const methods = {
+  nested,
   echo: (value) => value,
   map: () => new Map(),
   fail: (isBare) => Promise.reject(isBare ? Object.create(null) : new Error("no")),
 };
-const calls = rpc<typeof methods>(1, ["echo", "map", "fail"]);
+const calls = rpc<typeof methods>(1, ["nested", "echo", "map", "fail"]);
 
 test.each([
   [(n1) => n1.echo({ a: [1], b: undefined }, undefined), '{"a":[1]}'],
+  [
+    (n1) =>
+      n1
+        .nested(1000)
+        .then(([inner]) => n1.echo(inner))
+        .then((all) => all.flat(998)),
+    "[]",
+  ],
+  [(n1) => n1.nested(1001), "thrown: The results of nested(): more than 1000 levels of arrays and objects."],
+  [(n1) => n1.echo(nested(1000)), "RangeError: The arguments of echo(): more than 1000 levels of arrays and objects."],
+  [
+    async (_, host) => (await openList(host)).add(nested(100_000)),
+    "RangeError: The records of /journal: more than 1000 levels of arrays and objects.",
+  ],
   [(n1) => n1.fail(), "thrown: no"],
   [(n1) => n1.fail(true), "thrown: [object Object]"],
   [
@@ -94,4 +98,77 @@ test.each([
     return control.run(2_000_000);
   });
   expect(outcome).toBe(expected);
+});
+
+/** A process that has the incarnation of all others, and as a client their port. An old one behaves like 0.6.0. */
+function startProcess(parent: Host, age = "new") {
+  const { host, end } = nestHost(parent, { label: "process", directory: "/process" });
+  const net = { ...host.net, open: (options) => host.net.open({ ...options, port: options.port || 9 }) };
+  return { host: { ...host, net, ...(age === "old" && { hasFixes07: false }) } as Host, end };
+}
+
+test.each([
+  ["new", "new"],
+  ["new", "old"],
+  ["old", "new"],
+])("successive %s clients on one port get their own replies from the %s server", (client, server) =>
+  inProgram(async (host) => {
+    const ran: number[] = [];
+    const echo = (n: number) => ran.push(n) && host.timers.sleep(300_000).then(() => n);
+    calls.serve(startProcess(host, server).host, { ...methods, echo });
+    for (const n of [1, 2, 3]) {
+      const job = startProcess(host, client);
+      expect(await calls.client(job.host, "n1").echo(n)).toBe(n);
+      await job.end();
+      await host.timers.sleep(50_000);
+    }
+    expect(ran).toEqual([1, 2, 3]);
+  }),
+);
+
+test("a late reply does not reach the next owner of a port", () =>
+  inProgram(async (host) => {
+    calls.serve(host, { ...methods, echo: (value) => host.timers.sleep(80_000).then(() => value) });
+    const first = startProcess(host);
+    void calls.client(first.host, "n1").echo("first");
+    await host.timers.sleep(40_000).then(first.end);
+    expect(await calls.client(startProcess(host).host, "n1").echo("second")).toBe("second");
+  }));
+
+test("a call does not run again in a server that restarts with the same incarnation", () =>
+  inProgram(async (host) => {
+    const first = startProcess(host);
+    calls.serve(first.host, { ...methods, echo: () => first.end().then(() => calls.serve(host, methods)) });
+    await expect(calls.client(host, "n1").echo(1)).rejects.toThrow("n1 restarted during echo()");
+  }));
+
+test("retries back off to one in a second, and each side warns of unknown options", () =>
+  inProgram(async (host) => {
+    const [times, lines]: [number[], string[]] = [[], []];
+    const logging: Host = { ...host, log: (line, _, level) => void lines.push(`${level}: ${line}`) };
+    const slow = rpc<typeof methods>(1, ["echo"], { timeoutUs: 5_000_000, timeoutMs: 1 } as never);
+    const onMessage = () => void times.push(host.clock.monotonicUs());
+    const silent = host.net.open({ port: 1, codec: jsonCodec(), onMessage });
+    await expect(slow.client(logging, "n1").echo(1)).rejects.toThrow("did not reply");
+    expect(times.slice(3).map((us, i) => Math.round((us - times[i + 2]!) / 100_000))).toEqual([2, 3, 5, 8, 10, 10]);
+    silent.close();
+    slow.serve(logging, methods);
+    slow.client(logging, "n1");
+    expect(lines).toEqual(Array(2).fill("warn: Unknown options of rpc are ignored: timeoutMs."));
+  }));
+
+test.each([
+  [50_000, 0, 125_000],
+  [60_000, 0, 70_000],
+  [0, 60_000, 70_000],
+])("calls of %i bytes with replies of %i do not fill a link of %i bytes/s", async (up, down, bytesPerSecond) => {
+  const nodes = cluster({
+    server: (host) => calls.serve(host, { ...methods, echo: () => "x".repeat(down) }),
+    app: (host) => calls.client(host, "server"),
+  });
+  const story = scripted("slow", nodes, async (t) => {
+    t.fault({ kind: "slow-link", bytesPerSecond });
+    for (let i = 0; i < 20; i++) await t.on("app", (server) => server.echo("x".repeat(up)));
+  });
+  expect((await run(story, { seed: "1" })).verdict).toBe("held");
 });

@@ -1,0 +1,175 @@
+/** `openJournal` accepts every state that a crash leaves, and refuses damage and mistaken callbacks. */
+import { expect, expectTypeOf, test } from "vitest";
+import { checkEveryCrash } from "../../run/crash/check-every-crash.ts";
+import { type Host, openJournal } from "../../runtime/real/index.ts";
+import { sweep } from "../../tests/sweep.ts";
+import { readFile, replaceFile } from "./files.ts";
+import { frame } from "./frame.ts";
+import { Journal } from "./journal.ts";
+import { inProgram } from "./program.fixture.ts";
+
+/** Opens a list as another boot would. */
+async function openList(host: Host, options = {}) {
+  const [all, warnings]: [string[], string[]] = [[], []];
+  const log: Host["log"] = (line, _, level) => void (level === "warn" && warnings.push(line));
+  const callbacks = { apply: (one: string) => all.push(one), snapshot: () => all };
+  const { append } = await openJournal({ ...host, disk: { ...host.disk }, log }, { ...callbacks, ...options });
+  return { append, all, warnings };
+}
+
+/** Leaves "a" and "b" in snapshot-2, and the other letters in journal-2, where "d" and "e" share a sync. */
+async function fill(host: Host): Promise<Record<string, Uint8Array>> {
+  for (const batch of ["ab", "cde"]) await Promise.all([...batch].map((await openList(host)).append));
+  return await filesOf(host);
+}
+
+async function filesOf(host: Host): Promise<Record<string, Uint8Array>> {
+  const read = async (name: string) => [name, await readFile(host, `/journal/${name}`)];
+  return Object.fromEntries(await Promise.all((await host.disk.list("/journal")).map(read)));
+}
+
+const put = (host: Host, name: string, bytes: Uint8Array) => replaceFile(host, { folder: "/journal", name }, bytes);
+const flipped = (bytes: Uint8Array, i: number) => bytes.with(i, bytes[i]! ^ (1 << (i % 8)));
+const SEAL_BYTES = 10;
+
+test.each([
+  ["this version", 16],
+  ["this version", 512],
+  ["0.6.0", 16],
+])(
+  "every crash of %s with sectors of %i bytes leaves a prefix with all applied records",
+  async (writer, sectorBytes) => {
+    const isOld = writer === "0.6.0";
+    const { verdict, text } = await checkEveryCrash(
+      {
+        program: (host) => host,
+        workload: async (host, note) => {
+          const { append } = await openList(isOld ? { ...host, hasFixes07: false } : host, { bytesMax: 30 });
+          for (const batch of ["abcde", "fg"])
+            await Promise.all([...batch].map((one) => append(one).then(() => note(one))));
+        },
+        verify: async (host, notes) => {
+          const { all, warnings } = await openList(host);
+          expect(all).toEqual([..."abcdefg"].slice(0, Math.max(notes.length, all.length)));
+          if (!isOld) expect(warnings).toEqual([]);
+        },
+      },
+      { sectorBytes, checksMax: sweep(400, 10_000), recoveryChecksMax: sweep(200, 10_000) },
+    );
+    expect(verdict, text).toBe("held");
+  },
+  600_000,
+);
+
+test("a flipped bit in any record, a shortened snapshot and a missing file are refused, and change nothing", () =>
+  inProgram(async (host) => {
+    const files = await fill(host);
+    expect(Object.keys(files)).toEqual(["journal-2", "snapshot-2"]);
+    for (const [name, bytes] of Object.entries(files)) {
+      const damaged =
+        name === "journal-2"
+          ? [...bytes.keys()]
+              .slice(0, -SEAL_BYTES)
+              .map((i) => flipped(bytes, i))
+              .concat(bytes.slice().fill(0, 0, 40))
+          : [...bytes.keys()].flatMap((i) => [flipped(bytes, i), bytes.slice(0, i)]);
+      for (const bad of damaged) {
+        await put(host, name, bad);
+        await expect(openList(host)).rejects.toThrow(`/journal/${name} is damaged at byte`);
+        expect(await filesOf(host)).toEqual({ ...files, [name]: bad });
+      }
+      await host.disk.unlink(`/journal/${name}`);
+      await expect(openList(host)).rejects.toThrow(new RegExp(`${name} is missing.*backup.*skipsDamage`));
+      await put(host, name, bytes);
+    }
+    expect((await openList(host)).all).toEqual([..."abcde"]);
+    await put(host, "snapshot-3", frame(new TextEncoder().encode("#format 3")));
+    await expect(openList(host, { skipsDamage: true })).rejects.toThrow("has format 3, which needs a newer version");
+  }));
+
+test("skipsDamage loads the intact records and keeps the damaged files", () =>
+  inProgram(async (host) => {
+    const files = await fill(host);
+    for (const name in files) await put(host, name, flipped(files[name]!, 26));
+    expect((await openList(host, { skipsDamage: true, directory: "/x" })).warnings).toEqual([
+      "Unknown options of openJournal are ignored: directory.",
+      "/journal/snapshot-2 is damaged at byte 17, so records may be lost. A copy is kept as snapshot-2.damaged.",
+      "/journal/journal-2 is damaged at byte 21, so records may be lost. A copy is kept as journal-2.damaged.",
+    ]);
+    expect(await openList(host)).toMatchObject({ all: [..."bce"], warnings: [] });
+    for (const name in files) expect((await filesOf(host))[`${name}.damaged`]).toEqual(flipped(files[name]!, 26));
+  }));
+
+test("a damaged snapshot of 0.6.0 is refused, and its journal, which a crash may have torn, is reported and kept", () =>
+  inProgram(async (host) => {
+    const files = await fill({ ...host, hasFixes07: false });
+    for (const name in files) await put(host, name, flipped(files[name]!, 20));
+    await expect(openList(host)).rejects.toThrow("snapshot-2 is damaged at byte 19, which");
+    await put(host, "snapshot-2", files["snapshot-2"]!);
+    expect(await openList(host)).toMatchObject({ all: [..."abc"], warnings: [expect.stringContaining("at byte 11")] });
+    expect((await filesOf(host))["journal-2.damaged"]).toEqual(flipped(files["journal-2"]!, 20));
+  }));
+
+test("a record of 0.6.0 that is nested beyond the limit still loads", () =>
+  inProgram(async (host) => {
+    const json = "[".repeat(1100) + "]".repeat(1100);
+    await (await openList({ ...host, hasFixes07: false })).append(JSON.parse(json));
+    for (const _ of [1, 2]) expect(JSON.stringify((await openList(host)).all)).toBe(`[${json}]`);
+  }));
+
+test("the journal of a replica warns of damaged and missing files", () =>
+  inProgram(async (host) => {
+    await put(host, "journal-2", flipped((await fill({ ...host, hasFixes07: false }))["journal-2"]!, 25));
+    await host.disk.unlink("/journal/snapshot-2");
+    const lines: string[] = [];
+    const options = { folder: "/journal", name: "x", bytesMax: 1, absorb: () => true, snapshot: () => [] };
+    await Journal.open({ ...host, log: (line, _, level) => void lines.push(`${level}: ${line}`) }, options);
+    expect(lines).toEqual([
+      "warn: /journal/snapshot-2 is missing, so records may be lost.",
+      "warn: /journal/journal-2 is torn or damaged after 2 records. The rest of it is discarded.",
+    ]);
+  }));
+
+test("a mistaken callback is refused before any file changes", () =>
+  inProgram(async (host) => {
+    const files = await fill(host);
+    const common = [undefined, async () => [], () => Promise.reject(new Error("late")), async function* () {}];
+    const mistakes = [
+      ...[...common, () => ({ a: 1 }), () => '["a"]', () => null, () => {}, () => 5].map((snapshot) => ({ snapshot })),
+      ...[...common, function* () {}].map((apply) => ({ apply })),
+    ];
+    for (const mistake of mistakes) {
+      await expect(openList(host, mistake)).rejects.toThrow(new RegExp(`^${Object.keys(mistake)}.*records are kept`));
+      expect(await filesOf(host)).toEqual(files);
+    }
+  }));
+
+const used = [].values();
+test.each([{ apply: () => Promise.resolve() }, { snapshot: () => used }])(
+  "a mistake that shows only later stops compaction, although the program survives the error: %o",
+  (mistake) =>
+    inProgram(async (host) => {
+      const errors: unknown[] = [];
+      host.onUncaught((error) => errors.push(error) > 0);
+      const { append } = await openList(host, { ...mistake, bytesMax: 0 });
+      for (const one of ["a".repeat(50), "b"]) {
+        void append(one);
+        await host.timers.sleep(100_000);
+      }
+      expect(errors[0]).toBeInstanceOf(TypeError);
+      expect((await openList(host)).all).toEqual(["a".repeat(50)]);
+    }),
+);
+
+test("each kind of record can have its own type of result", () =>
+  inProgram(async (host) => {
+    type Entry = { op: "add"; n: number } | { op: "name" } | { op: "clear" };
+    type Kinds = [[{ op: "add" }, number], [{ op: "name" }, string]];
+    const { append } = await openJournal<Entry, number | string, Kinds>(host, {
+      apply: (entry) => (entry.op === "add" ? entry.n : entry.op),
+      snapshot: () => [],
+    });
+    expect((await append({ op: "add", n: 1 })).toFixed(1)).toBe("1.0");
+    expectTypeOf(await append({ op: "name" })).toEqualTypeOf<string>();
+    expectTypeOf(await append({ op: "clear" })).toEqualTypeOf<number | string>();
+  }));

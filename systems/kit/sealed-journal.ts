@@ -1,0 +1,97 @@
+/**
+ * The files of `openJournal`, which distinguish damage from the traces of a crash.
+ *
+ * A power loss can keep any sectors of an unsynced write, so intact records after a broken one prove nothing. A seal
+ * does: it is written only after a sync has completed, so all bytes before it were durable. Snapshots are synced before
+ * they get their name, and end with a seal too. Format 1, of 0.6.0, begins with an empty record and has no seals.
+ */
+import type { Host } from "../../sim/host.ts";
+import { getU32 } from "./bytes.ts";
+import { readFile, replaceFile } from "./files.ts";
+import { FRAME_HEADER, frame, payloadAt } from "./frame.ts";
+import { hasJournal, namesOf, numbersOf } from "./journal.ts";
+
+/** The first record of a snapshot. No JSON begins with "#", so 0.6.0 refuses this format. */
+export const FORMAT = "#format 2";
+
+/** It has the number of its file, because a power loss may expose the blocks of a removed one. */
+export function sealOf(number: number): Uint8Array {
+  return frame(new TextEncoder().encode(`#${number}`));
+}
+
+type Frame = { readonly offset: number; readonly text: string };
+type Contents = {
+  readonly name: string;
+  /** Null for a missing file. */
+  readonly bytes: Uint8Array | null;
+  readonly frames: readonly Frame[];
+  /** The first byte that belongs to no intact frame, or the length. */
+  readonly intactBytes: number;
+  /** The end of the last seal, or 0. */
+  readonly sealedBytes: number;
+};
+
+/** Returns the stored records as JSON. Unless `skipsDamage`, it rejects a damaged folder without changing it. */
+export async function loadSealed(
+  host: Host,
+  names: readonly string[],
+  { folder, skipsDamage }: { readonly folder: string; readonly skipsDamage: boolean },
+): Promise<string[]> {
+  // Older files only await their removal.
+  const number = numbersOf(names).at(-1) ?? 0;
+  if (number === 0) return [];
+  const read = async (name: string): Promise<Contents> => scan(name, number, await readFile(host, `${folder}/${name}`));
+  const [snapshot, journal] = [await read(namesOf(number)[0]), await read(namesOf(number)[1])];
+  const format = snapshot.intactBytes > 0 ? snapshot.frames[0]!.text : FORMAT;
+  if (format !== FORMAT && format.startsWith("#format"))
+    throw new Error(`openJournal(): ${folder} has ${format.slice(1)}, which needs a newer version of Seedbed.`);
+  const isOld = format === "";
+  const wholeBytes = isOld ? snapshot.intactBytes : Math.min(snapshot.intactBytes, snapshot.sealedBytes);
+  const isTorn = journal.intactBytes < (journal.bytes?.length ?? 0);
+  const hasNoJournal = !hasJournal(names);
+  const damage = [
+    ...(wholeBytes > 0 && wholeBytes === snapshot.bytes?.length ? [] : [snapshot]),
+    ...(journal.intactBytes < journal.sealedBytes || (hasNoJournal && !isOld) ? [journal] : []),
+  ];
+  const describe = ({ name, bytes, intactBytes }: Contents): string =>
+    `${folder}/${name} is ${bytes === null ? "missing" : `damaged at byte ${intactBytes}`}`;
+  if (damage.length > 0 && !skipsDamage)
+    throw new Error(
+      `openJournal(): ${damage.map(describe).join(", and ")}, which a crash cannot explain. The files are unchanged. ` +
+        "Replace the folder with a backup, or open it once with skipsDamage: true to go on with the intact records.",
+    );
+  if (isTorn) host.mark(`${folder.slice(1)}.torn-file`);
+  // Without seals, the cause may be a crash or damage.
+  if (isOld && (isTorn || hasNoJournal) && !damage.includes(journal)) damage.push(journal);
+  if (isTorn && !damage.includes(journal))
+    host.log(`${folder}/${journal.name} ends with an unfinished write, which is discarded.`);
+  for (const file of damage) {
+    const name = `${file.name}.damaged`;
+    if (file.bytes !== null) await replaceFile(host, { folder, name }, file.bytes);
+    const kept = file.bytes === null ? "" : ` A copy is kept as ${name}.`;
+    host.log(`${describe(file)}, so records may be lost.${kept}`, undefined, "warn");
+  }
+  const durable = journal.frames.filter(({ offset }) => offset < Math.max(journal.intactBytes, journal.sealedBytes));
+  return [...snapshot.frames, ...durable].map(({ text }) => text).filter((text) => text !== "" && text[0] !== "#");
+}
+
+/** Finds all intact frames, also those after damage. */
+function scan(name: string, number: number, bytes: Uint8Array | null): Contents {
+  const frames: Frame[] = [];
+  const decoder = new TextDecoder();
+  let [intactBytes, sealedBytes] = [0, 0];
+  for (let offset = 0; bytes !== null && offset + FRAME_HEADER <= bytes.length; ) {
+    const end = offset + FRAME_HEADER + getU32(bytes, offset);
+    // JSON has no zero byte. Without this test, the search would compute a long checksum for many offsets in garbage.
+    const isText = end <= bytes.length && !bytes.subarray(offset + FRAME_HEADER, end).includes(0);
+    const payload = isText ? payloadAt(bytes, offset) : null;
+    if (payload !== null) {
+      const text = decoder.decode(payload);
+      frames.push({ offset, text });
+      if (offset === intactBytes) intactBytes = end;
+      if (text === `#${number}`) sealedBytes = end;
+    }
+    offset = payload === null ? offset + 1 : end;
+  }
+  return { name, bytes, frames, intactBytes, sealedBytes };
+}
