@@ -86,7 +86,11 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
   const client: Scenario["client"] = (host, context) => {
     const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
     const hasLateAnswers = context.settings["checksLateAnswers"] === true;
-    const participant = new Participant(host, neighbors, { ...contract, hasLateAnswers });
+    const participant = new Participant(host, neighbors, {
+      ...contract,
+      hasLateAnswers,
+      attempts: attemptsOf(context),
+    });
     register(context, participant);
     return { invoke: parts.invoker(participant, context) };
   };
@@ -150,6 +154,14 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       ...given.limits,
     },
   });
+}
+
+const attempts: WeakMap<ScenarioContext, Map<string, number>> = new WeakMap();
+
+/** Those of the whole run. In older repros, each boot counts its own. */
+function attemptsOf(context: ScenarioContext): Map<string, number> {
+  if (!attempts.has(context) || context.settings["hasFixes07"] !== true) attempts.set(context, new Map());
+  return attempts.get(context)!;
 }
 
 function overtimeFor(withinUs: number): number {

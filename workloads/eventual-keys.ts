@@ -8,7 +8,7 @@ import { TIMEOUT_US } from "./definition.ts";
 import type { KeyValueDefinition, KeyValueFunctions } from "./models.ts";
 import { loadOf } from "./load.ts";
 import { OwnWrites, type Read, type Write } from "./own-writes.ts";
-import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
+import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled, some } from "./polling.ts";
 
 type Event = { readonly key: string; readonly value: string; readonly stage: "begun" | "done" | "refused" };
@@ -106,7 +106,6 @@ const withLaterReads: Scenario["operations"] = (random, context) =>
   });
 
 function invoker(participant: Participant<KeyValueFunctions>, readsOwn: boolean): Client["invoke"] {
-  const unique = uniqueAttempts();
   const written = new Map<string, string>();
   const read = async (functions: KeyValueFunctions, key: string): Promise<unknown> => {
     const after = written.get(key);
@@ -117,7 +116,7 @@ function invoker(participant: Participant<KeyValueFunctions>, readsOwn: boolean)
   };
   return ({ f, key = "", value: planned }) => {
     if (f === "read") return participant.read((functions) => (readsOwn ? read(functions, key) : functions.read(key)));
-    const value = unique(planned);
+    const value = participant.unique(planned);
     const report = (stage: Event["stage"]): void =>
       participant.host.observe("key.write", () => ({ key, value, stage }));
     return participant.write(async (functions) => {

@@ -27,6 +27,8 @@ export type Contract<Functions> = {
   readonly signatures: Signatures;
   readonly timeoutUs: number;
   readonly hasLateAnswers: boolean;
+  /** For `unique`. It outlives the boot. */
+  readonly attempts: Map<string, number>;
   /** Returns what is wrong with the functions besides their names, or null. */
   readonly problemWith?: ((functions: Functions) => string | null) | undefined;
 };
@@ -60,6 +62,14 @@ export class Participant<Functions> {
   /** False until it has loaded. */
   has(name: keyof Startable): boolean {
     return typeof this.#functions[name] === "function";
+  }
+
+  /** Keeps values unique when an operation is repeated, also in a later boot: "e7", then "e7-2". */
+  unique(value: PlainJson): string {
+    const { attempts } = this.#contract;
+    const attempt = (attempts.get(`${value}`) ?? 0) + 1;
+    attempts.set(`${value}`, attempt);
+    return attempt === 1 ? `${value}` : `${value}-${attempt}`;
   }
 
   /** If `task` throws, the process ends, as one does whose main function fails. Resolves to whether it succeeded. */
@@ -185,14 +195,4 @@ export function describe(error: unknown): string {
   const { name, message } = Object(error) as Partial<Error>;
   const text = typeof message === "string" ? `${name ?? "Error"}: ${message}` : String(error);
   return text.split("\n")[0]!.slice(0, ERROR_LENGTH_MAX);
-}
-
-/** Keeps values unique when an operation is repeated after healing: "e7", then "e7-2". */
-export function uniqueAttempts(): (value: PlainJson) => string {
-  const attempts = new Map<PlainJson, number>();
-  return (value) => {
-    const attempt = (attempts.get(value) ?? 0) + 1;
-    attempts.set(value, attempt);
-    return attempt === 1 ? `${value}` : `${value}-${attempt}`;
-  };
 }

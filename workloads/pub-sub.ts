@@ -7,7 +7,7 @@ import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, WITHIN_US } from "./definition.ts";
 import { spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
-import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
+import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 
 export type PubSubFunctions = {
@@ -154,12 +154,9 @@ function invoker(
   };
 }
 
-const namers: WeakMap<object, ReturnType<typeof uniqueAttempts>> = new WeakMap();
-
 function publish(participant: Participant<PubSubFunctions>, value: string, topic: Name): Promise<Outcome> {
   const { name, boot } = participant.host;
-  if (!namers.has(participant)) namers.set(participant, uniqueAttempts());
-  const message = namers.get(participant)!(value === PROBE ? `${PROBE}-${name}.${boot.incarnation}` : value);
+  const message = participant.unique(value === PROBE ? `${PROBE}-${name}.${boot.incarnation}` : value);
   return participant.write(async (functions) => {
     report(participant, message, "offered", topic);
     const isRefused = (await functions.publish(message, ...argumentOf(topic))) === "refused";

@@ -8,7 +8,7 @@ import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
 import { loadOf, spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
-import { type Participant, toJson, uniqueAttempts } from "./participant.ts";
+import { type Participant, toJson } from "./participant.ts";
 import { some } from "./polling.ts";
 
 export type QueueFunctions = {
@@ -162,10 +162,9 @@ function invoker(
     void participant.ready.then((functions) =>
       participant.orRestart("work", () => functions.work(handle.bind(null, queue), ...argumentOf(queue))),
     );
-  const unique = uniqueAttempts();
   return ({ key, value }) =>
     participant.write(async (functions) => {
-      const [job, queue] = [unique(value), nameOf(names, key)];
+      const [job, queue] = [participant.unique(value), nameOf(names, key)];
       report(job, "offered", queue);
       const result = await functions.enqueue(job, ...argumentOf(queue));
       report(job, result === "refused" ? "refused" : "enqueued", queue);

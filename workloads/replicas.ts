@@ -10,7 +10,7 @@ import { type Entry, type Ledger, problemWith, type Records, type Report } from 
 import type { Awaitable, Definition } from "./definition.ts";
 import { spread } from "./load.ts";
 import { storedUntilUs } from "./loss-bound.ts";
-import { type Answer, outcomeOf, type Participant, toJson, uniqueAttempts } from "./participant.ts";
+import { type Answer, outcomeOf, type Participant, toJson } from "./participant.ts";
 import { polled } from "./polling.ts";
 
 export type ReplicaFunctions = {
@@ -163,15 +163,14 @@ export function replicas(definition: ReplicasDefinition): Scenario {
 }
 
 /**
- * The number of an "edit" decides which function it calls, among those that the participant has. The other operations
- * name their function, and one that has no item to remove or update adds one.
+ * The number of a generated "edit" decides which function it calls, among those that the participant has. The other
+ * operations name their function. Without an item, "remove" does nothing, and the others add a new one.
  */
 function invoker(
   participant: Participant<ReplicaFunctions>,
   context: ScenarioContext,
   isStressed: boolean,
 ): Client["invoke"] {
-  const unique = uniqueAttempts();
   const recorded = async (action: Edit["action"], item: string, task: () => unknown): Promise<string> => {
     const report = (stage: Edit["stage"]): void =>
       participant.host.observe("replica.edit", () => ({ item, action, stage }));
@@ -189,8 +188,11 @@ function invoker(
     return (await reading).has(item) ? item : undefined;
   };
   return async (operation) => {
-    const { f, value } = operation;
-    const item = unique(value);
+    const hasFixes = context.settings["hasFixes07"] === true;
+    const { value } = operation;
+    const f = hasFixes && operation.f === "edit" && "isScripted" in operation ? "add" : operation.f;
+    const onlyRemoves = hasFixes && f === "remove";
+    const item = onlyRemoves ? `${value}` : participant.unique(value);
     const id = Number(item.slice(1));
     const answer = await participant.call(async (functions) => {
       const key = `k${id % KEYS}`;
@@ -211,7 +213,8 @@ function invoker(
       const items = f === "edit" && functions.remove && id % 5 === 3 ? itemsOf(await functions.read()) : [];
       const isOfBulk = f === "remove" && functions.remove !== undefined;
       const old = isOfBulk ? await ofBulk(functions, value) : items.at(-1 - (id % Math.min(4, items.length)));
-      if (typeof old !== "string" || chosen.has(old)) return recorded("add", item, () => functions.edit(item));
+      if (typeof old !== "string" || chosen.has(old))
+        return onlyRemoves ? `did not remove ${item}` : recorded("add", item, () => functions.edit(item));
       if (isStressed) chosen.add(old);
       noteFunction(operation, "remove");
       return recorded("remove", old, () => functions.remove!(old));

@@ -106,7 +106,10 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
         steps.refuse(`there is no operation ${showValue(operation.f)}. The workload has ${operationNames.join(", ")}.`);
       const text = `${[operation.f, operation.key ?? []].flat().join(" ")} by ${client}`;
       return on(text, client, async () => {
-        const { type, value, result, error } = await workload.invokeNow(operation);
+        const { type, value, result, error } = await workload.invokeNow({
+          ...operation,
+          ...(operationNames && { isScripted: true }),
+        });
         if (type !== "ok") throw Object.assign(new Error(`${text} ended with ${type}: ${error}`), { type });
         return result ?? value;
       });
