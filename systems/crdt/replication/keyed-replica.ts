@@ -139,8 +139,7 @@ export class KeyedReplica<S, O> {
     if (typeof key !== "string") refuse(key, "a string, as a key must be");
     const { type, describe } = this.#options;
     const { actor } = this;
-    const stored = this.#store.get(key) ?? newObject(type);
-    const op = prepare(stored.state, actor);
+    const [stored, op] = this.#store.withObject(key, (object) => [object, prepare(object.state, actor)] as const);
     if (op === null) return null;
     demandFit(type, stored.state, op, false);
     const bytes = encodeState(type, type.deltaOf(stored.state, op));

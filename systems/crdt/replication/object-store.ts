@@ -27,6 +27,8 @@ export class ObjectStore<S, O> {
   readonly #sizes: Map<string, number> = new Map();
   /** Keys whose size, and whose digest in the tree, are out of date. */
   readonly #changed: Set<string>;
+  /** New objects that `withObject` has handed out, and that may never be stored. */
+  readonly #drafts: Map<string, StoredObject<S>> = new Map();
 
   private constructor(options: ObjectStoreOptions<S, O>, journal: Journal, objects: Map<string, StoredObject<S>>) {
     this.#options = options;
@@ -54,6 +56,19 @@ export class ObjectStore<S, O> {
 
   get(key: string): StoredObject<S> | undefined {
     return this.#objects.get(key);
+  }
+
+  /** Calls `use` with the key's object, or with a new one. A nested call for that key gets the same object. */
+  withObject<R>(key: string, use: (object: StoredObject<S>) => R): R {
+    const known = this.#objects.get(key) ?? this.#drafts.get(key);
+    if (known !== undefined) return use(known);
+    const draft = newObject(this.#options.type);
+    this.#drafts.set(key, draft);
+    try {
+      return use(draft);
+    } finally {
+      this.#drafts.delete(key);
+    }
   }
 
   get size(): number {
