@@ -246,6 +246,11 @@ export function resolveSettings(
   return settings as Settings;
 }
 
+/** For a scenario with typed settings, which omit those that exist only for older repros. */
+export function hasFixes07(settings: { readonly [name: string]: unknown }): boolean {
+  return settings["hasFixes07"] === true;
+}
+
 function latencyPreset(value: unknown): Setting | undefined {
   if (typeof value !== "string" || !/^[a-z]/i.test(value)) return undefined;
   if (Object.hasOwn(LATENCIES, value)) return LATENCIES[value as LatencyPreset];

@@ -15,10 +15,21 @@ export type ProxyEvent =
 /** `client` numbers the accepted connections of a boot. `atUs` is the proxy's monotonic time. */
 export type ProxyRecord = ProxyEvent & { readonly client: number; readonly atUs: number };
 
+/** An entry that the `backends` callback returned, with the proxy's `statusOf` at that moment. */
+export type ListedBackend = {
+  readonly backend: string;
+  readonly weight: number;
+  readonly isReachable: boolean;
+  readonly connections: number;
+  readonly isBreakerOpen: boolean;
+};
+
 export type ProxyRecords = {
   readonly "proxy.socket": ProxyRecord;
   /** The backends with a positive weight, as the operator has set them. */
   readonly "proxy.backends": readonly string[];
+  /** The proxy has called `backends`. The list is empty if that threw. */
+  readonly "proxy.listed": readonly ListedBackend[];
   /** The proxy was told to stop, and may reset its connections from this monotonic time on. */
   readonly "proxy.stop": number;
 };

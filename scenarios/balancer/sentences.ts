@@ -88,6 +88,7 @@ export function balancerSentences(): Sentences<BalancerRecords & ProxyRecords> &
       about: [`connection ${record.client}`],
     }),
     "proxy.backends": (backends) => `now has the backends ${list(backends)}`,
+    "proxy.listed": () => null,
     "proxy.stop": () => "is told to stop its proxy",
   };
 }

@@ -1,8 +1,36 @@
 /** Reports the events at a proxy's sockets to the monitor, and the client of each backend connection. */
-import type { ProxyEvent, ProxyRecord, Side } from "../../checkers/balancer/proxy-record.ts";
+import { ProxyChoiceMonitor } from "../../checkers/balancer/proxy-choice-monitor.ts";
+import type { ListedBackend, ProxyEvent, ProxyRecord, Side } from "../../checkers/balancer/proxy-record.ts";
 import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
+import { BALANCER_DEFAULTS } from "../../systems/balancer/options.ts";
+import type { ProxyBackend } from "../../systems/balancer/pool.ts";
+import type { ProxyOptions } from "../../systems/balancer/proxy-options.ts";
+import { type ProxyParts, startProxy, type TcpProxy } from "../../systems/balancer/proxy.ts";
 
 type Accept = (connection: Connection) => ConnectionHandlers;
+
+/** Starts a proxy whose `backends` callback also calls back into it, for the status of each backend. */
+export function startTappedProxy(host: Host, parts: ProxyParts): TcpProxy {
+  const listed = (each: ProxyBackend): ListedBackend => {
+    const { weight = 1, isReachable = true } = each;
+    return { backend: `${each.host}:${each.port}`, weight, isReachable, ...proxy.statusOf(each) };
+  };
+  const backends = (): readonly ProxyBackend[] => {
+    let all: readonly ProxyBackend[] = [];
+    try {
+      all = parts.backends();
+      return all;
+    } finally {
+      host.observe("proxy.listed", () => all.map(listed));
+    }
+  };
+  const proxy = startProxy(tapped(host), { ...parts, backends });
+  return proxy;
+}
+
+export function choiceMonitor(options: ProxyOptions): ProxyChoiceMonitor {
+  return new ProxyChoiceMonitor({ ...options, wholeScanMax: BALANCER_DEFAULTS.wholeScanMax });
+}
 
 export function tapped(host: Host): Host {
   const channel = host.channel<ProxyRecord>("proxy.socket");

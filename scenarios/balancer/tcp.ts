@@ -8,12 +8,13 @@ import { type PlannedOperation, type Scenario, type ScenarioContext, scenario } 
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { ProxyBackend } from "../../systems/balancer/pool.ts";
-import { startProxy } from "../../systems/balancer/proxy.ts";
+import { type ProxyOptions, proxyOptions } from "../../systems/balancer/proxy-options.ts";
+import { hasFixes07 } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
 import { PACE_SETTING, paced } from "../pace.ts";
 import { listed } from "./index.ts";
 import { type Exchange, exchangeWith, serveExchanges } from "./tcp-exchange.ts";
-import { tapped } from "./tcp-tap.ts";
+import { choiceMonitor, startTappedProxy } from "./tcp-tap.ts";
 
 const SETTINGS = {
   nodes: { kind: "choice", of: [2, 3, 3, 5], about: "nodes, each with a proxy and a backend" },
@@ -72,7 +73,7 @@ export const balancerTcp: Scenario = scenario({
   watch: (control, { nodes, settings }, options) => {
     const monitor = new ProxyMonitor(settings);
     return {
-      monitors: watchMonitors(control, nodes, options, [monitor]).monitors,
+      monitors: watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings))]).monitors,
       silently: [{ name: "proxy-releases", withinUs: 5_000_000, pending: () => monitor.held() }],
     };
   },
@@ -80,11 +81,15 @@ export const balancerTcp: Scenario = scenario({
   floors: floorsOf(20),
 });
 
-function startNode(host: Host, { nodes, settings }: Context): void {
+function optionsOf(settings: Context["settings"]): ProxyOptions {
   const { connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax } = settings;
-  const options = { connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax, backoffUs: 300_000 };
+  return proxyOptions({ connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax, backoffUs: 300_000 });
+}
+
+function startNode(host: Host, context: Context): void {
+  const options = optionsOf(context.settings);
   serveExchanges(host, BACKEND_PORT);
-  const proxy = startProxy(tapped(host), { port: PROXY_PORT, backends: operate(host, nodes), options });
+  const proxy = startTappedProxy(host, { port: PROXY_PORT, backends: operate(host, context), options });
   host.onStop(() => {
     host.observe("proxy.stop", () => host.clock.monotonicUs() + DRAIN_US - 1);
     host.spawn("drain", async () => {
@@ -95,20 +100,25 @@ function startNode(host: Host, { nodes, settings }: Context): void {
   });
 }
 
-/** Backends are drained, removed and restored, and stay so for up to 600 ms. */
-function operate(host: Host, nodes: readonly string[]): () => readonly ProxyBackend[] {
-  let backends: readonly ProxyBackend[] = [];
+/** For up to 600 ms at a time, backends are drained, removed or unreachable, or the callback throws. */
+function operate(host: Host, { nodes, settings }: Context): () => readonly ProxyBackend[] {
+  let backends: readonly ProxyBackend[] | null = null;
   const change = (): void => {
     const { random } = host;
     const live = nodes.map((node) => ({ host: node, port: BACKEND_PORT, weight: random.pick([0, 1, 1, 1, 1, 3]) }));
     const closed = { host: random.pick(nodes), port: CLOSED_PORT, weight: random.below(2) };
     backends = [...live, closed].filter(() => !random.chance(100_000));
-    const taking = backends.filter(({ weight }) => weight !== 0);
+    if (hasFixes07(settings))
+      backends = random.chance(40_000) ? null : backends.map((it) => ({ ...it, isReachable: !random.chance(150_000) }));
+    const taking = backends?.filter(({ weight }) => weight !== 0) ?? [];
     host.observe("proxy.backends", () => taking.map((backend) => `${backend.host}:${backend.port}`));
     host.timers.after(random.between(20_000, 600_000), change);
   };
   change();
-  return () => backends;
+  return () => {
+    if (backends === null) throw new Error("This callback throws on purpose.");
+    return backends;
+  };
 }
 
 const USUAL_MODES = ["after-end", "at-once"] as const;

@@ -31,7 +31,7 @@ import {
   type ScenarioContext,
   scenario,
 } from "../../run/scenario.ts";
-import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
+import { hasFixes07, type NoSettings, type Settings, type SettingsSpec } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 import { awkwardCalls } from "./awkward.ts";
@@ -116,7 +116,8 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       const { kind, spec } = typeOf(context);
       const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
       await kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
-      if (context.settings.hasSecondReplica && name === context.nodes[0]) await runSecondReplica(host);
+      if (context.settings.hasSecondReplica && name === context.nodes[0])
+        await runSecondReplica(host, { isReentrant: hasFixes07(context.settings), isKeyed: kind.isKeyed });
     },
     client: (host, context) => {
       const client = new StoreClient(host, {

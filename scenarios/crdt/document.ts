@@ -1,11 +1,13 @@
 /** Each node edits a document, journals its events and relays them. One field lists the updates, to check the rest. */
 import { listenTo } from "../../run/monitors.ts";
 import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
+import { hasFixes07 } from "../../run/settings.ts";
 import type { Codec, Host } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
 import { openLarge } from "../../systems/kit/large-datagrams.ts";
 import { floorsOf } from "../floors.ts";
+import { AwkwardListeners } from "./document-listeners.ts";
 import { listed } from "./index.ts";
 
 const PORT = 7100;
@@ -31,7 +33,7 @@ export const crdtDocument: Scenario = scenario({
   nodesAreClients: true,
   node: () => () => {},
   client: (host, { nodes, settings }) => {
-    const started = start(host, nodes, settings.logBytesMax);
+    const started = start(host, nodes, settings.logBytesMax, hasFixes07(settings) && host.random.chance(400_000));
     return { invoke: async (operation) => (await started).invoke(operation) };
   },
   operations: (random, { nodes, settings }) =>
@@ -61,44 +63,68 @@ export const crdtDocument: Scenario = scenario({
   floors: floorsOf(10),
 });
 
-async function start(host: Host, nodes: readonly string[], logBytesMax: number): Promise<Client> {
+async function start(host: Host, nodes: readonly string[], logBytesMax: number, isAwkward: boolean): Promise<Client> {
   const { random } = host;
   const document = new crdt.CrdtDocument(TYPE, { random, logBytesMax });
   const files = { folder: "/document", name: "document", bytesMax: 2000, snapshot: () => [document.save()] };
   const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
-  const changes = openChannel(host, PORT, "changes", (bytes) => document.receive(bytes));
+  const edit = (id: number, isValid: boolean): void => {
+    const after = random.pick([null, ...document.fields.open.read()]);
+    const update = { id, text: random.pick(TEXTS), after };
+    document.update(({ updates, text, counts, open }) => {
+      text.insert(random.between(0, text.length), update.text);
+      counts.at(update.text).add(1);
+      if (isAwkward && random.chance(300_000)) failInside(host, document, () => edit(-1, false));
+      open.add(id);
+      if (after !== null) open.delete(after);
+      updates.insert(random.between(0, updates.length), [isValid ? update : { ...update, id: NaN }]);
+    });
+  };
+  const listeners = new AwkwardListeners(host, document, () => edit(1_000_000 + random.uint32(), true));
+  const addListener = (): void => listeners.add(crdt.CrdtDocument.load(TYPE, document.save(), { random }));
+  const changes = openChannel(host, PORT, "changes", (bytes) => listeners.during(() => document.receive(bytes)));
   const versions = openChannel(host, PORT + 1, "version", (bytes, from) => changes(from, document.changesSince(bytes)));
   let stored = Promise.resolve();
+  if (isAwkward) addListener();
   document.subscribe((event) => {
     check(host, document);
     stored = journal.append(event.changes);
     changes(random.pick(nodes), event.changes);
   });
+  if (isAwkward) addListener();
   host.observe("document.view", () => () => JSON.stringify(document.read()));
   host.spawn("sync", async () => {
     for (let i = 0; ; await host.timers.sleep(100_000)) versions(nodes[i++ % nodes.length]!, document.version());
   });
   return {
     invoke: async ({ f, value }) => {
-      const after = random.pick([null, ...document.fields.open.read()]);
-      const update = { id: value as number, text: random.pick(TEXTS), after };
       try {
-        document.update(({ updates, text, counts, open }) => {
-          text.insert(random.between(0, text.length), update.text);
-          counts.at(update.text).add(1);
-          open.add(update.id);
-          if (after !== null) open.delete(after);
-          updates.insert(random.between(0, updates.length), [f === "edit" ? update : { ...update, id: NaN }]);
-        });
+        listeners.during(() => edit(value as number, f === "edit"));
       } catch (error) {
         host.always(f !== "edit", "document-accepts", () => String(error));
         return { type: "fail", error: String(error) };
       }
       await stored;
-      host.observe("document.stored", () => update.id);
+      host.observe("document.stored", () => value);
       return { type: "ok" };
     },
   };
+}
+
+/** A call that must throw inside an update, and leave the earlier edits of that update as they are. */
+function failInside(host: Host, document: crdt.CrdtDocument<typeof TYPE.fields>, editBadly: () => void): void {
+  const calls = {
+    "an invalid nested update": editBadly,
+    "a nested update with a promise": () => document.update(({ open }) => Promise.resolve(open.add(-1))),
+    "a receive inside an update": () => document.receive(document.save()),
+  };
+  const [what, call] = host.random.pick(Object.entries(calls));
+  try {
+    call();
+  } catch {
+    return;
+  }
+  host.always(false, "document-refuses", () => `accepted ${what}`);
 }
 
 /** Returns the function that sends. Damaged bytes reach the document, which must refuse them by their checksum. */

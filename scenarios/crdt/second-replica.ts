@@ -1,18 +1,52 @@
 /** A careless application next to a store. The store's monitors notice if it harms the store's files. */
 import type { Host } from "../../sim/host.ts";
-import { orSet, Replica, textCodec } from "../../systems/crdt/index.ts";
+import { KeyedReplica, orSet, Replica, textCodec } from "../../systems/crdt/index.ts";
 
 const TAGS = orSet(textCodec);
 
-export async function runSecondReplica(host: Host): Promise<void> {
+type Tags = ReturnType<typeof TAGS.create>;
+type Prepare = (state: Tags, actor: string) => ReturnType<typeof TAGS.add> | null;
+
+/** With `isReentrant`, its `prepare` callbacks also make updates themselves, and throw. */
+export async function runSecondReplica(
+  host: Host,
+  { isReentrant, isKeyed }: { readonly isReentrant: boolean; readonly isKeyed: boolean },
+): Promise<void> {
   const refuses = async (what: string, call: Promise<unknown>): Promise<void> =>
     host.always((await call.catch(() => null)) === null, "crdt-refuses", () => `accepted ${what}`);
   const options = { type: TAGS, peers: [host.name], port: 7109, roundUs: 1_000_000 };
   await refuses("a folder in use", Replica.start(host, options));
-  const replica = await Replica.start(apart(host), { ...options, folder: "/tags" });
-  const add = (tag: unknown) => replica.update((state, actor) => TAGS.add(state.seen, actor, tag as string));
+  const own = { ...options, folder: "/tags" };
+  const replica = await (isKeyed && isReentrant
+    ? KeyedReplica.start(apart(host), own)
+    : Replica.start(apart(host), own));
+  const boot = `${host.boot.incarnation}`;
+  const update = (prepare: Prepare) =>
+    replica instanceof Replica ? replica.update(prepare) : replica.update(boot, prepare);
+  const add = (tag: unknown, before?: () => void) =>
+    update((state, actor) => {
+      before?.();
+      return TAGS.add(state.seen, actor, tag as string);
+    });
   await refuses("a number as text", add(80));
-  await add("a tag");
+  if (!isReentrant) return void (await add("a tag"));
+
+  const [added, nested]: [string[], Promise<unknown>[]] = [[], []];
+  for (let i = 0; i < 3; i++) {
+    const [outer, inner, throws] = [`outer ${boot}.${i}`, `inner ${boot}.${i}`, host.random.chance(400_000)];
+    const call = add(outer, () => {
+      nested.push(add(inner));
+      if (throws) throw new Error("This callback throws on purpose.");
+    });
+    await (throws ? refuses("a callback that threw", call) : call);
+    added.push(inner, ...(throws ? [] : [outer]));
+  }
+  await Promise.all(nested);
+  await update((state) => {
+    const lost = added.filter((tag) => !TAGS.has(state.store, tag));
+    host.always(lost.length === 0, "crdt-reentrant", () => ({ lost }));
+    return null;
+  });
 }
 
 /**

@@ -1,20 +1,40 @@
 /** The store as a user of `seedbed/raft` writes it: any member serves any operation, and clients do not retry. */
 import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../run/scenario.ts";
+import { hasFixes07 } from "../../run/settings.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
-import { ReplicaError, startReplica } from "../../systems/raft/index.ts";
+import { type Replica, ReplicaError, startReplica } from "../../systems/raft/index.ts";
 import { raftOptions } from "../raft/options.ts";
 import { watchRaft } from "../raft/watch.ts";
 import type { KvContext } from "./settings.ts";
 
 type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: PlannedOperation | Outcome };
+type Command = PlannedOperation & { readonly throws?: true };
 type State = { values?: { [key: string]: string | null }; overhead?: number };
 
 const PORT = 7001;
 const codec = jsonCodec<Message>();
 
-function apply(state: State, { f, key = "", value }: PlannedOperation): Outcome {
+/** A callback throws this after it has done its work, which must stay. */
+class ThrownOutcome extends Error {
+  readonly outcome: Outcome;
+  constructor(outcome: Outcome) {
+    super("This callback throws on purpose.");
+    this.outcome = outcome;
+  }
+}
+
+function deliver(outcome: Outcome, { throws }: Command): Outcome {
+  if (throws) throw new ThrownOutcome(outcome);
+  return outcome;
+}
+
+function apply(state: State, command: Command): Outcome {
+  return deliver(write(state, command), command);
+}
+
+function write(state: State, { f, key = "", value }: PlannedOperation): Outcome {
   state.values ??= Object.create(null);
   const [from, to] = (f === "cas" ? value : [null, value]) as [string | null, string | null];
   if (f === "cas" && (state.values![key] ?? null) !== from) return { type: "ok", result: false };
@@ -33,16 +53,35 @@ export function replicaNode({ nodes, settings }: KvContext, port: number): Progr
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
-      const op = body as PlannedOperation;
-      const query = ({ values }: State): Outcome => ({ type: "ok", value: values?.[op.key!] ?? null });
-      const outcome = await (op.f === "get" ? replica.read(query) : replica.submit(op)).catch((error): Outcome => {
-        if (!(error instanceof ReplicaError)) throw error;
-        return { type: error.code === "indeterminate" ? "info" : "fail", error: error.code };
-      });
+      const isAwkward = (): boolean => hasFixes07(settings) && host.random.chance(100_000);
+      const op: Command = { ...(body as PlannedOperation), ...(isAwkward() && { throws: true }) };
+      const settled = (call: Promise<Outcome>): Promise<Outcome> =>
+        call.then(
+          (outcome) => {
+            if (op.throws) host.always(false, "replica-rejects", () => `${op.f} resolved, but its callback threw`);
+            return outcome;
+          },
+          (error): Outcome => {
+            if (error instanceof ThrownOutcome && op.throws) return error.outcome;
+            if (!(error instanceof ReplicaError)) throw error;
+            return { type: error.code === "indeterminate" ? "info" : "fail", error: error.code };
+          },
+        );
+      const query = ({ values }: State): Outcome => deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
+      const call = (): Promise<Outcome> => (op.f === "get" ? replica.read(query) : replica.submit(op));
+      const outcome = await settled(isAwkward() ? insideQuery(replica, call) : call());
       socket.send(from, { type: "reply", id, body: outcome });
     };
     const socket = host.net.open({ port: PORT, codec, onMessage });
   };
+}
+
+/** Makes the call from the query of a read. */
+async function insideQuery(replica: Replica<State, Command, Outcome>, call: () => Promise<Outcome>): Promise<Outcome> {
+  let nested: Promise<Outcome> | undefined;
+  // The nested call may reject before the read resolves.
+  await replica.read(() => void (nested = call()).catch(() => {}));
+  return nested!;
 }
 
 export function replicaClient(host: Host, { nodes, settings }: KvContext): Client {

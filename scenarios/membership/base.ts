@@ -29,9 +29,10 @@ import {
   membershipFinalOperations,
   membershipOperations,
 } from "./workload.ts";
+import { listenReentrantly } from "./reentrant-listeners.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import type { Setting } from "../../run/settings.ts";
+import { hasFixes07, type Setting } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
@@ -63,6 +64,7 @@ export type MembershipVariant = {
   readonly settings?: MembershipSettingsOverride & {
     [name in "hasBoundedDrift" | "isSmall" | "hasUntidyData"]?: Setting;
   };
+  readonly hasReentrantListeners?: boolean;
   readonly intensityPerMille?: number;
   readonly plan?: Scenario<typeof MEMBERSHIP_SETTINGS>["plan"];
   readonly operationsMin?: number;
@@ -86,7 +88,11 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     node: (name, context) =>
       isObserved(context)
         ? observedNode(optionsOf(context), name === context.nodes.at(-1))
-        : plainNode(optionsOf(context)),
+        : plainNode(optionsOf(context), (host, membership) => {
+            // Only here, because the protocol monitor would find no cause for what these listeners send.
+            if (variant.hasReentrantListeners && hasFixes07(context.settings))
+              listenReentrantly(host, membership, optionsOf(context).kv.flushUs);
+          }),
     client: (host, context) => createProcess(host, { port: SERVICE_PORT, nodes: context.nodes }),
     operations: membershipOperations,
     livenessOperations,

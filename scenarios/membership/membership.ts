@@ -26,6 +26,7 @@ const withAllFeatures = withOtherProgram(
         latencyUs: [],
       }),
     },
+    hasReentrantListeners: true,
     intensityPerMille: 1_600,
   }),
   {

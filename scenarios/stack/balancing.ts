@@ -8,19 +8,19 @@ import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Directory, type Registration, startDirectory } from "../../systems/balancer/directory.ts";
-import { startProxy } from "../../systems/balancer/proxy.ts";
 import { proxyOptions } from "../../systems/balancer/proxy-options.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { addressText } from "../../systems/kit/single-port.ts";
 import type { Membership } from "../../systems/membership/membership.ts";
 import type { RaftNode } from "../../systems/raft/node.ts";
-import { tapped } from "../balancer/tcp-tap.ts";
+import { choiceMonitor, startTappedProxy } from "../balancer/tcp-tap.ts";
 import { CLIENT_PORT } from "../kv/base.ts";
 
 export const PROXY_PORT = 80;
 const HEALTH_PORT = 81;
 const SERVICE = "kv";
 const POLL_US = 100_000;
+const THROW_EVERY = 17;
 /** Scaled to a run of a few seconds. */
 const PROXY = proxyOptions({ connectTimeoutUs: 150_000, idleUs: 800_000, failuresMax: 2, backoffUs: 500_000 });
 
@@ -37,13 +37,19 @@ export function reportHealth(host: Host, node: RaftNode): void {
   host.observe("stack.server", () => () => node.isLeader);
 }
 
-export function startBalancer(host: Host, membership: Membership): void {
+export function startBalancer(host: Host, membership: Membership, mayThrow: boolean): void {
   let own: readonly Registration[] = [];
   const onMessage = ({ isLeader }: Health): void => {
     own = [{ service: SERVICE, host: host.name, port: CLIENT_PORT, weight: Number(isLeader) }];
   };
   host.net.open<Health>({ port: HEALTH_PORT, codec: jsonCodec(), onMessage, sync: true });
-  const directory = startDirectory(host, { membership, own: () => own, pollUs: POLL_US });
+  let polls = 0;
+  const poll = (): readonly Registration[] => {
+    if (mayThrow && ++polls % THROW_EVERY === 0)
+      throw new Error(`This callback throws on purpose, with ${directory.services().length} services.`);
+    return own;
+  };
+  const directory: Directory = startDirectory(host, { membership, own: poll, pollUs: POLL_US });
   host.observe("stack.directory", () => directory);
   const backends = (): ReturnType<Directory["backendsOf"]> => {
     const all = directory.backendsOf(SERVICE);
@@ -52,7 +58,7 @@ export function startBalancer(host: Host, membership: Membership): void {
     host.observe("proxy.backends", () => leaders.map(addressText));
     return all;
   };
-  startProxy(tapped(host), { port: PROXY_PORT, backends, options: PROXY });
+  startTappedProxy(host, { port: PROXY_PORT, backends, options: PROXY });
 }
 
 /** Adds the proxy's monitor, and requires that every directory is right within `healUs`, before clients go on. */
@@ -89,7 +95,10 @@ export function withBalancerMonitors(
   const proxy = new ProxyMonitor(PROXY);
   return {
     ...watch,
-    monitors: [...(watch.monitors ?? []), ...watchMonitors(control, nodes, options, [proxy]).monitors],
+    monitors: [
+      ...(watch.monitors ?? []),
+      ...watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY)]).monitors,
+    ],
     silently: [...(watch.silently ?? []), { name: "balancer-directory", withinUs: options.healUs, pending }],
     eventually: [
       ...(watch.eventually ?? []),

@@ -39,7 +39,8 @@ const kv = kvScenario({
 const membership: Scenario = {
   ...membershipScenario({ ...listed("stack"), kinds }),
   settings: { keys, keysDrift, thinkUsMax, clientPace },
-  node: (_name, { nodes }) => plainNode(servedOptions(nodes), startBalancer),
+  node: (_name, { nodes, settings }) =>
+    plainNode(servedOptions(nodes), (host, started) => startBalancer(host, started, settings["hasFixes07"] === true)),
   finalOperations: () => [],
   sentences: async (): Promise<Sentences> => ({
     ...(await import("../membership/sentences.ts")).membershipSentences(),

@@ -1,0 +1,42 @@
+import { expect, test } from "vitest";
+import { ProxyChoiceMonitor } from "./proxy-choice-monitor.ts";
+
+const LIMITS = { failuresMax: 1, backoffUs: 1e6, decayUs: 1e7, connectTimeoutUs: 1e6, wholeScanMax: 10 };
+
+/** Each word is one client: its backend, and "!" if that refuses, "~" if it is slow, or "+" if the client stays. */
+function violationsOf(backends, clients, listsAgain = false) {
+  const monitor = new ProxyChoiceMonitor(LIMITS);
+  const usual = { weight: 1, isReachable: true, connections: 0, isBreakerOpen: false };
+  const list = backends.map((own, i) => ({ ...usual, backend: "abcde"[i], ...own }));
+  let atUs = 0;
+  monitor.listens["proxy.listed"](list, { host: "p" });
+  for (const [client, [backend, fate]] of clients.trim().split(" ").entries()) {
+    const observe = (event) => monitor.listens["proxy.socket"]({ ...event, client, atUs }, { host: "p" });
+    observe({ type: "accept" });
+    observe({ type: "connect", backend });
+    atUs += fate === "~" ? 100_000 : 1_000;
+    observe({ type: fate === "!" ? "connect-failed" : "connected" });
+    if (fate !== "+") observe({ type: "reset", side: "client" });
+  }
+  if (listsAgain) monitor.listens["proxy.listed"](list, { host: "p" });
+  return [...new Set(monitor.violations.map(({ property }) => property))];
+}
+
+test.each([
+  ["proxy.choice-pool", [{}, {}], "a! a", "a! b"],
+  ["proxy.choice-pool", [{ isReachable: false }, {}], "a", "b! a"],
+  ["proxy.choice-score", [{}, {}], "a~ a", "a~ b"],
+  ["proxy.choice-score", [{}, {}], "a+ a", "a+ b"],
+  ["proxy.choice-score", [{ weight: 3 }, {}], "a~ a", "a~ b"],
+  ["proxy.share", [{ weight: 3 }, {}], "a a a a", "a a b a"],
+  ["proxy.load-spread", [{}, {}, {}, {}, {}], "a ".repeat(150), "a b c d e ".repeat(30)],
+])("%s rejects wrong choices among %j, and accepts the right ones", (property, backends, wrong, right) => {
+  expect(violationsOf(backends, wrong)).toEqual([property]);
+  expect(violationsOf(backends, right)).toEqual([]);
+});
+
+test("the status of a backend must follow from its connections", () => {
+  expect(violationsOf([{}], "a+", true)).toEqual(["proxy.pending"]);
+  expect(violationsOf([{}], "a!", true)).toEqual(["proxy.breaker"]);
+  expect(violationsOf([{}], "a", true)).toEqual([]);
+});

@@ -1,0 +1,192 @@
+/**
+ * Checks which backend a TCP proxy chooses, by the rules of docs/systems/balancer.md. The load, the latency and the
+ * circuit breaker of each backend are derived from the events at the proxy's sockets.
+ */
+import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
+import { CLASS_NAMES } from "./candidates.ts";
+import { countMax } from "./load.ts";
+import type { ListedBackend, ProxyRecord, ProxyRecords } from "./proxy-record.ts";
+import { VIOLATIONS_MAX } from "./violation.ts";
+
+type Limits = {
+  readonly [name in "failuresMax" | "backoffUs" | "decayUs" | "connectTimeoutUs" | "wholeScanMax"]: number;
+};
+/** `lastUs` is the time of the last failure or probe, and `credit` the number of turns that the weights owe. */
+type Stats = { open: number; failures: number; lastUs: number; costUs: number; sampleUs: number; credit: number };
+type Client = { tried: string[]; stats: Stats | null; sinceUs: number; hasReply: boolean; closes: number };
+type Boot = { list: readonly ListedBackend[]; stats: Map<string, Stats>; clients: Map<number, Client> };
+type Candidate = ListedBackend & { stats: Stats; rank: number; costUs: number; score: number };
+type Broken = readonly [property: string, message: string];
+
+const COST_US_MIN = 5_000;
+const SLOWNESS_MAX = 2;
+const EXCESS_MAX = 2;
+/** The proxy computes in fixed point, so costs that differ by less than this factor count as equal. */
+const TOLERANCE = 1.05;
+
+export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
+  readonly name = "balancer-proxy-choice";
+  readonly listens: Listeners<ProxyRecords & HostRecords> = {
+    "proxy.listed": (list, { host }) => this.#report(host, this.#onList(this.#bootOf(host), list)),
+    "proxy.socket": (record, { host }) => this.#report(host, this.#onSocket(this.#bootOf(host), record)),
+    "host.down": (host) => void this.#boots.delete(host),
+  };
+  readonly violations: Violation[] = [];
+  readonly #limits: Limits;
+  readonly #boots: Map<string, Boot> = new Map();
+  /** By position among equal weights, over all proxies: one boot makes too few choices for a statistical bound. */
+  readonly #shares: { count: number; expected: number }[] = [];
+  #judged = 0;
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+  }
+
+  judged(): number {
+    return this.#judged;
+  }
+
+  #onList(boot: Boot, list: readonly ListedBackend[]): Broken | null {
+    boot.list = list;
+    // A proxy forgets idle backends that are not listed, once they are most of those that it knows.
+    if (boot.stats.size > 2 * list.length)
+      for (const [name, { open }] of boot.stats)
+        if (open === 0 && !list.some(({ backend }) => backend === name)) boot.stats.delete(name);
+    for (const { backend, connections, isBreakerOpen } of list) {
+      const { open, failures } = boot.stats.get(backend) ?? newStats();
+      if (connections !== open)
+        return ["proxy.pending", `counts ${connections} connections to ${backend}, which has ${open}`];
+      if (isBreakerOpen !== failures >= this.#limits.failuresMax) {
+        const state = isBreakerOpen ? "open" : "closed";
+        return ["proxy.breaker", `the breaker of ${backend} is ${state} after ${failures} failures in a row`];
+      }
+    }
+    return null;
+  }
+
+  #onSocket(boot: Boot, record: ProxyRecord): Broken | null {
+    const { type, atUs } = record;
+    if (type === "accept")
+      boot.clients.set(record.client, { tried: [], stats: null, sinceUs: 0, hasReply: false, closes: 0 });
+    const client = boot.clients.get(record.client);
+    if (client === undefined) return null;
+    if (record.type === "connect") return this.#onChoice(boot, client, record.backend, atUs);
+    const isOver = type === "reset" || (type === "closed" && ++client.closes === 2);
+    if (isOver) boot.clients.delete(record.client);
+    const { stats } = client;
+    if (stats === null) return null;
+    const isFirstOfBackend = "side" in record && record.side === "backend" && !client.hasReply;
+    if (type === "connected" || type === "connect-failed") {
+      const tookUs = Math.min(atUs - client.sinceUs, this.#limits.connectTimeoutUs);
+      stats.costUs = tookUs + Math.max(0, stats.costUs - tookUs) * this.#fade(atUs - stats.sampleUs);
+      stats.sampleUs = atUs;
+    }
+    if (type === "connect-failed" || (type === "error" && isFirstOfBackend)) {
+      stats.failures += 1;
+      stats.lastUs = atUs;
+    } else if ((type === "data" || type === "peer-end") && isFirstOfBackend) {
+      client.hasReply = true;
+      stats.failures = 0;
+    }
+    if (isOver || type === "connect-failed") {
+      stats.open -= 1;
+      client.stats = null;
+    }
+    return null;
+  }
+
+  #onChoice(boot: Boot, client: Client, backend: string, atUs: number): Broken | null {
+    const all = boot.list
+      .filter((each) => each.weight > 0 && !client.tried.includes(each.backend))
+      .map((each) => this.#candidate(each, boot.stats.get(each.backend) ?? newStats(), atUs));
+    const chosen = all.find((each) => each.backend === backend);
+    // ProxyMonitor reports a backend that is no candidate.
+    if (chosen === undefined) return null;
+    const isWeighted = all.some(({ weight }) => weight !== chosen.weight);
+    for (const each of isWeighted ? all : [chosen]) boot.stats.set(each.backend, each.stats);
+    // Of a large set with equal weights, the proxy sees only a random sample.
+    const broken = isWeighted || all.length <= this.#limits.wholeScanMax ? this.#check(chosen, all, isWeighted) : null;
+    client.tried.push(backend);
+    client.stats = chosen.stats;
+    client.sinceUs = atUs;
+    chosen.stats.open += 1;
+    if (chosen.stats.failures >= this.#limits.failuresMax) chosen.stats.lastUs = atUs;
+    return broken;
+  }
+
+  #check(chosen: Candidate, all: readonly Candidate[], isWeighted: boolean): Broken | null {
+    this.#judged += 1;
+    const better = all.find(({ rank }) => rank < chosen.rank);
+    if (better !== undefined) {
+      const [own, other] = [chosen, better].map(({ backend, rank }) => `${backend}, which is ${CLASS_NAMES[rank]}`);
+      return ["proxy.choice-pool", `chose ${own}, over ${other}`];
+    }
+    const pool = all.filter(({ rank }) => rank === chosen.rank);
+    if (isWeighted) return checkTurn(chosen, pool);
+    return pool.length === 1 ? null : this.#checkTwoChoices(chosen, pool);
+  }
+
+  #checkTwoChoices(chosen: Candidate, pool: readonly Candidate[]): Broken | null {
+    const others = pool.filter((each) => each !== chosen);
+    if (others.every(({ score }) => score * TOLERANCE < chosen.score))
+      return ["proxy.choice-score", `chose the worst backend, ${shown(chosen)}, over ${others.map(shown).join(", ")}`];
+    for (const i of pool.keys()) (this.#shares[i] ??= { count: 0, expected: 0 }).expected += 2 / pool.length;
+    const position = pool.indexOf(chosen);
+    const share = this.#shares[position]!;
+    const limit = countMax(share.expected);
+    if (++share.count <= limit) return null;
+    return [
+      "proxy.load-spread",
+      `candidate ${position + 1} got more than the ${limit} connections of two random choices`,
+    ];
+  }
+
+  #candidate(listed: ListedBackend, stats: Stats, atUs: number): Candidate {
+    const isBlocked = stats.failures >= this.#limits.failuresMax && atUs - stats.lastUs < this.#limits.backoffUs;
+    const costUs = Math.max(COST_US_MIN, stats.costUs * this.#fade(atUs - stats.sampleUs));
+    const rank = isBlocked ? 2 : Number(!listed.isReachable);
+    return { ...listed, stats, rank, costUs, score: (costUs * (stats.open + 1)) / listed.weight };
+  }
+
+  /** e^(-elapsed / decay) by repeated squaring, which gives the same result on every engine. */
+  #fade(elapsedUs: number): number {
+    let weight = Math.max(0, 1 - elapsedUs / this.#limits.decayUs / 65_536);
+    for (let i = 0; i < 16; i++) weight *= weight;
+    return weight;
+  }
+
+  #report(host: string, broken: Broken | null): void {
+    if (broken !== null && this.violations.length < VIOLATIONS_MAX)
+      this.violations.push({ property: broken[0], host, message: broken[1] });
+  }
+
+  #bootOf(host: string): Boot {
+    if (!this.#boots.has(host)) this.#boots.set(host, { list: [], stats: new Map(), clients: new Map() });
+    return this.#boots.get(host)!;
+  }
+}
+
+/** The turn belongs to the backend that is owed most. It goes to the best one only if that backend is slow or busy. */
+function checkTurn(chosen: Candidate, pool: readonly Candidate[]): Broken | null {
+  const weights = pool.reduce((sum, { weight }) => sum + weight, 0);
+  const open = pool.reduce((sum, { stats }) => sum + stats.open, 0);
+  for (const { stats, weight } of pool) stats.credit += weight / weights;
+  const due = pool.reduce((a, b) => (b.stats.credit > a.stats.credit ? b : a));
+  due.stats.credit -= 1;
+  const isBusy = due.stats.open >= (open * due.weight) / weights + EXCESS_MAX;
+  const best = pool.filter((one) => pool.every(({ score }) => one.score <= score * TOLERANCE));
+  const mayKeep = !isBusy && best.some(({ costUs }) => due.costUs <= SLOWNESS_MAX * costUs * TOLERANCE);
+  const mayLose = isBusy || due.costUs * TOLERANCE > SLOWNESS_MAX * chosen.costUs;
+  if ((chosen === due && mayKeep) || (best.includes(chosen) && mayLose)) return null;
+  return mayKeep
+    ? ["proxy.share", `chose ${shown(chosen)}, although the weights give this turn to ${shown(due)}`]
+    : ["proxy.choice-score", `chose ${shown(chosen)}, although a slow or busy backend yields to ${shown(best[0]!)}`];
+}
+
+function shown({ backend, weight, costUs, stats }: Candidate): string {
+  return `${backend} (weight ${weight}, latency ${Math.round(costUs)} us, ${stats.open} open)`;
+}
+
+function newStats(): Stats {
+  return { open: 0, failures: 0, lastUs: 0, costUs: 0, sampleUs: 0, credit: 0 };
+}

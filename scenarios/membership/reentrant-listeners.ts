@@ -1,0 +1,60 @@
+/**
+ * Listeners that call back into membership, and check the order of what they get. They do not throw, because that
+ * crashes the node like any uncaught error.
+ */
+import type { Host } from "../../sim/host.ts";
+import type { Membership } from "../../systems/membership/membership.ts";
+import { MEMBERSHIP_TOPIC } from "./program.ts";
+
+/** For each listener and boot. A call notifies further listeners, so the cluster would otherwise never be quiet. */
+const CALLS_MAX = 3;
+const PROPERTY = "membership-listeners";
+
+export function listenReentrantly(host: Host, membership: Membership, flushUs: number): void {
+  const { overlay, gm, routes, multicast, kv } = membership;
+  const callBack = (peer: string): void => {
+    multicast.send(MEMBERSHIP_TOPIC, Uint8Array.of(1));
+    overlay.checkNow(peer);
+    overlay.recommend(host.random.pick([peer, ...overlay.passiveView()]));
+  };
+  const occasionally = (call: (peer: string) => void): ((peer: string) => void) => {
+    let calls = 0;
+    return (peer) => (host.random.chance(200_000) && calls++ < CALLS_MAX ? call(peer) : undefined);
+  };
+
+  const [neighbours, onNeighbour] = [new Set(overlay.activeView()), occasionally(callBack)];
+  overlay.onChange(({ peer }) => onNeighbour(peer));
+  overlay.onChange(({ kind, peer }) => {
+    host.always(neighbours.delete(peer) !== (kind === "up"), PROPERTY, () => `${peer} was reported ${kind} twice`);
+    if (kind === "up") neighbours.add(peer);
+  });
+
+  const [reached, onReach] = [new Set(routes.advertisedNodes()), occasionally(callBack)];
+  routes.onReach(({ added, removed }) => onReach(added[0] ?? removed[0]!));
+  routes.onReach(({ added, removed }) => {
+    for (const node of added) reached.add(node);
+    for (const node of removed) reached.delete(node);
+    const expected = routes.advertisedNodes();
+    const isEqual = expected.length === reached.size && expected.every((node) => reached.has(node));
+    host.always(isEqual, PROPERTY, () => ({ actual: [...reached], expected }));
+  });
+
+  const [onRecord, onMessage] = [occasionally(callBack), occasionally(callBack)];
+  gm.onChange(({ after }) => onRecord(after?.node ?? host.name));
+  multicast.subscribe(MEMBERSHIP_TOPIC, ({ origin }) => onMessage(origin));
+
+  const key = `listener/${host.name}`;
+  let notices = 0;
+  const write = async (member: string): Promise<void> => {
+    const before = notices;
+    const { kind } = await kv.requestOp(key, null, [{ kind: "add", field: "writers", members: [member] }]);
+    // Twice, because the timers that a pause has delayed become due together.
+    for (let i = 0; i < 2; i++) await host.timers.sleep(flushUs + 1);
+    host.always(kind !== "ok" || notices > before, PROPERTY, () => "a subscriber was not notified of its own write");
+  };
+  const onNotice = occasionally((member) => void write(member));
+  kv.subscribe("", ({ entries }) => {
+    if (entries.some((entry) => entry.key === key)) notices += 1;
+    onNotice(host.name);
+  });
+}
