@@ -8,7 +8,7 @@ export * from "./crdt.ts";
 export { CrdtDocument, type DocumentEvent, type DocumentOptions } from "./document/document.ts";
 export type { CounterEditor, Editors, ListEditor, MapEditor, SetEditor, ValueEditor } from "./document/editors.ts";
 export * from "./json-value-codec.ts";
-export * from "./types/record.ts";
+export { crdtRecord, type RecordFields, type RecordOp, type RecordState, type RecordType } from "./types/record.ts";
 export { DotContext } from "./causal/dot-context.ts";
 export { type Causal, causal, type DotStore } from "./causal/dot-store.ts";
 export * from "./types/dvv-set.ts";

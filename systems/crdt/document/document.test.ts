@@ -98,7 +98,7 @@ test("untidy values and foreign or damaged bytes change nothing", () => {
   other.fields.text.push("a");
   const bytes = other.changesSince(document.version());
   const damaged = [...bytes].flatMap((byte, i) => [bytes.slice(0, i), bytes.with(i, byte ^ 1)]);
-  for (const bad of [...damaged, other.version(), new CrdtDocument(crdtRecord({ text: fugueText })).save()])
+  for (const bad of [...damaged, other.version(), new CrdtDocument(crdtRecord({ title: fugueText })).save()])
     expect(() => document.receive(bad)).toThrow(crdt.DecodeError);
   expect([document.save(), document.read()]).toEqual([create().save(), create().read()]);
 });
@@ -136,12 +136,58 @@ test("a bundle for browsers runs without Node's globals", () => {
   expect(runInNewContext(text + use, { crypto, btoa, TextEncoder, TextDecoder })).toBe("é");
 });
 
-test("a save loads after the clock went back, but a peer's timestamps are still checked", () => {
+test("whatever the clocks show, every edit is accepted, a write replaces what it saw, and stored changes replay", () => {
+  const steps = fc.array(fc.tuple(fc.nat(2), fc.nat(2), fc.constantFrom(0, 5, 1e9, 1e15)), { minLength: 20 });
+  const property = fc.property(steps, fc.constantFrom(0, 9999), (script, logBytesMax) => {
+    let nowUs = 0;
+    const colour = crdt.lwwRegister({ codec: crdt.integerCodec, nowUs: () => nowUs, aheadUsMax: 9 });
+    const type = crdtRecord({ inner: crdtRecord({ colour }), text: fugueText });
+    const peers = [0, 1, 2, 3].map((i) => new CrdtDocument(type, { logBytesMax, random: { uint32: () => i } }));
+    const stored: Uint8Array[] = [];
+    for (const peer of peers) peer.subscribe(({ changes, isLocal }) => isLocal && stored.push(changes));
+    for (const [n, [i, from, us]] of script.entries()) {
+      const peer = peers[i]!;
+      nowUs = us;
+      peer.receive(peers[from]!.changesSince(peer.version()));
+      peer.update(({ inner, text }) => [inner.colour.set(n), text.push("x")]);
+      expect(peer.read().inner.colour).toBe(n);
+    }
+    nowUs = 0;
+    for (const peer of peers) {
+      for (const changes of stored) peer.receive(changes);
+      expect(CrdtDocument.load(type, peer.save()).read()).toEqual({
+        ...peers[0]!.read(),
+        text: "x".repeat(script.length),
+      });
+    }
+  });
+  fc.assert(property, RUNS);
+});
+
+test("a timestamp from the future hides no contradiction", () => {
   const at = (us: number) => crdtRecord({ w: crdt.lwwRegister({ codec: textCodec, nowUs: () => us, aheadUsMax: 9 }) });
-  const early = new CrdtDocument(at(100));
-  early.fields.w.set("a");
-  const loaded = CrdtDocument.load(at(0), early.save());
-  early.fields.w.set("b");
-  expect(() => loaded.receive(early.save())).toThrow("clock-abuse");
-  expect(loaded.read()).toEqual({ w: "a" });
+  const [one, twin] = [["a", "b"], ["c"]].map((values, i) => {
+    const document = new CrdtDocument(at(99 + i), { random: { uint32: () => 1 } });
+    values.forEach(document.fields.w.set);
+    return document.save();
+  });
+  expect(() => CrdtDocument.load(at(0), twin!).receive(one!)).toThrow("conflicting-marker");
+});
+
+test("an update that returns a promise is undone, with its edits after an await", async () => {
+  const document = create();
+  const kept = document.update(({ text }) => text);
+  const helpers: Edit[] = [
+    async ({ text }) => [text.push("a"), JSON.parse("")],
+    async ({ text, map }) => [text.push("a"), await null, map.at("a").at("b").set(1)],
+  ];
+  for (const helper of helpers) {
+    const refuse = () => expect(() => document.update((fields) => helper(fields, 0))).toThrow("return a promise");
+    refuse();
+    document.update(({ text }) => [text.push("b"), refuse()]);
+  }
+  await new Promise(setImmediate);
+  kept.push("c");
+  for (const each of [document, CrdtDocument.load(TYPE, document.save())])
+    expect(each.read()).toEqual({ ...create().read(), text: "bbc" });
 });

@@ -4,20 +4,28 @@
  * Updates travel as operations, and apply in causal order. The types cannot undo an operation, so each goes to a draft
  * of the state first, and reaches the committed state only when its whole update has succeeded.
  */
+import { discardPromise } from "../../kit/demands.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
-import { applyValidated, copyState, decodeOp, demandFit, encodeOp, equalStates } from "../crdt.ts";
+import { applyValidated, type CrdtType, copyState, decodeOp, demandFit, encodeOp, equalStates } from "../crdt.ts";
 import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
 import type { RecordFields, RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { assertWhole, CrdtError } from "../violation.ts";
+import { withAnyClock } from "./any-clock.ts";
 import { type Editors, editorsOf, type ReadOf, readOf } from "./editors.ts";
 import type { Change, Encoded, Snapshot } from "./format.ts";
 import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
+import { Schema } from "./schema.ts";
 
 export type DocumentOptions = {
   /** The size of the recent updates that are kept and saved. A peer further behind gets all data. Default: 65,536. */
   readonly logBytesMax?: number;
   /** Draws the actor's name, which must never repeat. In a simulation, pass `host.random`. Default: Web Crypto. */
   readonly random?: { uint32(): number };
+  /**
+   * The records of earlier versions of the application. A document finds them by itself if the added fields end the
+   * outermost record, or are at most 3 of 46, 4 of 25, or any of 14 fields, counting nested ones. Default: none.
+   */
+  readonly earlier?: readonly CrdtType<unknown, unknown>[];
 };
 
 /** What a listener gets: the fields that were edited, and bytes for `receive` that it may send or store. */
@@ -25,12 +33,14 @@ export type DocumentEvent<Field = string> = { fields: readonly Field[]; changes:
 
 /** Further early updates are dropped. The version does not count them, so `changesSince` supplies them again. */
 const WAITING_COUNT_MAX = 100_000;
+const ASYNC_UPDATE = "An update cannot be an async function or return a promise. Await first, and then update.";
 
 /** One copy of a shared record. Each instance writes as a new actor, so a save can be loaded any number of times. */
 export class CrdtDocument<F extends RecordFields> {
   /** The editor of each field. Outside `update`, each edit is an update of its own. */
   readonly fields: Editors<F>;
   readonly #type: RecordType;
+  readonly #schema: Schema;
   readonly #actor: Actor;
   readonly #committed: Snapshot;
   // Invariant: this is the committed state with #ops applied. #ops is null outside an update.
@@ -40,30 +50,30 @@ export class CrdtDocument<F extends RecordFields> {
   readonly #log: Encoded[] = [];
   readonly #logBytesMax: number;
   #logBytes = 0;
-  #isLoading = false;
   readonly #waiting: HoldBack<Change> = new HoldBack(WAITING_COUNT_MAX);
   readonly #listeners: Set<(event: DocumentEvent) => void> = new Set();
   readonly #events: DocumentEvent[] = [];
 
   /** Creates an empty document. Throws TypeError for a field whose type has no editor. */
-  constructor(type: RecordType<F>, { logBytesMax = 65_536, random, ...rest }: DocumentOptions = {}) {
+  constructor(type: RecordType<F>, { logBytesMax = 65_536, random, earlier = [], ...rest }: DocumentOptions = {}) {
     if (type?.fields === undefined) throw new TypeError("A document needs the result of crdtRecord({ … }).");
-    for (const name of Object.keys(rest)) throw new TypeError(`"${name}" is no option: use logBytesMax or random.`);
+    for (const name of Object.keys(rest))
+      throw new TypeError(`"${name}" is no option: use logBytesMax, random or earlier.`);
     assertWhole(logBytesMax, 0, "logBytesMax");
     // biome-ignore lint/style/noRestrictedGlobals: A browser has no Host. Simulated programs pass `random`.
     const name = random ? new Uint8Array(6).map(() => random.uint32()) : crypto.getRandomValues(new Uint8Array(6));
     this.#actor = btoa(String.fromCharCode(...name));
-    this.#type = type as RecordType;
+    this.#type = withAnyClock(type) as RecordType;
+    this.#schema = new Schema(this.#type, earlier);
     this.#logBytesMax = logBytesMax;
     this.#committed = { version: new Clock(), heads: new Clock(), state: type.create() };
     this.#draft = type.create();
-    const emit = (op: RecordOp): void => this.update(() => this.#edit(op));
-    this.fields = editorsOf(type.fields, { actor: this.#actor, get: <S>() => this.#draft as S, emit }) as Editors<F>;
+    this.fields = this.#editors(() => false);
   }
 
   /**
-   * Creates a document from the result of `save`. Throws like `receive`, but trusts the save's timestamps, since the
-   * clock may have gone back. To add a field, load with the old record and write the values into a new document.
+   * Creates a document from the result of `save`, and throws like `receive`. The record may have more fields than the
+   * saved one, also in nested records. They start empty.
    */
   static load<F extends RecordFields>(
     type: RecordType<F>,
@@ -71,9 +81,7 @@ export class CrdtDocument<F extends RecordFields> {
     options?: DocumentOptions,
   ): CrdtDocument<F> {
     const document = new CrdtDocument(type, options);
-    document.#isLoading = true;
     if (!document.receive(saved)) throw new TypeError("These changes need earlier ones. Load the result of save().");
-    document.#isLoading = false;
     return document;
   }
 
@@ -82,12 +90,34 @@ export class CrdtDocument<F extends RecordFields> {
     return readOf(this.fields) as ReadOf<Editors<F>>;
   }
 
-  /** Makes one atomic update of all edits in a synchronous function. If that throws, nothing changes. */
+  /**
+   * Makes one atomic update of all edits in a synchronous function. If that throws, nothing changes. If it returns a
+   * promise, `update` throws TypeError, nothing changes, and the editors that it was given refuse all later edits.
+   */
   update<R>(edit: (fields: Editors<F>) => R): R {
-    if (edit?.constructor.name === "AsyncFunction") throw new TypeError("An update cannot be an async function.");
-    if (this.#ops !== null) return this.#attempt(this.#ops, () => edit(this.fields));
+    if (edit?.constructor.name === "AsyncFunction") throw new TypeError(ASYNC_UPDATE);
+    let isRefused = false;
+    return this.#atomically(() => {
+      const result = edit(this.#editors(() => isRefused));
+      isRefused = discardPromise(result);
+      if (isRefused) throw new TypeError(ASYNC_UPDATE);
+      return result;
+    });
+  }
+
+  /** An update has editors of its own, because an async helper goes on after its update was undone. */
+  #editors(isRefused: () => boolean): Editors<F> {
+    const emit = (op: RecordOp): void => {
+      if (isRefused()) throw new TypeError(ASYNC_UPDATE);
+      this.#atomically(() => this.#edit(op));
+    };
+    return editorsOf(this.#type.fields, { actor: this.#actor, get: <S>() => this.#draft as S, emit }) as Editors<F>;
+  }
+
+  #atomically<R>(work: () => R): R {
+    if (this.#ops !== null) return this.#attempt(this.#ops, work);
     const ops: RecordOp[] = [];
-    const result = this.#attempt(ops, () => edit(this.fields));
+    const result = this.#attempt(ops, work);
     if (ops.length === 0) return result;
     const needs = this.#committed.heads.copy();
     needs.delete(this.#actor);
@@ -114,7 +144,7 @@ export class CrdtDocument<F extends RecordFields> {
 
   /** Returns what a document of that version lacks, for its `receive`. */
   changesSince(version: Uint8Array | ArrayBuffer): Uint8Array {
-    const theirs = decodeVersion(this.#type, version);
+    const theirs = decodeVersion(this.#schema, version);
     let count = 0;
     for (const { actor, counter } of this.#committed.version.entries) count += Math.max(0, counter - theirs.get(actor));
     const missing: Encoded[] = [];
@@ -133,12 +163,12 @@ export class CrdtDocument<F extends RecordFields> {
 
   /**
    * Applies changes or a save, in any order and any number of times. Returns false if some of them wait, unsaved, for
-   * earlier ones. Damaged bytes and another schema throw DecodeError, and change nothing. An update that a field's
-   * type refuses throws CrdtError, and only the updates before it stay.
+   * earlier ones. They may come from a record with fewer fields. Damaged bytes and any other record throw DecodeError,
+   * and change nothing. An update that a field's type refuses throws CrdtError, and only the updates before it stay.
    */
   receive(bytes: Uint8Array | ArrayBuffer): boolean {
     if (this.#ops !== null) throw new TypeError("A document cannot receive changes inside an update.");
-    const [changes, snapshot] = decodeChanges(this.#type, bytes);
+    const [changes, snapshot] = decodeChanges(this.#schema, bytes);
     const { version } = this.#committed;
     const merged = snapshot === undefined ? null : this.#merge(snapshot, changes);
     const applied: Change[] = [];
@@ -210,7 +240,7 @@ export class CrdtDocument<F extends RecordFields> {
     const { state, version, heads } = this.#committed;
     if (version.covers(theirs.version)) return null;
     const found = this.#type.validateMerge(this.#draft, theirs.state);
-    if (found !== null && !(this.#isLoading && found.code === "clock-abuse")) throw new CrdtError(found);
+    if (found !== null) throw new CrdtError(found);
     this.#type.merge(this.#draft, theirs.state);
     const fields = this.#listeners.size === 0 ? [] : Object.keys(state);
     const changed = fields.filter((at) => !equalStates(this.#type.fields[at]!, state[at], this.#draft[at]));

@@ -9,7 +9,7 @@ import type { LwwRegister, LwwRegisterType } from "../types/lww-register.ts";
 import type { MvStore } from "../types/mv-store.ts";
 import { crdtMap, type MapStore } from "../types/or-map.ts";
 import { type OrSetStore, orSet } from "../types/or-set.ts";
-import type { RecordFields } from "../types/record.ts";
+import { isRecord, type RecordFields } from "../types/record.ts";
 import { counter, disableWinsFlag, enableWinsFlag, type FlagType, mvRegister, putOver } from "../types/registers.ts";
 import { integerCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
@@ -75,7 +75,7 @@ export function readOf(editor: object): unknown {
 function editorOf(type: CrdtType<unknown, unknown>, place: Place): object {
   const { actor, get, emit } = place;
   const [tag] = type.signature;
-  if ("fields" in type) return editorsOf(type.fields as RecordFields, place);
+  if (isRecord(type)) return editorsOf(type.fields, place);
   if ("lengthOf" in type && "delete" in type) return listEditor(type as AnyList, place);
   if (tag === TYPE_TAG.pnCounter) return counterEditor(place, (n) => pnCounterAdd(get(), actor, n), pnCounterValue);
   if (tag === TYPE_TAG.gCounter) return counterEditor(place, (n) => gCounterIncrement(get(), actor, n), gCounterValue);

@@ -3,9 +3,10 @@
  * comes a clock, or a list of changes, or a snapshot with the latest of the changes that it contains.
  */
 import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
-import { CHECKSUM_BYTES, crc32, openChecksum, sealChecksum } from "../../kit/checksum.ts";
+import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
 import { Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
 import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
+import { checksumOf, type Schema, widen } from "./schema.ts";
 
 export type Encoded = { readonly actor: string; readonly sequence: number; readonly bytes: Uint8Array };
 /** One update. It follows its actor's previous update, and those of `needs`. */
@@ -30,8 +31,8 @@ export function encodeVersion(type: RecordType, version: Clock): Uint8Array {
   return sealChecksum(writer.finish());
 }
 
-export function decodeVersion(type: RecordType, bytes: Uint8Array | ArrayBuffer): Clock {
-  const reader = open(type, bytes);
+export function decodeVersion(schema: Schema, bytes: Uint8Array | ArrayBuffer): Clock {
+  const [reader] = open(schema, bytes);
   if (reader.byte() !== KIND.version) reader.failBefore("expected the result of version().");
   const version = Clock.read(reader);
   reader.end();
@@ -49,24 +50,28 @@ export function encodeChanges(type: RecordType, changes: readonly Encoded[], sna
   return sealChecksum(writer.finish());
 }
 
-export function decodeChanges(type: RecordType, bytes: Uint8Array | ArrayBuffer): [Change[], Snapshot?] {
-  const reader = open(type, bytes);
+/** Converts what an earlier record has written to the present one. */
+export function decodeChanges(schema: Schema, bytes: Uint8Array | ArrayBuffer): [Change[], Snapshot?] {
+  const [reader, written] = open(schema, bytes);
   const kind = reader.byte();
-  if (kind === KIND.changes) return [readChanges(type, reader)];
+  if (kind === KIND.changes) return [readChanges(schema, written, reader)];
   if (kind !== KIND.snapshot) reader.failBefore("expected the result of changesSince() or save().");
-  const snapshot = { version: Clock.read(reader), heads: Clock.read(reader), state: type.readState(reader) };
-  return [readChanges(type, reader), snapshot];
+  const [version, heads] = [Clock.read(reader), Clock.read(reader)];
+  const state = widen(schema.type, written.readState(reader));
+  return [readChanges(schema, written, reader), { version, heads, state }];
 }
 
-function readChanges(type: RecordType, outer: ByteReader): Change[] {
+function readChanges({ type }: Schema, written: RecordType, outer: ByteReader): Change[] {
   const changes: Change[] = [];
   while (outer.remaining > 0) {
     const bytes = outer.blob("a change");
     const reader = new ByteReader(bytes);
     const ops: RecordOp[] = [];
-    const { actor, counter: sequence } = readDot(reader);
-    changes.push({ actor, sequence, needs: Clock.read(reader), ops, bytes });
-    while (reader.remaining > 0) ops.push(type.readOp(reader));
+    const [dot, needs] = [readDot(reader), Clock.read(reader)];
+    while (reader.remaining > 0) ops.push(written.readOp(reader));
+    // An operation's bytes have the position of its field, which added fields shift.
+    if (written !== type) changes.push(changeOf(type, dot, needs, ops));
+    else changes.push({ actor: dot.actor, sequence: dot.counter, needs, ops, bytes });
   }
   return changes;
 }
@@ -75,16 +80,20 @@ function begin(type: RecordType, kind: number): ByteWriter {
   const writer = new ByteWriter();
   writer.skip(CHECKSUM_BYTES);
   writer.byte(FORMAT);
-  writer.u32(crc32(new Uint8Array(type.signature)));
+  writer.u32(checksumOf(type.signature));
   writer.byte(kind);
   return writer;
 }
 
-function open(type: RecordType, bytes: Uint8Array | ArrayBuffer): ByteReader {
+function open(schema: Schema, bytes: Uint8Array | ArrayBuffer): [ByteReader, written: RecordType] {
   if (typeof bytes?.byteLength !== "number") throw new TypeError("Expected a Uint8Array or an ArrayBuffer.");
   const reader = openChecksum(new Uint8Array(bytes));
   const format = reader.byte("the format");
   if (format !== FORMAT) reader.failBefore(`the document has format ${format}; this library reads format ${FORMAT}.`);
-  if (reader.u32() !== crc32(new Uint8Array(type.signature))) reader.fail(`the schema is not ${type.name}.`);
-  return reader;
+  const written = schema.find(reader.u32());
+  if (written !== null) return [reader, written];
+  return reader.fail(
+    `the schema is not ${schema.type.name}. If the writer has more fields, upgrade this application. ` +
+      'If it has fewer, list its record in the option "earlier". Fields cannot be removed, renamed or given another type.',
+  );
 }

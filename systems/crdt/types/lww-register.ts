@@ -24,7 +24,7 @@ export type LwwOptions<T> = {
   readonly codec: ValueCodec<T>;
   /** The local wall clock. */
   readonly nowUs: () => number;
-  /** How far a write's timestamp may be ahead of the local clock. */
+  /** How far a write's timestamp may be ahead of the local clock. A `CrdtDocument` applies no such limit. */
   readonly aheadUsMax: number;
 };
 
@@ -90,6 +90,10 @@ export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
 function validate<T>(options: LwwOptions<T>, state: LwwRegister<T>, op: LwwOp<T>): Violation | null {
   const unfit = validateCount(op.actor, op.timeUs, "time", 0) ?? validateValue(options.codec, op.value);
   if (unfit !== null) return unfit;
+  const { current } = state;
+  if (current?.timeUs === op.timeUs && current.actor === op.actor && compareWrites(options.codec, current, op) !== 0)
+    return violation("conflicting-marker", `"${op.actor}" wrote two values at ${op.timeUs} us.`);
+  // This check comes last, because documents ignore it.
   const aheadUs = op.timeUs - options.nowUs();
   if (aheadUs > options.aheadUsMax) {
     return violation(
@@ -97,10 +101,7 @@ function validate<T>(options: LwwOptions<T>, state: LwwRegister<T>, op: LwwOp<T>
       `"${op.actor}" wrote ${aheadUs} us ahead of the local clock; the limit is ${options.aheadUsMax} us.`,
     );
   }
-  const { current } = state;
-  if (current === null || current.timeUs !== op.timeUs || current.actor !== op.actor) return null;
-  if (compareWrites(options.codec, current, op) === 0) return null;
-  return violation("conflicting-marker", `"${op.actor}" wrote two values at ${op.timeUs} us.`);
+  return null;
 }
 
 function compareWrites<T>(codec: ValueCodec<T>, a: LwwOp<T>, b: LwwOp<T>): number {

@@ -21,20 +21,16 @@ export type RecordType<F extends RecordFields = RecordFields> = CrdtType<RecordS
 export function crdtRecord<F extends RecordFields>(fields: F): RecordType<F>;
 export function crdtRecord(fields: RecordFields): RecordType {
   const names = Object.keys(fields).sort(compareText);
-  const signature = new ByteWriter();
-  signature.uint(names.length);
   for (const name of names) {
     if (typeof fields[name]?.merge !== "function")
       throw new TypeError(`The field "${name}" needs a CRDT type, such as fugueText or orSet(textCodec).`);
-    signature.text(name);
-    signature.blob(Uint8Array.from(fields[name].signature));
   }
   const each = (call: (type: CrdtType<unknown, unknown>, name: string) => unknown): RecordState =>
     Object.fromEntries(names.map((name) => [name, call(fields[name]!, name)]));
   return {
     fields,
     name: `record(${names.map((name) => `${name}: ${fields[name]!.name}`).join(", ")})`,
-    signature: [TYPE_TAG.record, ...signature.finish()],
+    signature: [...recordSignature(names.map((name) => [name, fields[name]!.signature]))],
     create: () => each((type) => type.create()),
     validateMerge: (state, other) =>
       names.reduce<Violation | null>((found, at) => found ?? fields[at]!.validateMerge(state[at], other[at]), null),
@@ -56,4 +52,23 @@ export function crdtRecord(fields: RecordFields): RecordType {
       return { field, op: fields[field]!.readOp(reader) };
     },
   };
+}
+
+export function isRecord(type: CrdtType<unknown, unknown>): type is RecordType {
+  return "fields" in Object(type);
+}
+
+/** The fields must be sorted by name. */
+export function recordSignature(
+  fields: readonly [name: string, signature: Uint8Array | readonly number[]][],
+): Uint8Array {
+  const writer = new ByteWriter();
+  writer.byte(TYPE_TAG.record);
+  writer.uint(fields.length);
+  for (const [name, signature] of fields) {
+    writer.text(name);
+    writer.uint(signature.length);
+    for (const byte of signature) writer.byte(byte);
+  }
+  return writer.finish();
 }

@@ -1,0 +1,26 @@
+/** Later updates of a document depend on earlier ones, so a refused timestamp would block all of its fields. */
+import { type CrdtType, TYPE_TAG } from "../crdt.ts";
+import type { LwwRegisterType } from "../types/lww-register.ts";
+import { crdtRecord, isRecord } from "../types/record.ts";
+import type { Violation } from "../violation.ts";
+
+/** The same type, whose `lwwRegister`s accept and overwrite timestamps from the future. */
+export function withAnyClock(type: CrdtType<unknown, unknown>): CrdtType<unknown, unknown> {
+  if (isRecord(type)) {
+    const fields = Object.entries(type.fields).map(([name, inner]) => [name, withAnyClock(inner)] as const);
+    return fields.every(([name, inner]) => inner === type.fields[name]) ? type : crdtRecord(Object.fromEntries(fields));
+  }
+  if (type.signature[0] !== TYPE_TAG.lwwRegister) return type;
+  const strict = type as LwwRegisterType<unknown>;
+  const excuse = (found: Violation | null): Violation | null => (found?.code === "clock-abuse" ? null : found);
+  const lenient: LwwRegisterType<unknown> = {
+    ...strict,
+    validateOp: (state, op) => excuse(strict.validateOp(state, op)),
+    validateMerge: (state, other) => excuse(strict.validateMerge(state, other)),
+    write: ({ current }, actor, value) => {
+      const op = strict.write(strict.create(), actor, value);
+      return { ...op, timeUs: Math.max(op.timeUs, (current?.timeUs ?? -1) + 1) };
+    },
+  };
+  return lenient;
+}

@@ -1,0 +1,121 @@
+/** Documents whose application adds fields. */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { sweep } from "../../../tests/sweep.ts";
+import * as crdt from "../index.ts";
+
+const { CrdtDocument, crdtRecord, fugueText, pnCounter, textCodec } = crdt;
+const last = crdt.lwwRegister({ codec: crdt.integerCodec, nowUs: () => 0, aheadUsMax: 0 });
+/** The path, the type and an edit of each field. Some have one type, so an operation could pass for its neighbour's. */
+const FIELDS = [
+  [
+    "text",
+    fugueText,
+    (it, n) => (n % 3 === 0 && it.length > 0 ? it.delete(0) : it.insert(n % (it.length + 1), `${n}`)),
+  ],
+  ["constructor", pnCounter, (it, n) => it.add(n + 1)],
+  ["count", pnCounter, (it, n) => it.add(-n - 1)],
+  [
+    "7",
+    crdt.crdtMap(textCodec, crdt.counter.store),
+    (it, n) => (it.has(`${n % 3}`) ? it.delete(`${n % 3}`) : it.at(`${n % 3}`).add(1)),
+  ],
+  ["more.__proto__", crdt.orSet(textCodec), (it, n) => it.add(`${n}`)],
+  ["more.last", last, (it, n) => it.set(n)],
+  ["more.deep.a", crdt.enableWinsFlag, (it, n) => it.set(n % 2 === 0)],
+  ["more.deep.b", crdt.enableWinsFlag, (it, n) => it.set(n % 2 === 0)],
+].map(([path, type, edit]) => ({ path: path.split("."), type, edit }));
+
+function recordOf(fields: typeof FIELDS, depth = 0) {
+  const inner = (name: string) =>
+    recordOf(
+      fields.filter(({ path }) => path[depth] === name),
+      depth + 1,
+    );
+  const entries = fields.map(({ path, type }) => [path[depth], path.length > depth + 1 ? inner(path[depth]) : type]);
+  return crdtRecord(Object.fromEntries(entries));
+}
+
+const at = (fields, path: string[]) => path.reduce((outer, name) => outer[name], fields);
+
+test("devices that add fields at any time behave like twins that always had all, and lose no edit", () => {
+  const steps = fc.array(fc.tuple(fc.nat(2), fc.nat(7), fc.nat(999)), { minLength: 50 });
+  const first = fc.shuffledSubarray(FIELDS, { minLength: 1 });
+  const counts = { widened: 0, refused: 0 };
+  const property = fc.property(first, steps, fc.constantFrom(0, 100, 9999), (initial, script, logBytesMax) => {
+    const sent = [];
+    let actors = 0;
+    /** `pair` has the device's document and its twin. */
+    const start = (fields: typeof FIELDS, previous?) => {
+      const actor = actors++;
+      const options = { logBytesMax, random: { uint32: () => actor } };
+      const pair = [recordOf(fields), recordOf(FIELDS)].map((type, i) =>
+        previous ? CrdtDocument.load(type, previous.pair[i].save(), options) : new CrdtDocument(type, options),
+      );
+      pair[0].subscribe(({ changes }) => sent.push({ fields, bytes: [changes] }));
+      pair[1].subscribe(({ changes }) => sent.at(-1).bytes.push(changes));
+      return { fields, pair };
+    };
+    const covers = (reader, writer) => writer.fields.every((field) => reader.fields.includes(field));
+    const deliver = (device, message) => {
+      const receive = (i: number) => device.pair[i].receive(message.bytes[i]);
+      if (covers(device, message)) expect(receive(0)).toBe(receive(1));
+      else expect(() => receive(0)).toThrow("upgrade this application");
+      if (!covers(device, message)) counts.refused += 1;
+      else if (!covers(message, device)) counts.widened += 1;
+    };
+    const pull = (device, other) => {
+      const answer = (it, i) => (covers(other, device) ? it.changesSince(device.pair[i].version()) : it.save());
+      deliver(device, { fields: other.fields, bytes: other.pair.map(answer) });
+    };
+    const devices = [0, 1, 2].map(() => start(initial));
+    for (const [i, action, n] of script) {
+      const { fields, pair } = devices[i];
+      const { path, edit } = fields[n % fields.length];
+      if (action < 3) for (const document of pair) edit(at(document.fields, path), n);
+      else if (action === 3)
+        devices[i] = start([...new Set([FIELDS[n % 8], ...fields, ...devices[n % 3].fields])], devices[i]);
+      else if (action === 4 || sent.length === 0) pull(devices[i], devices[n % 3]);
+      else deliver(devices[i], sent[n % sent.length]);
+      const [own, twin] = devices[i].pair.map((it) => devices[i].fields.map((field) => at(it.read(), field.path)));
+      expect(own).toEqual(twin);
+    }
+    const [upgraded, replayed] = [devices.map((device) => start(FIELDS, device)), start(FIELDS)];
+    for (const message of sent.toReversed()) deliver(replayed, message);
+    for (const device of upgraded) for (const other of upgraded) pull(device, other);
+    for (const { pair } of [...upgraded, replayed]) {
+      expect(pair[0].save()).toEqual(pair[1].save());
+      expect(JSON.stringify(pair[0].read())).toBe(JSON.stringify(replayed.pair[1].read()));
+    }
+  });
+  fc.assert(property, { seed: 1, numRuns: sweep(15, 500) });
+  expect(Math.min(counts.widened, counts.refused)).toBeGreaterThan(20);
+}, 600_000);
+
+test("a removed, renamed or retyped field is refused, also in the option earlier", () => {
+  const old = crdtRecord({ a: fugueText, b: pnCounter });
+  for (const rest of [{}, { c: pnCounter }, { b: crdt.gCounter }, { b: crdtRecord({ b: pnCounter }) }]) {
+    const type = crdtRecord({ a: fugueText, ...rest });
+    expect(() => CrdtDocument.load(type, new CrdtDocument(old).save())).toThrow("cannot be removed, renamed");
+    for (const earlier of [[old], old, [null], [fugueText]])
+      expect(() => new CrdtDocument(type, { earlier })).toThrow('"earlier" must list records');
+  }
+});
+
+function loadAfterAdding(count: number, isAdded: (index: number) => boolean, isListed = false) {
+  const fields = Array.from({ length: count }, (_, i) => [`field${i}`, pnCounter]);
+  const [old, type] = [fields.filter((_, i) => !isAdded(i)), fields].map((it) => crdtRecord(Object.fromEntries(it)));
+  const document = new CrdtDocument(old);
+  for (const [i, field] of Object.values(document.fields).entries()) field.add(i + 1);
+  const loaded = CrdtDocument.load(type, document.save(), { earlier: isListed ? [old] : [] });
+  expect(loaded.read()).toEqual({ ...new CrdtDocument(type).read(), ...document.read() });
+}
+
+test("the search finds earlier records up to its stated limits, and the option earlier all others", () => {
+  loadAfterAdding(200, (i) => i >= 50);
+  loadAfterAdding(14, (i) => i !== 1);
+  loadAfterAdding(25, (i) => i >= 20 && i !== 21);
+  loadAfterAdding(46, (i) => i >= 42 && i !== 43);
+  expect(() => loadAfterAdding(20, (i) => i % 2 === 0)).toThrow('list its record in the option "earlier"');
+  loadAfterAdding(20, (i) => i % 2 === 0, true);
+});
