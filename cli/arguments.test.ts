@@ -56,9 +56,11 @@ test.each<[string, Record<string, string>, number]>([
   ["0::/", { "cpu.max": "max 100000\n", "memory.max": "max\n" }, 16],
   ["0::/pod/a", { "pod/a/cpu.max": "800000 100000\n", "pod/cpu.max": "350000 100000\n" }, 3],
   ["0::/", { "memory.max": "104857600\n" }, 1],
+  ["0::/", { "memory.max": "max\n", "memory.high": "2147483648\n" }, 2],
   ["2:cpu,cpuacct:/docker/a", { "cpu,cpuacct/cpu.cfs_quota_us": "4000", "cpu,cpuacct/cpu.cfs_period_us": "1000" }, 4],
   ["2:cpu:/\n1:memory:/a", { "cpu/cpu.cfs_quota_us": "-1\n", "memory/a/memory.limit_in_bytes": "2147483648\n" }, 2],
 ])("16 cores in the control groups %j with %j get %i workers", (groups, files, workers) => {
   const read = (file: string) => (file === "/proc/self/cgroup" ? groups : files[file.replace(/.*cgroup\/+/, "")]);
-  expect(defaultWorkers(16, (file) => read(file) ?? "")).toBe(workers);
+  expect(defaultWorkers(16, (file) => read(file) ?? "", 64e9)).toBe(workers);
+  expect(defaultWorkers(16, (file) => read(file) ?? "", 2.2e9)).toBe(Math.min(workers, 2));
 });
