@@ -1,4 +1,4 @@
-/** The simulator passes datagrams by reference. This checks that production would deliver the same messages. */
+/** Reports a message that its codec changes or refuses, which would otherwise show only by its consequences. */
 import { showCompactly } from "../checkers/differences.ts";
 import { compareText } from "../checkers/values.ts";
 import type { Run } from "./run.ts";
@@ -13,7 +13,7 @@ export function checkCodecs({ control: { network, world }, scenario, warnings }:
   /** By type of message; null once the type has been reported. */
   const known = new Map<string, Set<number> | null>();
   let count = 0;
-  network.watchDatagrams((host, type, message, sender, receiver) => {
+  network.checkCodecsWith((host, type, message, sender, receiver) => {
     if (!known.has(type)) known.set(type, new Set());
     const forms = known.get(type);
     if (!forms) return;

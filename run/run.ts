@@ -1,4 +1,5 @@
 /** A simulated run under way: its parts, how far it has come, and whether it goes on. phases.ts drives it. */
+import { PURPOSE } from "../sim/kernel.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/execute/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
@@ -128,6 +129,9 @@ export class Run {
     if (context.settings["followsRedis"] !== true) world.redisSeed = null;
     world.spreadsStalls = context.settings["spreadsStalls"] === true;
     world.hasFixes07 = context.settings["hasFixes07"] === true;
+    const { copyingRunsPerMillion = 1_000_000 } = scenario;
+    world.isCopying =
+      world.hasFixes07 && world.chance(copyingRunsPerMillion, world.consumer("run"), 0, PURPOSE.copying);
     this.undecided = watchUndecided(control, this.stopEarly);
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
     if (context.settings["checksCodecs"] === true) checkCodecs(this);

@@ -295,6 +295,11 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   /** If true, a datagram that UDP or its codec cannot carry fails the run. By default it only causes a warning. */
   readonly hasProductionLimits?: boolean;
   /**
+   * The share of runs that copy datagrams and the data of file writes. Default: all. The other runs are faster, but
+   * their hosts share memory, so the system must change no message that it has sent or received.
+   */
+  readonly copyingRunsPerMillion?: number;
+  /**
    * At the end of a run, each host's open files, sockets and timers must fall to a bound within `limits.livenessUsMax`.
    * `true` takes the default bounds. Default: false.
    */

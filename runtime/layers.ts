@@ -67,7 +67,7 @@ export const LAYERS: readonly Layer[] = [
   // It and "pglite" are guest programs that emulate a server.
   { name: "emulators", path: "servers/redis/emulator", imports: [], ...SHIPPED },
   // The production host. Guests run it in simulation.
-  { name: "real", path: "runtime/real", imports: ["sim/host.ts", "systems/kit/*.ts"], ...SHIPPED },
+  { name: "real", path: "runtime/real", imports: ["sim/host.ts", "sim/arguments.ts", "systems/kit/*.ts"], ...SHIPPED },
   ...NODE_LAYERS,
   {
     name: "level",

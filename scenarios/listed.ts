@@ -22,6 +22,7 @@ export type Listed = Listing & {
 /** Their checks accept unfinished runs. Many of their monitors are for rare events, and floors guard against idle runs. */
 export const BUILT_IN = {
   hasProductionLimits: true,
+  copyingRunsPerMillion: 50_000,
   aimsFaults: true,
   checksNeedFinal: false,
   optionalMonitors: true,

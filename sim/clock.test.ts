@@ -80,3 +80,8 @@ test("faults of the wall clock leave the monotonic clock alone", () => {
   clock.addWallFault(0, { kind: "backward", fault });
   expect(clock.monotonicUs(5000)).toBe(5000);
 });
+
+test("whole milliseconds stay within a declared band, and never run back", () => {
+  const clock = new HostClock({ epochUs: 0, wallOffsetUs: -2_500, driftPpm: 0, offsetUsMax: 5_000 }, () => {});
+  expect([10_499, 10_500, 10_501].map((nowUs) => clock.coarseWallUs(nowUs))).toEqual([8_000, 8_000, 9_000]);
+});

@@ -6,6 +6,7 @@
  * backwards. Under a declared bound on the offset it stays in a band around true time, which only an offset fault
  * leaves. All arithmetic is on whole microseconds; a product stays below 2^53 for runs of a hundred days.
  */
+import type { Clock } from "./host.ts";
 import type { ActiveFault } from "./kernel.ts";
 
 /** An active wall-clock fault. The offsets of several faults add up. */
@@ -41,8 +42,15 @@ function drifted(durationUs: number, driftPpm: number): number {
 function trueDurationUs(sinceUs: number, delayUs: number, driftPpm: number): number {
   const target = drifted(sinceUs, driftPpm) + delayUs;
   let trueUs = Math.max(0, Math.floor((delayUs * MILLION) / (MILLION + driftPpm)) - 1);
+  // Such a timer never fires, and adding 1 may no longer change the number.
+  if (trueUs > Number.MAX_SAFE_INTEGER / 2) return Math.min(trueUs, Number.MAX_VALUE);
   while (drifted(sinceUs + trueUs, driftPpm) < target) trueUs++;
   return trueUs;
+}
+
+/** The wall clock without rounding, for a program that stands for a native server, or that measures for a test. */
+export function fineWallUs(clock: Pick<Clock, "wallUs"> & { fineUs?(): number }): number {
+  return clock.fineUs?.() ?? clock.wallUs();
 }
 
 export class HostClock {
@@ -101,6 +109,16 @@ export class HostClock {
       shown += by;
     }
     return shown;
+  }
+
+  /** The wall clock in whole milliseconds. Rounding never takes it into or out of a declared band. */
+  coarseWallUs(nowUs: number): number {
+    const fineUs = this.wallUs(nowUs);
+    const coarseUs = Math.floor(fineUs / 1_000) * 1_000;
+    if (this.#offsetUsMax === undefined) return coarseUs;
+    const lowUs = this.#epochUs + nowUs - Math.floor(this.#offsetUsMax / 2);
+    if (this.#offsetUsMax < 1_000 || fineUs < lowUs || fineUs > lowUs + this.#offsetUsMax) return fineUs;
+    return coarseUs < lowUs ? coarseUs + 1_000 : coarseUs;
   }
 
   /** The smallest true delay after which monotonicUs will have advanced by at least `delayUs`. */

@@ -2,6 +2,7 @@
  * The Host of one incarnation, as its program sees it, over the kernel. Every call first passes the gate: inert after
  * the end, an error outside an event of its own.
  */
+import { assertDelay, logDetails } from "./arguments.ts";
 import { HostChannel } from "./channel.ts";
 import type { HostGlobals } from "./engine.ts";
 import { hashText, scale } from "./hash.ts";
@@ -31,9 +32,11 @@ export class SimulatedHost {
   readonly #timers: PendingTimers = new PendingTimers();
   readonly #random: Random;
   readonly #buggifyVisits: Map<string, number> = new Map();
+  #hasCoarseClock: boolean;
   #guestDelaysUs: () => readonly number[] = () => [];
 
-  constructor(parts: MachineParts, boot: Boot, { crashes, output }: Pick<Machine, "crashes" | "output">) {
+  constructor(parts: MachineParts, boot: Boot, { crashes, output, hasCoarseClock }: Machine) {
+    this.#hasCoarseClock = hasCoarseClock;
     this.#parts = parts;
     this.#crashes = crashes;
     this.#output = output;
@@ -87,8 +90,9 @@ export class SimulatedHost {
   face(net: Net, disk: Disk, exit: (reason: string) => void): Host {
     const world = this.#world;
     const { name, offsetUsMax } = this.#parts;
-    const clock: Clock = {
-      wallUs: () => this.#wallUs(),
+    const clock: Clock & { fineUs(): number } = {
+      wallUs: () => (this.#hasCoarseClock ? this.#parts.clock.coarseWallUs(this.#threadUs()) : this.#wallUs()),
+      fineUs: () => this.#wallUs(),
       monotonicUs: () => this.#monotonicUs(),
       driftPpmMax: this.#parts.driftPpmMax,
       ...(offsetUsMax === undefined ? {} : { offsetUsMax }),
@@ -119,7 +123,8 @@ export class SimulatedHost {
         if (this.#enter()) exit(reason);
       },
       log: (message, details) => {
-        if (this.#enter() && world.isTracing) world.trace("host.log", name, { message, ...asRecord(details?.()) });
+        if (this.#enter() && world.isTracing)
+          world.trace("host.log", name, { message, ...asRecord(logDetails(details)) });
       },
       observe: (kind, data) => {
         if (this.#enter()) world.observe(this.incarnation, kind, data);
@@ -157,9 +162,7 @@ export class SimulatedHost {
 
   #after(delayUs: number, callback: () => void | Promise<void>, options?: TimerOptions): Timer {
     if (!this.#enter()) return { cancel: () => {} };
-    if (!(delayUs >= 0 && Number.isInteger(delayUs))) {
-      throw new RangeError(`timers.after(${delayUs}): the delay must be an integer number of microseconds from 0 on`);
-    }
+    assertDelay(delayUs);
     const { clock } = this.#parts;
     const world = this.#world;
     world.onTimer?.(this.#parts.name, delayUs, false);
@@ -188,7 +191,13 @@ export class SimulatedHost {
 
   #spawn(_name: string, task: () => Promise<void>): void {
     if (!this.#enter()) return;
-    task().then(undefined, (error: unknown) => this.#world.uncaught(this.incarnation, error));
+    const crash = (error: unknown): void => this.#world.uncaught(this.incarnation, error);
+    try {
+      (this.#world.hasFixes07 ? Promise.resolve(task()) : task()).then(undefined, crash);
+    } catch (error) {
+      if (!this.#world.hasFixes07) throw error;
+      crash(error);
+    }
   }
 
   #violate(property: string, details?: () => PlainData): void {
@@ -226,6 +235,7 @@ export class SimulatedHost {
 
   #startGuest(kind: "service" | "script"): LoopWatch | null {
     const world = this.#world;
+    this.#hasCoarseClock = false;
     this.incarnation.followsLinux = world.followsLinux;
     if (world.loopStepsMax === null) return null;
     this.#crashes.guest = kind;

@@ -17,8 +17,11 @@ export type PlainData =
   | readonly PlainData[]
   | { readonly [key: string]: PlainData | undefined };
 
-/** The code that a host runs. It is called with a new Host at every boot; only the disk survives a restart. */
-export type Program = (host: Host) => void | Promise<void>;
+/**
+ * The code that a host runs. It is called with a new Host at every boot; only the disk survives a restart. By the second
+ * signature, it may return any value, such as a handle for scripts.
+ */
+export type Program = ((host: Host) => void | Promise<void>) | ((host: Host) => void);
 
 /** A program's access to its simulated machine during one boot. See docs/simulation/host.md. */
 export type Host = {
@@ -103,7 +106,10 @@ export type Boot = {
 
 /** The two clocks of a host. See docs/simulation/clocks.md. */
 export type Clock = {
-  /** The wall clock, in microseconds since 1970. It may jump, freeze or run backwards: do not use it for timeouts. */
+  /**
+   * The wall clock, in microseconds since 1970. It may advance in whole milliseconds, jump, freeze or run backwards: do
+   * not use it for timeouts or unique ids.
+   */
   wallUs(): number;
   /** Microseconds since boot; never decreases. It drifts by at most `driftPpmMax`, except under a `clock-rho` fault. */
   monotonicUs(): number;
@@ -151,8 +157,8 @@ export type HostRandom = {
 export type Address = { readonly host: string; readonly port: number };
 
 /**
- * Converts a protocol's messages to and from bytes. The simulator passes messages by reference, and uses the codec for
- * their size and for corruption. To survive corruption, add a checksum in `encode` and verify it in `decode`.
+ * Converts a protocol's messages to and from bytes. A receiver gets what its `decode` makes of the sender's `encode`, on
+ * both hosts. To survive corruption, add a checksum in `encode` and verify it in `decode`.
  */
 export type Codec<M> = {
   /** The type of a message, for traces and for triggers ("append", "vote"); from a small fixed set. */
@@ -175,7 +181,7 @@ export const DATAGRAM_BYTES_MAX = 65_507;
 
 /** The options of `net.open`. */
 export type DatagramOptions<M> = {
-  /** The port to bind, or 0 for a free one. */
+  /** The port to bind, or 0 for a free one, which an earlier socket may have had. */
   readonly port: number;
   /** Converts the messages. `jsonCodec()` suits most protocols. */
   readonly codec: Codec<M>;
@@ -189,7 +195,7 @@ export type DatagramOptions<M> = {
 export type DatagramSocket<M> = {
   /** The address that it is bound to. */
   readonly address: Address;
-  /** Sends a message, which neither side may modify afterwards. An unreachable destination is not an error. */
+  /** Sends a copy of the message as it is now. An unreachable destination is not an error. */
   send(to: Address, message: M): void;
   /** Stops receiving, and frees the port. */
   close(): void;
@@ -226,9 +232,9 @@ export type ConnectionHandlers = {
   onData(bytes: Uint8Array): void | Promise<void>;
   /** The send buffer fell below the high-water mark again after write returned false. */
   onDrain?(): void | Promise<void>;
-  /** The peer has finished sending (FIN). This side can still write. */
+  /** The peer has finished sending (FIN). This side can still write, and only a write reveals a later reset. */
   onEnd?(): void | Promise<void>;
-  /** Called once, last; error is null after an orderly end of both directions. */
+  /** Called once, last; error is null after an orderly end of both directions, which does not prove delivery. */
   onClose?(error: NetError | null): void | Promise<void>;
   /** All of these handlers are synchronous; see TimerOptions.sync. */
   readonly sync?: boolean;
@@ -294,7 +300,7 @@ export type Net = {
     accept: (connection: Connection) => ConnectionHandlers,
     options?: { readonly backlogMax?: number },
   ): Listener;
-  /** Opens a connection. Rejects with NetError ECONNREFUSED, ETIMEDOUT or EHOSTUNREACH. */
+  /** Opens a connection. Rejects with NetError ECONNREFUSED, ECONNRESET, ETIMEDOUT or EHOSTUNREACH. */
   connect(
     to: Address,
     handlers: (connection: Connection) => ConnectionHandlers,

@@ -153,7 +153,11 @@ export type Kernel = {
   readonly hasCommandPoints?: boolean;
   /** The disks and sockets of guests behave as on Linux. Otherwise they behave as in 0.4.0, for its repros. */
   readonly followsLinux?: boolean;
-  /** True in the sampled runs that re-encode messages at delivery and check the claims of synchronous handlers. */
+  /** False in repros of 0.6.0 and earlier. */
+  readonly hasFixes07?: boolean;
+  /** Datagrams and the data of file writes are copied at the call. Otherwise they are passed by reference. */
+  readonly isCopying?: boolean;
+  /** True in the sampled runs that check the sizes that codecs declare, and the claims of synchronous handlers. */
   readonly isDeepChecking: boolean;
 };
 
@@ -178,6 +182,8 @@ export const PURPOSE = {
   netDuplicateTail: 25,
   netFate: 26,
   netDuplicateDelay: 27,
+  netPort: 28,
+  netLastWrites: 29,
   diskLatency: 40,
   diskSectorFate: 41,
   diskSectorTear: 42,
@@ -207,5 +213,7 @@ export const PURPOSE = {
   buggifySite: 80,
   buggifyVisit: 81,
   clock: 90,
+  clockResolution: 91,
+  copying: 95,
   nemesisPick: 100,
 } as const;

@@ -11,7 +11,7 @@ import type { HostGlobals } from "./engine.ts";
 import type { QueuedEvent } from "./event-queue.ts";
 import { SimulatedHost } from "./host-object.ts";
 import type { Program } from "./host.ts";
-import type { ActiveFault, EventKind, Incarnation } from "./kernel.ts";
+import { type ActiveFault, type EventKind, type Incarnation, PURPOSE } from "./kernel.ts";
 import { Output } from "./loops.ts";
 import type { Network } from "./net/network.ts";
 import type { World } from "./world.ts";
@@ -64,6 +64,8 @@ export class Machine {
   readonly clock: HostClock;
   readonly disk: HostDisk;
   readonly crashes: Crashes = new Crashes();
+  /** In half of the runs, `clock.wallUs` of every Host program has whole milliseconds, as in production. */
+  readonly hasCoarseClock: boolean;
   /** Of the present boot, or of the last one. */
   output: Output = new Output();
   /** A fault keeps the machine down: the supervisor must not boot it. */
@@ -85,6 +87,8 @@ export class Machine {
     this.groups = parts.groups;
     this.clock = parts.clock;
     this.disk = parts.disk;
+    const { world } = parts;
+    this.hasCoarseClock = world.hasFixes07 && world.chance(500_000, world.consumer("run"), 0, PURPOSE.clockResolution);
     this.#installed = parts.oldProgram === undefined ? null : "old";
     parts.network.addHost(parts.index, parts.name);
   }

@@ -152,6 +152,7 @@ export class World implements Kernel {
   spreadsStalls = true;
   /** False in repros of 0.6.0 and earlier. */
   hasFixes07 = true;
+  isCopying = true;
   /** Set by the owner of the run: receives all output of programs, as it was written. */
   onPrint: ((stream: "stdout" | "stderr", text: string) => void) | null = null;
   /** Wraps an error thrown by an observer, which ends the run. */

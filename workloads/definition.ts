@@ -27,9 +27,12 @@ export type Neighbors = {
 
 /**
  * A Node program, an emulator such as `redisServer` or `etcd()`, or a program that uses a `Host`. What that returns is
- * its handle in a script. To pass such a function in TypeScript, write `const server: (host: Host) => void = start`.
+ * its handle in a script.
  */
-export type Server = GuestFile | ((host: Host, neighbors: Neighbors) => void | Promise<void>);
+export type Server =
+  | GuestFile
+  | ((host: Host, neighbors: Neighbors) => void | Promise<void>)
+  | ((host: Host, neighbors: Neighbors) => void);
 
 /** What every participant may have besides the functions of its workload. */
 export type Startable = {

@@ -33,8 +33,9 @@ export function backup(host) {
   const socket = host.net.open({ port: BACKUP.port, codec: jsonCodec(), onMessage });
 }
 
-/** Each operation has its own port, so that a late reply cannot complete another one. */
+/** Each operation has its own port, so that a late reply cannot complete another one. Port 0 may repeat a port. */
 export function client(host) {
+  let port = 10_000;
   const invoke = ({ f, value }) =>
     new Promise((resolve) => {
       const finish = (outcome) => {
@@ -44,7 +45,7 @@ export function client(host) {
       };
       const timer = host.timers.after(300_000, () => finish({ type: "info", error: "timeout" }));
       const onMessage = (reply) => finish({ type: "ok", value: reply.value });
-      const socket = host.net.open({ port: 0, codec: jsonCodec(), onMessage });
+      const socket = host.net.open({ port: port++, codec: jsonCodec(), onMessage });
       socket.send(PRIMARY, { type: f, value });
     });
   return { invoke };

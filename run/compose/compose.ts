@@ -30,6 +30,7 @@ const OWN = [
   "settings",
   "limits",
   "hasProductionLimits",
+  "copyingRunsPerMillion",
   "checksLeaks",
   "aimsFaults",
   "checksNeedFinal",

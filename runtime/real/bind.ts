@@ -6,6 +6,8 @@ import { codeOf, messageOf, StartError } from "./errors.ts";
 export const PORT_MAX = 65_535;
 const BACKLOG = 511;
 const RECEIVE_BUFFER_BYTES = 4 << 20;
+/** macOS refuses a datagram that is larger than the send buffer, which has 9,216 bytes by default. */
+const SEND_BUFFER_BYTES = 1 << 18;
 
 /** `port` is null if the socket is not bound; `failure` then resolves with the reason. */
 export type Binding<S> = { readonly socket: S; readonly port: number | null; readonly failure: Promise<Error> };
@@ -38,6 +40,7 @@ export function bindUdp(ip: string, port: number): Binding<UdpSocket> {
     return { socket, port: null, failure };
   }
   try {
+    socket.setSendBufferSize(SEND_BUFFER_BYTES);
     socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES);
   } catch {
     // Some systems refuse a size above their limit; the default then applies.

@@ -1,4 +1,5 @@
 /** A Connection over one of Node's sockets. */
+import { readSync } from "node:fs";
 import type { Socket } from "node:net";
 import { type Address, type Connection, type ConnectionHandlers, NetError, type NetErrorCode } from "../../sim/host.ts";
 import { codeOf, messageOf } from "./errors.ts";
@@ -41,7 +42,8 @@ export class RealConnection implements Connection {
 
   attach(handlers: ConnectionHandlers): void {
     const socket = this.#socket;
-    const onData = (bytes: Buffer): void | Promise<void> => handlers.onData(plainBytes(bytes));
+    const onData = (bytes: Buffer): void | Promise<void> =>
+      this.#error?.code === "ECONNABORTED" ? undefined : handlers.onData(plainBytes(bytes));
     socket.on("data", (bytes: Buffer) => {
       if (this.#isClosed) this.reset();
       else this.#life.call(onData, bytes);
@@ -52,9 +54,16 @@ export class RealConnection implements Connection {
       // Also during a pause: a relay pauses each side until the other one drains.
       if (!this.#isClosed) this.#life.call(() => handlers.onDrain?.());
     });
-    socket.on("end", () => this.#tell(() => handlers.onEnd?.()));
+    socket.on("end", () => {
+      const reset = hiddenReset(socket);
+      if (reset !== null) socket.destroy(reset);
+      else this.#tell(() => (this.#error === null ? handlers.onEnd?.() : undefined));
+    });
     socket.on("error", (cause) => {
       this.#error ??= toNetError(cause, "ECONNRESET");
+      // Node would discard what it has read during a pause.
+      const unread: Buffer | null = socket.read();
+      if (unread !== null) this.#tell(() => onData(unread));
     });
     socket.on("close", () => this.#tell(() => handlers.onClose?.(this.#error)));
   }
@@ -68,7 +77,7 @@ export class RealConnection implements Connection {
       process.nextTick(uncork, socket);
     }
     // A copy: the caller may reuse its array.
-    socket.write(Buffer.from(bytes));
+    if (bytes.length > 0) socket.write(Buffer.from(bytes));
     if (socket.writableLength < HIGH_WATER_BYTES) return true;
     this.#wantsDrain = true;
     return false;
@@ -79,12 +88,8 @@ export class RealConnection implements Connection {
   }
 
   reset(): void {
-    const socket = this.#socket;
-    if (socket.destroyed) return;
-    this.#error ??= new NetError("ECONNABORTED", "reset by this side");
-    // libuv refuses a reset while a shutdown is pending, and Node then never closes the socket.
-    if (socket.writableEnded && socket.writableLength === 0) socket.destroy();
-    else socket.resetAndDestroy();
+    this.#error = new NetError("ECONNABORTED", "reset by this side");
+    if (!this.#socket.destroyed) resetSocket(this.#socket);
   }
 
   pause(): void {
@@ -103,8 +108,6 @@ export class RealConnection implements Connection {
 
   /** Node sets only the idle time; it then sends ten probes, one each second. */
   setKeepAlive(options: Parameters<Connection["setKeepAlive"]>[0]): void {
-    if (options !== null && !(Math.min(options.idleUs, options.intervalUs, options.probesMax) >= 1))
-      throw new RangeError("setKeepAlive: idleUs, intervalUs and probesMax must be at least 1");
     this.#socket.setKeepAlive(options !== null, Math.ceil((options?.idleUs ?? 0) / 1_000_000) * 1_000);
   }
 
@@ -113,7 +116,8 @@ export class RealConnection implements Connection {
     this.#isClosed = true;
     if (socket.destroyed) return;
     socket.setTimeout(LINGER_MS, () => socket.destroy());
-    socket.destroySoon();
+    if (socket.readableLength > 0) abandon(socket);
+    else socket.destroySoon();
   }
 
   #tell(event: () => void | Promise<void>): void {
@@ -123,6 +127,30 @@ export class RealConnection implements Connection {
     if (this.#isPaused || this.#held.length > 0) this.#held.push(run);
     else run();
   }
+}
+
+/** Closes at once, after the system has taken what it can. The system cannot see the unread data that Node holds. */
+export function abandon(socket: Socket): void {
+  socket.uncork();
+  if (socket.readableLength > 0 && !socket.destroyed) resetSocket(socket);
+  else socket.destroy();
+}
+
+/** libuv reports a reset that arrives together with data as an orderly end. One more read tells them apart. */
+function hiddenReset(socket: Socket): NetError | null {
+  const fd: number = Object(socket)._handle?.fd ?? -1;
+  try {
+    if (fd >= 0) readSync(fd, new Uint8Array(1));
+    return null;
+  } catch (error) {
+    return codeOf(error) === "ECONNRESET" ? toNetError(error, "ECONNRESET") : null;
+  }
+}
+
+function resetSocket(socket: Socket): void {
+  // libuv refuses a reset while a shutdown is pending, and Node then never closes the socket.
+  if (socket.writableEnded && socket.writableLength === 0) socket.destroy();
+  else socket.resetAndDestroy();
 }
 
 function uncork(socket: Socket): void {

@@ -54,13 +54,17 @@ export class DiskQueue {
     this.#checkLock = checkLock;
   }
 
+  /** Whether a change would have to wait. */
+  get isBusy(): boolean {
+    return this.#state !== "idle" || this.#inlineLeft === 0;
+  }
+
   change<T>(work: () => T): Promise<T> {
     const checked = (): T => {
       this.#checkLock();
       return work();
     };
-    const mustWait = this.#state !== "idle" || this.#inlineLeft === 0;
-    return mustWait ? this.#enqueue(checked, false) : this.#inline(checked);
+    return this.isBusy ? this.#enqueue(checked, false) : this.#inline(checked);
   }
 
   read<T>(work: () => T): Promise<T> {

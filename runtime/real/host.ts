@@ -1,4 +1,5 @@
 /** Assembles a production Host. It has no effect on the process: see run-program.ts for signals and exit codes. */
+import { checkedNet, logDetails } from "../../sim/arguments.ts";
 import { isIP } from "node:net";
 import { type Disk, DiskError, type Host, type PlainData } from "../../sim/host.ts";
 import { type DataDirectory, openDirectory } from "./directory.ts";
@@ -119,11 +120,11 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
     clock: realClock(options),
     timers: timers.timers,
     random: realRandom(),
-    // Plain functions, as in simulation: a program may spread or destructure them.
-    net:
+    net: checkedNet(
       keys === null
-        ? { open: net.open.bind(net), listen: net.listen.bind(net), connect: net.connect.bind(net) }
+        ? net
         : keyedNet(net, { life, timers: timers.timers, name, names, keys, isPlainPort: options.isPlainPort }),
+    ),
     disk:
       directory !== null && options.hasFreeBytes === true ? { ...disk, freeBytes: freeBytesOf(directory.root) } : disk,
     spawn: (_name, task) => life.call(task),
@@ -135,7 +136,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
     },
     exit: (reason) => life.end({ kind: "exited", reason }),
     log: (message, details, level = "info") => {
-      if (onLog !== undefined && life.isAlive) log(level, message, details?.());
+      if (onLog !== undefined && life.isAlive) log(level, message, logDetails(details));
     },
     observe: (kind, data) => {
       if (life.isAlive) onObserve?.(kind, typeof data === "function" ? data() : data);

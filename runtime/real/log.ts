@@ -21,8 +21,13 @@ const UNPRINTABLE = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g;
 
 /** One line of JSON, with byte arrays in base64. */
 export function logLine(record: LogRecord): string {
-  const text = JSON.stringify(record, (_key, value: unknown) =>
-    value instanceof Uint8Array ? Buffer.from(value).toString("base64") : value,
-  );
+  let text: string;
+  try {
+    text = JSON.stringify(record, (_key, value: unknown) =>
+      value instanceof Uint8Array ? Buffer.from(value).toString("base64") : value,
+    );
+  } catch (error) {
+    text = JSON.stringify({ ...record, message: String(record.message), details: { detailsError: String(error) } });
+  }
   return `${text.replace(UNPRINTABLE, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)}\n`;
 }

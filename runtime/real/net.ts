@@ -1,4 +1,5 @@
 /** The Net interface on real TCP and UDP sockets. The bytes on the wire are the program's own, with nothing added. */
+import { assertBytes, checkedConnection, isPort } from "../../sim/arguments.ts";
 import type { RemoteInfo, Socket as UdpSocket } from "node:dgram";
 import { connect, isIP, type Server, type Socket } from "node:net";
 import {
@@ -14,7 +15,8 @@ import {
   NetError,
 } from "../../sim/host.ts";
 import { type Binding, bindTcp, bindUdp, PORT_MAX, portError } from "./bind.ts";
-import { plainBytes, RealConnection, toNetError } from "./connections.ts";
+import { abandon, plainBytes, RealConnection, toNetError } from "./connections.ts";
+import { codeOf } from "./errors.ts";
 import { REFUSAL } from "./keyed/packets.ts";
 import { keyWarnings, signOfKey, type WarnAbout } from "./keyed/warnings.ts";
 import { type Life, never } from "./life.ts";
@@ -45,6 +47,13 @@ export class RealNet implements Net {
   readonly #used: Set<Server | UdpSocket> = new Set();
   readonly #sockets: Set<Socket> = new Set();
   readonly #oversizedTypes: Set<string> = new Set();
+  /** The codes that need no further warning. Closing a socket cancels its sends. */
+  readonly #sendErrors: Set<unknown> = new Set(["ECANCELED"]);
+  readonly #onSent = (error: Error | null): void => {
+    if (!error || this.#sendErrors.has(codeOf(error))) return;
+    this.#sendErrors.add(codeOf(error));
+    this.#init.warn(`A datagram could not be sent: ${error.message}. Further errors of this kind are not logged.`);
+  };
 
   constructor(init: NetInit) {
     this.#init = init;
@@ -72,7 +81,7 @@ export class RealNet implements Net {
   }
 
   close(): void {
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets) abandon(socket);
     for (const socket of this.#bound) socket.close();
     this.#bound.clear();
   }
@@ -109,8 +118,10 @@ export class RealNet implements Net {
         // The answer from that port is then recognized as this peer's.
         if (to.host !== peer?.address && names.datagramPorts.size < 1_024) names.datagramPorts.add(to.port);
         const bytes = codec.encode(message);
+        assertBytes(bytes, "The result of codec.encode");
         if (bytes.length > DATAGRAM_BYTES_MAX) this.reportOversized(codec.typeOf(message), bytes.length);
-        else socket.send(bytes, real, isV6 && isIP(ip) === 4 ? `::ffff:${ip}` : ip);
+        // A copy: the datagram may have to wait, and the codec may reuse its array.
+        else socket.send(Buffer.from(bytes), real, isV6 && isIP(ip) === 4 ? `::ffff:${ip}` : ip, this.#onSent);
       },
       close: () => {
         if (!isOpen) return;
@@ -192,8 +203,9 @@ export class RealNet implements Net {
 
   #attach(socket: Socket, local: Address, remote: Address, handlers: Accept): Connection {
     const { life, hasKey } = this.#init;
-    const connection = new RealConnection(life, socket, local, remote);
-    life.call(() => connection.attach(handlers(connection)));
+    const real = new RealConnection(life, socket, local, remote);
+    const connection = checkedConnection(real);
+    life.call(() => real.attach(handlers(connection)));
     if (socket.listenerCount("data") === 0) socket.destroy();
     socket.once("data", (bytes: Buffer) => {
       const sign = signOfKey(bytes);
@@ -229,8 +241,4 @@ export class RealNet implements Net {
       `Dropped a datagram of type "${type}": it has ${bytes} bytes, and UDP carries ${DATAGRAM_BYTES_MAX}.`,
     );
   }
-}
-
-function isPort(port: number): boolean {
-  return Number.isInteger(port) && port >= 1 && port <= PORT_MAX;
 }

@@ -1,4 +1,5 @@
 /** The real clocks and timers. A timer never fires early, because leases depend on that. */
+import { assertDelay } from "../../sim/arguments.ts";
 import type { Clock, Timer, Timers } from "../../sim/host.ts";
 import type { Life } from "./life.ts";
 
@@ -24,8 +25,7 @@ export type RealTimers = { readonly timers: Timers; close(): void };
 export function realTimers(life: Life, isBackground: boolean): RealTimers {
   const pending = new Set<Timer>();
   const start = (delayUs: number, callback: () => void | Promise<void>, isUnref: boolean): Timer => {
-    if (!(delayUs >= 0 && Number.isInteger(delayUs)))
-      throw new RangeError(`timers.after(${delayUs}): the delay must be an integer number of microseconds from 0 on`);
+    assertDelay(delayUs);
     let timeout: NodeJS.Timeout | undefined;
     const timer: Timer = {
       cancel: () => {

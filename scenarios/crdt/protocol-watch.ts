@@ -36,6 +36,8 @@ export function withProtocolMonitor(
     ...replication,
     bucketOf: (key) => buckets.get(key) ?? buckets.set(key, bucketOf(key)).get(key)!,
   });
+  if (control.world.isCopying)
+    control.network.watchDatagrams((_host, _type, sent, _from, _to, got) => protocol.copied(Object(sent), Object(got)));
   const boots = new Map<string, BootMonitor>();
   const incarnations = new Map<string, number>();
   const isClose = replication.isWatchedClosely;

@@ -1,5 +1,5 @@
 /**
- * The simulated network passes messages by reference, so a run would not use the codecs. This check encodes a sample of
+ * Most built-in runs pass messages by reference, so they would not use the codecs. This check encodes a sample of
  * the messages that a node sends, and decodes them both intact and with one wrong byte under a valid checksum.
  */
 import { compare } from "../../checkers/differences.ts";

@@ -1,4 +1,4 @@
-/** The simulator passes datagrams by reference. This makes a host decode them, and copies with one bad field too. */
+/** Most runs pass datagrams by reference. This makes a host decode them, and copies with one bad field too. */
 import type { Host, Net } from "../../sim/host.ts";
 import { DecodeError } from "../../systems/kit/decode-error.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";

@@ -1,4 +1,5 @@
 /** The application as episodes see it, from the client's host: requests, waiting, its data, and kills. */
+import { fineWallUs } from "../../sim/clock.ts";
 import type { State } from "../../checkers/states/state.ts";
 import type { Span } from "../../checkers/states/times.ts";
 import { type CatalogEntry, resolverOf } from "../../servers/kit/statement.ts";
@@ -92,13 +93,13 @@ export class Lab {
   }
 
   get nowMs(): number {
-    return this.#parts.host.clock.wallUs() / 1000;
+    return fineWallUs(this.#parts.host.clock) / 1000;
   }
 
   /** Of an execution that ends now. `madeUs` is an earlier `nowUs`. */
   spanOf({ madeUs }: { readonly madeUs: number }, startMs: number): Span {
     return {
-      sinceMs: (this.#parts.host.clock.wallUs() - this.nowUs + madeUs) / 1000,
+      sinceMs: (fineWallUs(this.#parts.host.clock) - this.nowUs + madeUs) / 1000,
       startMs,
       endMs: this.nowMs + (this.jobSteps?.aheadMs ?? 0),
     };

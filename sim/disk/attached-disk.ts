@@ -2,7 +2,9 @@
  * The Disk that one boot of a program holds: each call is submitted to the host's disk and does its work when it is
  * served.
  */
+import { checkedFile } from "../arguments.ts";
 import type { Disk, File } from "../host.ts";
+import type { Kernel } from "../kernel.ts";
 import type { DiskEffects } from "./effects.ts";
 import type { OpenFile } from "./file-system.ts";
 import { hashPath } from "./paths.ts";
@@ -20,14 +22,15 @@ export type Submit = <T>(
   linkedSync?: Effect,
 ) => Promise<T>;
 
-export function attachDisk(effects: DiskEffects, submit: Submit): Disk {
+export function attachDisk(kernel: Kernel, effects: DiskEffects, submit: Submit): Disk {
   const submitPath = <T>(kind: OperationKind, path: string, effect: Effect<T>): Promise<T> =>
     submit(kind, { path, pathHash: hashPath(String(path)) }, 0, effect);
   return {
     open: (path, options) =>
       submitPath(KINDS.open, path, (operation) => {
         const file = effects.open(operation, path, options?.create === true, options?.exclusive === true);
-        return attachFile(effects, submit, file);
+        const attached = attachFile(effects, submit, file);
+        return kernel.hasFixes07 ? checkedFile(attached, () => kernel.isCopying === true) : attached;
       }),
     rename: (from, to) => submitPath(KINDS.rename, from, (operation) => effects.rename(operation, from, to)),
     unlink: (path) => submitPath(KINDS.unlink, path, (operation) => effects.unlink(operation, path)),

@@ -157,7 +157,7 @@ export class HostDisk {
     };
     const files = (operation: Operation): SystemFiles => this.#systemFiles(operation, atOnce);
     const block: SystemCalls["block"] = (call) => this.#block(incarnation, call, files);
-    const disk = { ...attachDisk(this.#effects, submit), readSync: readSyncBy(block) };
+    const disk = { ...attachDisk(this.#kernel, this.#effects, submit), readSync: readSyncBy(block) };
     return withSystemCalls(disk, {
       install: (folders) => {
         if (!this.#kernel.enter(incarnation)) return;

@@ -249,17 +249,16 @@ describe("datagrams", () => {
 describe("deep checking", () => {
   const boxed: Codec<{ n: number }> = { ...CODEC };
 
-  it("names the message and the hosts when a message was changed after it was sent", async () => {
-    const { net } = await pair({ isDeepChecking: true });
+  it("accepts a message that is changed after it was sent, and delivers it as it was", async () => {
+    const { net, got } = await pair({ isDeepChecking: true });
     const n3 = net.boot("n3");
     net.on("n3", () => {
       const message = { n: 1 };
       n3.open({ port: 1, codec: boxed, onMessage: () => {} }).send(TO, message);
       message.n = 2;
     });
-    await expect(net.runTo(1_000_000)).rejects.toThrow(
-      'n2: Message "note" from n3 to n2 was changed after it was sent: its encoding differs from byte 3 on.',
-    );
+    await net.runTo(1_000_000);
+    expect(got.map(({ n }) => n)).toEqual([1]);
   });
 
   it("refuses a sizeOf that is not the length of the encoding", async () => {

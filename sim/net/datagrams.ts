@@ -1,5 +1,5 @@
 /**
- * Datagrams: unreliable messages between ports, handed over by reference.
+ * Datagrams: unreliable messages between ports.
  *
  * One event for each message on the usual way. It belongs to the incarnation that was up at the target when the message
  * was sent; when that one ends, what is in flight moves to events of the world, which find out on arrival who is up
@@ -9,13 +9,14 @@ import { hashText } from "../hash.ts";
 import { type Address, type Codec, DATAGRAM_BYTES_MAX, NetError, type PlainData } from "../host.ts";
 import { type EventId, type EventKind, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
 import { contentText } from "../trace.ts";
-import { assertInteger } from "./assert.ts";
+import { assertInteger } from "../arguments.ts";
 import { noteContact } from "./contacts.ts";
 import { flipBits } from "./damage.ts";
 import type { Group, GroupOptions, GroupSocket } from "./groups.ts";
 import { type Link, makePacket, type Packet, type Protocol, removeFromFlight } from "./link.ts";
-import { type DatagramPort, freePort, type NetHost, PORT_MAX } from "./net-host.ts";
+import { type DatagramPort, freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
 import type { Effective } from "./rule.ts";
+import { Snapshot } from "./snapshot.ts";
 import type { Topology } from "./topology.ts";
 import type { Wire } from "./wire.ts";
 
@@ -27,14 +28,26 @@ export const WAITING_DATAGRAMS_MAX = 1_024;
 /** Counts the datagrams that UDP could not carry, whether or not they are delivered. */
 export const OVERSIZED_MARK = "net.oversized-datagram";
 
+const DROPPED = Symbol("dropped");
+
 export type Oversized = { readonly host: string; readonly type: string; readonly sizeBytes: number };
 
-export type OnDelivery = (host: string, type: string, sent: unknown, from: Codec<unknown>, to: Codec<unknown>) => void;
+export type CheckCodec = (host: string, type: string, sent: unknown, from: Codec<unknown>, to: Codec<unknown>) => void;
+
+export type OnDelivery = (
+  host: string,
+  type: string,
+  sent: unknown,
+  from: Codec<unknown>,
+  to: Codec<unknown>,
+  received?: unknown,
+) => void;
 
 export class Datagrams implements Protocol {
   /** If set, a datagram above DATAGRAM_BYTES_MAX is reported here and not sent. */
   onOversized: ((datagram: Oversized) => void) | null = null;
-  onDelivery: OnDelivery | null = null;
+  checkCodec: CheckCodec | null = null;
+  readonly watchers: OnDelivery[] = [];
   /** The datagram that the triggers are being offered, if its codec describes it. */
   offered: Packet | null = null;
   readonly #kernel: Kernel;
@@ -125,7 +138,7 @@ export class Datagrams implements Protocol {
   }
 
   describe(packet: Packet): { readonly [key: string]: PlainData } {
-    const type = describedName(packet) ?? packet.sender!.codec.typeOf(packet.payload); // a datagram has a sender
+    const type = describedName(packet) ?? typeOf(packet);
     return { type, port: packet.port };
   }
 
@@ -138,7 +151,8 @@ export class Datagrams implements Protocol {
       return;
     }
     const { codec } = port;
-    const sizeBytes = codec.sizeOf === undefined ? codec.encode(message).length : codec.sizeOf(message);
+    const snapshot = kernel.isCopying ? new Snapshot(codec, message) : null;
+    const sizeBytes = snapshot?.sizeBytes ?? codec.sizeOf?.(message) ?? codec.encode(message).length;
     if (sizeBytes > DATAGRAM_BYTES_MAX) {
       kernel.mark(OVERSIZED_MARK);
       if (this.onOversized !== null) {
@@ -148,7 +162,13 @@ export class Datagrams implements Protocol {
     }
     host.datagramBytesSent += sizeBytes;
     const packet = makePacket(this, link.flow, sizeBytes, message, port, to.port);
-    if (kernel.isDeepChecking) packet.encoding = this.#encodeChecked(packet, codec, message);
+    packet.snapshot = snapshot;
+    if (kernel.isDeepChecking) checkSize(packet, codec, message);
+    const receiver = snapshot && portOf(link, to.port);
+    if (snapshot && receiver) {
+      snapshot.isChecked = true;
+      this.checkCodec?.(to.host, snapshot.type, message, codec, receiver.codec);
+    }
     if (kernel.isTracing) {
       const { ordinal } = packet;
       const text = codec.describe?.(message).text;
@@ -217,15 +237,9 @@ export class Datagrams implements Protocol {
       this.#wait(packet, host);
       return;
     }
-    let message = packet.payload;
-    if (packet.encoding !== null) this.#checkUnchanged(packet, packet.encoding);
-    if (packet.isDamaged) {
-      const garbled = this.#garble(packet, port);
-      if (garbled === null) return;
-      message = garbled.message;
-    }
-    const type = packet.isDamaged ? "damaged" : packet.sender!.codec.typeOf(message); // a datagram has a sender
-    if (!packet.isDamaged) this.onDelivery?.(packet.flow.link.to.name, type, message, packet.sender!.codec, port.codec);
+    const type = packet.isDamaged ? "damaged" : typeOf(packet);
+    const message = packet.isDamaged ? this.#garble(packet, port) : this.#decode(packet, port, type);
+    if (message === DROPPED) return;
     if (!packet.isOffered) {
       packet.isOffered = true;
       const { effective } = packet.flow.link;
@@ -285,21 +299,41 @@ export class Datagrams implements Protocol {
     host.waiting.push(packet);
   }
 
-  /** What the receiver makes of the damaged bytes; null when it saw that they are no message. */
-  #garble(packet: Packet, port: DatagramPort): { readonly message: unknown } | null {
+  /** The receiver's own copy, or DROPPED if its codec refuses the bytes. */
+  #decode(packet: Packet, port: DatagramPort, type: string): unknown {
+    const { payload, snapshot } = packet;
+    const { codec } = packet.sender!; // a datagram has a sender
+    const { host } = port.address;
+    // The receiver's codec was unknown at the time of sending, if its port was not open yet.
+    if (snapshot === null || (!snapshot.isChecked && snapshot.matches(payload)))
+      this.checkCodec?.(host, type, payload, codec, port.codec);
+    let message = payload;
+    try {
+      if (snapshot !== null) message = snapshot.decodeWith(port.codec);
+    } catch {
+      this.#kernel.mark("net.undecodable");
+      this.#wire.drop(packet, "damaged");
+      return DROPPED;
+    }
+    for (const watcher of this.watchers) watcher(host, type, payload, codec, port.codec, message);
+    return message;
+  }
+
+  /** What the receiver makes of the damaged bytes; DROPPED when it saw that they are no message. */
+  #garble(packet: Packet, port: DatagramPort): unknown {
     const { codec } = packet.sender!; // a datagram has a sender
     const outcome = this.#kernel.outcome(packet.flow.consumer, packet.ordinal, PURPOSE.netCorruptBits);
-    const bytes = flipBits(codec.encode(packet.payload), packet.damageBitsMax, outcome);
-    if (bytes === null) return { message: packet.payload };
+    const bytes = flipBits(packet.snapshot?.bytes() ?? codec.encode(packet.payload), packet.damageBitsMax, outcome);
+    if (bytes === null) return packet.snapshot === null ? packet.payload : this.#decode(packet, port, typeOf(packet));
     if (packet.damageFault !== null) this.#kernel.effect(packet.damageFault);
     try {
       const message = port.codec.decode(bytes);
       this.#kernel.mark("net.garbled");
-      return { message };
+      return message;
     } catch {
       this.#kernel.mark("net.damaged");
       this.#wire.drop(packet, "damaged");
-      return null;
+      return DROPPED;
     }
   }
 
@@ -312,30 +346,6 @@ export class Datagrams implements Protocol {
     return hash;
   }
 
-  #encodeChecked(packet: Packet, codec: Codec<unknown>, message: unknown): Uint8Array {
-    const bytes = codec.encode(message).slice();
-    if (bytes.length === packet.sizeBytes) return bytes;
-    throw new Error(
-      `${nameOf(packet)}: sizeOf says ${packet.sizeBytes} bytes, but encode gives ${bytes.length}. ` +
-        "sizeOf of a codec must be exactly the length of what encode returns.",
-    );
-  }
-
-  #checkUnchanged(packet: Packet, before: Uint8Array): void {
-    const after = packet.sender!.codec.encode(packet.payload); // a datagram has a sender
-    let differsAt = before.length === after.length ? -1 : Math.min(before.length, after.length);
-    for (let i = 0; i < before.length && i < after.length; i++) {
-      if (before[i] === after[i]) continue;
-      differsAt = i;
-      break;
-    }
-    if (differsAt < 0) return;
-    throw new Error(
-      `${nameOf(packet)} was changed after it was sent: its encoding differs from byte ${differsAt} on. ` +
-        "Messages are immutable: send a copy of what will change.",
-    );
-  }
-
   #choosePort(host: NetHost, wanted: number): number {
     assertInteger(wanted, 0, PORT_MAX, "port");
     const isTaken = (port: number): boolean => host.datagramPorts.has(port);
@@ -343,14 +353,17 @@ export class Datagrams implements Protocol {
       if (isTaken(wanted)) throw new NetError("EADDRINUSE", `datagram port ${wanted} of ${host.name} is open already`);
       return wanted;
     }
-    const port = freePort(host.nextDatagramPort, isTaken);
+    // A system may hand out a port again at once, so that a late reply reaches the next socket or the next boot.
+    const isReusing = host.nextDatagramPort > PORT_DYNAMIC_MIN && variesPorts(this.#kernel);
+    const port = freePort(host.nextDatagramPort - (isReusing ? 1 : 0), isTaken);
     if (port === null) throw new NetError("EADDRINUSE", `${host.name} has no free datagram port`);
     host.nextDatagramPort = port + 1;
     return port;
   }
 }
 
-export function describedName({ sender, payload }: Packet): string | undefined {
+export function describedName({ sender, payload, snapshot }: Packet): string | undefined {
+  if (snapshot !== null) return snapshot.name();
   return sender!.codec.describe?.(payload).name; // a datagram has a sender
 }
 
@@ -362,7 +375,17 @@ function portOf(link: Link, number: number): DatagramPort | null {
   return link.lastPort;
 }
 
-function nameOf(packet: Packet): string {
+function typeOf({ sender, payload, snapshot }: Packet): string {
+  return snapshot?.type ?? sender!.codec.typeOf(payload); // a datagram has a sender
+}
+
+function checkSize(packet: Packet, codec: Codec<unknown>, message: unknown): void {
+  const [declared, { length }] = [codec.sizeOf?.(message), codec.encode(message)];
+  if (declared === undefined || declared === length) return;
   const { from, to } = packet.flow.link;
-  return `Message ${JSON.stringify(packet.sender!.codec.typeOf(packet.payload))} from ${from.name} to ${to.name}`;
+  throw new Error(
+    `Message ${JSON.stringify(typeOf(packet))} from ${from.name} to ${to.name}: ` +
+      `sizeOf says ${declared} bytes, but encode gives ${length}. ` +
+      "sizeOf of a codec must be exactly the length of what encode returns.",
+  );
 }

@@ -59,6 +59,8 @@ const DUPLICATE_ACKS = 3;
 const CUT_MASK = 7;
 /** Linux probes the closed window of a closed socket until the backoff reaches 120 s (`tcp_probe_timer`). */
 const LINUX_ORPHAN_US = 240_000_000;
+/** The size to which Linux lets a send buffer grow (tcp_wmem). */
+const GROWN_BUFFER_BYTES = 4 << 20;
 
 const FLUSH: EventKind = { name: "net.flush", sync: true, run: (endpoint: Endpoint) => endpoint.flushNow() };
 const RETRY: EventKind = { name: "net.retry", sync: true, run: (endpoint: Endpoint) => endpoint.retry() };
@@ -82,6 +84,8 @@ export class Endpoint {
   readonly #sendSide: SendSide = new SendSide();
   #state: EndpointState;
   #isOrphan = false;
+  /** The connection has failed, but its process finds out only if it writes. */
+  #unnoticed: NetError | null = null;
   #isFlushPending = false;
   /** What came is acknowledged when the process has been told, perhaps together with its answer. */
   #isAckDue = false;
@@ -130,6 +134,11 @@ export class Endpoint {
     return this.#keepAlive !== null;
   }
 
+  /** It behaves like a connection of the production host. Guests have their own layer above the system's socket. */
+  get followsProduction(): boolean {
+    return this.#context.kernel.hasFixes07 === true && !this.followsLinux;
+  }
+
   get #isFull(): boolean {
     const { linuxSendBufferBytes, options } = this.#context;
     return this.#sendSide.bufferedBytes >= (this.followsLinux ? linuxSendBufferBytes : options.sendBufferBytes);
@@ -152,9 +161,14 @@ export class Endpoint {
   }
 
   write(bytes: Uint8Array): boolean {
+    if (this.#unnoticed !== null && this.closeError === undefined) {
+      if (bytes.length > 0) this.#close(this.#unnoticed);
+      return true;
+    }
     if (this.#state !== "open" || this.#sendSide.isEnding) return false;
     if (bytes.length > 0) {
-      this.#sendSide.queue(bytes);
+      // A Buffer's `slice` does not copy.
+      this.#sendSide.queue(this.#context.kernel.hasFixes07 ? new Uint8Array(bytes) : bytes.slice());
       this.#flush();
     }
     if (!this.#isFull) return true;
@@ -163,6 +177,7 @@ export class Endpoint {
   }
 
   end(): void {
+    if (this.#unnoticed !== null) this.#finish(false);
     if (this.#state !== "open" || this.#sendSide.isEnding) return;
     this.#sendSide.end();
     this.#flush();
@@ -170,12 +185,18 @@ export class Endpoint {
 
   /** RST: both directions are dropped at once. */
   reset(): void {
+    const error = new NetError("ECONNABORTED", `connection to ${this.#peerName()} was reset by this side`);
+    if (this.closeError !== undefined && this.followsProduction) {
+      // The process may not have heard of the close yet.
+      this.closeError = error;
+      this.receiveSide.read();
+    }
     if (this.closeError !== undefined) return;
     // Linux sends during the write, so what fits into the window is ahead of the reset.
-    if (this.followsLinux) this.flushNow();
+    if (this.followsLinux || (this.followsProduction && this.#keepsLastWrites())) this.flushNow();
     this.#context.transmit(this, "rst", this.#sendSide.nextSeq, null);
     this.receiveSide.read();
-    this.#close(new NetError("ECONNABORTED", `connection to ${this.#peerName()} was reset by this side`));
+    this.#close(error);
   }
 
   setKeepAlive(options: KeepAliveOptions | null): void {
@@ -209,9 +230,24 @@ export class Endpoint {
 
   // ---- What the system does by itself ----
 
+  /** The process has ended, and with it the data that the system's send buffer had not taken yet. */
+  dropQueued(): void {
+    if (!this.followsProduction || !this.#isFull) return;
+    this.#sendSide.truncate(
+      Math.max(this.#context.options.sendBufferBytes, this.#keepsLastWrites() ? GROWN_BUFFER_BYTES : 0),
+    );
+  }
+
+  /** In production, timing decides how much of the last writes the system has taken. */
+  #keepsLastWrites(): boolean {
+    const { kernel } = this.#context;
+    return kernel.chance(500_000, kernel.consumer("run"), this.start.connection, PURPOSE.netLastWrites);
+  }
+
   /** The process was killed. Unread data means a reset, as in Linux; else what was written goes out, then a FIN. */
   orphan(): void {
     this.process = null;
+    if (this.#unnoticed !== null) this.vanish();
     if (this.#state === "time-wait" || this.#state === "closed") return;
     if (this.#state === "syn-sent") {
       this.vanish();
@@ -254,7 +290,13 @@ export class Endpoint {
     this.#heardUs = this.#context.kernel.nowUs;
     this.#keepAlive?.heard();
     if (kind === "rst") {
-      this.receiveReset();
+      // After `end`, the production host may only close its socket. A reset then comes in reply to the next write.
+      const isIdle = this.followsProduction && this.receiveSide.hasFin && this.#timer === null;
+      if (!isIdle || !this.#keepsLastWrites()) this.receiveReset();
+      return;
+    }
+    if (this.#unnoticed !== null) {
+      this.#context.transmit(this, "rst", this.#sendSide.nextSeq, null);
       return;
     }
     if (this.#state === "time-wait") {
@@ -271,7 +313,7 @@ export class Endpoint {
       return;
     }
     if (kind !== "ack") this.#takeUnit(segment);
-    if (this.#state === "open" && this.#sendSide.isFinAcked && this.receiveSide.hasFin) this.#finish();
+    if (this.#state === "open" && this.#sendSide.isFinAcked && this.receiveSide.hasFin) this.#finish(this.#isFinFirst);
   }
 
   /** Sends what may be sent now. */
@@ -370,9 +412,8 @@ export class Endpoint {
     this.#context.opened(this);
   }
 
-  /** Both directions have ended and both FINs are acknowledged. */
-  #finish(): void {
-    const isFirst = this.#isFinFirst;
+  /** Both directions have ended. `isFirst`: this side ended first, and the peer is still there. */
+  #finish(isFirst: boolean): void {
     this.#close(null);
     if (isFirst) {
       // The peer may not know yet that we have its FIN: stay and repeat the acknowledgement.
@@ -385,20 +426,34 @@ export class Endpoint {
   }
 
   #fail(code: "ETIMEDOUT" | "ECONNRESET" | "ECONNREFUSED", what: string): void {
-    this.#close(new NetError(code, `connection to ${this.#peerName()} ${what}`));
+    // Node stops reading at the peer's FIN, so that only a write can fail afterwards, and Linux then reports EPIPE.
+    const isAfterEnd = this.followsProduction && this.receiveSide.hasFin && this.process !== null;
+    const error = new NetError(
+      isAfterEnd && code === "ECONNRESET" ? "EPIPE" : code,
+      `connection to ${this.#peerName()} ${what}`,
+    );
+    if (!isAfterEnd || this.#isFull) this.#close(error);
+    else if (this.#sendSide.isEnding) this.#finish(false);
+    else {
+      this.#unnoticed ??= error;
+      this.#halt();
+    }
   }
 
   #close(error: NetError | null): void {
     if (this.closeError !== undefined) return;
     this.closeError = error;
-    this.#state = "closed";
-    const { kernel } = this.#context;
-    if (this.#timer !== null) kernel.cancel(this.#timer);
-    this.#timer = null;
-    this.setKeepAlive(null);
+    this.#halt();
     if (error === null) return;
     this.#leave();
     this.#context.wake(this);
+  }
+
+  #halt(): void {
+    this.#state = "closed";
+    if (this.#timer !== null) this.#context.kernel.cancel(this.#timer);
+    this.#timer = null;
+    this.setKeepAlive(null);
   }
 
   /** Out of the tables: the connection takes no more segments. */

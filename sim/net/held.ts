@@ -65,10 +65,19 @@ export function holdMessages(wire: Wire, { fault, held, matches, onChoice, onErr
 }
 
 function messageOf(packet: Packet): NetworkMessage {
-  const { flow, sender, payload, protocol } = packet;
+  const { flow, sender, payload, protocol, snapshot } = packet;
   const segment = sender === null ? (payload as Segment) : null;
-  const bytes = sender?.codec.encode(payload) ?? segment?.bytes ?? new Uint8Array();
+  const bytes = snapshot?.bytes() ?? sender?.codec.encode(payload) ?? segment?.bytes ?? new Uint8Array();
   const type = segment?.kind ?? String(protocol.describe(packet)["type"]);
   const text = new TextDecoder().decode(bytes);
-  return { from: flow.link.from.name, to: flow.link.to.name, type, content: segment ? bytes : payload, text };
+  return { from: flow.link.from.name, to: flow.link.to.name, type, content: segment ? bytes : contentOf(packet), text };
+}
+
+function contentOf({ payload, snapshot, sender }: Packet): unknown {
+  try {
+    return snapshot === null || snapshot.matches(payload) ? payload : snapshot.decodeWith(sender!.codec);
+  } catch {
+    // A codec need not decode what it encodes.
+    return payload;
+  }
 }

@@ -1,7 +1,7 @@
 /** TCP keep-alive (RFC 9293, section 3.8.4): how an end that only waits finds out that its peer is gone. */
 import type { KeepAliveOptions } from "../host.ts";
 import type { EventId, EventKind, Kernel } from "../kernel.ts";
-import { assertInteger } from "./assert.ts";
+import { assertInteger } from "../arguments.ts";
 
 export type Probed = {
   readonly tieKey: number;

@@ -10,6 +10,7 @@ import type { ActiveFault, Consumer, EventId } from "../kernel.ts";
 import type { DatagramPort, NetHost } from "./net-host.ts";
 import type { LinkProperties } from "./properties.ts";
 import type { Effective } from "./rule.ts";
+import type { Snapshot } from "./snapshot.ts";
 
 export type Link = {
   readonly from: NetHost;
@@ -73,8 +74,8 @@ export type Packet = {
   /** Datagrams: the socket that sent it, and the port it goes to. */
   readonly sender: DatagramPort | null;
   readonly port: number;
-  /** Datagrams in deep-checking runs: the bytes at the time of sending. */
-  encoding: Uint8Array | null;
+  /** Datagrams in runs that copy. The sender may have changed `payload` since. */
+  snapshot: Snapshot | null;
   /** Whether the triggers of the plan have seen it. */
   isOffered: boolean;
   sentUs: number;
@@ -166,7 +167,7 @@ export function makePacket(
     payload,
     sender,
     port,
-    encoding: null,
+    snapshot: null,
     isOffered: false,
     sentUs: NOT_YET,
     arriveUs: NOT_YET,

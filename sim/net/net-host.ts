@@ -2,7 +2,7 @@
  * What the network keeps for a host: its ports and its links. The operating system's side; incarnations come and go.
  */
 import type { Address, Codec } from "../host.ts";
-import type { ActiveFault, Incarnation } from "../kernel.ts";
+import { type ActiveFault, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
 import type { Contact } from "./contacts.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { Origin } from "./groups.ts";
@@ -18,6 +18,7 @@ export type NetHost = {
   isSystemUp: boolean;
   readonly datagramPorts: Map<number, DatagramPort>;
   nextDatagramPort: number;
+  nextListenerPort: number;
   /** Bytes of datagrams sent from here, lost ones included. */
   datagramBytesSent: number;
   /** Datagrams that arrived while the host is paused, in order. */
@@ -59,6 +60,7 @@ export function makeNetHost(index: number, name: string): NetHost {
     isSystemUp: false,
     datagramPorts: new Map(),
     nextDatagramPort: PORT_DYNAMIC_MIN,
+    nextListenerPort: PORT_DYNAMIC_MIN,
     datagramBytesSent: 0,
     waiting: [],
     listeners: new Map(),
@@ -70,6 +72,11 @@ export function makeNetHost(index: number, name: string): NetHost {
     linksIn: [],
     contacts: new Map(),
   };
+}
+
+/** True in one run of four, so that a program can rely neither on getting a new port nor on its previous one. */
+export function variesPorts(kernel: Kernel): boolean {
+  return kernel.hasFixes07 === true && kernel.chance(250_000, kernel.consumer("run"), 0, PURPOSE.netPort);
 }
 
 /** The next dynamic port from `next` on that is not taken; null when all are. */

@@ -4,12 +4,13 @@
  * This is the entry point. wire.ts decides the fate of packets, datagrams.ts and streams.ts implement the two
  * protocols, and rule.ts combines rules. docs/simulation/network.md describes the model.
  */
+import { checkedNet } from "../arguments.ts";
 import type { Net } from "../host.ts";
 import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import type { BreakOptions } from "./breaks.ts";
 import { type HalfOpen, halfOpenOf, type Unanswered, unansweredOf } from "./contacts.ts";
 import { keepingContexts } from "./contexts.ts";
-import { describedName, Datagrams, type OnDelivery, type Oversized } from "./datagrams.ts";
+import { type CheckCodec, describedName, Datagrams, type OnDelivery, type Oversized } from "./datagrams.ts";
 import { withIsolation } from "./isolation.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
@@ -88,7 +89,7 @@ export class Network {
         return new Promise(() => {});
       },
     };
-    return withIsolation(net, kernel, this.#topology, incarnation);
+    return withIsolation(kernel.hasFixes07 ? checkedNet(net) : net, kernel, this.#topology, incarnation);
   }
 
   /**
@@ -110,7 +111,12 @@ export class Network {
 
   /** Calls back for each undamaged datagram that reaches a socket, with the codecs of its sender and its receiver. */
   watchDatagrams(onDelivery: OnDelivery): void {
-    this.#datagrams.onDelivery = onDelivery;
+    this.#datagrams.watchers.push(onDelivery);
+  }
+
+  /** Calls back with each datagram and the codecs of both ends, before its sender has changed it. */
+  checkCodecsWith(check: CheckCodec): void {
+    this.#datagrams.checkCodec = check;
   }
 
   /** Drops every datagram that is too large for UDP, and calls back for each. */

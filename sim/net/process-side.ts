@@ -2,6 +2,7 @@
  * What the process at one end of a connection is told, and in which order. Each telling is an event of its own, owned
  * by the process: so it waits while the process is paused and never reaches one that has ended.
  */
+import { checkedConnection } from "../arguments.ts";
 import type { Address, Connection, ConnectionHandlers } from "../host.ts";
 import type { Incarnation, Kernel } from "../kernel.ts";
 import type { Endpoint } from "./endpoint.ts";
@@ -72,7 +73,7 @@ export function makeProcessSide(
   };
   const side: ProcessSide = {
     incarnation,
-    connection,
+    connection: endpoint.followsProduction ? checkedConnection(connection) : connection,
     makeHandlers,
     promise: null,
     handlers: null,
@@ -123,6 +124,7 @@ export function nextTelling(
 ): Telling | null {
   const { closeError } = endpoint;
   if (!side.isOpen) return side.promise !== null && closeError !== undefined ? "refused" : null;
+  if (side.promise !== null && closeError?.code === "ECONNRESET" && endpoint.followsProduction) return "refused";
   if (side.makeHandlers !== null) return "open";
   if (side.isPaused || isStalled) return side.isDrainDue && closeError === undefined ? "drain" : null;
   if (endpoint.receiveSide.readyBytes > 0) return "data";
@@ -139,6 +141,7 @@ export function takeTelling(endpoint: Endpoint, side: ProcessSide, telling: Tell
     case "refused": {
       const { promise } = side;
       side.promise = null;
+      side.isOpen = false;
       return () => promise!.reject(endpoint.closeError!); // "refused" is told only with both
     }
     case "data": {

@@ -4,7 +4,7 @@
  * The numbers are plain data, so that a plan, a scenario's settings and a repro can hold them. Rates are integers in
  * parts per million, times are integers of microseconds, bandwidth is in bytes per second.
  */
-import { assertInteger } from "./assert.ts";
+import { assertInteger } from "../arguments.ts";
 
 /**
  * How long a packet travels. `constant`: always meanUs. `uniform`: from minUs to 2 * meanUs - minUs. `exponential`:

@@ -75,10 +75,19 @@ export class SendSide {
     return this.#roundTripUs + 4 * this.#variationUs;
   }
 
-  /** Copies the bytes: the writer may use its array again. */
+  /** Keeps the array, which the caller must not use again. */
   queue(bytes: Uint8Array): void {
-    this.#unsent.push(bytes.slice());
+    this.#unsent.push(bytes);
     this.#unsentBytes += bytes.length;
+  }
+
+  /** Drops the newest unsent bytes, as far as more than `bytesMax` are buffered. */
+  truncate(bytesMax: number): void {
+    const keptBytes = Math.max(0, bytesMax - this.#inFlightBytes);
+    if (keptBytes >= this.#unsentBytes) return;
+    this.#unsent = keptBytes === 0 ? [] : [this.#take(keptBytes)];
+    this.#unsentStart = 0;
+    this.#unsentBytes = keptBytes;
   }
 
   /** No more data will be queued; a FIN follows what is. */

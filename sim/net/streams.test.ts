@@ -294,18 +294,20 @@ describe("the end of a connection", () => {
 });
 
 describe("the end of a process", () => {
-  it("by kill sends what was written, then a FIN; later data is answered by a reset", async () => {
+  it("by kill sends what its buffer holds, then a FIN; later data is answered by a reset", async () => {
     const { net, client, server } = await pair();
     net.on("n1", () => {
-      client.connection!.write(new Uint8Array(200_000).fill(9));
+      client.connection!.write(new Uint8Array(60_000).fill(9));
       net.end("n1", "kill");
     });
     await net.runTo(2_000_000);
-    expect(server.bytes.length).toBe(200_000);
+    expect(server.bytes.length).toBe(60_000);
     expect(server.calls).toEqual(["end"]);
     net.on("n2", () => void server.connection!.write(Uint8Array.of(1)));
     await net.runTo(3_000_000);
-    expect(server.error?.code).toBe("ECONNRESET");
+    net.on("n2", () => void server.connection!.write(Uint8Array.of(2)));
+    await net.runTo(3_000_000);
+    expect(server.error?.code).toBe("EPIPE");
     expect(client.calls).toEqual([]);
   });
 
@@ -521,8 +523,10 @@ describe("a process that does not read", () => {
     await net.runTo(600_000);
     net.on("n1", () => void client.connection!.write(new Uint8Array(3)));
     await net.runTo(2_000_000);
+    net.on("n1", () => void client.connection!.write(new Uint8Array(3)));
+    await net.runTo(2_000_000);
     expect(client.calls).toEqual(["end", "close"]);
-    expect(client.error?.code).toBe("ECONNRESET");
+    expect(client.error?.code).toBe("EPIPE");
     expect([server.bytes, server.calls]).toEqual([[], []]);
   });
 });

@@ -15,12 +15,12 @@ import {
   type PlainData,
 } from "../host.ts";
 import type { ActiveFault, EventId, EventKind, Incarnation, Kernel } from "../kernel.ts";
-import { assertInteger } from "./assert.ts";
+import { assertInteger, isPort } from "../arguments.ts";
 import { Breaks } from "./breaks.ts";
 import { noteContact } from "./contacts.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
-import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX } from "./net-host.ts";
+import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
 import { makeProcessSide, nextTelling, takeTelling, traceTelling } from "./process-side.ts";
 import {
   HEADER_BYTES,
@@ -93,8 +93,10 @@ export class Streams implements Protocol, EndpointContext {
     if (wanted !== 0 && isTaken(wanted)) {
       throw new NetError("EADDRINUSE", `port ${wanted} of ${host.name} is listened on already`);
     }
-    const port = wanted === 0 ? freePort(PORT_DYNAMIC_MIN, isTaken) : wanted;
+    const first = wanted === 0 && variesPorts(this.kernel) ? host.nextListenerPort : PORT_DYNAMIC_MIN;
+    const port = wanted === 0 ? freePort(first, isTaken) : wanted;
     if (port === null) throw new NetError("EADDRINUSE", `${host.name} has no free port`);
+    if (wanted === 0) host.nextListenerPort = port + 1;
     const listener: ListenerState = { incarnation, accept, pending: new Set(), backlogMax, queued: options.queued };
     host.listeners.set(port, listener);
     return {
@@ -116,14 +118,17 @@ export class Streams implements Protocol, EndpointContext {
   ): Promise<Connection> {
     const timeoutUs = options?.timeoutUs ?? this.options.connectTimeoutUs;
     assertInteger(timeoutUs, 1, Number.MAX_SAFE_INTEGER, "timeoutUs");
-    assertInteger(to.port, 1, PORT_MAX, "port");
+    if (!this.kernel.hasFixes07) assertInteger(to.port, 1, PORT_MAX, "port");
     return new Promise((resolve, reject) => {
-      const link = this.#topology.linkTo(host, to.host);
+      const link = isPort(to.port) ? this.#topology.linkTo(host, to.host) : undefined;
       const localPort = link === undefined ? null : this.#choosePort(host, link, to.port, options?.localPort);
       if (link === undefined || localPort === null) {
         const error =
           link === undefined
-            ? new NetError("EHOSTUNREACH", `there is no host ${JSON.stringify(to.host)}`)
+            ? new NetError(
+                "EHOSTUNREACH",
+                `there is no ${isPort(to.port) ? `host ${JSON.stringify(to.host)}` : `port ${to.port}`}`,
+              )
             : new NetError("EADDRINUSE", `${host.name} has no free port`);
         this.kernel.at(this.kernel.nowUs, { owner: incarnation, kind: this.#failKind, a: () => reject(error) });
         return;
@@ -151,6 +156,7 @@ export class Streams implements Protocol, EndpointContext {
     host.listeners.clear();
     if (how === "kill") for (const listener of listeners) this.#resetPending(listener);
     for (const endpoint of [...host.endpoints.values()]) {
+      endpoint.dropQueued();
       if (how === "kill") endpoint.orphan();
       else endpoint.vanish();
     }

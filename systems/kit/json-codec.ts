@@ -7,13 +7,20 @@ import { ByteWriter } from "./bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "./checksum.ts";
 import { utf8Length } from "./text.ts";
 
+/** With this, the simulator copies a message through its text, without bytes or a checksum (sim/net/snapshot.ts). */
+const shortcut = {
+  freeze: (message: unknown): string => JSON.stringify(message),
+  sizeOf: (text: string): number => CHECKSUM_BYTES + utf8Length(text),
+  thaw: (text: string): unknown => JSON.parse(text),
+};
+
 /**
  * A codec that encodes messages as JSON and takes their type from the `type` field. `decode` throws on invalid input.
  */
 export function jsonCodec<M extends { readonly type: string }>(): Codec<M> {
   const encoder = new TextEncoder();
   const decoder = new TextDecoder("utf-8", { fatal: true });
-  return {
+  const codec: Codec<M> = {
     // A caller in JavaScript may leave the type out.
     typeOf: (message) => (typeof message?.type === "string" ? message.type : "message"),
     sizeOf: (message) => CHECKSUM_BYTES + utf8Length(JSON.stringify(message)),
@@ -29,4 +36,6 @@ export function jsonCodec<M extends { readonly type: string }>(): Codec<M> {
       return JSON.parse(decoder.decode(reader.raw(reader.remaining))) as M;
     },
   };
+  for (const method of [codec.encode, codec.decode]) Object.assign(method, { shortcut });
+  return codec;
 }

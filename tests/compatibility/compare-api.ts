@@ -75,10 +75,20 @@ class Comparison {
     // A new variant of an enumeration or of a tagged union is an addition; a value of another kind is not.
     const kinds = olds.map((old) => openKind(expand(old, this.#before)));
     for (const each of added) {
+      if (olds.some((old) => this.#isVoidForm(old, each))) continue;
       const kind = openKind(expand(each, this.#now));
       if (kind === null || !kinds.includes(kind)) changes.push(`${at}: may now be ${show(each)}`);
     }
     return changes;
+  }
+
+  /** Whether `now` is the function `before` with only the `void` of its results. Calling their union gives the same type. */
+  #isVoidForm(before: Shape, now: Shape): boolean {
+    const old = expand(before, this.#before);
+    if (!isMembers(old) || !old.call?.every(({ returns }) => variants(returns, this.#before).includes("void")))
+      return false;
+    const call = old.call.map((signature) => ({ ...signature, returns: "void" }));
+    return JSON.stringify({ ...old, call }) === JSON.stringify(expand(now, this.#now));
   }
 
   /** Whether two variants of unions can be versions of each other: no tag tells them apart. */

@@ -8,8 +8,9 @@ import { type Host, makeRepro, type RunLine, type RunResult, run, Store, type Tr
 import type { CommonFields, Shared, StrikePoint, Struck } from "../../nemesis/index.ts";
 import { withNodeEngine } from "../../runtime/index.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
-import { Control, formatTraceRecord } from "../../sim/index.ts";
+import { Control, formatTraceRecord, type Program } from "../../sim/index.ts";
 import { gCounter, gCounterIncrement, gCounterValue, OpReplica, Replica } from "../../systems/crdt/index.ts";
+import type { Server } from "../../workloads/definition.ts";
 
 test("a store takes a failure by scenario and seed or by a record, and resumes with any campaign record", () => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-old-"));
@@ -91,4 +92,12 @@ test("replicas keep their updates on a host without the newer members, and OpRep
     });
     expect(seen).toEqual([1, 2].map((value) => [value, mode === "operations", true]));
   }
+});
+
+test("a program may return a handle, and calling a Program has the type that it had", () => {
+  type Start = (host: Host) => Promise<{ stop(): void }>;
+  expectTypeOf<Start>().toExtend<Program>();
+  expectTypeOf<Start>().toExtend<Server>();
+  expectTypeOf<Program>().toExtend<(host: Host) => void | Promise<void>>();
+  expectTypeOf((program: Program, host: Host) => program(host)).returns.toEqualTypeOf<void | Promise<void>>();
 });

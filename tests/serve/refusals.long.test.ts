@@ -65,7 +65,8 @@ test("a server loads neither the simulator nor tsx", async () => {
     .flatMap((name) => JSON.parse(fs.readFileSync(path.join(coverage, name), "utf8")).result)
     .map(({ url }) => url as string)
     .flatMap((url) => (url.includes("/dist/bundle/") ? sourcesOf(url) : url));
-  expect(loaded.filter((url) => /\/tsx\/|\/dist\/(sim|run|scenarios|campaign|checkers)\//.test(url))).toEqual([
+  expect(loaded.filter((url) => /\/tsx\/|\/dist\/(sim|run|scenarios|campaign|checkers)\//.test(url)).sort()).toEqual([
+    expect.stringMatching(/dist\/sim\/arguments\.js$/),
     expect.stringMatching(/dist\/sim\/host\.js$/),
   ]);
 });

@@ -1,4 +1,5 @@
 /** Maelstrom's messages: one JSON object on each line, which crosses the simulated network as a datagram. */
+import { withImmutableMessages } from "../../sim/net/snapshot.ts";
 import { describeText } from "../../runtime/message-text.ts";
 import { readOneValue } from "../../checkers/formats/nested-values.ts";
 import type { PlainJson } from "../../checkers/history.ts";
@@ -89,7 +90,7 @@ export function shortened(line: string): string {
   return line.length > SHOWN_LENGTH_MAX ? `${line.slice(0, SHOWN_LENGTH_MAX)}…` : line;
 }
 
-export const CODEC: Codec<Message> = {
+export const CODEC: Codec<Message> = withImmutableMessages({
   typeOf: ({ body: { type } }) => (typeof type === "string" ? type : "message"),
   describe: ({ body }) => describeText(JSON.stringify(body)),
   sizeOf: ({ line }) => Buffer.byteLength(line),
@@ -99,4 +100,4 @@ export const CODEC: Codec<Message> = {
     if (typeof message === "string") throw new SyntaxError(message);
     return message;
   },
-};
+});

@@ -40,6 +40,12 @@ export class ProtocolMonitor {
     this.#options = options;
   }
 
+  /** The network delivers `received` as its copy of `sent`. */
+  copied(sent: object, received: object): void {
+    const origin = this.#shared.origins.get(sent);
+    if (origin !== undefined) this.#shared.origins.set(received, origin);
+  }
+
   /** Begins to check a boot, before its first step. `starts`: its observations so far, if they are checked. */
   follow(host: string, incarnation: number, probe: Probe, starts?: readonly Observation[]): BootMonitor {
     return new BootMonitor(new Boot(host, incarnation, probe, this.#options, this.#shared), starts);

@@ -1,4 +1,5 @@
 /** The UDP ports of one boot. As on Linux, sockets may share a port, and memberships decide which of them hear a group. */
+import { withImmutableMessages } from "../../../sim/net/snapshot.ts";
 import { type Codec, NetError } from "../../../sim/host.ts";
 import { type GroupSocket, type Origin, openWithGroups } from "../../../sim/net/groups.ts";
 import { describeText, messageText, plainText } from "../../message-text.ts";
@@ -32,13 +33,13 @@ type Port = { readonly socket: GroupSocket<Uint8Array>; readonly receivers: Set<
 /** net.core.rmem_max and wmem_max. */
 export const BUFFER_BYTES_MAX = 212_992;
 
-const BYTES: Codec<Uint8Array> = {
+const BYTES: Codec<Uint8Array> = withImmutableMessages({
   typeOf: () => "udp",
   describe: (bytes) => describeText(plainText(bytes) ?? messageText(bytes)),
   sizeOf: (bytes) => bytes.length,
   encode: (bytes) => bytes,
   decode: (bytes) => bytes,
-};
+});
 
 export class UdpPorts {
   readonly #host: Boot["host"];

@@ -2,6 +2,7 @@
  * A Connection under a cluster key. After the handshake, packets are numbered by their position, so one that is
  * altered, repeated or left out breaks the connection. The end of the stream is a packet too: a bare FIN is an error.
  */
+import { checkedConnection } from "../../../sim/arguments.ts";
 import { type Address, type Connection, type ConnectionHandlers, NetError, type Timer } from "../../../sim/host.ts";
 import { plainBytes } from "../connections.ts";
 import type { Keyed } from "./datagrams.ts";
@@ -172,7 +173,7 @@ export class KeyedConnection implements Connection {
     this.#timer.cancel();
     this.remote = remote;
     this.#keyed.life.call(() => {
-      this.#program = this.#opening.open(this);
+      this.#program = this.#opening.open(checkedConnection(this));
     });
     if (this.#program === null) this.reset();
   }

@@ -3,6 +3,7 @@
  * starts with its first message. A receiver that does not know a session, as after its restart, drops the packet and
  * replies with `forgotten`; the sender's next message then starts another session.
  */
+import { assertBytes } from "../../../sim/arguments.ts";
 import {
   type Address,
   type Codec,
@@ -98,6 +99,7 @@ export class KeyedSocket<M> implements DatagramSocket<M> {
     if (this.#isClosed || !this.#keyed.life.isAlive) return;
     const { codec } = this.#options;
     const bytes = codec.encode(message);
+    assertBytes(bytes, "The result of codec.encode");
     if (bytes.length > DATAGRAM_BYTES_MAX) this.#keyed.onOversized(codec.typeOf(message), bytes.length);
     else this.#transmit(this.#outgoing.get(textOf(to)) ?? this.#start(to), bytes);
   }

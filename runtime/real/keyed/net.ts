@@ -60,9 +60,9 @@ function listen(keyed: Keyed, ...[port, accept, options]: Parameters<Net["listen
         inner.write(reply);
         return session;
       },
-      open: () => {
+      open: (opened) => {
         unproven.delete(connection);
-        return accept(connection);
+        return accept(opened);
       },
       fail: () => void unproven.delete(connection),
     });
@@ -90,11 +90,11 @@ function connector(keyed: Keyed): Net["connect"] {
           isInitiator: true,
           timeoutUs: Math.ceil(Math.min(options?.timeoutUs ?? CONNECT_TIMEOUT_US, HANDSHAKE_US_MAX)),
           greet: offer.finish,
-          open: () => {
+          open: (opened) => {
             hangsUpSinceMs = null;
             cancel = () => {};
-            const handlers = accept(connection);
-            if (keyed.life.isAlive) resolve(connection);
+            const handlers = accept(opened);
+            if (keyed.life.isAlive) resolve(opened);
             return handlers;
           },
           fail: (error, isRefused) => {

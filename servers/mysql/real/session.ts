@@ -1,4 +1,5 @@
 /** One client's session: runs its commands one at a time, parks those that wait, and keeps timeouts in virtual time. */
+import { fineWallUs } from "../../../sim/clock.ts";
 import type { Connection, Timer } from "../../../sim/host.ts";
 import { COMMAND, command, framed, type Packet, STATUS } from "../wire.ts";
 import { ServerError } from "../../kit/channel.ts";
@@ -188,7 +189,7 @@ export class Session {
 
   #start(payloads: readonly Buffer[], statement: Statement): void {
     const { clock, random } = this.#server.host;
-    const wallUs = clock.wallUs();
+    const wallUs = fineWallUs(clock);
     const seeds = [1, 2].map((n) => `rand_seed${n} = ${random.between(1, RAND_SEED_MAX)}`);
     // The server reads the time as a float, and rounds it down.
     const prelude = `SET timestamp = ${Math.floor(wallUs / 1e6)}.${String(wallUs % 1e6).padStart(6, "0")}3, ${seeds}`;

@@ -2,6 +2,7 @@
  * One boot of a simulated host whose Postgres is real. It runs in lock-step: one backend at a time has a turn, and
  * virtual time stands still until that has replied or is blocked.
  */
+import { fineWallUs } from "../../../sim/clock.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../../sim/host.ts";
 import { LOCK_WAIT } from "../../../runtime/undecided.ts";
 import { ServerError } from "../../kit/channel.ts";
@@ -36,7 +37,7 @@ export class Server {
     this.host = host;
     this.lockStep = lockStep;
     this.cluster = cluster;
-    this.#bootUs = host.clock.wallUs();
+    this.#bootUs = fineWallUs(host.clock);
   }
 
   /** `sql` runs first. */
@@ -61,7 +62,7 @@ export class Server {
   beginTurn(pid: number, transactionUs: number, statementUs: number): number {
     const { random, clock } = this.host;
     const name = random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
-    this.cluster.setTurn({ transactionUs, statementUs, nowUs: clock.wallUs(), bootUs: this.#bootUs, pid, name });
+    this.cluster.setTurn({ transactionUs, statementUs, nowUs: fineWallUs(clock), bootUs: this.#bootUs, pid, name });
     return name;
   }
 

@@ -1,4 +1,5 @@
 /** One client's session: runs its batches on its backend, one turn at a time, and keeps its timeouts in virtual time. */
+import { fineWallUs } from "../../../sim/clock.ts";
 import type { Connection, Timer } from "../../../sim/host.ts";
 import { ServerError } from "../../kit/channel.ts";
 import type { Backend } from "./backend.ts";
@@ -133,7 +134,7 @@ export class Session {
 
   #begin({ messages }: Batch, isIdleInTransaction: boolean): void {
     const { clock } = this.#server.host;
-    const [startUs, wallUs] = [clock.monotonicUs(), clock.wallUs()];
+    const [startUs, wallUs] = [clock.monotonicUs(), fineWallUs(clock)];
     if (this.#status === "I") this.#transaction = { startUs, wallUs };
     // Until the next ReadyForQuery, even statements without BEGIN share a transaction.
     this.#status = this.#status === "I" ? "T" : this.#status;
