@@ -17,11 +17,6 @@ import type { World } from "./world.ts";
 const SITES_ACTIVE_PER_MILLION = 250_000;
 const VISITS_TRUE_PER_MILLION = 250_000;
 
-/** A promise that never settles: what an ended incarnation awaits. */
-function never<T>(): Promise<T> {
-  return new Promise<T>(() => {});
-}
-
 export class SimulatedHost {
   readonly incarnation: Incarnation & { readonly globals: HostGlobals };
   readonly #boot: Boot;
@@ -183,7 +178,8 @@ export class SimulatedHost {
   }
 
   #sleep(delayUs: number): Promise<void> {
-    if (!this.#enter()) return never();
+    // After the end of the boot, the promise never settles.
+    if (!this.#enter()) return new Promise(() => {});
     return new Promise((resolve) => {
       this.#after(delayUs, resolve);
     });

@@ -14,12 +14,13 @@ import { logLine } from "../../runtime/real/log.ts";
 import { Control } from "../../sim/control.ts";
 import type { Address, Connection, ConnectionHandlers, DatagramSocket, Host } from "../../sim/host.ts";
 
+export type Note = { type: string; list: unknown[]; pad?: string; date?: unknown };
 export type Side = {
   host: Host;
   seen: string[];
   address: Address;
   connection: Connection;
-  socket: DatagramSocket<any>;
+  socket: DatagramSocket<Note>;
 };
 export type Step = readonly [name: "a" | "b", act: (own: Side, peer: Side) => unknown];
 type Sides = { readonly a: Side; readonly b: Side };

@@ -4,7 +4,7 @@ import type { Codec } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { sweep } from "../sweep.ts";
-import { connecting, expectAgreement, type Side, type Step } from "./both-hosts.ts";
+import { connecting, expectAgreement, type Note, type Side, type Step } from "./both-hosts.ts";
 
 type Calls = { readonly [name: string]: (own: Side, peer: Side, step: number) => unknown };
 
@@ -46,10 +46,10 @@ test.each(seeds(sweep(60, 600)))("both hosts agree on the stream calls of seed %
   await expectAgreement([...connecting(), ...steps, ...resuming], { title });
 });
 
-const json = jsonCodec();
+const json = jsonCodec<Note>();
 const scratch = Buffer.alloc(65_000);
 /** It reuses its array, and overwrites what it has decoded. */
-const reusing: Codec<{ type: string }> = {
+const reusing: Codec<Note> = {
   typeOf: json.typeOf,
   encode: (message) => scratch.subarray(0, Buffer.from(json.encode(message)).copy(scratch)),
   decode: (bytes) => {
@@ -60,7 +60,7 @@ const reusing: Codec<{ type: string }> = {
   },
 };
 
-function opening(codec: Codec<any>): (own: Side) => void {
+function opening(codec: Codec<Note>): (own: Side) => void {
   return (own) => {
     // The old port stays bound, so that no other process on this machine can get it.
     own.socket = own.host.net.open({
