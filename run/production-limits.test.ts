@@ -6,6 +6,7 @@ import { linearizable } from "./named-checks.ts";
 import { run } from "./execute.ts";
 import { limitWarnings } from "./production-limits.ts";
 import { scenario } from "./scenario.ts";
+import { distinctWarnings } from "./warnings.ts";
 
 /** Runs a node that sends itself one datagram. */
 function sending(sent: number | object, limits: object, settings = {}) {
@@ -55,4 +56,11 @@ test.each([new Uint8Array(1), new Map(), new Date(0), Number.NaN, undefined])("J
 test.each(["chance(0.5)", "chance(NaN)", "between(0.1, 0.9)", "below(2.5)"])("a run names %s", async (call) => {
   const node = runInThisContext(`() => (host) => void host.random.${call}`, { filename: "/app/node.js" });
   expect((await sending(1, { node })).warnings).toEqual([expect.stringContaining(`node.js:1: random.${call} needs`)]);
+});
+
+test("warnings beyond the fifth are mentioned, also in the sum of runs", () => {
+  expect(distinctWarnings([..."edcbaa"])).toEqual([..."abcde"]);
+  const cut = distinctWarnings([..."uvwxyz"]);
+  expect(cut).toEqual([..."uvwxy", expect.stringContaining("more warnings")]);
+  expect(distinctWarnings([...cut, "u"])).toEqual(cut);
 });

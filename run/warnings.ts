@@ -20,10 +20,13 @@ export function watchFractions(warnings: Set<string>): () => void {
 }
 
 const WARNINGS_MAX = 5;
+const MORE = `there are more warnings than these ${WARNINGS_MAX}: fix them to see the others`;
 
 /** Keeps one warning for each subject, which is the text before its colon, whatever their order. */
 export function distinctWarnings(warnings: Iterable<string>): string[] {
   const subjectOf = (warning = ""): string => warning.split(": ")[0]!;
-  const sorted = [...warnings].sort();
-  return sorted.filter((each, i) => subjectOf(each) !== subjectOf(sorted[i - 1])).slice(0, WARNINGS_MAX);
+  const all = new Set(warnings);
+  const wasCut = all.delete(MORE);
+  const distinct = [...all].sort().filter((each, i, sorted) => subjectOf(each) !== subjectOf(sorted[i - 1]));
+  return wasCut || distinct.length > WARNINGS_MAX ? [...distinct.slice(0, WARNINGS_MAX), MORE] : distinct;
 }
