@@ -121,6 +121,8 @@ export type Tested = {
   readonly thinRuns: number;
   /** What operations threw in runs without faults, the most frequent first. */
   readonly errors: readonly { readonly f: string; readonly error: string; readonly times: number }[];
+  /** The same in runs with faults, apart from timeouts and connection errors. The rarest is first. */
+  readonly errorsWithFaults?: Tested["errors"];
 };
 
 export type RunResult = {

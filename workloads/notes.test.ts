@@ -1,6 +1,6 @@
 /** What a run says besides its verdict: broken set-ups, half-open connections, lost grants, and what is untested. */
 import { expect, test } from "vitest";
-import { Never } from "../campaign/summary/unexercised.ts";
+import { TestedSum } from "../campaign/summary/tested.ts";
 import { RepeatedError } from "../campaign/failures/repeated-error.ts";
 import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
@@ -82,7 +82,7 @@ test("a failure names its half-open connection, and silent connections are then 
   const withoutTcp = await runOf(pushed({ host: "n1", port: 81 }));
   expect(withoutTcp.text).not.toContain("half open");
   const isUntested = (...lines: object[]): boolean => {
-    const never = new Never();
+    const never = new TestedSum();
     for (const line of lines) never.add(line as never);
     return never.report().never!.leftOut!.includes(SILENT);
   };

@@ -58,12 +58,14 @@ export const episodesSchema: z.ZodType = z.looseObject({
 const counts = z.record(z.string(), z.number());
 const calls = { planned: count, invoked: count, succeeded: count, duringFaults: count, threw: count };
 
+const thrown = z.array(z.looseObject({ f: z.string(), error: z.string(), times: count }));
 export const testedSchema: z.ZodType = z.looseObject({
   ...{ writes: count, reads: count, runsWithFaults: count, runsWithOverlap: count, thinRuns: count },
   ...{ runsWithData: count.optional(), emptyReads: count.optional(), nodes: counts.optional() },
   ...{ disks: counts, properties: counts, excused: counts, faults: z.looseObject({ nodes: counts, clients: counts }) },
   operations: z.record(z.string(), z.looseObject({ ...calls, error: z.string().optional() })),
-  errors: z.array(z.looseObject({ f: z.string(), error: z.string(), times: count })),
+  errors: thrown,
+  errorsWithFaults: thrown.optional(),
 });
 
 const run = { seed: z.string(), property: z.string(), repro: z.string().nullable() };

@@ -20,10 +20,8 @@ import { Reachability } from "./reachability.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 import { Tally } from "./tally.ts";
-import { type TestedReport, TestedSum } from "./tested.ts";
-import { Never, type NeverReport } from "./unexercised.ts";
+import { type NeverReport, type TestedReport, TestedSum, type UntestedReport } from "./tested.ts";
 import { RepeatedError } from "../failures/repeated-error.ts";
-import { Untested, type UntestedReport } from "./untested.ts";
 import { runLabel } from "../runs/run-name.ts";
 
 export type FailureReport = {
@@ -191,9 +189,7 @@ type Sum = {
   readonly novelty: Novelty;
   readonly pairs: PairCoverage;
   readonly tested: TestedSum;
-  readonly untested: Untested;
   readonly faultEvidence: FaultEvidence;
-  readonly never: Never;
   readonly repeatedError: RepeatedError;
   readonly ofEpisodes: RunLine[];
 };
@@ -246,9 +242,7 @@ export class Aggregate {
     sum.novelty.add(line);
     sum.pairs.add(line);
     sum.tested.add(line);
-    sum.untested.add(line);
     sum.faultEvidence.add(line);
-    sum.never.add(line);
     sum.repeatedError.add(line);
     if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
     if (line.verdict !== "held" && !isKnown(line)) addFailure(sum, line);
@@ -307,9 +301,7 @@ export class Aggregate {
       novelty: sum.novelty.report(),
       ...(sum.pairs.runs === 0 ? {} : { aimed: sum.pairs.report() }),
       ...sum.tested.report(),
-      ...sum.untested.report(),
       ...(hasFewThinRuns(sum) && withThinRunsHeld(sum)),
-      ...sum.never.report(),
       ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
       ...(sum.warnings?.length && { warnings: sum.warnings }),
       ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
@@ -390,8 +382,8 @@ function hasFewThinRuns({ unknown, tested, lines }: Sum): boolean {
   return unknown > 0 && unknown === tested.thinRuns && unknown * 10 <= lines;
 }
 
-function withThinRunsHeld({ held, unknown, unknowns, untested }: Sum): Partial<ScenarioReport> {
-  const before = untested.report().untested ?? { runs: 0, reasons: {}, isStrict: false };
+function withThinRunsHeld({ held, unknown, unknowns, tested }: Sum): Partial<ScenarioReport> {
+  const before = tested.report().untested ?? { runs: 0, reasons: {}, isStrict: false };
   const thin = [...unknowns.values()].map(
     ({ property, reason, runs, ...run }) =>
       [`${property}: ${reason.split("\n")[0]} (${runLabel(run, quoted)})`, runs] as const,
@@ -501,9 +493,7 @@ function emptySum(): Sum {
     novelty: new Novelty(),
     pairs: new PairCoverage(),
     tested: new TestedSum(),
-    untested: new Untested(),
     faultEvidence: new FaultEvidence(),
-    never: new Never(),
     repeatedError: new RepeatedError(),
     ofEpisodes: [],
   };

@@ -83,6 +83,28 @@ const unremovable = ready(replicas, () => {
   return { edit: (item) => void items.push(item), read: () => items, remove: () => items.missing() };
 });
 const forgetful = { ...ready(keyValue, () => ({ read: () => null, write() {} })), checks: passing };
+const throwing = (error) => ({
+  ...onClients,
+  acceptedGaps: ["crashes", "operations", "reads"],
+  operations: () => steps("cas", "add", "read", "add", "read"),
+  client: answering({ type: "info", error }),
+  checks: passing,
+});
+const outages = [
+  "Error: read ECONNRESET",
+  "Error: Connection is closed.",
+  "TimeoutError: x",
+  "TypeError: fetch failed",
+];
+const rare = ["Error: busy", "Error: busy", "Error: corrupt", ...outages].map(throwing);
+const idle = {
+  watch: () => ({ monitors: [{ name: "m", verdict: () => ({ ...passing[0].check(), operations: 0 }) }] }),
+};
+const onNodes = {
+  ...onClients,
+  faults: { kinds: ["kill"] },
+  plan: () => ({ format: 1, faults: [{ ...onClients.plan().faults[0], hosts: ["n1"] }] }),
+};
 const undecided = {
   checks: [{ name: "c", check: () => ({ kind: "unknown", checker: "c", operations: 0, reason: "budget" }) }],
 };
@@ -93,6 +115,18 @@ test.each([
   ["an accepted gap", times(8, { ...readOnly, acceptedGaps: ["writes"] }), /^held$/],
   ["a caught error in every call", times(8, caught), /^unknown\nno "cas".*TypeError: x.*\n.*threw 8 times .*seed "0"/],
   ["errors that differ only in their data", ["x", "y"].map(quoting), /threw 2 times/],
+  [
+    "errors under faults",
+    rare,
+    /^held\n.*"cas" of s threw once in runs with faults \(seed "2": Error: corrupt\), and.*$/,
+  ],
+  ["timeouts and broken connections", outages.map(throwing), /^held$/],
+  ["a mistake that mentions a timeout", [throwing("RpcError: timeout is not defined")], /threw once/],
+  ["an idle monitor", [idle], /^unknown\nthe monitor "m"/],
+  ["an accepted idle monitor", [{ ...idle, acceptedGaps: ["monitors: m"] }], /^held$/],
+  ["an optional monitor", [{ ...idle, optionalMonitors: ["m"] }], /^held$/],
+  ["clients without faults", [onNodes], /no client was hit/],
+  ["clients that need none", [{ ...onNodes, acceptedGaps: ["clients"] }], /^held$/],
   ["more names than rows", times(8, crowded), /^unknown\nno "\(other operations\)".*TypeError: x/],
   ["a refusal in every call", times(8, withCas), /^held\n.*no "cas" of s succeeded/],
   ["empty reads", times(8, reading({ value: null })), /^unknown\n.*no read that saw a write/],

@@ -1,23 +1,22 @@
 /**
- * The rule for a scenario's account (docs/simulation/scenarios.md#the-account). Each row finds one kind of gap. A gap
+ * The rules for a scenario's account (docs/simulation/scenarios.md#the-account). Each finds one kind of gap. A gap
  * makes the campaign unknown if it leaves a pass without meaning, and chance cannot explain it. Any other is a remark.
  */
-import { isNamedRead, writeTest } from "../../checkers/writes.ts";
+import { writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
 import { allKindsOf, isSpared, sparedHostsOf } from "../../nemesis/reach.ts";
-import { acceptsGap, type GapKind } from "../../run/definition/floors.ts";
+import { acceptsGap, type GapKind, readTest } from "../../run/definition/floors.ts";
 import { isGiven, readyOperations } from "../../run/definition/optional-parts.ts";
 import type { OperationRow } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { alwaysThrows } from "../../run/verdict/tested.ts";
+import { alwaysThrows, errorKey } from "../../run/verdict/tested.ts";
 import { quoted } from "../../runtime/errors.ts";
 import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
 import type { Gap, ScenarioReport } from "./aggregate.ts";
 import type { Conclusion } from "./campaign-report.ts";
-import type { TestedReport } from "./tested.ts";
-import { idleMonitors } from "./unexercised.ts";
+import type { NeverReport, TestedReport } from "./tested.ts";
 import { runLabel } from "../runs/run-name.ts";
 
 type Account = ScenarioReport & {
@@ -37,27 +36,32 @@ const RUNS_FOR_KINDS_MIN = 20;
 /** Runs with a known failure may be the majority if at least this many others held. */
 const HELD_MIN = 100;
 
-/** The gravest first. */
+/** The rules, by what they need. Their gaps are printed in this order, after those that make the campaign unknown. */
+const RULES = {
+  /** These also hold for an application, and for stored results that have no counts. */
+  always: [idleFaults, belowFloors, idleMonitors, knownFailures],
+  counts: [rarestError, errors],
+  /** A run that fails or reaches a limit ends early, so what it left out means nothing. */
+  wholeRuns: [workload, operations, thinRuns],
+  ownFaults: [untouchedNodes, disks, faultKinds],
+};
+
 export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
-  const gaps = [
-    ...[...idleFaults(report, conclusion), ...belowFloors(report), ...idleMonitors(report)].map(grave),
-    ...knownFailures(report, conclusion),
-  ];
   const { scenario, ref } = conclusion.plan.entries?.find((each) => each.scenario.name === report.name) ?? {};
+  const gaps = RULES.always.flatMap((rule) => rule(report, conclusion, scenario));
   const { tested, failed, unknownRuns } = report;
   // An application has its account of routes.
   if (tested === undefined || scenario === undefined || scenario.service !== undefined) return gaps;
-  const minds: Account["minds"] = (kind, subject) => !acceptsGap(scenario, kind, subject);
-  const account = { ...report, tested, scenario, minds };
-  // A run that fails or reaches a limit ends early, so what it left out means nothing.
+  const account: Account = { ...report, tested, scenario, minds: (...gap) => !acceptsGap(scenario, ...gap) };
   const isCut = failed > 0 || unknownRuns.filter(({ isCorpus }) => !isCorpus).length > tested.thinRuns;
-  const ofFaults = conclusion.isPlanGiven ? [] : [untouchedNodes, disks, faultKinds];
-  const rows = isCut ? [errors] : [workload, operations, errors, thinRuns, ...ofFaults];
-  // A remark is advice to the author of a scenario, and a user cannot follow it for a built-in one.
-  const own = rows.flatMap((row) => row(account)).filter(({ isUnknown }) => isUnknown || ref?.file !== null);
-  return [...gaps, ...own].sort((x, y) => Number(y.isUnknown) - Number(x.isUnknown));
+  const rules = isCut ? [] : [...RULES.wholeRuns, ...(conclusion.isPlanGiven ? [] : RULES.ownFaults)];
+  // Their remarks are advice to the author of a scenario, and a user cannot follow it for a built-in one.
+  const own = rules.flatMap((rule) => rule(account)).filter(({ isUnknown }) => isUnknown || ref?.file !== null);
+  gaps.push(...RULES.counts.flatMap((rule) => rule(account)), ...own);
+  return gaps.sort((x, y) => Number(y.isUnknown) - Number(x.isUnknown));
 }
 
+const remark = (text: string): Gap => ({ text, isUnknown: false });
 const grave = (text: string): Gap => ({ text, isUnknown: true });
 
 function gap(what: string, remedy: string, accept: string | null, isUnknown = false): Gap {
@@ -85,7 +89,7 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
   if (rows.every(({ invoked }) => invoked === 0)) return lack("workload", "never began", pauses, runs >= RUNS_MIN);
   const missed = `ran only before or after the faults in ${all - some} of ${all} runs with faults`;
   const hasChecks = scenario.checks.length > 0;
-  const lacksWrites = hasChecks && writes === 0 && failedWrites === undefined && scenario.floors?.writes?.length !== 0;
+  const lacksWrites = hasChecks && writes === 0 && failedWrites === undefined;
   const toWrite = "check operations(), name its writes in floors.writes";
   const isBlind = hasChecks && writes > 0 && runsWithData === 0 && emptyReads >= CALLS_MIN;
   const blind = `had no read that saw a write (all ${emptyReads} returned an empty value)`;
@@ -98,14 +102,15 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
 }
 
 function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
-  const declared = scenario.floors?.writes;
-  const absent = (readyOperations(scenario) ? [] : (declared ?? [])).filter(
-    (f) => !Object.hasOwn(tested.operations, f),
-  );
+  // A ready workload declares every write that its options allow, also as a part of a composition.
+  const declared = readyOperations(scenario) ? undefined : scenario.floors?.writes;
+  const isRead = readTest(scenario);
+  const isOfPart = (f: string): boolean => scenario.floors?.byPrefix?.[`${f.split("/")[0]}/`] !== undefined;
+  const absent = (declared ?? []).filter((f) => !Object.hasOwn(tested.operations, f) && !isOfPart(f));
   const unused = { planned: 0, invoked: 0, succeeded: 0, duringFaults: 0, threw: 0 };
   const rows = Object.entries({ ...Object.fromEntries(absent.map((f) => [f, unused])), ...tested.operations });
   const needsRead =
-    scenario.checks.length > 0 && minds("reads") && !rows.some(([f, row]) => isNamedRead(f) && row.succeeded > 0);
+    scenario.checks.length > 0 && minds("reads") && !rows.some(([f, row]) => isRead(f) && row.succeeded > 0);
   return rows.flatMap(([f, row]: [string, OperationRow]) => {
     const { invoked, succeeded, duringFaults } = row;
     const isMeantToFail = declared?.length === 0 && writeTest([])({ f, value: null });
@@ -113,7 +118,7 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
     const never = (what: string, remedy: string, isUnknown = false): Gap =>
       gap(`no ${quoted(f)} of ${name} ${what}`, remedy, `operations: ${f}`, isUnknown);
     const isSure = invoked - duringFaults >= CALLS_MIN || (runs >= RUNS_MIN && invoked >= RUNS_MIN);
-    const isGrave = alwaysThrows(row) || (needsRead && isNamedRead(f) && invoked - duringFaults >= CALLS_MIN);
+    const isGrave = alwaysThrows(row) || (needsRead && isRead(f) && invoked - duringFaults >= CALLS_MIN);
     if (succeeded === 0 && (isSure || row.threw > 0))
       return never(`succeeded (${invoked} invoked${causeOf(row)})`, "fix that operation", isSure && isGrave);
     if (tested.runsWithOverlap < RUNS_MIN) return [];
@@ -123,12 +128,20 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
 }
 
 function errors({ name, tested, minds }: Account): Gap[] {
-  return tested.errors
-    .filter(({ f }) => minds("errors", f))
-    .map(({ f, error, times, seed }) => ({
-      text: `${quoted(f)} of ${name} threw ${times === 1 ? "once" : `${times} times`} in runs without faults (${runLabel({ seed }, quoted)}: ${error})`,
-      isUnknown: false,
-    }));
+  return tested.errors.flatMap((each) => (minds("errors", each.f) ? remark(thrownText(name, each, "without")) : []));
+}
+
+/** Faults make a correct system throw too, but its usual errors are frequent. */
+function rarestError({ name, failed, tested, minds }: Account): Gap[] {
+  const named = tested.errors.map(errorKey);
+  const all = (tested.errorsWithFaults ?? []).filter((it) => minds("errors", it.f) && !named.includes(errorKey(it)));
+  const more = all.length > 1 ? ", and report.json has other errors" : "";
+  return all[0] === undefined || failed > 0 ? [] : [remark(thrownText(name, all[0], "with") + more)];
+}
+
+function thrownText(name: string, { f, error, times, seed }: TestedReport["errors"][number], faults: string): string {
+  const often = times === 1 ? "once" : `${times} times`;
+  return `${quoted(f)} of ${name} threw ${often} in runs ${faults} faults (${runLabel({ seed }, quoted)}: ${error})`;
 }
 
 /** If they are few, the aggregate has counted them as held, with their reasons. */
@@ -138,7 +151,7 @@ function thinRuns({ name, runs, scenario, tested: { thinRuns: count } }: Account
     ? last
     : `add a read to finalOperations, set floors.catchUpUsMax, or ${last}`;
   const text = `${count} of ${runs} runs of ${name} had too little to check, and a pass allows one in ten (${remedy})`;
-  return count * 10 <= runs ? [] : [{ text, isUnknown: false }];
+  return count * 10 <= runs ? [] : [remark(text)];
 }
 
 /** If the nodes have fault kinds, `faultKinds` names those without an effect. */
@@ -176,31 +189,31 @@ function faultKinds({ name, tested, faults: injected, scenario: { faults, plan }
   });
 }
 
-export function belowFloors({ name, runs, tested, untested, failedWrites }: ScenarioReport): string[] {
+export function belowFloors({ name, runs, tested, untested, failedWrites }: ScenarioReport): Gap[] {
   const reasons = Object.keys(untested?.reasons ?? {}).join("; ");
   if (untested?.isStrict === true && untested.runs * 2 > runs)
-    return [`${untested.runs} of ${runs} runs of ${name} tested too little: ${reasons}`];
+    return [grave(`${untested.runs} of ${runs} runs of ${name} tested too little: ${reasons}`)];
   if (failedWrites === undefined) return [];
   const [worst] = Object.values(tested?.operations ?? {}).sort((x, y) => y.threw - x.threw);
   // An operation that never succeeded has its own gap, with its error.
   const cause = worst?.threw && worst.succeeded > 0 ? causeOf(worst) : "";
-  return [`no write succeeded in any run of ${name} (${failedWrites} invoked${cause})`];
+  return [grave(`no write succeeded in any run of ${name} (${failedWrites} invoked${cause})`)];
 }
 
 function causeOf({ error, seed }: OperationRow): string {
   return error === undefined ? "" : `; ${runLabel({ seed: seed! }, quoted)}: ${error}`;
 }
 
-function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Conclusion): string[] {
+function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Conclusion): Gap[] {
   const { name, runs, addedRuns = 0 } = report;
-  if (isPlanGiven) return idlePlan(report);
+  if (isPlanGiven) return idlePlan(report).map(grave);
   // With `floors.mustTest`, the reason is there already.
   if (!aggregate.withoutFault().includes(name) || belowFloors(report).length > 0) return [];
   if ((plan.addable?.(name) ?? []).length === 0) return [];
   const which = runs === 1 ? "the one run" : `any of the ${runs} runs`;
   const advice = "check its faults, or test without them with --set hasFaults=false";
   const next = addedRuns < ADDED_SEEDS_MAX ? "the campaign ended too early" : advice;
-  return [`no fault had an effect in ${which} of ${name}: ${next}`];
+  return [grave(`no fault had an effect in ${which} of ${name}: ${next}`)];
 }
 
 /** Says so if none of the faults that were planned for a scenario was injected. */
@@ -215,7 +228,7 @@ function idlePlan({ name, plans }: ScenarioReport): string[] {
 }
 
 /** A known failure ends its run or hides what else is wrong in it, so only the other runs are evidence. */
-function knownFailures(report: ScenarioReport, { aggregate }: Conclusion): Gap[] {
+function knownFailures(report: ScenarioReport, { aggregate }: Conclusion, scenario?: Scenario): Gap[] {
   const { name, runs, known = 0, held, failed, unknowns } = report;
   const late = `a known entry of ${name} did not reproduce in time, so runs of its kind are unknown: raise --time-limit`;
   if (unknowns.some(({ property }) => property === UNCONFIRMED_PROPERTY)) return [grave(late)];
@@ -224,8 +237,34 @@ function knownFailures(report: ScenarioReport, { aggregate }: Conclusion): Gap[]
   const heldRuns = held - entries.filter(({ verdict }) => verdict === "held").length;
   if (failed > 0 || knownRuns <= heldRuns) return [];
   const what = `${knownRuns} of ${runs} runs of ${name} ended in a known failure`;
-  if (heldRuns >= HELD_MIN) return [{ text: `${what}, which may hide a second bug of its kind`, isUnknown: false }];
+  // A story is written to show its bug in every run, and more seeds would not change that.
+  if (scenario?.script?.search === false) return [remark(`${what}, which may hide a bug in the rest of the script`)];
+  if (heldRuns >= HELD_MIN) return [remark(`${what}, which may hide a second bug of its kind`)];
   const remedy =
     "Fix the failure. If it used to be rarer, look for a second bug of its kind, which more seeds would hide";
   return [grave(`${what}, and ${heldRuns} held. A pass needs as many that hold, or ${HELD_MIN}. ${remedy}`)];
+}
+
+function idleMonitors({ name, failed, never = {} }: ScenarioReport): Gap[] {
+  if (never.monitors === undefined || failed > 0) return [];
+  return [grave(`${listed("monitor", never.monitors)} checked nothing in any run of ${name}: ${silence(never)}`)];
+}
+
+/** The remarks on what else never happened. They name no scenario, so that a summary prints each once for all. */
+export function neverSentences({ failed, never = {} }: Pick<ScenarioReport, "failed" | "never">): string[] {
+  if (failed > 0) return [];
+  return [
+    ...(never.channels && !never.monitors ? [silence(never)] : []),
+    ...(never.connectionBroke ? ['no connection broke ("reset" in faults.kinds tests reconnection)'] : []),
+    ...(never.clientWasHit ? ["no client was hit (faults.clientKinds, or a workload's faults.participants)"] : []),
+  ];
+}
+
+function silence({ channels, notes = [] }: NeverReport): string {
+  const cause = channels && `nothing was published on ${listed("channel", channels)}`;
+  return [cause ?? 'if that is expected, add "monitors: NAME" to acceptedGaps', ...notes].join("\n  note: ");
+}
+
+function listed(noun: string, names: readonly string[]): string {
+  return `the ${noun}${names.length === 1 ? "" : "s"} ${names.map((name) => JSON.stringify(name)).join(", ")}`;
 }

@@ -1,62 +1,135 @@
 /** Adds up the account of a scenario from those of its runs. The sum does not depend on their order. */
 import { compareText } from "../../checkers/values.ts";
-import type { Tested } from "../../run/result.ts";
+import type { Counts, Tested } from "../../run/result.ts";
 import { errorKey } from "../../run/verdict/tested.ts";
+import { compareSeeds } from "../runs/seed-order.ts";
+import { isAimedRun } from "../search/strategy.ts";
 import type { RunLine } from "../store/run-line.ts";
-import { isBetterExample } from "./untested.ts";
+import type { ScenarioReport } from "./aggregate.ts";
 
 type Example = Tested["errors"][number] & { readonly seed: string };
+type LoopExample = { readonly seed: string; readonly error: string };
 
 /** The account of a scenario: the sums over its seeds. Each error has the first seed that shows it. */
-export type TestedReport = Omit<Tested, "errors"> & { readonly errors: readonly Example[] };
+export type TestedReport = Omit<Tested, "errors" | "errorsWithFaults"> & {
+  readonly errors: readonly Example[];
+  readonly errorsWithFaults?: readonly Example[];
+};
+
+export type UntestedReport = {
+  /** How many runs have at least one of the reasons. */
+  readonly runs: number;
+  /** How many runs have each reason. */
+  readonly reasons: { readonly [reason: string]: number };
+  /** The campaign is unknown if these are most of its runs. */
+  readonly isStrict: boolean;
+  /** One run for each reason that is a crash loop. */
+  readonly examples?: { readonly [reason: string]: LoopExample };
+};
+
+/** What happened in no run, although it could have. Each field is absent if it does not apply. */
+export type NeverReport = {
+  /** The monitors that checked nothing. They make the campaign unknown. */
+  readonly monitors?: readonly string[];
+  /** The channels that `watch` listens to, and on which no record was published. */
+  readonly channels?: readonly string[];
+  /** Possible causes of those: add-ons and APIs that were refused, and names that did not resolve. */
+  readonly notes?: readonly string[];
+  readonly connectionBroke?: true;
+  readonly clientWasHit?: true;
+  /** What no run has tested of the scenario's `leftOut`. */
+  readonly leftOut?: readonly string[];
+};
 
 type Sums = Map<string, number | Sums>;
+type Examples = Map<string, Example>;
 
 const ERRORS_MAX = 10;
+const NOTES_MAX = 4;
 
 export class TestedSum {
+  /** Everything that is counted. What only happens or not counts the runs in which it did. */
   readonly #sums: Sums = new Map();
-  readonly #errors: Map<string, Example> = new Map();
+  readonly #errors: Examples = new Map();
+  readonly #errorsWithFaults: Examples = new Map();
+  readonly #loops: Examples = new Map();
   /** By operation: the error of the run in which it threw most often outside faults. */
-  readonly #failures: Map<string, Example> = new Map();
+  readonly #failures: Examples = new Map();
 
-  add({ tested, seed, isCorpus }: RunLine): void {
-    // An entry of the corpus has the workload and the faults of an earlier day.
-    if (tested === undefined || isCorpus) return;
-    const { errors, ...counts } = tested;
-    addTo(this.#sums, counts);
-    for (const each of errors) {
-      const before = this.#errors.get(errorKey(each));
-      const example = before === undefined || isBetterExample(seed, before.seed) ? { ...each, seed } : before;
-      this.#errors.set(errorKey(each), { ...example, times: each.times + (before?.times ?? 0) });
-    }
-    for (const [f, { error, threw, duringFaults }] of Object.entries(tested.operations)) {
+  add({ tested, untested, happened = {}, restarts, failedWrites, seed, isCorpus }: RunLine): void {
+    const { monitors, channels, notes, connectionBroke, clientWasHit, leftOut, inapplicable = [] } = happened;
+    const omitted = leftOut && { leftOut, notTested: [...leftOut, ...inapplicable], totals: { withLeftOut: 1 } };
+    // An entry of the corpus is shrunk to what one failure needed, so what it leaves out is no gap.
+    const faults = { connectionBroke, clientWasHit };
+    addTo(this.#sums, { restarts, monitors, channels, notes, faults, ...omitted }, { skipsZero: isCorpus });
+    if (isCorpus) return;
+    const { errors = [], errorsWithFaults = [], ...counts } = tested ?? {};
+    // A thin run is no evidence of a write.
+    const mayHaveWritten = failedWrites === undefined && tested?.thinRuns !== 1;
+    const totals = { failedWrites, mayHaveWritten, little: untested !== undefined, strict: untested?.isStrict };
+    addTo(this.#sums, { tested: tested && counts, reasons: untested?.reasons, totals });
+    for (const each of errors) addExample(this.#errors, errorKey(each), { ...each, seed });
+    for (const each of errorsWithFaults) addExample(this.#errorsWithFaults, errorKey(each), { ...each, seed });
+    for (const [reason, error] of Object.entries(untested?.errors ?? {}))
+      addExample(this.#loops, reason, { f: reason, error, times: 1, seed });
+    for (const [f, { error, threw, duringFaults }] of Object.entries(tested?.operations ?? {})) {
       const [times, before] = [threw && Math.max(1, threw - duringFaults), this.#failures.get(f)];
-      const isBetter =
-        !before || times > before.times || (times === before.times && isBetterExample(seed, before.seed));
+      const isBetter = !before || (before.times - times || compareExamples(seed, before.seed)) < 0;
       if (error !== undefined && isBetter) this.#failures.set(f, { f, error, times, seed });
     }
   }
 
   get thinRuns(): number {
-    return Number(this.#sums.get("thinRuns") ?? 0);
+    return this.#counts("tested")["thinRuns"] ?? 0;
   }
 
-  report(): { tested?: TestedReport } {
-    if (this.#sums.size === 0) return {};
-    const sums = plain(this.#sums) as TestedReport;
+  report(): Pick<ScenarioReport, "tested" | "untested" | "failedWrites" | "restarts" | "never"> {
+    const { little, strict, failedWrites, mayHaveWritten } = this.#counts("totals");
+    const loops = ranked(this.#loops).map(({ f, seed, error }) => [f, { seed, error }]);
+    const examples = loops.length > 0 && { examples: Object.fromEntries(loops) };
+    const [reasons, never] = [mostFirst(this.#counts("reasons")), this.#never()];
+    return {
+      ...(this.#sums.has("tested") && { tested: this.#tested() }),
+      ...(little && { untested: { runs: little, reasons, isStrict: Boolean(strict), ...examples } }),
+      ...(failedWrites && !mayHaveWritten && { failedWrites }),
+      ...(this.#sums.has("restarts") && { restarts: mostFirst(this.#counts("restarts")) }),
+      ...(Object.keys(never).length > 0 && { never }),
+    };
+  }
+
+  #tested(): TestedReport {
+    const sums = this.#counts<TestedReport>("tested");
     for (const { f, error, seed } of this.#failures.values())
       if (sums.operations[f]!.succeeded === 0 || sums.writes === 0) Object.assign(sums.operations[f]!, { error, seed });
-    const errors = [...this.#errors].sort(([a, x], [b, y]) => y.times - x.times || compareText(a, b));
-    return { tested: { ...sums, errors: errors.slice(0, ERRORS_MAX).map(([, example]) => example) } };
+    const errors = ranked(this.#errors).slice(0, ERRORS_MAX);
+    const errorsWithFaults = ranked(this.#errorsWithFaults).reverse().slice(0, ERRORS_MAX);
+    return { ...sums, errors, ...(errorsWithFaults.length > 0 && { errorsWithFaults }) };
+  }
+
+  #never(): NeverReport {
+    const inRuns = (group: string, runs = 0): string[] =>
+      Object.entries(this.#counts(group)).flatMap(([name, count]) => (count === runs ? name : []));
+    const [monitors, channels] = [inRuns("monitors"), inRuns("channels")];
+    const notes = Object.keys(this.#counts("notes")).slice(0, monitors.length + channels.length > 0 ? NOTES_MAX : 0);
+    const applicable = this.#counts("leftOut");
+    const leftOut = inRuns("notTested", this.#counts("totals")["withLeftOut"]).filter((what) => applicable[what]);
+    const lists = Object.entries({ monitors, channels, notes, leftOut }).filter(([, names]) => names.length > 0);
+    return Object.fromEntries([...lists, ...inRuns("faults").map((name) => [name, true])]);
+  }
+
+  #counts<T = Counts>(group: string): T {
+    return plain((this.#sums.get(group) ?? new Map()) as Sums) as T;
   }
 }
 
-function addTo(sums: Sums, counts: object): Sums {
-  for (const [name, value] of Object.entries(counts)) {
+/** A list counts each of its names once. */
+function addTo(sums: Sums, counts: object, options = { skipsZero: false }): Sums {
+  const entries = Array.isArray(counts) ? [...new Set(counts)].map((name) => [name, 1]) : Object.entries(counts);
+  for (const [name, value] of entries) {
     const before = sums.get(name);
-    if (typeof value === "number") sums.set(name, Number(before ?? 0) + value);
-    else if (value instanceof Object) sums.set(name, addTo(before instanceof Map ? before : new Map(), value));
+    if (value instanceof Object) sums.set(name, addTo(before instanceof Map ? before : new Map(), value, options));
+    else if (["number", "boolean"].includes(typeof value) && (value || !options.skipsZero))
+      sums.set(name, Number(before ?? 0) + Number(value));
   }
   return sums;
 }
@@ -64,4 +137,24 @@ function addTo(sums: Sums, counts: object): Sums {
 function plain(sums: Sums): object {
   const sorted = [...sums].sort(([a], [b]) => compareText(a, b));
   return Object.fromEntries(sorted.map(([name, value]) => [name, value instanceof Map ? plain(value) : value]));
+}
+
+function addExample(examples: Examples, key: string, example: Example): void {
+  const before = examples.get(key);
+  const better = before === undefined || compareExamples(example.seed, before.seed) < 0 ? example : before;
+  examples.set(key, { ...better, times: example.times + (before?.times ?? 0) });
+}
+
+/** Aimed runs come last, as `--seed` refuses them. */
+function compareExamples(seed: string, other: string): number {
+  return Number(isAimedRun(seed)) - Number(isAimedRun(other)) || compareSeeds(seed, other);
+}
+
+/** The most frequent first. */
+function ranked(examples: Examples): Example[] {
+  return [...examples].sort(([a, x], [b, y]) => y.times - x.times || compareText(a, b)).map(([, example]) => example);
+}
+
+function mostFirst(counts: Counts): Counts {
+  return Object.fromEntries(Object.entries(counts).sort(([, x], [, y]) => y - x));
 }

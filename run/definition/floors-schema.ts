@@ -18,8 +18,9 @@ export const floorsSchema: z.ZodObject = z.strictObject({
   byPrefix: z.record(z.string().min(1), count).optional(),
 });
 
-const GAP = /^(workload|writes|reads|overlap|(operations|errors|crashes|faults)(: .+)?)$/;
-const GAPS = 'workload, writes, reads, overlap, operations, errors, crashes or faults, as in "writes" or "crashes: db"';
+const GAP = /^(workload|writes|reads|overlap|clients|(operations|errors|crashes|faults|monitors)(: .+)?)$/;
+const GAPS =
+  'workload, writes, reads, overlap, clients, operations, errors, crashes, faults or monitors, as in "crashes: db"';
 export const gapsSchema: z.ZodType = z.array(z.string().regex(GAP, `is not one of ${GAPS}`));
 
 export const limitsSchema: z.ZodObject = z.strictObject({

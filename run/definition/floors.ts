@@ -1,11 +1,28 @@
 /** How little a run may do and still pass, and how much it may take. */
 import type { HistoryEvent } from "../../checkers/history.ts";
+import { isNamedRead } from "../../checkers/writes.ts";
+import type { Scenario } from "../scenario.ts";
+import { readyOperations } from "./optional-parts.ts";
 
-/** What `acceptedGaps` can name. The last four may have a subject, as in "crashes: db". */
-export type GapKind = "workload" | "writes" | "reads" | "overlap" | "operations" | "errors" | "crashes" | "faults";
+/** What `acceptedGaps` can name. Some may have a subject, as in "crashes: db". */
+export type GapKind = "workload" | "writes" | "reads" | "overlap" | "clients" | GapWithSubject;
+type GapWithSubject = "operations" | "errors" | "crashes" | "faults" | "monitors";
 
-export function acceptsGap(scenario: { acceptedGaps?: readonly string[] }, kind: GapKind, subject?: string): boolean {
-  return scenario.acceptedGaps?.some((each) => each === kind || each === `${kind}: ${subject}`) ?? false;
+/** Three older fields stand for entries of `acceptedGaps`. */
+export function acceptsGap(scenario: Scenario, kind: GapKind, subject?: string): boolean {
+  const { acceptedGaps = [], optionalMonitors = [], floors, faults } = scenario;
+  return [
+    ...acceptedGaps,
+    ...(optionalMonitors === true ? ["monitors"] : optionalMonitors.map((name) => `monitors: ${name}`)),
+    floors?.writes?.length === 0 && "writes",
+    faults.clientKinds?.length === 0 && "clients",
+  ].some((each) => each === kind || each === `${kind}: ${subject}`);
+}
+
+/** In a ready workload, each operation that does not write is a read. Elsewhere its name decides. */
+export function readTest(scenario: Scenario): (f: string) => boolean {
+  const [names, writes] = [readyOperations(scenario), scenario.floors?.writes];
+  return names && writes ? (f) => names.includes(f) && !writes.includes(f) : isNamedRead;
 }
 
 /** The minimum amount of work that a run must do to pass. */

@@ -10,11 +10,9 @@ import type { Stuck } from "../stuck/stuck.ts";
 import { distinctWarnings } from "../warnings.ts";
 import { halfOpenNotes, unansweredNotes } from "./connections.ts";
 import { withErrors } from "./errors.ts";
-import { exercisedIn } from "./exercised.ts";
 import { type Judgement, judge } from "./judge.ts";
 import type { RunError } from "./run-error.ts";
-import { testedIn } from "./tested.ts";
-import { untestedIn } from "./untested.ts";
+import { accountOf } from "./tested.ts";
 import { withUnplanned } from "../unplanned-faults.ts";
 
 /** Taken once, since a history with late answers is copied at each access. */
@@ -77,9 +75,9 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
 }
 
 function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Ending): RunResult {
-  const { scenario, input, context, control, workload, nemesis, watch, topics, states, aiming, validation } = run;
+  const { scenario, input, control, workload, nemesis, states, aiming, validation } = run;
   const { world } = control;
-  const { verdict, verdicts } = judged;
+  const { verdict } = judged;
   const plan = nemesis.resolved();
   const faults = withUnplanned(nemesis.stats(), run.unplanned);
   const notes = verdict === "held" ? stuck.flatMap((each) => each.notes) : [];
@@ -99,19 +97,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     ...unusedIn(run),
     ...(notes.length === 0 ? {} : { notes }),
     ...(run.warnings.size === 0 ? {} : { warnings: distinctWarnings(run.warnings) }),
-    ...untestedIn(scenario, {
-      isHeld: verdict === "held" && (run.options.soleProperty ?? null) === null,
-      hasFaults: context.settings.hasFaults,
-      history,
-      exits: control.exits,
-      damageOf: (host) => control.host(host).disk.lastingHarm,
-      faults,
-      windows,
-      verdicts,
-      counts: judged.counts,
-    }),
-    ...exercisedIn(scenario, { control, context, watch, topics, verdicts }),
-    tested: testedIn(run, judged, windows),
+    ...accountOf(run, { ...judged, history, windows, faults }),
     marks: Object.fromEntries(world.properties.marks),
     sometimes: judged.sometimes,
     ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),

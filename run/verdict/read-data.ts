@@ -1,13 +1,12 @@
 /** Whether a run's reads showed any write. Reads of a store that looks empty satisfy every model. */
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { isSameValue } from "../../checkers/values.ts";
-import { isNamedRead } from "../../checkers/writes.ts";
 import type { Tested } from "../result.ts";
 
 /** Any doubt counts as data: a final count or a bank's total is the same in every run, and still shows the writes. */
 export function readData(
   history: readonly HistoryEvent[],
-  isWrite: (call: HistoryEvent) => boolean,
+  { isWrite, isRead }: { readonly isWrite: (call: HistoryEvent) => boolean; readonly isRead: (f: string) => boolean },
   workloadEndUs: number,
 ): Pick<Tested, "runsWithData" | "emptyReads"> {
   const writes = history.filter((event) => event.type === "invoke" && isWrite(event));
@@ -21,14 +20,13 @@ export function readData(
     const { type, process, f, value, result, timeUs } = event;
     if (type === "invoke") given.set(process, value);
     if (type !== "ok") continue;
-    const isRead = isNamedRead(f);
-    const answer = result ?? (isRead || !isSameValue(value, given.get(process) ?? null) ? value : null);
+    const answer = result ?? (isRead(f) || !isSameValue(value, given.get(process) ?? null) ? value : null);
     if (!firstAnswers.has(f)) firstAnswers.set(f, answer);
     // A write's constant answer, such as "OK", shows nothing.
     if (!isSameValue(answer, firstAnswers.get(f)!) || (!isWrite(event) && isData(answer)))
       return { runsWithData: 1, emptyReads: 0 };
     // In the end, a queue may be drained, a lock free and a counter back at 0.
-    if (isRead && timeUs <= workloadEndUs) emptyReads++;
+    if (isRead(f) && timeUs <= workloadEndUs) emptyReads++;
   }
   return { runsWithData: 0, emptyReads };
 }

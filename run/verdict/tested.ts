@@ -1,23 +1,62 @@
-/** A run's part of its scenario's account: what became of each operation, fault kind and property that was declared. */
+/** Collects a run's part of its scenario's account. campaign/summary/ has the sum of these parts, and the rules. */
 import { countsOf } from "../../checkers/values.ts";
-import { writeTest } from "../../checkers/writes.ts";
+import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
 import type { CallFate } from "../clients/call-fates.ts";
 import { isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
-import type { Counts, FaultWindow, OperationRow, Tested } from "../result.ts";
+import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResult, Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Judgement } from "./judge.ts";
 import { readData } from "./read-data.ts";
-import { errorKind } from "./text-kinds.ts";
+import { errorKind, isOutage } from "./text-kinds.ts";
+import { allKindsOf } from "../../nemesis/reach.ts";
+import { injectedFaults } from "../../nemesis/execute/injected.ts";
+import { HALF_OPEN, halfOpenNotes } from "./connections.ts";
+import { denialNotes } from "./denials.ts";
+import { acceptsGap, readTest } from "../definition/floors.ts";
+import type { HistoryEvent } from "../../checkers/history.ts";
+import type { Exit } from "../../sim/control.ts";
 
+type Facts = Judgement & {
+  readonly history: readonly HistoryEvent[];
+  readonly windows: readonly FaultWindow[];
+  readonly faults: FaultCounts;
+};
+type RunAccount = Pick<RunResult, "tested" | "untested" | "happened" | "restarts" | "failedWrites">;
+
+/** The reason of an exit that is neither a restart nor part of a loop. */
+export const SETUP_DONE = "a setup step has finished";
+/** The same for a program that an episode ends between two synchronous statements. */
+export const EPISODE_KILL = "an episode kills it";
+
+const NO_EFFECT = "no fault had an effect";
+const DAMAGED = "kept restarting after lasting damage to its disk";
+const LOOP_EXITS = 3;
+/** An exit this soon after a fault may still be its consequence. */
+const AFTERMATH_US = 2_000_000;
 /** A workload may put an id into each name, or into each error. */
 const NAMES_MAX = 100;
 const OTHER_NAMES = "(other operations)";
-const ERRORS_MAX = 5;
+const ERRORS_MAX = 10;
 const ERROR_LENGTH_MAX = 160;
 
-export function testedIn(run: Run, { verdicts, counts }: Judgement, windows: readonly FaultWindow[]): Tested {
+export function accountOf(run: Run, facts: Facts): RunAccount {
+  const { floors, script } = run.scenario;
+  const exits = run.control.exits.filter(({ reason }) => reason !== SETUP_DONE && reason !== EPISODE_KILL);
+  const isHeld = facts.verdict === "held" && (run.options.soleProperty ?? null) === null;
+  const writes = isHeld ? writesOf(facts.history, floors?.writes) : null;
+  const happened = script?.search === false ? {} : { ...watched(run, facts), ...faulted(run), ...omitted(run, facts) };
+  return {
+    ...(writes?.hasSucceeded === false && { failedWrites: writes.invoked }),
+    ...(exits.length > 0 && { restarts: Object.fromEntries(countsOf(exits.map(({ host }) => host))) }),
+    ...(isHeld && testedLittle(run, facts, crashLoops(run, facts, exits))),
+    ...(Object.keys(happened).length > 0 && { happened }),
+    tested: countsIn(run, facts),
+  };
+}
+
+function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Tested {
   const { scenario, context, control, workload, watch } = run;
   const own = workload.fates.filter(({ isOfWorkload }) => isOfWorkload);
   const isWrite = writeTest(
@@ -39,14 +78,16 @@ export function testedIn(run: Run, { verdicts, counts }: Judgement, windows: rea
   const isThin = open.length > 0 && open.every(({ verdict }) => verdict.kind === "unknown" && verdict.isThin);
   // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
   const isCalm = ({ endUs }: CallFate): boolean =>
-    context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity);
-  const calm = windows.length + run.input.choices.length === 0 ? workload.fates.filter(isCalm) : [];
+    windows.length + run.input.choices.length === 0 &&
+    (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
+  const thrown = workload.fates.filter(({ isThrown }) => isThrown);
+  const provoked = errorsOf(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? "")));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   return {
     operations: operationRows(run, own, windows, writes > 0),
     writes,
     reads: workload.fates.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation))).length,
-    ...readData(workload.history, isWrite, work.endUs),
+    ...readData(history, { isWrite, isRead: readTest(scenario) }, work.endUs),
     nodes: Object.fromEntries(countsOf(run.testedNodes)),
     runsWithFaults: Number(windows.length > 0),
     runsWithOverlap: Number(windows.some((window) => overlap(window, work))),
@@ -59,7 +100,8 @@ export function testedIn(run: Run, { verdicts, counts }: Judgement, windows: rea
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
     excused: Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused"))),
     thinRuns: Number(isThin),
-    errors: errorsOf(calm.filter(({ isThrown }) => isThrown)).slice(0, ERRORS_MAX),
+    errors: errorsOf(thrown.filter(isCalm)).slice(0, ERRORS_MAX),
+    ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
   };
 }
 
@@ -117,4 +159,93 @@ function kindsOn(role: readonly string[], windows: readonly FaultWindow[]): Coun
 
 function overlap(fault: FaultWindow, { startUs, endUs }: Pick<CallFate, "startUs" | "endUs">): boolean {
   return fault.startUs <= endUs && startUs < fault.endUs;
+}
+
+/** Some seeds draw no fault on purpose, and others damage a disk so that its node is right not to start. */
+export function isExpectedInSomeRuns(reason: string): boolean {
+  return reason === NO_EFFECT || reason.includes(DAMAGED);
+}
+
+/** Returns a reason for each host that exited repeatedly while no fault was active, with its last error. */
+function crashLoops({ control }: Run, { windows }: Facts, exits: readonly Exit[]): Map<string, string> {
+  const unprovoked = exits.filter(
+    ({ timeUs }) => !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US),
+  );
+  const loops = new Map<string, string>();
+  for (const [host, count] of countsOf(unprovoked.map(({ host }) => host))) {
+    if (count < LOOP_EXITS) continue;
+    const own = unprovoked.filter((exit) => exit.host === host);
+    // Damage does not explain a loop that had begun before it.
+    const damage = control.host(host).disk.lastingHarm.findLast(({ atUs }) => atUs <= own[LOOP_EXITS - 1]!.timeUs);
+    const { error, reason = "exit" } = own.at(-1)!;
+    const what = damage === undefined ? "crashed in a loop" : `${DAMAGED} by ${damage.kind}`;
+    loops.set(`${host} ${what}`, (error ?? reason).slice(0, ERROR_LENGTH_MAX));
+  }
+  return loops;
+}
+
+function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyMap<string, string>): RunAccount {
+  const { history, faults, windows, verdicts, counts } = facts;
+  const { floors, checks, script } = scenario;
+  const wantsFaults = allKindsOf(scenario.faults).length > 0 && context.settings.hasFaults && script?.search !== false;
+  const blind = verdicts.filter(
+    ({ name, verdict }) => verdict.operations === 0 && checks.some((it) => it.name === name),
+  );
+  const upgradeUs = Math.min(...windows.filter(({ kind }) => kind === "upgrade").map(({ startUs }) => startUs));
+  const isEarly = upgradeUs < Infinity && !history.some(({ type, timeUs }) => type === "ok" && timeUs <= upgradeUs);
+  const reasons = [
+    floors?.gap?.(history, counts),
+    isEarly && "no operation completed before the first upgrade",
+    ...loops.keys(),
+    wantsFaults && Object.values(faults).every(({ effective }) => effective === 0) && NO_EFFECT,
+    ...blind.map(({ name }) => `the check ${JSON.stringify(name)} saw no data`),
+  ].filter((reason) => typeof reason === "string");
+  const errors = loops.size > 0 && { errors: Object.fromEntries(loops) };
+  return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
+}
+
+function omitted({ scenario: { leftOut }, control, context }: Run, { verdicts }: Facts): Happened {
+  if (leftOut === undefined) return {};
+  const isTested = (unless: string): boolean =>
+    unless === HALF_OPEN
+      ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
+      : context.settings[unless] === true ||
+        verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
+  const untested = leftOut.filter(({ unless = "" }) => !isTested(unless));
+  const moot = untested.filter(({ unless }) => unless === HALF_OPEN && control.network.connectionsOpened === 0);
+  return {
+    leftOut: untested.filter((each) => !moot.includes(each)).map(({ what }) => what),
+    ...(moot.length > 0 && { inapplicable: moot.map(({ what }) => what) }),
+  };
+}
+
+function watched({ scenario, control, watch, topics }: Run, { verdicts }: Facts): Happened {
+  // A run of episodes reports its own gaps.
+  if (acceptsGap(scenario, "monitors") || watch.episodes !== undefined) return {};
+  const required = (watch.monitors ?? []).flatMap(({ name }) => (acceptsGap(scenario, "monitors", name) ? [] : name));
+  // A monitor that is unknown has said so itself.
+  const judged = verdicts
+    .filter(({ name, verdict }) => required.includes(name) && verdict.kind !== "unknown")
+    .map(({ name, verdict }) => [name, verdict.kind === "invalid" || verdict.operations > 0] as const);
+  const published = topics.map(({ kind, hasRecords }) => [kind, hasRecords === true] as const);
+  const notes = [...judged, ...published].every(([, did]) => did) ? [] : denialNotes(control.world.properties);
+  return {
+    ...(judged.length > 0 && { monitors: Object.fromEntries(judged) }),
+    ...(published.length > 0 && { channels: Object.fromEntries(published) }),
+    ...(notes.length > 0 && { notes }),
+  };
+}
+
+function faulted({ scenario, control, context: { clients } }: Run): Happened {
+  const injected = injectedFaults(control);
+  const { connectionsOpened, connectionsBroken } = control.network;
+  const hasConnections = injected.length > 0 ? connectionsOpened > 0 : connectionsBroken > 0;
+  // The clients of an application are Seedbed's own.
+  const areSpared = acceptsGap(scenario, "clients") || scenario.service !== undefined;
+  const hasClients = clients.length > 0 && !areSpared && injected.length > 0;
+  const isHit = injected.some(({ hosts }) => hosts.some((host) => clients.includes(host)));
+  return {
+    ...(hasConnections && scenario.faults.kinds.length > 0 && { connectionBroke: connectionsBroken > 0 }),
+    ...(hasClients && { clientWasHit: isHit }),
+  };
 }

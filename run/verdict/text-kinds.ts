@@ -61,3 +61,26 @@ function withoutBrackets(text: string): string {
   const flatter = text.replace(/\[[^[\]]*\]|\{[^{}]*\}/g, ANY);
   return flatter === text ? text : withoutBrackets(flatter);
 }
+
+/** Programs and their libraries have no common code for these errors, so their words decide. */
+const OUTAGES = [
+  /\bE(CONN[A-Z]+|TIMEDOUT|PIPE|(HOST|NET)UNREACH|NOTFOUND|AI_AGAIN)\b|^(Net|Abort|MaxRetriesPerRequest)Error\b/,
+  /timed out|timeout(Error|\b)|deadline.exceeded|\b(no|not) .*\b(in time|within \d)/i,
+  /\b(connection|socket)\b.*\b(closed|lost|reset|refused|terminated|ended|hang up)|not connected|broken pipe|: EOF$/i,
+  /^RpcError: \S+ restarted during|^ReplicaError: The command may or may not/,
+];
+
+/** Whether an error is a timeout or a broken connection, which faults cause in any system. */
+export function isOutage(error: string): boolean {
+  const message = error.replace(/ \(\S+:\d+:\d+\)$/, "");
+  if (/^(Type|Reference|Range|Syntax|Assertion)Error\b/.test(message))
+    return /: (fetch failed|terminated)$/.test(message);
+  return !isMistake(message) && OUTAGES.some((words) => words.test(message));
+}
+
+/** Whether an error says that the code uses something that does not exist, also if another error quotes it. */
+export function isMistake(error: string): boolean {
+  return /is not (a function|a constructor|defined|iterable)|Cannot (read|set|destructure) propert|has no method/.test(
+    error,
+  );
+}

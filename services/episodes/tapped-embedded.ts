@@ -14,7 +14,7 @@ import {
 } from "../../servers/embedded.ts";
 import { oneLine } from "../../servers/kit/reader.ts";
 import type { Host } from "../../sim/host.ts";
-import { EPISODE_KILL } from "../../run/verdict/untested.ts";
+import { EPISODE_KILL } from "../../run/verdict/tested.ts";
 import type { Draft, Message, Tap, Who } from "./tap.ts";
 
 export class TappedEmbedded implements Watcher<Message, Who | undefined> {

@@ -15,7 +15,7 @@ import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
-import { SETUP_DONE } from "../../run/verdict/untested.ts";
+import { SETUP_DONE } from "../../run/verdict/tested.ts";
 import { Connections, hostWith } from "./connections.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import {

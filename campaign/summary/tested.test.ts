@@ -3,7 +3,9 @@ import { untestedLines } from "../../cli/report/untested.ts";
 import { run } from "../../run/execute.ts";
 import { scenario } from "../../run/scenario.ts";
 import { belowFloors } from "./gaps.ts";
-import { Untested } from "./untested.ts";
+import { TestedSum } from "./tested.ts";
+
+const floorTexts = (report) => belowFloors(report).map(({ text }) => text);
 
 const crashing = (mustTest) =>
   scenario({
@@ -20,7 +22,7 @@ const crashing = (mustTest) =>
 
 async function reportOf(mustTest, soundRuns) {
   const result = await run(crashing(mustTest), { seed: "1", settings: { hasFaults: true, healing: "all" } });
-  const sum = new Untested();
+  const sum = new TestedSum();
   for (const isCorpus of [false, false, true]) sum.add({ ...result, seed: "1", isCorpus });
   return { name: "crashing", runs: 2 + soundRuns, ...sum.report() };
 }
@@ -33,7 +35,7 @@ test("a crash loop, faults without effect and a check without data are reported 
     'tested little: in 2 runs, the check "blind" saw no data',
   ]);
   expect(Object.keys(report.restarts)).toEqual(["db"]);
-  expect(belowFloors(report)).toEqual([]);
+  expect(floorTexts(report)).toEqual([]);
 });
 
 /** Returns the lines about db, which throws from `fromUs` until 4 s, and whose disk is wiped at `wipeUs`. */
@@ -64,7 +66,7 @@ async function loopLines({ fromUs, wipeUs, runs, isVerbose = false }) {
     },
     { seed: "1", settings: { hasFaults: false, healing: "all", chaosUs: 5_000_000 } },
   );
-  const sum = new Untested();
+  const sum = new TestedSum();
   for (const seed of ["a/aimed/0", "b/10", "b/9"]) sum.add({ ...result, seed, isCorpus: false });
   return untestedLines([{ name: "crashing", runs, ...sum.report() }], isVerbose).filter((line) => line.includes("db"));
 }
@@ -85,10 +87,10 @@ test("a loop that began before the damage is always reported, with its error and
 });
 
 test("with mustTest, they make a campaign unknown if they are most of its runs", async () => {
-  expect(belowFloors(await reportOf(true, 1))).toEqual([
+  expect(floorTexts(await reportOf(true, 1))).toEqual([
     expect.stringMatching(/^2 of 3 runs of crashing tested too little: db/),
   ]);
-  expect(belowFloors(await reportOf(true, 2))).toEqual([]);
+  expect(floorTexts(await reportOf(true, 2))).toEqual([]);
 });
 
 test("an exit after SIGTERM is not counted as a restart, but a crash then is", async () => {
@@ -121,13 +123,22 @@ test("a campaign is unknown if writes were invoked and no run had a successful o
     return run(given, { seed: "1", settings: { hasFaults: false, healing: "all" } });
   };
   const reasons = (...results) => {
-    const sum = new Untested();
+    const sum = new TestedSum();
     for (const result of results) sum.add({ ...result, isCorpus: false });
-    return belowFloors({ name: "typo", runs: results.length, ...sum.report() });
+    return floorTexts({ name: "typo", runs: results.length, ...sum.report() });
   };
   const [failed, readOnly] = [await runOf("put", "info"), await runOf("read", "ok")];
   expect(failed.verdict).toBe("held");
   expect(reasons(failed, readOnly, failed)).toEqual(["no write succeeded in any run of typo (2 invoked)"]);
   expect(reasons(failed, failed, await runOf("put", "ok"), failed)).toEqual([]);
   expect(reasons(readOnly, await runOf("put", "fail", { writes: [] }))).toEqual([]);
+});
+
+test("only what every run has left out is untested, and a run without a result says nothing", () => {
+  const never = new TestedSum();
+  for (const leftOut of [["bulk", "burst"], undefined, ["bulk"], ["bulk", "burst"]])
+    never.add({ happened: { leftOut } });
+  expect(never.report()).toEqual({ never: { leftOut: ["bulk"] } });
+  never.add({ happened: { leftOut: [] } });
+  expect(never.report()).toEqual({});
 });
