@@ -52,8 +52,24 @@ export const registerScenario = keyValue({
 /** Where a starter lies. Both paths lead from the repository's root, with slashes, and are empty for the root. */
 export type Place = { readonly folder: string; readonly project: string };
 
+/** The files that show a project's package manager, each with its command. A runner may have only npm. */
+export const INSTALLS: readonly (readonly [file: string, command: string])[] = [
+  ["pnpm-lock.yaml", "npx --yes pnpm install"],
+  ["pnpm-workspace.yaml", "npx --yes pnpm install"],
+  ["package-lock.json", "npm ci"],
+  ["yarn.lock", "npx --yes corepack yarn install --frozen-lockfile"],
+  ["bun.lock", "npx --yes bun install --frozen-lockfile"],
+];
+/** For a project that has installed nothing yet. */
+const ANY_INSTALL =
+  "if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes pnpm install; else npm install; fi";
+
 /** Seedbed comes from the project's package.json. It is never fetched by name: the registry has no such package. */
-export function workflowOf({ name, scenario }: Starter, { folder, project }: Place): string {
+export function workflowOf(
+  { name, scenario }: Starter,
+  { folder, project }: Place,
+  install: string = ANY_INSTALL,
+): string {
   const within = (directory: string): string =>
     directory === "" ? "" : `\n        working-directory: ${JSON.stringify(directory)}`;
   const lock = path.posix.join(project, "package-lock.json").replaceAll("'", "''");
@@ -72,7 +88,7 @@ jobs:
         # Runs of unmodified Node programs replay only on the exact version, so keep this one equal to yours.
         with: { node-version: ${process.versions.node}, package-manager-cache: false, cache: "\${{ hashFiles('${lock}') != '' && 'npm' || '' }}"${lockPath} }
       # package.json must name seedbed: a git URL, or a tarball that is committed.
-      - run: if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes pnpm install; else npm install; fi${within(project)}
+      - run: ${install}${within(project)}
       # Repros in corpus/${name}.jsonl run first. To add one: npx seedbed keep path/to/repro.json [--known "reason"]
       - run: npx --no-install seedbed campaign ${scenario} --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results${within(folder)}
       - uses: actions/upload-artifact@v7

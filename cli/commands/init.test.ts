@@ -118,3 +118,18 @@ test("in a repository, the workflow goes to the root and runs in the starter's f
   expect(printed(folder, "keyValue")).toContain("wrote key-value.server.mjs");
   expect(() => printed(folder, "locks")).toThrow('Did you mean "lock"?');
 });
+
+test.each([
+  [["pnpm-workspace.yaml", "pnpm-lock.yaml"], { run: "npx --yes pnpm install" }],
+  [["yarn.lock"], { run: expect.stringContaining("yarn install") }],
+  [["package-lock.json"], { run: "npm ci" }],
+  [["yarn.lock", "app/package-lock.json"], { run: "npm ci", "working-directory": "app" }],
+])("in a workspace with %j, the workflow installs with its package manager", (locks, step) => {
+  const root = temporary();
+  for (const name of [".git", "app"]) fs.mkdirSync(path.join(root, name));
+  for (const name of ["app/package.json", ...locks]) fs.writeFileSync(path.join(root, name), "{}");
+  fs.writeFileSync(path.join(root, "package.json"), '{ "workspaces": ["app"] }');
+  printed(path.join(root, "app"));
+  const workflow = parse(fs.readFileSync(path.join(root, ".github/workflows/seedbed-app.yml"), "utf8"));
+  expect(workflow.jobs.campaign.steps[2]).toEqual(step);
+});

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
-import { COMPILER_SETTINGS, goStarterOf, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
+import { COMPILER_SETTINGS, goStarterOf, INSTALLS, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
 import { shellIn } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
 
@@ -96,11 +96,24 @@ function ignoreStore(folder: string): boolean {
 function workflowFile(starter: Starter, folder: string): { [name: string]: string } {
   const root = nearestWith(".git", folder) ?? folder;
   const fromRoot = (directory: string): string => path.relative(root, directory).split(path.sep).join("/");
-  const project = fromRoot(nearestWith("package.json", folder) ?? folder);
-  const place = { folder: fromRoot(folder), project: project.startsWith("..") ? fromRoot(folder) : project };
+  // A package of a workspace is installed from the workspace's root, unless it has a lock file of its own.
+  const installIn = (directory: string): string | undefined =>
+    INSTALLS.find(([name]) => fs.existsSync(path.join(directory, name)))?.[1];
+  const projects = [nearestWith("package.json", folder), workspaceOf(folder)].flatMap((each) =>
+    each === null || fromRoot(each).startsWith("..") ? [] : each,
+  );
+  const project = projects.find(installIn) ?? projects.at(-1) ?? folder;
+  const place = { folder: fromRoot(folder), project: fromRoot(project) };
   const words = ["seedbed", ...place.folder.split(/\W+/), starter === REGISTER ? "" : starter.name].filter(Boolean);
   const file = path.join(root, ".github", "workflows", `${words.join("-")}.yml`);
-  return { [path.relative(folder, file)]: workflowOf(starter, place) };
+  return { [path.relative(folder, file)]: workflowOf(starter, place, installIn(project)) };
+}
+
+function workspaceOf(folder: string): string | null {
+  const manifest = path.join(folder, "package.json");
+  const isDeclared = fs.existsSync(manifest) && /"workspaces"\s*:/.test(fs.readFileSync(manifest, "utf8"));
+  if (isDeclared || fs.existsSync(path.join(folder, "pnpm-workspace.yaml"))) return folder;
+  return path.dirname(folder) === folder ? null : workspaceOf(path.dirname(folder));
 }
 
 /** The nearest directory, from `folder` upwards, that has this entry. */
