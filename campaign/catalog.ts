@@ -12,6 +12,7 @@ import { PROGRAMS_FOLDER } from "../runtime/package-table.ts";
 import { requirePackages } from "../runtime/packages.ts";
 import { toolRoot } from "../runtime/version.ts";
 import { loadUserFile } from "./load-file.ts";
+import { isBareCluster } from "../run/definition/optional-parts.ts";
 
 /** A file of scenarios, optionally with the name of one of them: `cluster.ts#three-nodes`. */
 export const SCENARIO_FILE: RegExp = /^(.*\.[cm]?[jt]s)(?:#([\w-]+))?$/s;
@@ -106,7 +107,8 @@ async function resolveArgument(argument: string, isAll: boolean): Promise<readon
   const [, file, wanted] = SCENARIO_FILE.exec(argument) ?? [];
   if (file !== undefined) {
     const all = await loadFile(file);
-    const found = all.filter(({ ref }) => wanted === undefined || ref.name === wanted);
+    const tests = all.filter(({ scenario }) => !isBareCluster(scenario));
+    const found = wanted ? all.filter(({ ref }) => ref.name === wanted) : tests.length > 0 ? tests : all;
     if (found.length > 0) return found;
     throw unknownScenario(
       { name: wanted!, file },
@@ -187,6 +189,7 @@ async function loadFile(file: string): Promise<Cataloged[]> {
   const found = new Map<string, Cataloged>();
   for (const definition of await scenariosIn(file)) {
     const { name } = definition;
+    if (found.has(name) && [definition, found.get(name)!.scenario].every(isBareCluster)) continue;
     if (found.has(name)) {
       throw new UsageError(
         `${file} exports two scenarios that are called ${quoted(name)}. Results and repros identify a scenario by name: rename one.`,

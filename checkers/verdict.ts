@@ -45,6 +45,8 @@ export type Evidence = {
    * them. Without it, the signature is the only kind.
    */
   readonly kinds?: readonly string[];
+  /** The name that an earlier release gave these kinds, under which a corpus or a baseline may have them. */
+  readonly formerKind?: string;
   /** Errors of the system, each with at most one frame. Without `kinds`, the stable words of each are a kind. */
   readonly errors?: readonly string[];
   /** For a monitor: the message of its first violation, without the time or other prefix that `lines` adds. */

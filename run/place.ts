@@ -109,10 +109,14 @@ function nameOf({ file }: Pick<Frame, "file">): string {
 
 /** The lines that led to the place of an error, innermost first. */
 export function callersOf(error: Error): string[] {
-  const frames = framesOf(error);
-  const own = frames.filter(frames.some(isOfUser) ? isOfUser : isOfContent);
-  const lines = own.map(({ file, line }) => `${shownPath(file)}:${line}`);
+  const lines = ownFramesOf(error).map(({ file, line }) => `${shownPath(file)}:${line}`);
   return [...new Set(lines)].slice(1);
+}
+
+/** The frames in the user's code, or else in a built-in scenario or system, innermost first. */
+export function ownFramesOf(error: unknown): Frame[] {
+  const frames = error instanceof Error ? framesOf(error) : [];
+  return frames.filter(frames.some(isOfUser) ? isOfUser : isOfContent);
 }
 
 function framesOf(error: Error): Frame[] {

@@ -4,7 +4,12 @@ import { createRequire } from "node:module";
 type Lexer = typeof import("js-tokens");
 type Token = { readonly type: string; readonly value: string; readonly closed?: boolean };
 
-const INSIGNIFICANT = new Set(["WhiteSpace", "LineTerminatorSequence", "SingleLineComment", "MultiLineComment"]);
+export const INSIGNIFICANT: ReadonlySet<string> = new Set([
+  "WhiteSpace",
+  "LineTerminatorSequence",
+  "SingleLineComment",
+  "MultiLineComment",
+]);
 const LITERALS = new Set(["StringLiteral", "NoSubstitutionTemplate"]);
 const JSX_TAG_END = /<\/|\/>/;
 
@@ -30,7 +35,7 @@ export function specifiersOf(text: string, { mayHaveJsx }: { readonly mayHaveJsx
 }
 
 /** An unclosed comment, string or template would hide the imports after it: lexing restarts after its first character. */
-function* tokensOf(text: string, jsx: boolean): Generator<Token> {
+export function* tokensOf(text: string, jsx: boolean): Generator<Token> {
   // Loaded on first use, and synchronously: built-in scenarios never need it.
   const lex = createRequire(import.meta.url)("js-tokens") as Lexer;
   let offset = 0;

@@ -3,6 +3,9 @@ import { expect, test } from "vitest";
 import { builtIn, cluster, execute, openJournal, rpc, run, scripted } from "../index.ts";
 import { play } from "../run/script/play.fixture.ts";
 import { keyValue } from "../workloads/index.ts";
+import { shownAs } from "../campaign/corpus/attempts.ts";
+import { KnownFailures } from "../campaign/corpus/known-failures.ts";
+import { describeKinds, formerKindsOf } from "../campaign/failures/signature.ts";
 
 const hosts = cluster({ n1: (host) => host, slow: () => new Promise(() => {}) });
 const callNobody = (t) => t.on("n2", () => 1);
@@ -10,6 +13,8 @@ const callNobody = (t) => t.on("n2", () => 1);
 test.each([
   ['without waiting for "call on n1"', (t) => [t.on("n1", () => 1), t.sleep(5)][1]],
   ['without waiting for "call on n1"', (t) => void assert.rejects(t.on("n1", () => 1))],
+  ["add await, or", (t) => ["slow"].forEach(async (name) => await t.on(name, () => 1))],
+  ["did not end within", (t) => Promise.race([t.on("slow", () => 1), t.until("rain", () => false)])],
   ['"wait for rain" did not end within 30000 ms', (t) => assert.rejects(t.until("rain", async () => false))],
   ["slow's program has not returned", (t) => t.on("slow", () => 1)],
   ["a promise that is no step", (t) => t.sleep(1).then(() => new Promise(() => {}))],
@@ -36,6 +41,67 @@ test.each([
   ["failed", (t) => t.on("n1", (host) => host.always(false, "sound"))],
 ])("a script that checks nothing, or whose host fails an assertion, is %s", async (verdict, script) => {
   expect(await run(scripted("idle", hosts, script), { seed: "1" })).toMatchObject({ verdict });
+});
+
+const block = (t) => t.on("n1", () => new Promise(() => {}));
+
+test("a call may lose a race, also in a helper or a chain, and for longer than a step may take", () =>
+  play(hosts, async (t) => {
+    const chained = block(t).then(() => "done");
+    expect(await Promise.race([chained, t.sleep(5).then(() => "blocked")])).toBe("blocked");
+    await t.sleep(40_000_000);
+    const helper = async () => void (await block(t));
+    await Promise.race([helper(), t.sleep(5)]);
+    await Promise.any([block(t), t.on("n1", () => 1)]);
+  }));
+
+test("a race does not excuse a missing await next to it", async () => {
+  const script = async (t) => {
+    void assert.rejects(block(t));
+    await Promise.race([block(t), t.sleep(5)]);
+  };
+  expect((await run(scripted("wrong", hosts, script), { seed: "1" })).verdict).toBe("failed");
+});
+
+test("a script that tolerates a missing method gets a warning", async () => {
+  const { warnings } = await play(hosts, async (t) => {
+    await assert.rejects(t.on("n1", (host) => host.renamed()));
+    await assert.rejects(t.on("n1", (host) => host.disk.open("/x")));
+  });
+  expect(warnings).toEqual([expect.stringMatching(/scripts.test.ts:\d+: .*host.renamed is not a function/)]);
+});
+
+test("each step has its own kind of failure, and a known entry of 0.6.0 excuses only the one that it shows", async () => {
+  const found = [];
+  for (let wrong = 0; wrong < 6; wrong++) {
+    let calls = 0;
+    const outside = async (t) => {
+      assert.notEqual(await t.on("n1", () => calls++), wrong);
+    };
+    const inside = (t) => t.on("n1", () => assert.notEqual(calls++, wrong));
+    const chained = (t) => t.on("n1", () => calls++).then((call) => assert.notEqual(call, wrong));
+    const story = scripted("story", hosts, async (t) => {
+      await outside(t);
+      await outside(t);
+      await inside(t);
+      await inside(t);
+      await chained(t);
+      await chained(t);
+    });
+    const outcome = await execute(story, { seed: "1" });
+    found.push({ kinds: describeKinds(outcome), ...formerKindsOf(outcome) });
+  }
+  expect(found.map(({ kinds }) => kinds[0].split(" > ")[0])).toEqual(
+    ["outside", "inside", "chained"].flatMap((name) => [
+      `script: at await ${name}(t)`,
+      `script: at await ${name}(t) #2`,
+    ]),
+  );
+  const kind = 'script: assert.notEqual(await t.on("n1", () => calls++), wrong)';
+  const known = new KnownFailures();
+  known.add({ repro: { scenario: "story", kept: { known: "old" } }, kind, shownAs: shownAs(found[0], kind) });
+  const reasons = found.map((each) => Object.values(known.reasons({ entry: { scenario: { name: "story" } } }, each)));
+  expect(reasons).toEqual([["old"], [], [], [], [], []]);
 });
 
 test("a second journal in one folder is refused, because it would delete the files of the first", () =>

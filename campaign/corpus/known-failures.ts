@@ -5,6 +5,7 @@ import { isKindOf, isKnown, type Kinds, namesOf } from "../failures/kinds.ts";
 import { inputsOf, type Repro } from "../failures/repro.ts";
 import type { RunLine } from "../store/run-line.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
+import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 
 /** The property of a run that only an unconfirmed entry would excuse. */
 export const UNCONFIRMED_PROPERTY = "known-failure";
@@ -34,7 +35,10 @@ export class KnownFailures {
     const own = this.#excuses.filter((each) => each.repro.scenario === entry.scenario.name && counts(each));
     const reasons = (found.kinds ?? []).flatMap((kind) => {
       const names = namesOf(found, kind);
-      const matching = own.filter((each) => names.includes(each.kind) || each.shownAs.includes(kind));
+      // In 0.6.0, several steps of a script could have one name. The entry's own run shows which of them it means.
+      const isNamed = (each: Excuse): boolean =>
+        names.includes(each.kind) && !(isKindOf(kind, SCRIPT_PROPERTY) && each.shownAs.length > 0);
+      const matching = own.filter((each) => isNamed(each) || each.shownAs.includes(kind));
       return matching.filter((each) => applies(each, names)).map(({ repro }) => [kind, repro.kept!.known!]);
     });
     return Object.fromEntries(reasons);

@@ -21,7 +21,7 @@ export type FailureKindReport = {
   readonly scenario: string;
   /** The property, followed by the anomaly if the property has several. */
   readonly kind: string;
-  /** The other names that 0.5.0 gave these failures. */
+  /** The other names that earlier releases gave these failures. */
   readonly formerKinds?: readonly string[];
   readonly property: string;
   /** The number of runs with this kind, and how many of them are entries of the corpus. */

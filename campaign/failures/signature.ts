@@ -49,7 +49,7 @@ export function kindsOf(run: JudgedRun): readonly Signature[] {
   return namedKinds(run).map(({ property, anomaly }) => ({ property, anomaly }));
 }
 
-/** Maps each kind to the name that 0.5.0 gave it in this run, if that differs. Corpora and baselines may have it. */
+/** Maps each kind to the name that an earlier release gave it, if that differs. Corpora and baselines may have it. */
 export function formerKindsOf(run: JudgedRun): { readonly formerKinds?: { readonly [kind: string]: string } } {
   const pairs = namedKinds(run)
     .filter(({ anomaly, former }) => anomaly !== former)
@@ -60,9 +60,13 @@ export function formerKindsOf(run: JudgedRun): { readonly formerKinds?: { readon
 function namedKinds(run: JudgedRun): (Signature & { readonly former: string })[] {
   return signaturesOf(run).flatMap(({ property, anomaly: former }) => {
     const { verdict } = run.verdicts.find(({ name, verdict }) => name === property && verdict.kind === "invalid")!;
-    const { kinds = [], errors = [] } = verdict.kind === "invalid" ? verdict.evidence : {};
+    const { kinds = [], errors = [], formerKind } = verdict.kind === "invalid" ? verdict.evidence : {};
     if (kinds.length > 0)
-      return kinds.map((anomaly) => ({ property, anomaly, former: anomaly === SAME_TERM ? SAME_TOKEN : anomaly }));
+      return kinds.map((anomaly) => ({
+        property,
+        anomaly,
+        former: anomaly === SAME_TERM ? SAME_TOKEN : (formerKind ?? anomaly),
+      }));
     const anomalies = errors.length === 0 ? [former] : errors.map((error) => errorKind(error, run.history));
     return [...new Set(anomalies)].map((anomaly) => ({ property, anomaly, former }));
   });

@@ -9,7 +9,7 @@ import { ScenarioError } from "../../run/definition/scenario-error.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { installGuards } from "../../runtime/guards.ts";
 import { withAddedSeeds } from "./added-seeds.ts";
-import { type Cataloged, requirePackagesOf, selectScenarios } from "../catalog.ts";
+import { type Cataloged, requirePackagesOf, scenariosIn, selectScenarios } from "../catalog.ts";
 import type { LeftOut } from "../summary/campaign-report.ts";
 import { corpusRuns, knownRuns } from "../corpus/corpus.ts";
 import { orphansOf } from "../corpus/orphans.ts";
@@ -25,6 +25,7 @@ import { scheduleRuns } from "../search/schedule.ts";
 import { type GuidedStrategy, isGuided, type SearchStrategy } from "../search/strategy.ts";
 import type { Shard } from "./shard.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";
+import { unexportedScripts } from "../../run/scenario-file.ts";
 
 /** For each scenario that is named. */
 const SEEDS_DEFAULT = 60;
@@ -92,6 +93,10 @@ type Notice = (message: string) => void;
 export async function chooseRuns(given: RunChoice, base: string | null, notice: Notice): Promise<ChosenRuns> {
   const { plan, kinds, strategy } = given;
   const all = await select(given);
+  for (const file of new Set(all.flatMap(({ ref }) => ref.file ?? []))) {
+    const names = unexportedScripts(file, await scenariosIn(file)).map((name) => JSON.stringify(name));
+    if (names.length > 0) notice(`A script runs only if its file exports it. Not exported: ${names.join(", ")}.`);
+  }
   const choice = realTimeChoice(given, all);
   // Otherwise the workers draw the plans, and this process need not run the programs.
   const isPlanning = kinds !== null || plan !== undefined || isGuided(strategy);

@@ -19,6 +19,7 @@ export type CampaignDocument = Pick<StoredReport, "corpus" | "failureKinds" | "c
   readonly scenarios: readonly (Remarked & {
     readonly corpusRuns: number;
     readonly notRun: number;
+    readonly warnings?: readonly string[];
     readonly specification?: { readonly warnings?: readonly string[] };
     readonly failures: readonly (Named & { readonly reason: string; readonly repro: string | null })[];
     readonly unknowns: readonly (Named & { readonly reason: string; readonly runs: number })[];
@@ -36,6 +37,7 @@ export function warningsOf(document: CampaignDocument): string[] {
   return [
     ...(document.corpus?.skipped === undefined ? [] : corpusLine(document)),
     ...corpusConcerns(document, (words) => `npx seedbed ${words}`),
+    ...document.scenarios.flatMap(({ warnings = [] }) => warnings),
     ...gapRemarks(document.scenarios),
     ...(known.length === 0 ? [] : [known.join("\n")]),
   ];

@@ -30,6 +30,7 @@ export type SimulateOptions = {
   readonly workers?: number;
 };
 
+const OPTIONS = ["seeds", "settings", "timeLimitMs", "runTimeoutMs", "workers"];
 const TIME_LIMIT_MS = 60_000;
 /** For the runs that are under way at the limit, and to make a failure small and explain it. */
 const AFTERWARDS_MS = 120_000;
@@ -45,6 +46,8 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
   const place = new Error(name);
   const file = fileOf(scenario);
   if (file === null) throw new UsageError("simulate: expected what scenario({ … }) or a workload returns.");
+  const unknown = Object.keys(options).filter((option) => !OPTIONS.includes(option));
+  if (unknown.length > 0) console.warn(printable(`Unknown options of simulate() are ignored: ${unknown.join(", ")}.`));
   const timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS;
   // A run that hangs is tried twice, and must be named before vitest gives up.
   const timeout = timeLimitMs + 2 * (options.runTimeoutMs ?? 0) + AFTERWARDS_MS;

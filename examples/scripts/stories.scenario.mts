@@ -56,7 +56,7 @@ export const rejoin = scripted("rejoin", log, async (t) => {
   const leader = (not = "") => t.until("a leader", () => t.nodes.find((n) => n !== not && t.peek(n)?.leader() === n));
   const old = await leader();
   t.isolate(old);
-  await assert.rejects(t.on(old, (replica) => replica.submit("lost")));
+  await assert.rejects(t.on(old, (replica) => replica.submit("lost")), { name: "ReplicaError" });
   await t.on(await leader(old), (replica) => replica.submit("kept"));
   t.powerLoss("all");
   t.heal();

@@ -4,7 +4,7 @@
  */
 import type { Client, Scenario, ScenarioDefinition } from "../scenario.ts";
 
-const MARK = { isPlaceholder: true };
+export const MARK: { readonly isPlaceholder: true } = { isPlaceholder: true };
 
 const NO_CLIENT: Scenario["client"] = Object.assign(
   (): Client => ({ invoke: async () => ({ type: "fail", error: "the scenario has no client" }) }),
@@ -21,6 +21,13 @@ export const NO_SIMULATION: Pick<ScenarioDefinition, "node" | "faults"> = {
 /** Whether the scenario's author gave this `client` or `operations`. */
 export function isGiven(part: unknown): boolean {
   return typeof part === "function" && !("isPlaceholder" in part);
+}
+
+/** Whether this is what `cluster` returns, with nothing added that a run could check. */
+export function isBareCluster({ watch, script, operations, livenessOperations, checks = [] }: Scenario): boolean {
+  return (
+    watch !== undefined && ![watch, operations, livenessOperations].some(isGiven) && !script && checks.length === 0
+  );
 }
 
 /** A complete definition is returned as it is. */

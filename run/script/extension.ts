@@ -7,7 +7,8 @@ import { type Boot, callsOf } from "./calls.ts";
 import { faultsOf } from "./faults.ts";
 import { SCRIPT_PROPERTY } from "./records.ts";
 import type { Script } from "./script.ts";
-import { Steps } from "./steps.ts";
+import { lineOf, Steps } from "./steps.ts";
+import { isMistake } from "../verdict/text-kinds.ts";
 
 export function script({ script }: Scenario): Extension | null {
   if (script === undefined) return null;
@@ -51,10 +52,17 @@ async function play(run: Run, steps: Steps, body: () => Promise<void>): Promise<
   }
 }
 
-function finish({ scenario, watch, control }: Run, steps: Steps): void {
-  // A sleep may have lost a race.
-  const open = steps.all.find(({ isAwaited, isPending, text }) => !isAwaited || (isPending && !/^sleep/.test(text)));
-  if (open !== undefined) steps.fail(`the script ended without waiting for "${open.text}": add await`, open);
+function finish({ scenario, watch, control, warnings }: Run, steps: Steps): void {
+  const open = steps.all.find(
+    (step) => step.waits?.length === 0 || (step.isPending && !/^sleep/.test(step.text) && !steps.isInRace(step)),
+  );
+  const race = open?.waits?.length ? ", or give the step itself to Promise.race if it is meant to lose one" : "";
+  if (open !== undefined) steps.fail(`the script ended without waiting for "${open.text}": add await${race}`, open);
+  for (const [error, { site }] of steps.rejections)
+    if (error instanceof Error && isMistake(error.message))
+      warnings.add(
+        `the step at ${lineOf(site)}: the script tolerated ${error}, which looks like a mistake in the test`,
+      );
   const properties = [scenario.checks, watch.monitors ?? [], watch.eventually ?? [], watch.silently ?? []].flat();
   const idle = "the script checked nothing: it never looks at a host, as t.on, t.until, t.invoke and t.fetch do";
   const hasChecks = steps.hasObserved || properties.some(({ name }) => name !== SCRIPT_PROPERTY);

@@ -6,6 +6,8 @@ import { boundsOf } from "../resolve.ts";
 import { type Scenario, type ScenarioContext, type ScenarioDefinition, scenario } from "../scenario.ts";
 import { resolveSettings, type Setting, type SettingsSpec, type SettingValue, settingsSpec } from "../settings.ts";
 import type { Script } from "./script.ts";
+import { MARK } from "../definition/optional-parts.ts";
+import { rememberScript } from "../scenario-file.ts";
 
 /** A scenario that knows the types of its nodes' handles. */
 export type Cluster<Handles> = Scenario & {
@@ -63,7 +65,7 @@ export function cluster(nodes: number | Record<string, StartNode<unknown>>, star
       lastingHarmMax: () => programs.size,
       selfQuarantined: EVERY_KIND,
     },
-    watch: () => ({}),
+    watch: Object.assign(() => ({}), MARK),
   });
 }
 
@@ -103,7 +105,7 @@ export function scripted(name: string, system: Scenario, ...rest: unknown[]): Sc
   if (system.script !== undefined || system.service !== undefined)
     throw new TypeError(`scripted(): ${system.name} is a script or an application. Build on cluster() instead.`);
   const { settings = {}, withinUs = 30_000_000, search = false } = options;
-  return scenario({
+  const made = scenario({
     ...(search ? system : withoutSearch(system)),
     name,
     title: `a script on ${system.title}`,
@@ -112,6 +114,7 @@ export function scripted(name: string, system: Scenario, ...rest: unknown[]): Sc
     settings: { ...system.settings, ...fixedSettings(system, settings), scriptUs: SCRIPT_US },
     script: { play: script, withinUs, search },
   });
+  return rememberScript(made);
 }
 
 const SCRIPT_US: Setting = { kind: "choice", of: [0], about: "how long the script took; each run records it" };

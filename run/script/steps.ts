@@ -4,17 +4,20 @@ import { readFileSync } from "node:fs";
 import { inspect, stripVTControlCharacters } from "node:util";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { runAs } from "../../runtime/guards.ts";
-import { callersOf, placeOf } from "../place.ts";
+import { callersOf, ownFramesOf, placeOf } from "../place.ts";
 import type { Run } from "../run.ts";
 import { SCRIPT_PROPERTY, SCRIPT_RECORD } from "./records.ts";
+import { statementAt } from "./statements.ts";
 
-type Step = { readonly text: string; readonly site: Error; isAwaited: boolean; isPending: boolean };
+/** `waits` has the stack of each place that has waited for the step. */
+type Step = { readonly text: string; readonly site: Error; waits?: Error[]; isPending: boolean };
 /** `why` adds to the message of a timeout. The trace has the result of a call. */
 type Waiting = { readonly withinUs?: number | undefined; readonly why?: () => string; readonly isCall?: boolean };
 
 const STEPS_MAX = 100_000;
 const STEPS_SHOWN = 5;
 const CODE_LENGTH_MAX = 100;
+const RACE = /^\s+at (Function|Promise)\.(race|any) \(<anonymous>/m;
 
 export class Steps {
   readonly all: Step[] = [];
@@ -37,7 +40,7 @@ export class Steps {
     if (this.verdict !== null) throw new Error(`the step "${text}" came after the script's end: an await is missing`);
     if (this.all.length === STEPS_MAX) this.refuse(`the script took ${STEPS_MAX} steps: look for an endless loop`);
     const { world } = this.#run.control;
-    const step = { text, site: new Error(), isAwaited: true, isPending: false };
+    const step = { text, site: new Error(), isPending: false };
     this.all.push(step);
     this.activeUs = world.nowUs;
     if (world.isTracing) world.trace(SCRIPT_RECORD, null, { text, line: lineOf(step.site) });
@@ -48,9 +51,12 @@ export class Steps {
   wait<R>(text: string, work: () => Promise<R>, { withinUs, why, isCall }: Waiting): Promise<R> {
     const { control, scenario } = this.#run;
     const limitUs = withinUs ?? scenario.script!.withinUs;
-    const step: Step = Object.assign(this.note(text), { isAwaited: false, isPending: true });
-    const expire = (): void =>
-      this.fail(`"${text}" did not end within ${limitUs / 1000} ms (withinUs)${why?.() ?? ""}`, step);
+    const [waits, startUs]: [Error[], number] = [[], control.nowUs];
+    const step: Step = Object.assign(this.note(text), { waits, isPending: true });
+    const expire = (): void => {
+      if (this.activeUs > startUs && this.isInRace(step)) step.isPending = false;
+      else this.fail(`"${text}" did not end within ${limitUs / 1000} ms (withinUs)${why?.() ?? ""}`, step);
+    };
     const deadline = control.after(limitUs + 1, expire);
     const result = work().finally(async () => {
       deadline.cancel();
@@ -71,15 +77,16 @@ export class Steps {
         report("throws", error);
       },
     );
-    // `await` calls no method of a native promise, so only another object can tell whether it was awaited.
-    return new Proxy(result, {
-      get(target, key) {
-        const member: unknown = Reflect.get(target, key);
-        if (key !== "then" && key !== "catch" && key !== "finally") return member;
-        step.isAwaited = true;
-        return target[key].bind(target);
-      },
-    });
+    return watched(result, waits, control.world.hasFixes07);
+  }
+
+  /** Whether the step, or another one of its statement, was given to `Promise.race` or `any`. It then need not end. */
+  isInRace(step: Step): boolean {
+    const isRaced = ({ waits = [] }: Step): boolean => waits.some(({ stack }) => RACE.test(stack ?? ""));
+    const statementOf = ({ site }: Step): string => ownFramesOf(site).slice(-1).map(statementAt).join();
+    const hasRival = (own: string): boolean =>
+      own !== "" && this.all.some((it) => isRaced(it) && statementOf(it) === own);
+    return this.#run.control.world.hasFixes07 && runAs(null, () => isRaced(step) || hasRival(statementOf(step)));
   }
 
   sleep(delayUs: number): Promise<void> {
@@ -100,7 +107,7 @@ export class Steps {
     const line = called === undefined || fileOf(own) === fileOf(called) ? own : called;
     const [message = "", ...details] = messageOf(error).split("\n").filter(Boolean);
     // Its await may be missing, or may come later.
-    const open = this.all.find((each) => !each.isAwaited && each.isPending && each !== step);
+    const open = this.all.find((each) => each.waits?.length === 0 && each.isPending && each !== step);
     const texts = this.all.map(({ text }) => text).filter((text, i, all) => text !== all[i - 1]);
     const earlier = texts.length > STEPS_SHOWN ? [`${texts.length - STEPS_SHOWN} earlier`] : [];
     const site = line === own ? error : step?.site;
@@ -115,12 +122,26 @@ export class Steps {
       `steps: ${[...earlier, ...texts.slice(-STEPS_SHOWN)].join("; ") || "none"}`,
     ];
     const sort = error instanceof Error ? error.name : "failed step";
-    const kinds = codeAt(line).map((code) => (sort === "AssertionError" ? code : `${sort} in ${code}`));
-    const evidence = { property: SCRIPT_PROPERTY, lines, proof: [], timeUs: world.nowUs, kinds };
+    const path = runAs(null, () => pathTo(error, step?.site) || pathTo(null, this.all.at(-1)?.site));
+    const kinds = path === "" ? [] : [sort === "AssertionError" ? `at ${path}` : `${sort} at ${path}`];
+    const [formerKind = ""] = codeAt(line).map((code) => (sort === "AssertionError" ? code : `${sort} in ${code}`));
+    const evidence = { property: SCRIPT_PROPERTY, lines, proof: [], timeUs: world.nowUs, kinds, formerKind };
     this.verdict = { kind: "invalid", checker: SCRIPT_PROPERTY, operations: 1, evidence };
     world.trace(SCRIPT_RECORD, null, { text: "fails", line, isFailure: true });
     this.#run.stopEarly();
   }
+}
+
+/** `await` calls no method of a native promise, so only another object can tell whether it was awaited, and where. */
+function watched<R>(promise: Promise<R>, waits: Error[], followsChains: boolean): Promise<R> {
+  return new Proxy(promise, {
+    get(target, key) {
+      if (key !== "then" && key !== "catch" && key !== "finally") return Reflect.get(target, key);
+      waits.push(new Error());
+      const chain = target[key].bind(target) as (...handlers: unknown[]) => Promise<unknown>;
+      return followsChains ? (...handlers: unknown[]) => watched(chain(...handlers), waits, true) : chain;
+    },
+  });
 }
 
 /** Node's own message takes several lines for a short difference, and may quote the wrong line of a compiled file. */
@@ -132,7 +153,7 @@ function messageOf(error: unknown): string {
   return isBrief ? brief : stripVTControlCharacters(String(error));
 }
 
-function lineOf(error: unknown): string | undefined {
+export function lineOf(error: unknown): string | undefined {
   return error instanceof Error ? runAs(null, () => placeOf(error))?.replace(/:\d+$/, "") : undefined;
 }
 
@@ -140,7 +161,14 @@ function fileOf(line = ""): string {
   return line.replace(/:\d+$/, "");
 }
 
-/** The code is the kind of the failure: two assertions may have the same message, and line numbers change. */
+/** The kind of a failure: the script's statement, and those of its helpers. Messages repeat, and line numbers change. */
+function pathTo(error: unknown, site: Error | undefined): string {
+  const callers = ownFramesOf(site);
+  const own = ownFramesOf(error).filter(({ file }) => site === undefined || callers.some((it) => it.file === file));
+  return [...new Set([...own, ...callers].reverse().map(statementAt))].filter(Boolean).join(" > ");
+}
+
+/** The kind that 0.6.0 gave a failure. */
 function codeAt(line = ""): string[] {
   try {
     const lines = runAs(null, () => readFileSync(fileOf(line), "utf8")).split("\n");

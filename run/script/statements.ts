@@ -1,0 +1,84 @@
+/** Names the statement at a stack frame. Corpora store these names, so no formatter and no release may change them. */
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import type { Frame } from "../../runtime/caller.ts";
+import { INSIGNIFICANT, tokensOf } from "../../runtime/imports-lexer.ts";
+
+/** `closers` has what to write at the end of each open bracket. A nested block is only "{}" in `words`. */
+type Statement = { readonly words: string[]; readonly closers: string[] };
+
+const LENGTH_MAX = 100;
+const WORD = /^[\p{L}\d_$"'`]/u;
+const ENDS_VALUE = /([\p{L}\d_$"`)\]}!]|.\/|\+\+|--)$/u;
+const BEFORE_VALUE = /^([([,=:?<|&]|\.\.\.|&&|\|\||\?\?|const|let|var|return|await|async|of|in|as)$/;
+const HEADER = /^(else|(if|for|while) .*\))$/s;
+
+/** Equal statements within one top-level statement, such as a script, are numbered. Empty without the source. */
+export function statementAt({ file, line, column }: Frame): string {
+  let source: string;
+  try {
+    source = readFileSync(file, "utf8");
+  } catch {
+    return "";
+  }
+  const offset = source.split("\n", Number(line) - 1).reduce((sum, each) => sum + each.length + 1, Number(column) - 1);
+  const texts = statementsUpTo(source, offset).map(({ words }) =>
+    words
+      .filter(Boolean)
+      .reduce((text, word) => text + (/\w\0[\w"`{]|[,:=]\0|=>\0|\0!?=/.test(`${text}\0${word}`) ? " " : "") + word, ""),
+  );
+  const own = texts.at(-1) ?? "";
+  const count = texts.filter((text) => text === own).length;
+  const hash = createHash("sha256").update(own).digest("hex").slice(0, 6);
+  const short = own.length > LENGTH_MAX ? `${own.slice(0, LENGTH_MAX)}…${hash}` : own;
+  return count > 1 ? `${short} #${count}` : short;
+}
+
+/** The statements from the start of the enclosing top-level one to the one at `offset`. */
+function statementsUpTo(source: string, offset: number): Statement[] {
+  const outer: Statement[] = [];
+  let [all, found]: [Statement[], Statement[] | undefined] = [[], undefined];
+  let [end, isNewLine] = [0, false];
+  let current: Statement | undefined;
+  for (const { type, value } of tokensOf(source, false)) {
+    end += value.length;
+    isNewLine ||= type === "LineTerminatorSequence";
+    if (INSIGNIFICANT.has(type)) continue;
+    const last = current?.words.at(-1) ?? "";
+    if (current?.closers.length === 0) {
+      const lacksSemicolon = (isNewLine || last === "{}") && ENDS_VALUE.test(last) && WORD.test(value);
+      if (value === ";" || value === "}" || lacksSemicolon || HEADER.test(current.words.join(" "))) current = undefined;
+    }
+    isNewLine = false;
+    if (current === undefined && (value === ";" || value === "}")) {
+      if (value === "}") current = outer.pop();
+      continue;
+    }
+    if (current === undefined && outer.length === 0) all = [];
+    if (current === undefined) all.push((current = { words: [], closers: [] }));
+    if (end > offset) found ??= all.slice(0, all.indexOf(current) + 1);
+    if (value === "{" && !BEFORE_VALUE.test(last) && !(last === "" && current.closers.length > 0)) {
+      current.words.push("{}");
+      outer.push(current);
+      current = undefined;
+    } else addWord(current, type, value);
+  }
+  return found ?? [];
+}
+
+/** Leaves out what formatters choose: quotes, trailing commas, and parentheses that belong to no call. */
+function addWord({ words, closers }: Statement, type: string, value: string): void {
+  const last = words.at(-1) ?? "";
+  if (/^[([{]$/.test(value)) {
+    const isGroup = value === "(" && (BEFORE_VALUE.test(last) || !ENDS_VALUE.test(last));
+    closers.push(isGroup ? "" : ")]}"["([{".indexOf(value)]!);
+    words.push(isGroup ? "" : value);
+  } else if (/^[)\]}]$/.test(value)) {
+    if (last === ",") words.pop();
+    const closer = closers.pop();
+    if (closer) words.push(closer);
+  } else if (type === "StringLiteral" || type === "NoSubstitutionTemplate")
+    words.push(`"${value.slice(1, -1).replace(/\\(["'`])/g, "$1")}"`);
+  else if (value === ":") words.splice(-1, 1, last.replace(/^"(\w+)"$/, "$1"), value);
+  else words.push(type === "NumericLiteral" ? String(Number(value.replaceAll("_", ""))) : value);
+}
