@@ -29,9 +29,8 @@ import { listedRuns, nameOf, type PlannedRun, type RunPlan } from "./runs/run-pl
 import { scenarioPlace } from "./scenario-place.ts";
 import { TimeLimit } from "./runs/time-limit.ts";
 import { sharedStateOf } from "./verify.ts";
+import { KilledRuns } from "./workers/killed-runs.ts";
 
-/** So many runs wait for a second chance before that is done in the midst of a campaign. */
-const SECOND_CHANCES_MAX = 1_000;
 const DEADLY = "together with its worker, repeatedly, even when run alone";
 
 export class Campaign {
@@ -43,7 +42,7 @@ export class Campaign {
   readonly #finished: IndexSet = new IndexSet();
   readonly #counted: IndexSet = new IndexSet();
   #nextId = 0;
-  readonly #secondChances: (Task & { readonly killed: Killed })[] = [];
+  readonly #killed: KilledRuns;
   readonly #repeats: Repeats;
   readonly #excused: ExcusedRuns;
   #search!: CorpusSearch;
@@ -67,6 +66,8 @@ export class Campaign {
     const mayStop = [failuresMax, timeLimitMs, options.newPerRunMin].some((limit) => limit !== undefined);
     this.#crew = new Crew({ mayStop, runMsMax, residentMbMax, execPath });
     this.#repeats = new Repeats(options, this.#crew, this.aggregate.determinism);
+    const refusal = (): string | null => this.#refusalToRepeat();
+    this.#killed = new KilledRuns({ ...options, crew: this.#crew, refusal, onResult: this.#onResult });
     this.#excused = new ExcusedRuns(options, this.#crew, this.#records, () => this.#search.known);
   }
 
@@ -84,7 +85,7 @@ export class Campaign {
       const order = this.#order();
       while (this.#stopReason === null && !order.isOver) {
         await this.#someRuns(order.rounds());
-        await this.#secondChance();
+        await this.#killed.repeatAll();
         for (const { task, line, details, properties } of await this.#excused.release(() => this.#stopReason))
           this.#record(task, line, details, properties);
         if (!order.isOver) await this.#repeats.verify();
@@ -100,7 +101,7 @@ export class Campaign {
       plan: this.#plan,
       aggregate: this.aggregate,
       stopReason: this.#stopReason,
-      setAside: this.#secondChances.filter(({ index }) => !this.#counted.has(index)),
+      setAside: [...this.#killed.waiting],
       hasBug: this.#hasBug || this.#repeats.hasBug,
       wallMs: performance.now() - startMs,
       residentBytesPeak: this.#crew.residentBytesPeak,
@@ -145,10 +146,7 @@ export class Campaign {
   async #someRuns(rounds: Iterable<Iterable<Task>>): Promise<void> {
     const { elsewhere, workers, scenarios, timeLimitMs, measurement } = this.#options;
     const load = { runs: this.#plan.size - this.#done, scenarios: scenarios.length, runners: workers, timeLimitMs };
-    const take = (task: Task, result: PoolResult): void => {
-      if (!this.#search.take(task, result)) this.#take(task, result);
-      else this.#options.onEvent?.({ type: "search", ...this.#progress, ...this.#search.progress() });
-    };
+    const take = this.#onResult;
     if (elsewhere === undefined)
       await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement, use: "seeds" }, rounds, take);
     else
@@ -156,7 +154,7 @@ export class Campaign {
         await elsewhere.run(tasks, {
           onResult: take,
           onDeadly: (task) =>
-            this.#search.release(task) && this.#recordKilled(task, { reason: "killed: crash" }, DEADLY),
+            this.#search.release(task) && this.#onKilled(task, { reason: "killed: crash", how: DEADLY }),
           onDiverged: (task, difference) => this.#repeats.diverged(task, difference),
         });
   }
@@ -167,9 +165,8 @@ export class Campaign {
       search: this.#search,
       timeLimit: this.#timeLimit,
       isStopped: () => this.#stopReason !== null,
-      isBacklogged: () =>
-        this.#secondChances.length >= SECOND_CHANCES_MAX || this.#repeats.isFull || this.#excused.isFull,
-      withoutFault: () => (this.#secondChances.length + this.#excused.length > 0 ? [] : this.aggregate.withoutFault()),
+      isBacklogged: () => this.#killed.isDue || this.#repeats.isFull || this.#excused.isFull,
+      withoutFault: () => (this.#killed.waiting.size + this.#excused.length > 0 ? [] : this.aggregate.withoutFault()),
       hasResult: (index) => this.#finished.has(index),
       taskAt: (index) => {
         const task = this.#task(index);
@@ -201,17 +198,24 @@ export class Campaign {
     else this.#crew.dropWaiting();
   }
 
-  /** The machine may have been busy, so a run that was killed gets a second chance, alone. */
+  readonly #onResult = (task: Task, result: PoolResult): void => {
+    // A queue cannot pause within a round, so there the search gets the kill, and its entry is repeated later.
+    const isOpen = result.type === "killed" && result.how === undefined && this.#options.elsewhere === undefined;
+    if (isOpen || !this.#search.take(task, result)) this.#take(task, result);
+    else this.#options.onEvent?.({ type: "search", ...this.#progress, ...this.#search.progress() });
+  };
+
   #take(task: Task, result: PoolResult): void {
     if (task.run.refusal !== undefined) this.#refuse(task, task.run.refusal);
-    else if (result.type === "killed") this.#secondChances.push({ ...task, killed: result });
+    else if (result.type === "killed") this.#onKilled(task, result);
     else if (result.type === "error") this.#onError(task, result);
     else if (!this.#excused.holds(task, result))
       this.#record(task, this.#records.lineOf(task, result), result.details, result.summary.properties);
   }
 
-  #recordKilled(task: Task, killed: Killed, how: string): void {
-    this.#record(task, this.#records.lineOfKilled(task, killed, how), null);
+  #onKilled(task: Task, killed: Killed): void {
+    if (killed.how === undefined) this.#killed.add({ ...task, killed });
+    else this.#record(task, this.#records.lineOfKilled(task, killed, killed.how), null);
   }
 
   #refuse(task: Task, reason: string): void {
@@ -286,14 +290,9 @@ export class Campaign {
     if (this.aggregate.newPerRun() < newPerRunMin) this.#stop("novelty");
   }
 
-  /** Each may take as long as a run can, so none begins after the time limit. */
-  async #secondChance(): Promise<void> {
-    const alone = { workers: 1, measurement: this.#options.measurement };
-    const take = (task: Task, got: PoolResult): void =>
-      got.type === "killed" ? this.#recordKilled(task, got, "twice, the second time alone") : this.#take(task, got);
-    for (const task of this.#secondChances)
-      if (this.#timeLimit.isOver) this.#recordKilled(task, task.killed, "with no time to try again");
-      else await this.#crew.runRounds(alone, [[task]], take);
-    if (this.#stopReason !== "interrupted") this.#secondChances.length = 0;
+  /** The repeat of a killed run may take minutes. After an interruption it is left for `--resume`. */
+  #refusalToRepeat(): string | null {
+    if (this.#stopReason === "failures") return "and not tried again because the campaign had stopped";
+    return this.#timeLimit.isOver ? "with no time to try again" : null;
   }
 }

@@ -3,7 +3,7 @@
  * attributed.
  */
 import { installGuards } from "../runtime/guards.ts";
-import { onSettings, onSign, type Sign } from "../runtime/progress.ts";
+import { longEvents, onSettings, onSign, type Sign } from "../runtime/progress.ts";
 import { startWatchdog } from "../runtime/watchdog.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
@@ -64,6 +64,7 @@ async function runJob(job: Job): Promise<void> {
     const scenario = await scenarioOf(job);
     // Loading the scenario does not count against the run's time limit.
     send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax });
+    Object.assign(longEvents, { abandonedMs: 0, longestMs: 0 });
     signedMs = { time: performance.now() };
     // The run that learns the timing has another seed.
     onSettings((seed, settings) => void (seed === job.input.seed && send({ type: "settings", settings })));

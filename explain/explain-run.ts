@@ -19,6 +19,7 @@ import { type Contrast, failedIn, storyOf } from "./story/story.ts";
 import { planWithout } from "../nemesis/execute/scripted.ts";
 import { unplannedIn } from "../run/unplanned-faults.ts";
 import { scriptCaveats, withScriptSteps } from "./story/script-steps.ts";
+import { knownLoopOf } from "../run/stuck/hangs.ts";
 
 /** A run with its trace, and how others are run like it. */
 export type ExplainableRun = {
@@ -68,7 +69,7 @@ export async function explainIn(
   { signal, onProgress, hasAllSteps, onTraced }: Omit<AskOptions, "workers">,
 ): Promise<Explanation | null> {
   // Only the first violation is explained, so a run that was recorded past it ends there.
-  const { goesOnAfterMonitors: _, ...as } = recordedAs;
+  const { goesOnAfterMonitors: _, ...as } = { ...recordedAs, ...knownLoopOf(outcome.result) };
   const { scenario: __, ...how } = as;
   const { events, input } = outcome.result;
   // The findings of a service say what a crash lost.

@@ -119,6 +119,18 @@ export function ownFramesOf(error: unknown): Frame[] {
   return frames.filter(frames.some(isOfUser) ? isOfUser : isOfContent);
 }
 
+/** The calls of the code under test in a stack, innermost first: "Leader.advance (leader.ts:40)". */
+export function callsOf(error: Error): string[] {
+  return String(error.stack)
+    .split("\n")
+    .flatMap((text) => {
+      const frame = frameAt(text);
+      if (frame === null || !isOfContent(frame) || BYSTANDER.test(nameOf(frame))) return [];
+      const name = /^\s*at (?:async )?(.*?) \(/.exec(text)?.[1] ?? "a callback";
+      return `${name} (${frame.file.startsWith(TOOL + path.sep) ? nameOf(frame) : shownPath(frame.file)}:${frame.line})`;
+    });
+}
+
 function framesOf(error: Error): Frame[] {
   return (error.stack ?? "").split("\n").flatMap((text) => frameAt(text) ?? []);
 }

@@ -39,6 +39,8 @@ export type RunOptions = {
   readonly untilUs?: number;
   /** Overrides options of the scenario's disks, to see whether a failure depends on them. */
   readonly disk?: HostDiskOptions;
+  /** The function of an endless loop that another run has shown. An event in it is stopped early. For shrinking. */
+  readonly knownLoop?: string;
   readonly yieldPolicy?: YieldPolicy;
 };
 

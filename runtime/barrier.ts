@@ -36,7 +36,17 @@ type Running = { immediate: object; onReturn: (() => void) | null };
 
 let running: Running | null = null;
 
-/** The immediate whose event is on the stack, for runtime/guests/abandon.ts. Null while the queues are drained. */
+/** Changes with each step, and is zero while no simulation runs. The thread of long-events.ts reads it. */
+export const heartbeat: Int32Array = new Int32Array(new SharedArrayBuffer(4));
+let steps = 0;
+let mustDrain = false;
+
+/** After a termination, Node goes on with the next immediate although its queues may not be empty. */
+export function drainBeforeNextStep(): void {
+  mustDrain = true;
+}
+
+/** The immediate whose event is on the stack, for runtime/abandon.ts. Null while the queues are drained. */
 export function runningImmediate(): Running | null {
   return running;
 }
@@ -48,6 +58,7 @@ export function makeDrive(policy: YieldPolicy = { every: BATCH_DEFAULT }): Drive
       if (policy === "never") await driveBySentinel(step);
       else await driveByImmediates(step, beforeTurn, policy);
     } finally {
+      heartbeat[0] = 0;
       restore();
     }
   };
@@ -75,9 +86,14 @@ function driveByImmediates(
     };
     const present: Running = { immediate: {}, onReturn: null };
     function once(this: object): void {
+      if (mustDrain) {
+        mustDrain = false;
+        return;
+      }
       present.immediate = this;
       present.onReturn = null;
       running = present;
+      heartbeat[0] = ++steps;
       try {
         if (mustWait() || step()) return;
         isOver = true;

@@ -12,7 +12,16 @@ import { guardBlobs } from "./guards/blobs.ts";
 import { guardChance } from "./guards/chance.ts";
 import { guardClocks } from "./guards/clocks.ts";
 import { guardContexts } from "./guards/contexts.ts";
-import { type AnyFunction, current, disguise, makeReplace, type Replace, setCurrent, simulate } from "./guards/kit.ts";
+import {
+  abandoned,
+  type AnyFunction,
+  current,
+  disguise,
+  makeReplace,
+  type Replace,
+  setCurrent,
+  simulate,
+} from "./guards/kit.ts";
 import { guardMachine } from "./guards/machine.ts";
 import { guardMemory, takePool } from "./guards/memory.ts";
 import "./guards/originals.ts";
@@ -99,6 +108,7 @@ function guardJobs(replace: Replace): void {
       if (real.name === "queueMicrotask") countStep(STEPS.job);
       return real.call(this, () => {
         jobsSeen++;
+        if (abandoned.has(owner)) return;
         try {
           (callback as AnyFunction).apply(undefined, rest);
         } catch (error) {

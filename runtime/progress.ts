@@ -9,6 +9,9 @@ export type Sign = "progress" | "time";
 
 export type RunSettings = { readonly [name: string]: number | boolean | string };
 
+/** Processor time of events of `Host` programs: of those that hung, and of the longest one since. */
+export const longEvents = { abandonedMs: 0, longestMs: 0 };
+
 let listener: ((sign: Sign) => void) | null = null;
 let settingsListener: ((seed: string, settings: RunSettings) => void) | null = null;
 let notedUs = 0;

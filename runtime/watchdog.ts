@@ -7,6 +7,7 @@ import type { ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
 import { Worker } from "node:worker_threads";
 import { current } from "./guards/kit.ts";
+import { longEvents } from "./progress.ts";
 
 /** Tells a runner the descriptor of its pipe. */
 export const WATCHDOG_VARIABLE = "SEEDBED_WATCHDOG";
@@ -33,15 +34,19 @@ pipe.on("data", () => {
 export function startWatchdog(): void {
   if (process.env[WATCHDOG_VARIABLE] === undefined) return;
   delete process.env[WATCHDOG_VARIABLE];
-  Object.defineProperty(process, Symbol.for(DOOR), { value: () => current()?.hostName });
+  const value = (): string =>
+    `${Math.round(longEvents.abandonedMs + longEvents.longestMs)} ${current()?.hostName ?? ""}`;
+  Object.defineProperty(process, Symbol.for(DOOR), { value });
   new Worker(SOURCE, { eval: true, execArgv: [], env: {} }).on("error", () => {}).unref();
 }
 
-/** In the parent, before it kills the runner. Null between events, and if there is no answer. */
-export function askRunningHost(runner: ChildProcess): Promise<string | null> {
+/** In the parent. `host` is null between events. `longMs` is the sum of `longEvents`, and null if there is no answer. */
+export async function askRunner(runner: ChildProcess): Promise<{ host: string | null; longMs: number | null }> {
   const pipe = runner.stdio[WATCHDOG_DESCRIPTOR] as Socket;
-  return new Promise((resolve) => {
-    setTimeout(resolve, ANSWER_MS_MAX, null).unref();
-    pipe.once("data", (line) => resolve(String(line).trim() || null)).write("?");
+  const text = await new Promise<string>((resolve) => {
+    setTimeout(resolve, ANSWER_MS_MAX, "").unref();
+    pipe.once("data", (line) => resolve(String(line))).write("?");
   });
+  const [, ms, host] = /(\d+) (.*)\n$/.exec(text) ?? [];
+  return { host: host || null, longMs: ms === undefined ? null : Number(ms) };
 }

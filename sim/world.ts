@@ -133,6 +133,9 @@ export class World implements Kernel {
   readonly programs: Map<string, string> = new Map();
   /** The loops of guests that never waited. */
   readonly loops: Loop[] = [];
+  /** The number of the record whose observers are running, or 0. */
+  observerCall = 0;
+  #observerCalls = 0;
   /** Set by the owner of the run: the steps that make such a loop. Null: stuck guests are not looked for. */
   loopStepsMax: number | null = null;
   readonly digest: Digest = new Digest();
@@ -294,6 +297,11 @@ export class World implements Kernel {
   /** True while an event runs or its continuations are being drained. */
   get isInEvent(): boolean {
     return this.#isInEvent;
+  }
+
+  /** The host whose event is running, unless it has crashed in that event. */
+  get runningHost(): string | null {
+    return this.#current?.isAlive ? this.#current.hostName : null;
   }
 
   get pendingEvents(): number {
@@ -509,6 +517,7 @@ export class World implements Kernel {
     topic.hasRecords = true;
     const changes = this.#observedChanges?.of(incarnation, kind, value) ?? null;
     if (changes !== null) this.trace("host.observe", incarnation.hostName, changes);
+    this.observerCall = ++this.#observerCalls;
     for (const observer of observers) {
       try {
         observer(incarnation.hostName, incarnation.number, value, incarnation.hostIndex);
@@ -518,6 +527,7 @@ export class World implements Kernel {
         this.#fatal ??= this.onObserverError(kind, error);
       }
     }
+    this.observerCall = 0;
     if (this.hasObservationPoints) this.onPoint?.("observation", kind, incarnation);
   }
 

@@ -3,6 +3,7 @@ import type { RunInput } from "../../run/result.ts";
 import type { Task } from "../workers/crew.ts";
 import type { RunLine } from "../store/run-line.ts";
 import type { Repeated } from "../verify.ts";
+import { knownLoopOf } from "../../run/stuck/hangs.ts";
 
 /** Each trace costs a second execution and some megabytes. */
 export const TRACES_MAX = 20;
@@ -21,7 +22,8 @@ export class Traces {
     const isTracingContents = properties.some(({ name }) => name === "no-uncaught-error");
     // The trace and the digest end at a missed deadline, and a run that may be stopped has no overtime after it.
     const how = isTracingContents ? { isTracingContents } : { untilUs: Number.MAX_SAFE_INTEGER };
-    this.tasks.push({ ...task, job: { ...task.job, input, isTracing: true, ...how }, digest });
+    const job = { ...task.job, input, isTracing: true, ...how, ...knownLoopOf({ properties }) };
+    this.tasks.push({ ...task, job, digest });
     this.tasks.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
   }
 }

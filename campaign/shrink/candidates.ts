@@ -8,6 +8,7 @@ import { isSameSignature, kindsOf, type Signature, signaturesOf } from "../failu
 import { type Failing, failingOf } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 import type { WholeInput } from "../../run/resolve.ts";
+import { knownLoopOf } from "../../run/stuck/hangs.ts";
 
 /** A candidate that needs this much more than the recorded run, in events or in virtual time, is refused. */
 const TIMES_MAX = 1.5;
@@ -39,7 +40,8 @@ export class Candidates {
 
   constructor(laboratory: Laboratory, as: RunsAs, failing: Failing, kept: readonly Signature[]) {
     this.#laboratory = laboratory;
-    this.#as = { ...as, eventsMax: Math.ceil(failing.details.result.events * TIMES_MAX) };
+    const { result } = failing.details;
+    this.#as = { ...as, ...knownLoopOf(result), eventsMax: Math.ceil(result.events * TIMES_MAX) };
     this.#kept = kept;
   }
 

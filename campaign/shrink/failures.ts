@@ -14,6 +14,7 @@ import { type LaboratoryOptions, RunnerLaboratory } from "./laboratory.ts";
 import { keptFirst, reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
 import { type ShrinkProgress, shrink } from "./shrink.ts";
+import { knownLoopOf } from "../../run/stuck/hangs.ts";
 
 export type ShrunkFailure = FailureKind & {
   readonly file: string;
@@ -63,7 +64,7 @@ export async function shrinkFailures(
       if (entry === undefined || kind.first.repro === null) continue;
       const repro = readRepro(kind.first.repro);
       const isValidating = repro.isValidated === true && hasSpecification(entry.scenario);
-      const as = { scenario: entry.ref, isValidating };
+      const as = { scenario: entry.ref, isValidating, ...knownLoopOf(kind.first) };
       const found = await reproduce(laboratory, as, repro, true);
       if (found.kind !== "failing") continue;
       // What one failure leaves of its share is for those after it.

@@ -1,5 +1,5 @@
 /** Where the candidates of a shrinker are run. */
-import { Pool, type PoolResult } from "../workers/pool.ts";
+import { Pool, type PoolOptions, type PoolResult } from "../workers/pool.ts";
 import type { Job, RunSummary } from "../workers/protocol.ts";
 import type { Use } from "../workers/runner-process.ts";
 import type { RunInput } from "../../run/result.ts";
@@ -16,9 +16,10 @@ export type RunsAs = Pick<
   | "soughtProperty"
   | "untilUs"
   | "disk"
+  | "knownLoop"
 >;
 
-export type LaboratoryOptions = {
+export type LaboratoryOptions = Pick<PoolOptions, "loop"> & {
   readonly workers: number;
   readonly use?: Use;
   /** Ends the search; the smallest so far is kept. */
@@ -44,11 +45,12 @@ export class RunnerLaboratory implements Laboratory {
   #nextId = 0;
 
   /** `entry`: the runner of another build of the tool. */
-  constructor({ workers, use, signal, onRun }: LaboratoryOptions, entry?: URL) {
+  constructor({ workers, use, loop, signal, onRun }: LaboratoryOptions, entry?: URL) {
     this.workers = workers;
     this.#pool = new Pool({
       workers,
       use,
+      loop,
       residentMbMax: RESIDENT_MB_MAX,
       ...(entry === undefined ? {} : { entry }),
       onResult: (job, result) => {

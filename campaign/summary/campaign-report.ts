@@ -143,10 +143,13 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const vacuous = [...gaps, ...objections, ...entriesNotRun(conclusion), ...outdated, ...orphans];
   const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
   const isUnsound = determinism.differed > 0 || conclusion.hasBug;
-  const isUnknown =
-    isUnsound || totals.unknown > 0 || vacuous.length > 0 || isPromiseOpen(conclusion, missing, scenarios);
-  const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
   const setAside = (conclusion.setAside ?? []).map(({ run, killed }) => `${shownRun(nameOf(run))} (${killed.reason})`);
+  const isUnknown =
+    isUnsound ||
+    totals.unknown + setAside.length > 0 ||
+    vacuous.length > 0 ||
+    isPromiseOpen(conclusion, missing, scenarios);
+  const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
   const report: CampaignReport = {
     tool: "seedbed",
     version: toolVersion(),

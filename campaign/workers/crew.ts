@@ -33,7 +33,9 @@ export type CrewOptions = {
 
 export class Crew {
   readonly #options: CrewOptions;
-  #pool: Pool | null = null;
+  /** The first does the main work. A second one works during its pause. */
+  readonly #pools: Pool[] = [];
+  readonly #inPause: (() => Promise<void>)[] = [];
   #inHand: Map<Job, Task> = new Map();
   #isClosed = false;
   #failure: unknown = null;
@@ -58,7 +60,7 @@ export class Crew {
 
   /** As `run`, with the same processes for all rounds. A round is asked for when the one before has its results. */
   async runRounds<T extends Task>(
-    runners: Pick<PoolOptions, "workers" | "isLongLived" | "measurement" | "use">,
+    runners: Pick<PoolOptions, "workers" | "isLongLived" | "measurement" | "use" | "loop">,
     rounds: Iterable<Iterable<T>>,
     onResult: (task: T, result: PoolResult) => void,
   ): Promise<void> {
@@ -77,29 +79,39 @@ export class Crew {
         this.#guarded(() => onResult(task, result));
       },
     });
-    this.#pool = pool;
-    this.#inHand = inHand;
+    const isMain = this.#pools.push(pool) === 1;
+    if (isMain) this.#inHand = inHand;
     try {
       for (const tasks of rounds) {
         await pool.run(this.#jobs(tasks, inHand));
+        while (isMain && this.#inPause.length > 0) {
+          for (const work of this.#inPause.splice(0)) await work();
+          await pool.resume();
+        }
         if (this.#isClosed) break;
       }
     } finally {
       this.residentBytesPeak = Math.max(this.residentBytesPeak, pool.residentBytesPeak);
       pool.close();
-      this.#pool = null;
+      this.#pools.pop();
     }
     if (this.#failure !== null) throw this.#failure;
   }
 
+  /** Does `work` within the present round, as soon as the runners have finished what they have in hand. */
+  pauseFor(work: () => Promise<void>): void {
+    this.#inPause.push(work);
+    this.#pools[0]?.pause();
+  }
+
   /** Forgets what no runner has in hand yet. */
   dropWaiting(): void {
-    this.#pool?.dropWaiting();
+    this.#pools[0]?.dropWaiting();
   }
 
   /** Takes back the matching tasks that no runner has received yet. */
   withdraw(matches: (task: Task) => boolean): Task[] {
-    const jobs = this.#pool?.withdraw((job) => matches(this.#inHand.get(job)!)) ?? [];
+    const jobs = this.#pools[0]?.withdraw((job) => matches(this.#inHand.get(job)!)) ?? [];
     const tasks = jobs.map((job) => this.#inHand.get(job)!);
     for (const job of jobs) this.#inHand.delete(job);
     return tasks;
@@ -108,7 +120,7 @@ export class Crew {
   /** Ends every process, for good. */
   close(): void {
     this.#isClosed = true;
-    this.#pool?.close();
+    for (const pool of this.#pools) pool.close();
   }
 
   *#jobs<T extends Task>(tasks: Iterable<T>, inHand: Map<Job, T>): Generator<Job> {

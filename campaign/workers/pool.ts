@@ -1,34 +1,27 @@
 /**
  * A pool of runner processes under watch. A runner that is silent too long, or grows too large, is killed; the run it
  * was at is reported as such and the others go on in a new process.
- *
- * Wall time and memory are a backstop, never a verdict about the system: such a run is unknown.
  */
 import { EPISODES_TIME_FACTOR, episodeNumber } from "../../run/episodes/episodes.ts";
-import type { ChildProcess } from "node:child_process";
+import { hasHung } from "../../run/stuck/hangs.ts";
 import type { RunSettings } from "../../runtime/progress.ts";
 import { isHeapFull, residentBytes } from "../../runtime/spawn.ts";
-import { askRunningHost } from "../../runtime/watchdog.ts";
 import type { Measurement } from "../coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
 import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
+import { enforceLimits, type Killed, type RunnerLimits, type WatchedRunner } from "./runner-limits.ts";
 
-export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
-
-/** `advice`: lines that say what to do about it. A run that was killed before it began has no settings. */
-export type Killed = { readonly reason: KillReason; readonly advice?: string; readonly settings?: RunSettings };
+export type { Killed, KillReason } from "./runner-limits.ts";
 
 export type PoolResult =
   | Extract<FromRunner, { type: "done" } | { type: "error" }>
   | ({ readonly type: "killed"; readonly id: number } & Killed);
 
-export type PoolOptions = {
+export type PoolOptions = RunnerLimits & {
   readonly workers: number;
   /** A run that takes longer is killed, milliseconds of wall time. Default: its scenario's limit, or 30 s. */
   readonly runMsMax?: number | undefined;
-  /** A runner whose resident memory passes this is killed, MiB. */
-  readonly residentMbMax: number;
   readonly execPath?: string;
   /** See SpawnOptions. Default false. */
   readonly isLongLived?: boolean;
@@ -46,17 +39,13 @@ export type PoolOptions = {
   readonly onResult: (job: Job, result: PoolResult) => void;
 };
 
-type Runner = {
-  readonly process: ChildProcess;
+type Runner = WatchedRunner & {
   /** Jobs that were sent and have not come back, the present one first. */
   readonly sent: Job[];
   /** Families of scenarios that it has run: their code is loaded and compiled there. */
   readonly families: Set<string>;
-  /** Of the present run. The time before a run, to boot and load a scenario, has its own limit. */
-  clock: RunClock;
   /** Of the present run. */
   settings: RunSettings | null;
-  killing: Killed | null;
 };
 
 const WATCH_MS = 100;
@@ -78,6 +67,7 @@ export class Pool {
   /** The next of them, and what came back from a runner that was killed. */
   #waiting: Job[] = [];
   #isClosing = false;
+  #isPaused = false;
   #onIdle: (() => void) | null = null;
   /** The largest resident size seen in any runner, bytes. */
   residentBytesPeak = 0;
@@ -90,6 +80,16 @@ export class Pool {
   /** Runs all jobs; settles when each has a result. Called again, it goes on with the same runners. */
   async run(jobs: Iterable<Job>): Promise<void> {
     this.#source = jobs[Symbol.iterator]();
+    await this.resume();
+  }
+
+  /** Hands out no further job, so that `run` settles when those in hand have their results. */
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  async resume(): Promise<void> {
+    this.#isPaused = false;
     this.#look();
     if (this.#isIdle) return;
     const idle = new Promise<void>((resolve) => {
@@ -130,8 +130,12 @@ export class Pool {
     this.#settleIfIdle();
   }
 
+  get #hasWork(): boolean {
+    return this.#waiting.length > 0 && !this.#isPaused;
+  }
+
   get #isIdle(): boolean {
-    return this.#waiting.length === 0 && [...this.#runners].every((runner) => runner.sent.length === 0);
+    return !this.#hasWork && [...this.#runners].every((runner) => runner.sent.length === 0);
   }
 
   #spawn(): Runner {
@@ -160,7 +164,7 @@ export class Pool {
 
   /** Gives the runner one more job, if it may have one. */
   #send(runner: Runner): boolean {
-    if (runner.killing !== null || this.#waiting.length === 0 || runner.sent.length >= this.#handMax()) return false;
+    if (runner.killing !== null || !this.#hasWork || runner.sent.length >= this.#handMax()) return false;
     const job = this.#nextFor(runner);
     this.#look();
     if (runner.sent.length === 0) runner.clock = loadingClock();
@@ -225,8 +229,15 @@ export class Pool {
     if (job === undefined || job.id !== message.id) throw new Error(`a runner returned run ${message.id} out of order`);
     runner.clock = loadingClock();
     runner.settings = null;
+    // An abandoned event may have left the state of a module half changed.
+    const isSpoiled = message.type === "done" && job.knownLoop === undefined && hasHung(message.summary);
+    if (isSpoiled) {
+      this.#waiting.unshift(...runner.sent.splice(0));
+      runner.process.removeAllListeners("message").kill("SIGKILL");
+    }
     this.#options.onResult(job, message);
-    this.#feed(runner);
+    if (isSpoiled) this.#onExit(runner);
+    else this.#feed(runner);
     this.#settleIfIdle();
   }
 
@@ -246,7 +257,7 @@ export class Pool {
       const { settings } = runner;
       this.#options.onResult(present, { type: "killed", id: present.id, ...killed, ...(settings && { settings }) });
     }
-    if (!this.#isClosing && this.#waiting.length > 0) this.#feed(this.#spawn());
+    if (!this.#isClosing && this.#hasWork) this.#feed(this.#spawn());
     this.#settleIfIdle();
   }
 
@@ -258,26 +269,13 @@ export class Pool {
   }
 
   #check(): void {
-    const nowMs = Date.now();
     for (const runner of this.#runners) {
       if (runner.sent.length === 0 || runner.killing !== null) continue;
       const bytes = runner.process.pid === undefined ? null : residentBytes(runner.process.pid);
       if (bytes !== null && bytes > this.residentBytesPeak) this.residentBytesPeak = bytes;
-      if (runner.clock.isOver(nowMs)) void killForTime(runner, nowMs);
-      else if (bytes !== null && bytes > this.#options.residentMbMax * 1024 * 1024) {
-        runner.killing = { reason: "killed: memory" };
-        runner.process.kill("SIGKILL");
-      }
+      void enforceLimits(runner, bytes ?? 0, this.#options);
     }
   }
-}
-
-async function killForTime(runner: Runner, nowMs: number): Promise<void> {
-  const reason = "killed: time";
-  runner.killing = { reason };
-  const host = await askRunningHost(runner.process);
-  runner.killing = { reason, advice: runner.clock.advice(nowMs, host).join("\n") };
-  runner.process.kill("SIGKILL");
 }
 
 function loadingClock(): RunClock {

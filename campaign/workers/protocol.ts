@@ -30,6 +30,7 @@ export type Job = {
   readonly eventsMax?: number;
   readonly soleProperty?: string;
   readonly soughtProperty?: string;
+  readonly knownLoop?: string;
   readonly untilUs?: number;
   readonly disk?: HostDiskOptions;
 };

@@ -8,6 +8,11 @@ const PROGRESS_TIME_FACTOR = 30;
 /** A run is only slow if its virtual time has advanced twice in the last third of its limit, or in this time. */
 const RECENT_MS_MIN = 2_000;
 
+/** An event that gets less of the processor than this is waiting for something, and not computing. */
+const BUSY_SHARE_MIN = 0.02;
+/** A runner does not answer while it collects garbage. */
+const SILENCES_MAX = 3;
+
 const RAISE = "raise --run-timeout, or limits.runMsMax of the scenario";
 
 export class RunClock {
@@ -16,6 +21,8 @@ export class RunClock {
   #progressMs: number;
   /** The last two times at which virtual time had advanced. */
   #advancedMs: readonly number[] = [];
+  #extension: { readonly atMs: number; readonly longMs: number } | null = null;
+  #silences = 0;
 
   constructor(startedMs: number, limitMs: number) {
     this.#startedMs = startedMs;
@@ -29,7 +36,22 @@ export class RunClock {
   }
 
   isOver(nowMs: number): boolean {
-    return nowMs - this.#progressMs > this.limitMs;
+    return nowMs - this.#progressMs > this.limitMs && nowMs - (this.#extension?.atMs ?? -Infinity) > RUN_MS_MAX;
+  }
+
+  /** Whether the run's longest event has grown since the last extension. See `askRunner` for `longMs`. */
+  isInLongEvent(longMs: number | null): boolean {
+    const periodMs = this.#extension === null ? Math.min(this.limitMs, RUN_MS_MAX) : RUN_MS_MAX;
+    return (longMs ?? 0) - (this.#extension?.longMs ?? 0) > periodMs * BUSY_SHARE_MIN;
+  }
+
+  /** Returns whether a run that is over gets more time. That ends, because the length of an event has a limit. */
+  extend(nowMs: number, longMs: number | null, isLoopLikely: boolean): boolean {
+    if (longMs === null) return ++this.#silences <= SILENCES_MAX;
+    if (!this.isInLongEvent(longMs) && !(isLoopLikely && this.#extension === null)) return false;
+    this.#extension = { atMs: nowMs, longMs };
+    this.#silences = 0;
+    return true;
   }
 
   /** What to do about a run that is killed now, in an event of `host`. */

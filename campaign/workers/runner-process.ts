@@ -5,6 +5,7 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { spawnRunner } from "../../runtime/spawn.ts";
+import { LOOP_MB, type RunnerLimits } from "./runner-limits.ts";
 
 /**
  * What a runner is used for. A repeat checks that a run has the same digest in another process, so no runner does both
@@ -13,7 +14,7 @@ import { spawnRunner } from "../../runtime/spawn.ts";
 export type Use = "seeds" | "repeats" | "any";
 
 /** See PoolOptions. */
-type RunnerKind = {
+type RunnerKind = Pick<RunnerLimits, "loop"> & {
   readonly execPath?: string;
   readonly entry?: URL;
   readonly isLongLived?: boolean;
@@ -72,8 +73,8 @@ async function endIdle(): Promise<void> {
   await Promise.allSettled(killed.map((child) => once(child, "exit")));
 }
 
-function isOrdinary({ execPath, entry, measurement }: RunnerKind): boolean {
-  return [execPath, entry, measurement].every((each) => each === undefined);
+function isOrdinary({ execPath, entry, measurement, loop }: RunnerKind): boolean {
+  return [execPath, entry, measurement, loop].every((each) => each === undefined);
 }
 
 function keep(child: ChildProcess): void {
@@ -84,11 +85,11 @@ function keep(child: ChildProcess): void {
   child.channel?.unref();
 }
 
-function spawn({ execPath, entry, measurement, isLongLived = false }: RunnerKind): ChildProcess {
+function spawn({ execPath, entry, measurement, loop, isLongLived = false }: RunnerKind): ChildProcess {
   const own = measurement === undefined ? "../runner" : "../coverage/runner";
   return spawnRunner({
     entry: entry ?? new URL(`${own}.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
-    heapMbMax: HEAP_MB_MAX,
+    heapMbMax: loop === undefined ? HEAP_MB_MAX : LOOP_MB,
     isMemoryWatched: true,
     hasWatchdog: true,
     isLongLived,

@@ -27,6 +27,7 @@ import {
   type ReproOptions,
   workersOf,
 } from "./options.ts";
+import { ENDLESS_LOOP_PROPERTY } from "../../run/stuck/endless-loops.ts";
 
 export type ShrinkOptions = ReproOptions & {
   /** The file to write. Default: shrunk.json next to the repro. */
@@ -81,7 +82,8 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   writing(file, () => demandWritable(file));
   const signals = [options.signal, timeLimitMs === undefined ? undefined : AbortSignal.timeout(timeLimitMs)];
   const signal = AbortSignal.any(signals.filter((each) => each !== undefined));
-  const laboratory = new RunnerLaboratory({ workers: workersOf(options), signal }, opened.runnerEntry);
+  const loop = recorded.property === ENDLESS_LOOP_PROPERTY ? "possible" : undefined;
+  const laboratory = new RunnerLaboratory({ workers: workersOf(options), loop, signal }, opened.runnerEntry);
   try {
     const { found, as } = await reproduced(laboratory, opened);
     if (found.kind !== "failing") {

@@ -18,6 +18,7 @@ import { type FailedRun, failureLines } from "./failure.ts";
 import { remarksOf, shareText } from "./kinds.ts";
 import { leadingWith } from "./leading-kind.ts";
 import { counted, grouped } from "./style.ts";
+import { knownLoopOf } from "../../run/stuck/hangs.ts";
 
 /** The smallest run of a group of kinds. `run` is null if the campaign kept nothing but its result line. */
 export type Example = {
@@ -69,7 +70,8 @@ async function rerun(
   if (repro?.shrunk === undefined) return undefined;
   const laboratory = new RunnerLaboratory({ workers: 1 });
   const as = { scenario: ref, isValidating: repro.isValidated === true && hasSpecification(scenario) };
-  const found = await reproduce(laboratory, as, repro, true).finally(() => laboratory.close());
+  const loop = readable(() => knownLoopOf(failure!.verdict()));
+  const found = await reproduce(laboratory, { ...as, ...loop }, repro, true).finally(() => laboratory.close());
   return found.kind === "failing" ? { details: found.failing.details, record: repro.shrunk } : undefined;
 }
 

@@ -63,8 +63,9 @@ function withoutCodes(reason: string): string {
   );
 }
 
-function causeOf({ scenarios, totals }: CampaignReport): string {
+function causeOf({ scenarios, totals, setAside }: CampaignReport): string {
   const causes = new Set(scenarios.flatMap(({ unknowns }) => unknowns.map(({ property }) => CAUSES[property])));
+  if (setAside !== undefined) return `${counted(setAside.length, "killed run")} could not be repeated`;
   if (totals.unknown === 0) return "the campaign ended before it had run all that a pass needs";
   return `${counted(totals.unknown, "run")} ${(causes.size === 1 && [...causes][0]) || "could not be checked"}, as shown above`;
 }

@@ -34,6 +34,8 @@ const OPTIONS = ["seeds", "settings", "timeLimitMs", "runTimeoutMs", "workers"];
 const TIME_LIMIT_MS = 60_000;
 /** For the runs that are under way at the limit, and to make a failure small and explain it. */
 const AFTERWARDS_MS = 120_000;
+/** To confirm and explain an endless loop takes up to three processor minutes, perhaps on a busy machine. */
+const HANGS_MS = 600_000;
 
 /**
  * Registers a vitest test that runs the scenario's corpus, then many seeds, in child processes. If a run fails, the
@@ -50,7 +52,7 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
   if (unknown.length > 0) console.warn(printable(`Unknown options of simulate() are ignored: ${unknown.join(", ")}.`));
   const timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS;
   // A run that hangs is tried twice, and must be named before vitest gives up.
-  const timeout = timeLimitMs + 2 * (options.runTimeoutMs ?? 0) + AFTERWARDS_MS;
+  const timeout = timeLimitMs + 2 * (options.runTimeoutMs ?? 0) + HANGS_MS + AFTERWARDS_MS;
   test(name, { timeout, retry: 0 }, async ({ signal, task }) => {
     if (vi.isFakeTimers())
       throw new UsageError("simulate: the timers are fake (vi.useFakeTimers), and a campaign takes real time.");

@@ -39,6 +39,8 @@ const CERTAIN_COST_MAX = 12_000;
 const RERUN_US_MIN = 100_000;
 /** To set up and judge a run takes as long as this many events. */
 const COST_OF_RUN = 400;
+/** To recognize an endless loop does too. */
+const COST_OF_LOOP = 5_000;
 /** Guests load their program at every boot, and run each event through Node's own library. */
 const GUEST_FACTOR = 10;
 /** By the name of a guest: an application boots several large programs, and Postgres takes over a second to start. */
@@ -120,7 +122,7 @@ export class Futures {
   }
 
   get #cost(): number {
-    return costOf(this.#reruns, this.#events);
+    return costOf(this.#reruns, this.#events) + (this.#as.knownLoop === undefined ? 0 : this.#reruns * COST_OF_LOOP);
   }
 
   #unmeasured(): Share {

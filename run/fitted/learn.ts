@@ -16,6 +16,7 @@ import { workloadEndUs } from "../timeline.ts";
 import type { RunInput, RunResult } from "../result.ts";
 import { ScenarioError } from "../definition/scenario-error.ts";
 import type { Scenario } from "../scenario.ts";
+import { hasHung } from "../stuck/hangs.ts";
 
 const SEED = "profile";
 /** The run ends a while after the workload, within these bounds. It is repeated with the last if nothing has started. */
@@ -152,7 +153,7 @@ async function profileRun(
     { ...input, settings: { ...input.settings, chaosUs: untilUs } },
     { untilUs, eventsMax, hasMonitors: false, goesOnAfterMonitors: true, isValidating: false },
   );
-  if (profiler === null) return null;
+  if (profiler === null || hasHung(result)) return null;
   const profile = profiler.profile({
     history,
     keepsRare,

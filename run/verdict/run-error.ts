@@ -8,6 +8,7 @@ import { isEngineLimit, SimulationError } from "../../sim/world.ts";
 import { describeThrown, isFromUserCode, placeOf } from "../place.ts";
 import { DefinitionError } from "../../runtime/errors.ts";
 import { PackageError } from "../../runtime/packages.ts";
+import type { ENDLESS_LOOP_PROPERTY } from "../stuck/endless-loops.ts";
 
 /** A function of the scenario threw, or returned what nobody can use. */
 export const SCENARIO_PROPERTY = "scenario-error";
@@ -15,7 +16,7 @@ export const SCENARIO_PROPERTY = "scenario-error";
 export const SYSTEM_PROPERTY = "system-error";
 
 export type RunError = {
-  readonly property: typeof SCENARIO_PROPERTY | typeof SYSTEM_PROPERTY;
+  readonly property: typeof SCENARIO_PROPERTY | typeof SYSTEM_PROPERTY | typeof ENDLESS_LOOP_PROPERTY;
   readonly lines: readonly string[];
   /** False: the digest at this point says nothing, because what happened was not decided by the seed alone. */
   readonly isOfSeed: boolean;

@@ -25,6 +25,9 @@ export class GuardError extends Error {
 
 export type SwitchListener = (from: HostGlobals | null, to: HostGlobals | null) => void;
 
+/** The boots whose event was abandoned from outside. The ticks that they have queued would continue the loop. */
+export const abandoned: WeakSet<HostGlobals> = new WeakSet();
+
 let present: HostGlobals | null = null;
 let onSwitch: SwitchListener | null = null;
 let onEnter: ((host: HostGlobals) => void) | null = null;
@@ -58,6 +61,17 @@ export function runAs<T>(globals: HostGlobals | null, use: () => T): T {
     return use();
   } finally {
     setCurrent(before);
+  }
+}
+
+/** Lifts the guards for code that interrupts a host at any point, and must therefore not call the listeners. */
+export function unguarded(use: (interrupted: HostGlobals | null) => void): void {
+  const before = present;
+  present = null;
+  try {
+    use(before);
+  } finally {
+    present = before;
   }
 }
 

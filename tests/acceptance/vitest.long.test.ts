@@ -33,7 +33,8 @@ function variant(
   };
 }
 
-const HANGS = "node: () => () => { for (;;); }";
+/** In the scenario itself. The loop of a program would take a minute to fail. */
+const HANGS = "node: () => { for (;;); }";
 const FILES = {
   ...Object.assign({}, ...POOLS.map((pool) => variant(`${pool}/plain`, { head: 'import "zod";' }))),
   "pools.config.mjs": `export default ${JSON.stringify({ test: { projects: POOLS.map((pool) => ({ test: { name: pool, root: pool, pool } })) } })}`,

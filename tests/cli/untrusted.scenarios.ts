@@ -25,6 +25,6 @@ export const noisy: ReturnType<typeof scenario> = named("noisy", (host) => {
   });
 });
 
-export const leaking: ReturnType<typeof scenario> = named("leaking", () => {
-  for (const kept = []; ; ) kept.push(new Array(1_000).fill(kept.length));
+export const leaking: ReturnType<typeof scenario> = named("leaking", async (host) => {
+  for (const kept = []; ; await host.timers.sleep(1)) kept.push(new Array(1_000).fill(kept.length));
 });

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { Pool, type PoolResult } from "../../campaign/workers/pool.ts";
 import { RunClock } from "../../campaign/workers/run-clock.ts";
 import { runCampaign } from "../../campaign/run-campaign.ts";
@@ -11,15 +11,22 @@ import type { RunLine } from "../../campaign/store/store.ts";
 
 const FILE = fileURLToPath(new URL("./greedy.scenarios.ts", import.meta.url));
 
+beforeEach(() => {
+  vi.stubEnv("SEEDBED_TEST_HANG_MS", "2000");
+  return vi.unstubAllEnvs;
+});
+
 test.each([
   ["sync-loop", "killed: time"],
   ["promise-loop", "killed: time"],
   ["large-array", "killed: memory"],
   ["off-heap", "killed: memory"],
-])("a run that %ss is killed, attributed to its seed and reported, and no other is lost", async (name, reason) => {
+])("a run that %ss is killed, fails when it is repeated, and no other is lost", async (name, reason) => {
   const selected = (await selectScenarios({ arguments: [FILE] })).filter(({ scenario }) => scenario.name === name);
   const entry = selected[0]!;
   const lines: RunLine[] = [];
+  const notices: string[] = [];
+  if (reason === "killed: memory") vi.unstubAllEnvs();
   const { report, exitCode } = await runCampaign({
     scenarios: selected,
     runs: ["1", "2", "bad", "4", "5"].map((seed) => ({
@@ -30,25 +37,28 @@ test.each([
     base: null,
     seedsText: "1,2,bad,4,5",
     workers: 2,
-    runMsMax: reason === "killed: time" ? 3_000 : 20_000,
+    runMsMax: reason === "killed: time" ? 2_000 : 60_000,
     residentMbMax: 600,
     store: null,
     onEvent: (event) => {
       if (event.type === "run") lines.push(event.line);
+      if (event.type === "notice") notices.push(event.message);
     },
   });
-  expect(lines.find(({ seed }) => seed === "bad")).toMatchObject({ verdict: "unknown", digest: null, reason });
-  const { settings, properties } = lines.find(({ seed }) => seed === "bad")!;
-  expect(settings).toMatchObject({ isArmed: true, chaosUs: expect.any(Number) });
-  if (reason === "killed: time") expect(properties[0]?.reason).toMatch(/endless loop in the code of n\d/);
+  expect(lines.find(({ seed }) => seed === "bad")).toMatchObject({ verdict: "failed", digest: null });
+  expect(notices).toContainEqual(expect.stringContaining(`${name}, seed "bad": ${reason}; it is repeated alone`));
+  const { properties } = lines.find(({ seed }) => seed === "bad")!;
+  const why = reason === "killed: time" ? "used 2 s of processor time" : "filled the heap";
+  expect(properties).toMatchObject([{ name: "endless-loop", reason: expect.stringContaining(why) }]);
+  expect(properties[0]?.reason).toMatch(/n1 began.*\n +in .*greedy.scenarios.ts:\d+/);
   expect(
     lines
       .filter(({ verdict }) => verdict === "held")
       .map(({ seed }) => seed)
       .sort(),
   ).toEqual(["1", "2", "4", "5"]);
-  expect(report.totals).toMatchObject({ runs: 5, failed: 0, unknown: 1 });
-  expect(exitCode).toBe(2);
+  expect(report.totals).toMatchObject({ runs: 5, failed: 1, unknown: 0 });
+  expect(exitCode).toBe(1);
 });
 
 test("a run that is killed after the time limit is not tried again", async () => {
@@ -65,11 +75,16 @@ test("a run that is killed after the time limit is not tried again", async () =>
     killing.mockRestore();
     vi.useRealTimers();
   });
-  const { report } = await runCampaign({ scenarios, runs, base: null, seedsText: "bad", store: null, ...limits });
+  const lines: RunLine[] = [];
+  const onEvent = (event) => event.type === "run" && lines.push(event.line);
+  const given = { scenarios, runs, base: null, seedsText: "bad", store: null, onEvent };
+  const { report } = await runCampaign({ ...given, ...limits });
+  expect(lines[0]?.settings).toMatchObject({ isArmed: true, chaosUs: expect.any(Number) });
   expect(report.scenarios[0]?.unknowns[0]?.reason).toMatch(/^killed: time, with no time to try again/);
 });
 
 test("a runner in an endless loop ends when its parent is gone", async () => {
+  vi.unstubAllEnvs();
   const runner = startRunner({});
   try {
     const input = { seed: "1", settings: { isArmed: true } };

@@ -2,7 +2,7 @@
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
 import { UNDECIDED, type Undecided } from "../../undecided.ts";
-import { collectIfLarge } from "../garbage.ts";
+import { collectIfLarge } from "../../garbage.ts";
 import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
 import { instantiate } from "./glue.ts";

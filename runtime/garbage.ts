@@ -4,7 +4,7 @@
  */
 import * as v8 from "node:v8";
 import * as vm from "node:vm";
-import { runAs } from "../guards.ts";
+import { runAs } from "./guards.ts";
 
 /** Well below the limit of a worker, so that the next boot still fits. */
 const RESIDENT_BYTES_MIN = 550_000_000;
@@ -22,10 +22,14 @@ export function collectIfLarge(): void {
     const bytes = process.memoryUsage.rss();
     leastBytes = Math.min(leastBytes, bytes);
     if (bytes < Math.max(RESIDENT_BYTES_MIN, leastBytes + GROWTH_BYTES_MIN)) return;
-    collect ??= exposeCollector();
-    for (let i = 0; i < COLLECTIONS; i++) collect();
+    for (let i = 0; i < COLLECTIONS; i++) collectGarbage();
     leastBytes = process.memoryUsage.rss();
   });
+}
+
+export function collectGarbage(): void {
+  collect ??= exposeCollector();
+  collect();
 }
 
 /** The flag is turned off again, or the contexts that guests create would have `gc` from then on. */

@@ -1,0 +1,73 @@
+/**
+ * The runs of a campaign whose workers were killed. The machine may have been busy, so each is repeated alone, and with
+ * the patience that an endless loop needs to fail its run (run/stuck/hangs.ts).
+ */
+import { hasHung } from "../../run/stuck/hangs.ts";
+import type { ConductedOptions } from "../campaign-options.ts";
+import { nameOf } from "../runs/run-plan.ts";
+import { shownRun } from "../store/run-line.ts";
+import type { Crew, Task } from "./crew.ts";
+import type { Killed, PoolResult } from "./pool.ts";
+
+/** So many runs wait to be repeated before that is done in the midst of a campaign. */
+const WAITING_MAX = 1_000;
+
+type KilledRun = Task & { readonly killed: Killed };
+
+type Parts = Pick<ConductedOptions, "onEvent" | "measurement" | "elsewhere"> & {
+  readonly crew: Crew;
+  /** Why no further repeat may begin, or null. */
+  readonly refusal: () => string | null;
+  readonly onResult: (task: Task, result: PoolResult) => void;
+};
+
+export class KilledRuns {
+  /** Those that have no result yet. */
+  readonly waiting: Set<KilledRun> = new Set();
+  readonly #parts: Parts;
+  #count = 0;
+  #hasFoundLoop = false;
+  #isDue = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** The plan must pause for `repeatAll`. */
+  get isDue(): boolean {
+    return this.#isDue || this.waiting.size >= WAITING_MAX;
+  }
+
+  /** A repeat leaves the other workers idle, so it comes at once only if the user or the corpus's search waits for it. */
+  add(run: KilledRun): void {
+    const { crew, elsewhere, onEvent, refusal } = this.#parts;
+    const isSoon = this.#count++ === 0 || run.run.isCorpus || (maybeLoops(run.killed) && !this.#hasFoundLoop);
+    const next = refusal() === null ? `; it is repeated alone ${isSoon ? "now" : "after the other runs"}` : "";
+    onEvent?.({ type: "notice", message: `${shownRun(nameOf(run.run))}: ${run.killed.reason}${next}` });
+    this.waiting.add(run);
+    if (isSoon && elsewhere === undefined) crew.pauseFor(() => this.#repeat(run));
+    else this.#isDue ||= isSoon;
+  }
+
+  async repeatAll(): Promise<void> {
+    this.#isDue = false;
+    for (const run of this.waiting) await this.#repeat(run);
+  }
+
+  async #repeat(run: KilledRun): Promise<void> {
+    const { crew, measurement, refusal, onResult } = this.#parts;
+    const take = (result: PoolResult, how: string): void => {
+      this.waiting.delete(run);
+      this.#hasFoundLoop ||= result.type === "done" && hasHung(result.summary);
+      onResult(run, result.type === "killed" ? { ...result, how } : result);
+    };
+    const refused = refusal();
+    if (refused !== null) return take({ ...run.killed, type: "killed", id: run.job.id }, refused);
+    const alone = { workers: 1, measurement, loop: maybeLoops(run.killed) ? "likely" : "possible" } as const;
+    await crew.runRounds(alone, [[run]], (_, result) => take(result, "twice, the second time alone"));
+  }
+}
+
+function maybeLoops({ reason, hadLongEvent }: Killed): boolean {
+  return hadLongEvent === true || reason === "killed: memory";
+}

@@ -1,0 +1,60 @@
+/** Kills a runner that takes too long or grows too large. That is a backstop, and never a verdict about the system. */
+import type { ChildProcess } from "node:child_process";
+import type { RunSettings } from "../../runtime/progress.ts";
+import { askRunner } from "../../runtime/watchdog.ts";
+import type { RunClock } from "./run-clock.ts";
+
+export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
+
+export type Killed = {
+  readonly reason: KillReason;
+  /** Lines that say what to do about it. */
+  readonly advice?: string;
+  /** Absent if it was killed before it began. */
+  readonly settings?: RunSettings;
+  /** One event of a `Host` program took a noticeable share of its time. */
+  readonly hadLongEvent?: boolean;
+  /** What became of its repeat. Absent until that is decided. */
+  readonly how?: string;
+};
+
+export type RunnerLimits = {
+  /** A runner whose resident memory passes this is killed, MiB. */
+  readonly residentMbMax: number;
+  /**
+   * Gives an endless loop the time and memory that it needs to fail its run. If one is likely, the run also gets more
+   * time to reach it.
+   */
+  readonly loop?: "possible" | "likely" | undefined;
+};
+
+export type WatchedRunner = {
+  readonly process: ChildProcess;
+  /** Of the present run. The time before a run, to boot and load a scenario, has its own limit. */
+  clock: RunClock;
+  isAsked?: boolean;
+  killing: Killed | null;
+};
+
+/** An array that grows needs its old and its new storage at once. */
+export const LOOP_MB = 2_048;
+
+export async function enforceLimits(runner: WatchedRunner, bytes: number, limits: RunnerLimits): Promise<void> {
+  const [{ clock }, { residentMbMax, loop }, nowMs] = [runner, limits, Date.now()];
+  if (bytes > (residentMbMax + (loop === undefined ? 0 : LOOP_MB)) * 1024 * 1024)
+    return kill(runner, { reason: "killed: memory" });
+  if (runner.isAsked === true || !clock.isOver(nowMs)) return;
+  runner.isAsked = true;
+  // From here on, the pool takes no result.
+  if (loop === undefined) runner.killing = { reason: "killed: time" };
+  const { host, longMs } = await askRunner(runner.process);
+  runner.isAsked = false;
+  if (runner.clock !== clock || (loop !== undefined && clock.extend(nowMs, longMs, loop === "likely"))) return;
+  const advice = clock.advice(nowMs, host).join("\n");
+  kill(runner, { reason: "killed: time", advice, ...(clock.isInLongEvent(longMs) && { hadLongEvent: true }) });
+}
+
+function kill(runner: WatchedRunner, killed: Killed): void {
+  runner.killing = killed;
+  runner.process.kill("SIGKILL");
+}

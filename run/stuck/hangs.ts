@@ -1,0 +1,121 @@
+/**
+ * An event of a `Host` program that never ends. Unlike a guest, such a program has no steps to count, so processor time
+ * and memory decide. The event is abandoned at an arbitrary point, so the run has no digest, and no check is asked.
+ */
+import { getHeapStatistics } from "node:v8";
+import { collectGarbage } from "../../runtime/garbage.ts";
+import type { Look } from "../../runtime/long-events.ts";
+import { longEvents } from "../../runtime/progress.ts";
+import { MIB } from "../../runtime/text-file.ts";
+import { callsOf } from "../place.ts";
+import type { RunResult } from "../result.ts";
+import type { Run } from "../run.ts";
+import { ENDLESS_LOOP_PROPERTY } from "./endless-loops.ts";
+import { faultBefore, milliseconds } from "./stuck.ts";
+
+/** Only Seedbed's own tests set the variable. */
+const HANG_MS = Number(process.env["SEEDBED_TEST_HANG_MS"]) || 60_000;
+/** More than a worker has left, and less than the longest array that V8 allows. */
+const HANG_BYTES = 700 * MIB;
+const HEAP_SHARE_MAX = 0.55;
+/** The limits within the function of `knownLoop`. */
+const KNOWN = { ms: 500, bytes: 100 * MIB };
+const STACKS_MAX = 20;
+const FRAMES = { taken: 100, shown: 5 };
+/** How much of the event stays in the trace. */
+const RECORDS_MAX = 20;
+const HEADLINE = "An event never ends.";
+
+/** For further executions of a run that hung, and of its variants, so that not each of them takes a minute. */
+export function knownLoopOf({ properties }: Pick<RunResult, "properties">): { readonly knownLoop?: string } {
+  const hang = properties.find(({ name, reason }) => name === ENDLESS_LOOP_PROPERTY && reason.startsWith(HEADLINE));
+  return hang === undefined ? {} : { knownLoop: functionOf(/^ +in (.*)/m.exec(hang.reason)?.[1] ?? "") };
+}
+
+export function hasHung(result: Pick<RunResult, "properties">): boolean {
+  return knownLoopOf(result).knownLoop !== undefined;
+}
+
+export function lookForHangs(run: Run): Look {
+  const { control, context, options } = run;
+  const { world } = control;
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  let last = { event: -1, observerCall: 0, cpuMs: 0, wallMs: 0 };
+  let [spentMs, baseBytes, stacks] = [0, 0, [] as Error[]];
+  return () => {
+    const host = world.runningHost;
+    if (host === null) return "wait";
+    const isProvided = context.nodes.includes(host) && !run.testedNodes.includes(host);
+    if (isProvided || world.loopStepsMax === null || control.host(host).crashes.guest) return "ignore";
+
+    const { user, system } = process.cpuUsage();
+    const [before, { eventCount: event, observerCall }] = [last, world];
+    last = { event, observerCall, cpuMs: (user + system) / 1000, wallMs: process.uptime() * 1000 };
+    // A monitor runs within the event that it observes.
+    const isMonitor = observerCall !== 0 && observerCall === before.observerCall;
+    if (event !== before.event) [spentMs, stacks] = [0, []];
+    baseBytes = event !== before.event || isMonitor ? usedBytes() : Math.min(baseBytes, usedBytes());
+    if (event !== before.event || isMonitor) return "wait";
+    // The processor time includes that of other threads.
+    spentMs += Math.min(last.cpuMs - before.cpuMs, last.wallMs - before.wallMs);
+    longEvents.longestMs = Math.max(longEvents.longestMs, spentMs);
+    stacks = [takeStack(), ...stacks.slice(0, STACKS_MAX - 1)];
+
+    const isKnown = options.knownLoop !== undefined && callsOf(stacks[0]!).map(functionOf).includes(options.knownLoop);
+    const msMax = isKnown ? KNOWN.ms : HANG_MS;
+    const bytesMax = isKnown ? KNOWN.bytes : Math.min(HANG_BYTES, HEAP_SHARE_MAX * getHeapStatistics().heap_size_limit);
+    const isFull = (): boolean => Math.min(usedBytes() - baseBytes, process.memoryUsage.rss()) > bytesMax;
+    // After a termination, Node's queues may still hold another loop.
+    if (run.error !== null) return "abandon";
+    if (spentMs < msMax && isFull()) collectGarbage();
+    if (spentMs < msMax && !isFull()) return "wait";
+
+    // The tracer may be in the midst of reading a stack.
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+    longEvents.abandonedMs += longEvents.longestMs;
+    longEvents.longestMs = 0;
+    const limit = spentMs < msMax ? "filled the heap" : `used ${msMax / 1000} s of processor time`;
+    fail(run, host, isKnown ? "reached the loop of the original failure" : limit, stacks);
+    return "abandon";
+  };
+}
+
+function fail(run: Run, host: string, why: string, stacks: readonly Error[]): void {
+  const { nowUs, eventCount, traceRecords } = run.control.world;
+  const fault = faultBefore(run.control, host, nowUs);
+  const calls = loopIn(stacks.map(callsOf));
+  const lines = [
+    HEADLINE,
+    `${host} began it at ${milliseconds(nowUs)} (event ${eventCount})${fault === null ? "" : `, after ${fault}`}. It was stopped when it had ${why}.`,
+    ...calls.slice(0, FRAMES.shown).map((call) => `    in ${call}`),
+  ];
+  traceRecords.splice(traceRecords.findLastIndex(({ event }) => event < eventCount) + 1 + RECORDS_MAX);
+  run.control.world.trace("host.log", host, { message: `a loop never waits, in ${calls[0] ?? "a callback"}` });
+  run.error = { property: ENDLESS_LOOP_PROPERTY, lines, isOfSeed: false };
+  run.stopEarly();
+}
+
+/** A stack from the innermost function that is in the most samples: the loop, without what it happened to call. */
+function loopIn(stacks: readonly string[][]): string[] {
+  const functions = stacks.map((calls) => new Set(calls.map(functionOf)));
+  const countOf = ([call]: string[]): number => functions.filter((each) => each.has(functionOf(call!))).length;
+  const tails = stacks.flatMap((calls) => calls.map((_, i) => calls.slice(i)));
+  return tails.sort((x, y) => countOf(y) - countOf(x))[0] ?? [];
+}
+
+function functionOf(call: string): string {
+  return call.replace(/:\d+\)$/, ")");
+}
+
+function takeStack(): Error {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = FRAMES.taken;
+  const stack = new Error();
+  Error.stackTraceLimit = stackTraceLimit;
+  return stack;
+}
+
+function usedBytes(): number {
+  const { used_heap_size, external_memory } = getHeapStatistics();
+  return used_heap_size + external_memory;
+}

@@ -1,0 +1,78 @@
+/**
+ * Lets a run look at an event that does not end. A second thread notices that the simulator makes no step, and
+ * interrupts the main thread through the inspector. An ordinary step pays for one write to shared memory.
+ */
+import { url as debuggerUrl } from "node:inspector";
+import { isMainThread, Worker } from "node:worker_threads";
+import type { HostGlobals } from "../sim/engine.ts";
+import { prepareToAbandon } from "./abandon.ts";
+import { drainBeforeNextStep, heartbeat } from "./barrier.ts";
+import { abandoned, unguarded } from "./guards/kit.ts";
+import { processBinding } from "./guards/originals.ts";
+import { type NodeParts, takeFromScopes } from "./scopes.ts";
+
+/** Runs on top of the event's stack, with the real globals. "ignore" also covers the rest of the step. */
+export type Look = () => "wait" | "ignore" | "abandon";
+
+const POLL_MS = 50;
+/** A look is repeated after so many polls without a reply, because it may have failed on a full stack. */
+const POLLS_MAX = 100;
+const [IDLE, ASKED, ABANDON] = [0, 1, 2];
+
+/** A termination that the look itself asked for would end only the look. */
+const WATCHER = `
+const { heartbeat, state, expression } = process.getBuiltinModule("node:worker_threads").workerData;
+function connect() {
+  const session = new (process.getBuiltinModule("node:inspector").Session)();
+  session.connectToMainThread();
+  return session;
+}
+let [last, polls] = [0, 0];
+setInterval(() => {
+  polls = heartbeat[0] === last && last !== 0 ? polls + 1 : 0;
+  last = heartbeat[0];
+  if (Atomics.load(state, 0) === ${ABANDON}) {
+    const session = connect();
+    session.post("Runtime.terminateExecution", () => session.disconnect());
+    Atomics.store(state, 0, ${IDLE});
+    Atomics.notify(state, 0);
+    polls = 0;
+  } else if (polls > 1 && (Atomics.compareExchange(state, 0, ${IDLE}, ${ASKED}) === ${IDLE} || polls % ${POLLS_MAX} === 0)) {
+    const session = connect();
+    session.post("Runtime.evaluate", { expression });
+    session.disconnect();
+  }
+}, ${POLL_MS});`;
+
+const state = new Int32Array(new SharedArrayBuffer(4));
+let look: Look | null = null;
+let isStarted = false;
+
+/** Sets the one function that is called again and again during a long step. The inspector reaches only a main thread. */
+export function onLongStep(given: Look | null): void {
+  look = given;
+  if (isStarted || !isMainThread) return;
+  isStarted = true;
+  // A patched copy of the tool may run in the same process.
+  const door = `seedbed.look.${process.hrtime.bigint()}`;
+  Object.defineProperty(process, Symbol.for(door), { value: () => unguarded(interrupt) });
+  const workerData = { heartbeat, state, expression: `process[Symbol.for("${door}")]()` };
+  // Under Node's permission model there may be no threads. Runs then work, unwatched.
+  try {
+    new Worker(WATCHER, { eval: true, execArgv: [], env: {}, workerData }).on("error", () => {}).unref();
+  } catch {}
+}
+
+function interrupt(host: HostGlobals | null): void {
+  if (Atomics.load(state, 0) !== ASKED) return;
+  const decision = look === null || debuggerUrl() !== undefined ? "ignore" : look();
+  if (decision === "ignore") heartbeat[0] = 0;
+  if (decision === "abandon") {
+    if (host !== null) abandoned.add(host);
+    drainBeforeNextStep();
+    prepareToAbandon(takeFromScopes(processBinding, ["internalBinding", "requireBuiltin"]) as NodeParts);
+  }
+  Atomics.store(state, 0, decision === "abandon" ? ABANDON : IDLE);
+  // The event must not end by itself before the termination is on its way, which would then hit other code.
+  Atomics.wait(state, 0, ABANDON);
+}
