@@ -194,7 +194,8 @@ async function runAndShrink(
   await coordinator?.close();
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
   const found = controls.findings.length === 0 ? {} : { controlFindings: controls.findings };
-  const whole = { ...ended.report, ...found, ...(codeCoverage && { codeCoverage }) };
+  const failureKinds = ended.report.failureKinds?.map((row) => controls.withCalmExample(row)) ?? [];
+  const whole = { ...ended.report, failureKinds, ...found, ...(codeCoverage && { codeCoverage }) };
   const report = request.completeReport?.(whole) ?? whole;
   const exitCode = codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode;
   storeReport(store, report, request.reportFiles);

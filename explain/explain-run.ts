@@ -134,6 +134,7 @@ async function failsWithoutFaults(
   if (unplannedIn(details).length > 0) return false;
   if (faults.length === 0 || faults.some((each) => each.isNeeded && each.without.failed === 0)) return false;
   const bounded = { ...as, eventsMax: details.result.events + CONTRAST_EVENTS_MAX };
-  const [result] = await laboratory.run(bounded, [{ ...input, plan: planWithout(input.plan), choices: [] }]);
+  const settings = { ...input.settings, healing: "all" };
+  const [result] = await laboratory.run(bounded, [{ ...input, settings, plan: planWithout(input.plan), choices: [] }]);
   return result !== undefined && failingLike(result, kindsOf(details)) !== null;
 }

@@ -2,18 +2,24 @@
 import { isSpared } from "../nemesis/reach.ts";
 import { scale } from "../sim/hash.ts";
 import { PURPOSE } from "../sim/kernel.ts";
+import { policyOf } from "./definition/fault-policy.ts";
 import type { Run } from "./run.ts";
 
-/** The nodes that stay down after healing. */
+const CRASHES: readonly string[] = ["kill", "power-loss"];
+
+/** The nodes that stay down after healing. The scenario must let each of them crash. */
 export function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
   const { nodes, settings } = context;
   const { plan, upgrade, faults } = scenario;
   if (settings.healing !== "core" || plan !== undefined || upgrade !== undefined) return [];
+  const crashes = policyOf(faults, settings).kinds.filter((kind) => CRASHES.includes(kind));
+  const mayCrash = (node: string): boolean =>
+    !world.hasFixes07 || crashes.some((kind) => !isSpared(faults.spared, kind, node));
   const consumer = world.consumer("healing");
   const harmed = new Set(nemesis.harmedNodes());
   const ranked = nodes
     .map((node, i) => ({ node, rank: scale(world.outcome(consumer, i, PURPOSE.nemesisPick), 1_000_000) }))
-    .filter(({ node }) => !isSpared(faults.spared, "kill", node))
+    .filter(({ node }) => mayCrash(node) && !isSpared(faults.spared, "kill", node))
     .sort(
       (x, y) =>
         Number(harmed.has(y.node)) - Number(harmed.has(x.node)) || x.rank - y.rank || (x.node < y.node ? -1 : 1),

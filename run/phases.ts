@@ -74,7 +74,9 @@ function withKeysOf(scripted: readonly PlannedOperation[], reads: readonly Plann
 /** All faults end, and hosts that are down boot again. */
 async function heal(run: Run): Promise<void> {
   const endFaults = async (): Promise<void> => {
-    run.nemesis.healAll({ keepDown: chooseOutsiders(run) });
+    const hosts = chooseOutsiders(run);
+    if (hosts.length > 0) run.keptDown = { kind: "kill", hosts, startUs: run.control.nowUs, isKeptDown: true };
+    run.nemesis.healAll({ keepDown: hosts });
     run.stuck.healed();
   };
   await around(run, (extension) => extension.heal, endFaults);

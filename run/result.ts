@@ -223,6 +223,8 @@ export type FaultWindow = {
   readonly kind: string;
   /** The hosts that it was aimed at; none for a fault of links. */
   readonly hosts?: readonly string[];
+  /** The setting `healing: core` kept these hosts down. Only a failed run lists that, and no count includes it. */
+  readonly isKeptDown?: true;
   readonly startUs: number;
   readonly endUs: number;
 };

@@ -86,6 +86,8 @@ export class Run {
   readonly eventually: Map<string, Verdict> = new Map();
   readonly warnings: Set<string>;
   readonly unplanned: FaultWindow[] = [];
+  /** The nodes that healing has left down. */
+  keptDown: Omit<FaultWindow, "endUs"> | null = null;
   hasReadFinally = false;
 
   // Why the run ends before its last phase.

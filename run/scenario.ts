@@ -13,7 +13,7 @@ import type { NetworkOptions } from "../sim/net/network.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
 import type { EpisodeReport } from "./episodes/episodes.ts";
-import { type FaultPolicy, type FaultsDefinition, withAutoTiming } from "./definition/fault-policy.ts";
+import { type FaultPolicy, type FaultsDefinition, withAutoTiming, withHealing } from "./definition/fault-policy.ts";
 import type { Floors, Limits } from "./definition/floors.ts";
 import { withDefaults } from "./definition/optional-parts.ts";
 import { fileOf, rememberPlace } from "./scenario-file.ts";
@@ -331,7 +331,7 @@ export function scenario<const S extends SettingsSpec = NoSettings>(
 export function scenario(definition: Omit<ScenarioDefinition, "floors">): Scenario {
   requireScenario(definition);
   rememberPlace(definition);
-  const located = withAbsoluteFolders(withReleasedFields(withDefaults(withAutoTiming(definition))), () =>
+  const located = withAbsoluteFolders(withReleasedFields(withDefaults(withAutoTiming(withHealing(definition)))), () =>
     fileOf(definition),
   );
   rememberPlace(located);

@@ -30,7 +30,7 @@ export function followUnplanned(control: Control, windows: FaultWindow[]): void 
 
 /** Their windows follow those of the plan. */
 export function unplannedIn({ result, faultWindows }: Pick<RunOutcome, "result" | "faultWindows">): FaultWindow[] {
-  return faultWindows.slice(result.planned - result.unstruck.length);
+  return faultWindows.slice(result.planned - result.unstruck.length).filter(({ isKeptDown }) => !isKeptDown);
 }
 
 /** Counts those of hosts. The effects of a rule without a fault are not known. */

@@ -1,6 +1,8 @@
 /** What a control run has shown about a failure (controls.ts), as data and as text. */
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import { runLabel } from "../runs/run-name.ts";
+import type { FaultWindow, RunOutcome } from "../../run/result.ts";
+import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
 /** The run violates `properties` without any fault too; or, if it has `disk`, it holds on a disk with these options. */
 export type ControlFinding = {
@@ -29,4 +31,17 @@ export function controlText({ scenario, seed, properties, disk }: ControlFinding
     `  The same run holds if ${assumptions.join(", and if ")}.`,
     `  Other failures may not. Only if your disks guarantee that, give the scenario disk: () => ({ ${options.join(", ")} }).`,
   ].join("\n");
+}
+
+type FailedRun = Pick<RunOutcome, "verdicts"> & {
+  readonly faultWindows: readonly FaultWindow[] | null;
+  readonly result: { readonly input?: { readonly choices: readonly unknown[] } };
+};
+
+/** A node that healing kept down counts as a fault, unless every violation came before that. */
+export function hasNoFault({ faultWindows, result, verdicts }: FailedRun): boolean {
+  const invalid = verdicts.filter(({ verdict }) => verdict.kind === "invalid");
+  const isHarmless = ({ isKeptDown, startUs }: FaultWindow): boolean =>
+    isKeptDown === true && invalid.every((each) => provenAtUs({ verdicts: [each] }) < startUs);
+  return faultWindows?.every(isHarmless) === true && result.input?.choices.length === 0;
 }

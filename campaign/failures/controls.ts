@@ -8,11 +8,13 @@ import type { RunInput } from "../../run/result.ts";
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import type { CampaignEvent } from "../campaign-options.ts";
 import type { Cataloged } from "../catalog.ts";
-import type { ControlFinding } from "./control-findings.ts";
-import { kindsOfLine } from "./kinds.ts";
+import { type ControlFinding, hasNoFault } from "./control-findings.ts";
+import { type FailureKindReport, kindsOfLine } from "./kinds.ts";
 import type { RunSummary } from "../workers/protocol.ts";
 import { RunnerLaboratory, type RunsAs } from "../shrink/laboratory.ts";
 import { unplannedIn } from "../../run/unplanned-faults.ts";
+import { knownLoopOf } from "../../run/stuck/hangs.ts";
+import { compareSeeds } from "../runs/seed-order.ts";
 
 type Failure = Extract<CampaignEvent, { type: "failure" }>;
 
@@ -23,7 +25,10 @@ const LENIENT_DISKS: readonly (readonly [HostDiskOptions, RegExp])[] = [
 ];
 /** For a check whose every failure is a kind of its own. */
 const DISK_CONTROLS_MAX = 20;
-/** A lenient disk may keep an unsynced write by luck, so the same plan and workload must also pass with other seeds. */
+/**
+ * A lenient disk may avoid a failure by luck. With other seeds, the same plan and workload must therefore never fail on
+ * it, and must fail again on the strict one.
+ */
 const OTHER_SEEDS = [1, 2, 3, 4, 5, 6];
 
 export class Controls {
@@ -33,6 +38,8 @@ export class Controls {
   readonly #signal: AbortSignal | undefined;
   readonly #rerunWithoutFaults: Set<string> = new Set();
   readonly #rerunOnDisks: Set<string> = new Set();
+  /** By scenario and kind, the first run that failed and had no fault. */
+  readonly #calm: Map<string, Failure["line"]> = new Map();
   #reported: Promise<void> = Promise.resolve();
 
   constructor(scenarios: readonly Cataloged[], onEvent: (event: CampaignEvent) => void, signal?: AbortSignal) {
@@ -51,7 +58,22 @@ export class Controls {
     return this.#reported;
   }
 
+  /** One kind may cover two bugs, so a run that had no fault becomes a second example of its kind. */
+  withCalmExample(row: FailureKindReport): FailureKindReport {
+    const line = this.#calm.get(`${row.scenario} ${row.kind}`);
+    if (!line?.repro || line.repro === row.repro || row.known !== undefined) return row;
+    const { reason } = line.properties.find(({ name }) => name === row.property) ?? row;
+    return { ...row, withoutFaults: { seed: line.seed, reason, repro: line.repro } };
+  }
+
+  #noteCalm({ line, details }: Failure): void {
+    if (!hasNoFault(details) || line.repro === null || line.isCorpus) return;
+    for (const key of kindsOfLine(line).map((kind) => `${line.scenario} ${kind}`))
+      if (compareSeeds(line.seed, this.#calm.get(key)?.seed ?? line.seed) <= 0) this.#calm.set(key, line);
+  }
+
   async #check(failure: Failure): Promise<void> {
+    this.#noteCalm(failure);
     const { scenario, seed, isCorpus, episodes } = failure.line;
     const entry = this.#scenarios.find(({ ref }) => ref.name === scenario);
     if (entry === undefined || isCorpus || episodes !== undefined) return;
@@ -65,12 +87,13 @@ export class Controls {
     // An empty plan does not remove the faults of a script or of `watch`.
     if (scenario.script !== undefined || unplannedIn(details).length > 0) return null;
     if (this.findings.some((each) => each.scenario === ref.name && each.disk === undefined)) return null;
-    const { result, faultWindows } = details;
-    const hadNone = faultWindows.length === 0 && result.input.choices.length === 0;
+    const [{ result }, hadNone] = [details, hasNoFault(details)];
     if (!hadNone && this.#rerunWithoutFaults.has(ref.name)) return null;
     this.#rerunWithoutFaults.add(ref.name);
-    const input = { ...result.input, plan: { format: 1, faults: [] }, choices: [] };
-    const properties = (hadNone ? [result] : await this.#run({ scenario: ref }, [input])).flatMap(violated);
+    const settings = { ...result.input.settings, healing: "all" };
+    const as = { scenario: ref, ...knownLoopOf(result) };
+    const input = { ...result.input, settings, plan: { format: 1, faults: [] }, choices: [] };
+    const properties = (hadNone ? [result] : await this.#run(as, [input])).flatMap(violated);
     return properties.length === 0 ? null : { properties };
   }
 
@@ -82,11 +105,18 @@ export class Controls {
     this.#rerunOnDisks.add(key);
     const [{ input }, properties] = [details.result, violated(line)];
     const variants = OTHER_SEEDS.map((i) => ({ ...input, seed: `${input.seed}/disk-${i}` }));
+    const as = { scenario: ref, ...knownLoopOf(line) };
+    const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => properties.includes(name));
     for (const disk of disks.length === 1 ? disks : [...disks, Object.assign({}, ...disks) as HostDiskOptions]) {
-      const [summary] = await this.#run({ scenario: ref, disk }, [input]);
+      const [summary] = await this.#run({ ...as, disk }, [input]);
       if (summary?.verdict !== "held") continue;
-      const others = await this.#run({ scenario: ref, disk }, variants);
-      if (!others.flatMap(violated).some((name) => properties.includes(name))) return { properties, disk };
+      const others = await this.#run({ ...as, disk }, variants);
+      if (others.length < variants.length || others.some(failsAlike)) continue;
+      const strict = await this.#run(
+        as,
+        variants.filter((_, i) => others[i]!.verdict === "held"),
+      );
+      return strict.some(failsAlike) ? { properties, disk } : null;
     }
     return null;
   }

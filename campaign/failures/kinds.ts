@@ -33,6 +33,8 @@ export type FailureKindReport = {
   readonly seed: string;
   readonly reason: string;
   readonly repro: string | null;
+  /** Another run of this kind, which had no fault. Its cause may be a different one. */
+  readonly withoutFaults?: { readonly seed: string; readonly reason: string; readonly repro: string };
   /** That run came from the corpus. */
   readonly isCorpus?: true;
   /** The command that replays the repro. Only the command line adds it. */

@@ -29,7 +29,15 @@ export function kindGroups({ failureKinds = [], scenarios }: Report): KindGroup[
   });
 }
 
-/** The paths that the report has: findings, other failures, then unknown runs. A number is an index plus one. */
+/** The kinds of a group that also occurred without any fault, each with that run as its example. */
+export function calmExamples(group: KindGroup): FailureKindReport[] {
+  return group.flatMap(({ isCorpus: _, ...row }) => (row.withoutFaults ? { ...row, ...row.withoutFaults } : []));
+}
+
+/**
+ * The paths that the report has: findings, other failures, unknown runs, then second examples, which are not always
+ * printed. A number is an index plus one.
+ */
 export function numberedRepros(report: Report): string[] {
   const runs = [
     ...report.scenarios.flatMap(({ episodes }) => episodes?.findings ?? []),
@@ -37,6 +45,7 @@ export function numberedRepros(report: Report): string[] {
     // The report of an earlier release has no kinds.
     ...(report.failureKinds === undefined ? report.scenarios.flatMap(({ failures }) => failures) : []),
     ...report.scenarios.flatMap(({ unknowns }) => unknowns.filter(({ property }) => property !== ENTRY_PROPERTY)),
+    ...kindGroups(report).flatMap(calmExamples),
   ];
   return [...new Set(runs.flatMap(({ repro }) => repro ?? []))];
 }

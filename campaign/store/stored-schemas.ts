@@ -127,6 +127,7 @@ export const reportSchema: z.ZodType = z.looseObject({
         ...run,
         ...kind,
         reason: z.string(),
+        withoutFaults: z.looseObject({ seed: z.string(), reason: z.string(), repro: z.string() }).optional(),
         corpusCount: count,
         share: count,
         known: z.string().optional(),

@@ -4,7 +4,7 @@ import type { ChalkInstance } from "chalk";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { loadScenario, type ScenarioRef } from "../../campaign/catalog.ts";
 import type { FailureKindReport } from "../../campaign/failures/kinds.ts";
-import { type KindGroup, kindGroups, numberedRepros } from "../../campaign/failures/numbered-failures.ts";
+import { calmExamples, type KindGroup, kindGroups, numberedRepros } from "../../campaign/failures/numbered-failures.ts";
 import type { ShrinkRecord } from "../../campaign/failures/repro.ts";
 import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
@@ -19,6 +19,7 @@ import { remarksOf, shareText } from "./kinds.ts";
 import { leadingWith } from "./leading-kind.ts";
 import { counted, grouped } from "./style.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
+import { hasNoFault } from "../../campaign/failures/control-findings.ts";
 
 /** The smallest run of a group of kinds. `run` is null if the campaign kept nothing but its result line. */
 export type Example = {
@@ -47,7 +48,8 @@ export async function examplesOf(
   shrunk: readonly ShrunkFailure[] | null,
 ): Promise<Example[]> {
   const examples: Example[] = [];
-  for (const kinds of kindGroups(report).slice(0, BLOCKS_MAX)) {
+  const groups = kindGroups(report).slice(0, BLOCKS_MAX);
+  for (const kinds of groups) {
     const [{ scenario: name, repro, kind }] = kinds;
     const failure = repro === null ? null : new StoredFailure(path.dirname(repro));
     const ref = refs.find((each) => each.name === name)!; // the report is of these scenarios
@@ -57,6 +59,8 @@ export async function examplesOf(
     const run = smallest?.details ?? storedRun(failure);
     const named = run && { ...leadingWith(run, kind), clients: clientsIn(scenario, run.result) };
     examples.push({ kinds, run: named, ...(smallest && { record: smallest.record }) });
+    for (const calm of run !== null && hasNoFault(run) ? [] : calmExamples(kinds))
+      if (groups.length < BLOCKS_MAX && groups.every(([first]) => first.repro !== calm.repro)) groups.push([calm]);
   }
   return examples;
 }
@@ -97,7 +101,7 @@ function readable<T>(read: () => T | undefined): T | null {
 /** Each block is followed by an empty line. */
 export function blockLines(report: CampaignReport, examples: readonly Example[], wish: BlockWish): string[] {
   const more = kindGroups(report).length - examples.length;
-  const rest = more === 0 ? [] : [`and ${counted(more, "more kind")} of failure, in report.json`, ""];
+  const rest = more <= 0 ? [] : [`and ${counted(more, "more kind")} of failure, in report.json`, ""];
   return [...examples.flatMap((each) => [...block(report, each, wish), ""]), ...rest];
 }
 
@@ -107,6 +111,7 @@ export function block(report: CampaignReport, example: Example, { style, isNumbe
   const { runs, corpusRuns } = report.scenarios.find(({ name }) => name === first.scenario)!;
   const counts = kinds.map((each) => {
     const kind = each.kind.length > KIND_WIDTH_MAX ? `${each.kind.slice(0, KIND_WIDTH_MAX - 1)}…` : each.kind;
+    if (each.repro === each.withoutFaults?.repro) return `  kind: ${kind}, as above, but without any fault`;
     const share = `in ${grouped(each.count)} of ${counted(runs + corpusRuns, "run")} (${shareText(each.share)})`;
     return `  kind: ${[kind, share, ...remarksOf(each)].join(", ")}`;
   });

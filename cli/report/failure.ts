@@ -12,6 +12,7 @@ import { listed } from "../../explain/story/words.ts";
 import { wrapped } from "./style.ts";
 import { runLabel, type RunOrigin } from "../../campaign/runs/run-name.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
+import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
@@ -154,14 +155,6 @@ function cut(line: string): string {
   return line.length > WIDTH_MAX ? `${line.slice(0, WIDTH_MAX - 1)}…` : line;
 }
 
-/** When the first violation was proven: by the last of its completed operations, or else at its own time, if it has one. */
-function provenAtUs({ verdicts }: FailedRun): number {
-  const [evidence] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence] : []));
-  const completed = evidence?.proof.filter(({ isPending }) => !isPending) ?? [];
-  if (completed.length === 0) return evidence?.timeUs ?? Infinity;
-  return completed.reduce((last, { returnUs }) => Math.max(last, returnUs), 0);
-}
-
 /** Names the last faults that began before the violation, in order, and counts the others. */
 function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): string {
   const { plan, choices = [] } = failure.result.input ?? {};
@@ -182,13 +175,16 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
     .filter(({ startUs }) => startUs <= violationUs)
     .sort((x, y) => x.startUs - y.startUs);
   const earlier = before.length - FAULTS_MAX;
-  const later = windows.length - before.length;
+  const later = windows.filter(({ startUs, isKeptDown }) => startUs > violationUs && !isKeptDown).length;
   const fates = describeFates(choices);
   const parts = [
     ...(earlier > 0 ? [`${earlier} earlier`] : []),
     ...before
       .slice(-FAULTS_MAX)
-      .map(({ kind, targets, startUs, endUs }) => `${kind}${placeText(targets)} ${spanText(startUs, endUs)}`),
+      .map(
+        ({ kind, targets, startUs, endUs, isKeptDown }) =>
+          `${isKeptDown ? "kept down by healing=core" : kind}${placeText(targets)} ${spanText(startUs, endUs)}`,
+      ),
     ...(later > 0 ? [`${later} later`] : []),
     ...(fates === null ? [] : [`${fates}${placeText(linksOfFates(choices))}`]),
   ];

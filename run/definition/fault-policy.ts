@@ -91,12 +91,18 @@ type Untimed<T> = Omit<T, "faults"> & { readonly faults: FaultPolicy };
 export function withAutoTiming<T extends Timed>(definition: T): Untimed<T> {
   const { timing, profile: _learned, ...faults } = definition.faults;
   if (timing !== "auto") return definition as Untimed<T>;
-  const healing = { kind: "choice", of: ["all"], others: ["core"], about: "all nodes run after the chaos phase" };
   const rest: Omit<T, "faults"> = definition;
   return {
     ...rest,
     faults: { ...faults, learnsTiming: true },
-    ...(definition.nodeNames !== undefined && { settings: { healing, ...definition.settings } }),
     limits: { livenessUsMax: RECOVERY_US, finalUsMax: RECOVERY_US, ...definition.limits },
   };
+}
+
+/** Named nodes usually have roles of their own, so a majority of them is not expected to work alone. */
+export function withHealing<T extends Timed>(definition: T): T {
+  const healing = { kind: "choice", of: ["all"], others: ["core"], about: "all nodes run after the chaos phase" };
+  return definition.nodeNames === undefined
+    ? definition
+    : { ...definition, settings: { healing, ...definition.settings } };
 }

@@ -27,13 +27,14 @@ export function takeOutcome(run: Run): RunOutcome {
     const { control, workload, nemesis, untilUs } = run;
     const ending = { stuck: run.stuck.judge(run.isOverdue), history: workload.history, windows: nemesis.windows() };
     const judged = judgeRun(run, ending);
+    const keptDown = run.keptDown && judged.verdict === "failed" ? [{ ...run.keptDown, endUs: control.nowUs }] : [];
     return {
       result: resultOf(run, judged, ending),
       history: ending.history,
       prints: control.world.prints,
       trace: workload.late.amendedTrace(control.world.traceRecords),
       verdicts: judged.verdicts,
-      faultWindows: [...ending.windows, ...run.unplanned],
+      faultWindows: [...ending.windows, ...run.unplanned, ...keptDown],
       fates: control.world.fates.complete(),
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };

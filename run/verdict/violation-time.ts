@@ -6,3 +6,11 @@ export function violationUs({ verdicts }: Pick<RunOutcome, "verdicts">): number 
   for (const { verdict } of verdicts) if (verdict.kind === "invalid") return verdict.evidence.timeUs ?? null;
   return null;
 }
+
+/** When the first violation was proven: by the last of its completed operations, or else at its own time, if it has one. */
+export function provenAtUs({ verdicts }: Pick<RunOutcome, "verdicts">): number {
+  const [evidence] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence] : []));
+  const completed = evidence?.proof.filter(({ isPending }) => !isPending) ?? [];
+  if (completed.length === 0) return evidence?.timeUs ?? Infinity;
+  return completed.reduce((last, { returnUs }) => Math.max(last, returnUs), 0);
+}
