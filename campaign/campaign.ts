@@ -270,12 +270,12 @@ export class Campaign {
     if (hasFailed) this.#timeLimit.reserve(this.#options.reserveMs ?? 0);
     this.aggregate.add(line);
     this.#excused.count(line);
-    this.#repeats.noteSharedState(sharedStateOf(line));
+    this.#repeats.noteOnce(sharedStateOf(line));
     this.#lookForNew();
     const isWanted = this.#options.isVerifyingAll === true || isSampled(line.scenario, line.seed);
     // The plan has only the recorded run of an entry, and a seed only with its faults.
     if (isWanted && line.digest !== null && line.entry?.shows === undefined && line.withoutFaults !== "failed")
-      this.#repeats.add({ ...this.#task(index), digest: line.digest });
+      this.#repeats.add({ ...this.#task(index), digest: line.digest, programs: line.programs });
     // Last: the plan may go on to its next round, and forget this run.
     if (index < this.#plan.length) (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
   }

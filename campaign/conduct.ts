@@ -30,6 +30,7 @@ import { COVERAGE_FOLDER } from "./store/store-files.ts";
 import { type ReportFiles, storeReport } from "./store/store-report.ts";
 import type { StoredFlags } from "./store/stored-campaign.ts";
 import { shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
+import { savedFiles, withPinnedFiles } from "./workers/pinned-files.ts";
 
 export type CampaignRequest = {
   readonly choice: RunChoice;
@@ -107,7 +108,11 @@ async function conduct(request: CampaignRequest): Promise<CampaignResult> {
   return withQueue(request.queue, chosen, { ...request.running, notice: onNotice }, async (coordinator) => {
     const opened = openStore(request, chosen);
     try {
-      if (chosen.runs.size > 0) return await runAndShrink(request, chosen, opened, { coordinator, measurement, crew });
+      const files = refs.flatMap(({ file }) => file ?? []);
+      if (chosen.runs.size > 0)
+        return await withPinnedFiles(files, () =>
+          runAndShrink(request, chosen, opened, { coordinator, measurement, crew }),
+        );
       storeReport(opened.store, emptyReport(chosen), request.reportFiles);
       onNotice("Nothing matched: this shard has no runs. Its folder was written, because merge needs it.");
       return NOTHING_MATCHED;
@@ -191,6 +196,8 @@ async function runAndShrink(
   const ended = await campaign.run().finally(() => controls.settled());
   for (const notice of validationNotices({ ...running, scenarios: chosen.selected }, ended.report))
     request.onNotice(notice);
+  const saved = savedFiles().join(", ");
+  if (saved !== "") request.onNotice(`Saved during the campaign: ${saved}. Run it again to test the change.`);
   await coordinator?.close();
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
   const found = controls.findings.length === 0 ? {} : { controlFindings: controls.findings };

@@ -6,7 +6,8 @@ import type { Records } from "./store/records.ts";
 import { shownRun } from "./store/run-line.ts";
 import { nameOf } from "./runs/run-plan.ts";
 import { Traces } from "./failures/traces.ts";
-import { inOrderOfVerification, type Repeated, TRACES_AGREE, verify } from "./verify.ts";
+import { inOrderOfVerification, type Programs, type Repeated, TRACES_AGREE, verify } from "./verify.ts";
+import { savedFiles } from "./workers/pinned-files.ts";
 
 /** So many runs wait to be executed again before that is done in the midst of a campaign. */
 const WAITING_MAX = 10_000;
@@ -18,7 +19,7 @@ export class Repeats {
   readonly #options: Pick<CampaignOptions, "workers" | "onEvent">;
   readonly #crew: Crew;
   readonly #determinism: { checked: number; differed: number };
-  readonly #sharedState: Set<string> = new Set();
+  readonly #noted: Set<string> = new Set();
   #waiting: Repeated[] = [];
 
   constructor(options: CampaignOptions, crew: Crew, determinism: { checked: number; differed: number }) {
@@ -46,8 +47,10 @@ export class Repeats {
       onError: () => {
         this.hasBug = true;
       },
-      onSharedState: (message) => this.noteSharedState([message]),
-      onDiverged: (task, difference) => this.diverged(task, difference),
+      onSharedState: (message) => this.noteOnce([message]),
+      onDiverged: (task, difference, second) => {
+        if (!this.diverged(task, difference, second)) this.#determinism.checked--;
+      },
     });
   }
 
@@ -59,7 +62,7 @@ export class Repeats {
     return this.#crew.runRounds<Repeated>({ workers: 1, use: "repeats" }, [tasks], (task, result) => {
       if (result.type !== "done" || result.details === null) return;
       records.writeTrace(task, result.details);
-      if (result.summary.digest !== task.digest) this.diverged(task, null);
+      if (result.summary.digest !== task.digest) this.diverged(task, null, result.summary);
       // The failure was printed after its first execution, which could not know where a promise was created.
       const lines = result.summary.properties.map(({ reason }) => reason.split("\n")).find(hasOrigin);
       const origin = lines && [lines[1], ...originIn(lines)].join("\n  ");
@@ -69,15 +72,27 @@ export class Repeats {
     });
   }
 
-  /** Reports each thing that a guest has changed for all hosts, once. */
-  noteSharedState(messages: readonly string[]): void {
+  /** Reports each message once, such as what a guest has changed for all hosts. */
+  noteOnce(messages: readonly string[]): void {
     for (const message of messages) {
-      if (!this.#sharedState.has(message)) this.#options.onEvent?.({ type: "notice", message });
-      this.#sharedState.add(message);
+      if (!this.#noted.has(message)) this.#options.onEvent?.({ type: "notice", message });
+      this.#noted.add(message);
     }
   }
 
-  diverged({ job, run }: Task, difference: string | null): void {
+  /**
+   * Reports two digests of one run as nondeterminism. Returns false if other code explains them: the files of guests are
+   * not pinned, and any file may be saved while a worker starts.
+   */
+  diverged({ job, run, programs = {} }: Task & Programs, difference: string | null, second?: Programs): boolean {
+    const guests = Object.keys(programs).filter(
+      (name) => (second?.programs?.[name] ?? programs[name]) !== programs[name],
+    );
+    const changed = difference === null ? [...savedFiles(), ...guests].join(", ") : "";
+    if (changed !== "") {
+      this.noteOnce([`The code of ${changed} changed during the campaign, so repeated runs could not be compared.`]);
+      return false;
+    }
     this.#determinism.differed++;
     this.#options.onEvent?.({
       type: "divergence",
@@ -86,5 +101,6 @@ export class Repeats {
       ...(run.isCorpus && { isCorpus: true }),
       difference: difference ?? TRACES_AGREE,
     });
+    return true;
   }
 }

@@ -8,8 +8,10 @@ import { firstDifference } from "./divergence.ts";
 import { familyOf, type PoolResult } from "./workers/pool.ts";
 import type { RunSummary } from "./workers/protocol.ts";
 
+export type Programs = { readonly programs?: RunSummary["programs"] };
+
 /** A run that was done, to be done again. */
-export type Repeated = Task & { readonly digest: string | null };
+export type Repeated = Task & Programs & { readonly digest: string | null };
 
 export type Verification = {
   readonly crew: Crew;
@@ -20,12 +22,12 @@ export type Verification = {
   /** Hears once of each thing that a guest has changed for all hosts. A polyfill does no harm; a counter does. */
   readonly onSharedState: (message: string) => void;
   /** `difference`: where the two executions part; null where two more agree with each other. */
-  readonly onDiverged: (task: Task, difference: string | null) => void;
+  readonly onDiverged: (task: Repeated, difference: string | null, second?: Programs) => void;
 };
 
 export async function verify(tasks: readonly Repeated[], verification: Verification): Promise<void> {
   const { crew, workers, onChecked, onError, onDiverged, onSharedState } = verification;
-  const differing: Repeated[] = [];
+  const differing = new Map<Repeated, Programs>();
   const shared = new Set<string>();
   // A new process compiles each system that it runs, so further processes pay off for other systems or for many runs.
   const families = new Set(tasks.map(({ job }) => familyOf(job))).size;
@@ -39,11 +41,11 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
     for (const line of sharedStateOf(result.summary)) if (!sharing.has(line)) sharing.set(line, task);
     const leak = result.summary.properties.find(({ name }) => name === SYSTEM_PROPERTY);
     if (leak !== undefined) onDiverged(task, `The second execution ended with ${leak.name}: ${leak.reason}`);
-    else if (result.summary.digest !== task.digest) differing.push(task);
+    else if (result.summary.digest !== task.digest) differing.set(task, result.summary);
   });
-  for (const task of differing) onDiverged(task, await explain(task, crew));
+  for (const [task, second] of differing) onDiverged(task, await explain(task, crew), second);
   // What made them differ may be state that guests share. Only a comparison after each event names who changed it.
-  for (const task of new Set([...sharing.values(), ...differing]))
+  for (const task of new Set([...sharing.values(), ...differing.keys()]))
     await crew.run(1, [{ ...task, job: { ...task.job, isDeepChecking: true, isSampling: false } }], (_task, result) => {
       if (result.type === "done") for (const line of sharedStateOf(result.summary)) shared.add(line);
     });

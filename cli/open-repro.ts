@@ -148,12 +148,17 @@ function differencesOfSpecification(target: string, repro: Repro, scenario: Cata
   );
 }
 
-/** Another version of Node rarely changes a run, so commands mention it only if the run differs. */
+/** Another version or build of Node rarely changes a run, so commands mention it only if the run differs. */
 export function differencesOfNode(repro: Repro): string[] {
   const now = process.versions.node;
   const major = (version: string): string => version.split(".")[0] ?? "";
   // Guests run on the library of Node itself, which changes with every release.
   const hasGuests = Object.keys(repro.programs ?? {}).some((name) => !name.startsWith(GO_PROGRAM));
   const isOther = hasGuests ? repro.node !== now : major(repro.node) !== major(now);
-  return isOther ? [`Node is ${now}, it was ${repro.node}`] : [];
+  if (isOther) return [`Node is ${now}, it was ${repro.node}`];
+  // A built-in system on `Host` uses none of these libraries.
+  const libraries = Object.entries((hasGuests || repro.file !== null ? repro.nodeLibraries : null) ?? {})
+    .map(([name, was]) => ({ name, was, version: process.versions[name] ?? "none" }))
+    .flatMap(({ name, was, version }) => (version === was ? [] : `${name} is ${version}, it was ${was}`));
+  return libraries.length === 0 ? [] : [`this is another build of Node: ${libraries.join("; ")}`];
 }

@@ -40,6 +40,7 @@ export const reproSchema: z.ZodType = z.strictObject({
   commit: z.strictObject({ id: z.string(), isDirty: z.boolean() }).nullable(),
   sources: z.record(z.string(), z.string()),
   node: z.string(),
+  nodeLibraries: z.record(z.string(), z.string()).optional(),
   scenario: z.string(),
   /**
    * The file of a user that exports the scenario, relative to the working folder of the campaign; null for one that

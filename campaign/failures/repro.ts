@@ -23,6 +23,8 @@ export type Repro = {
   readonly commit: Commit | null;
   readonly sources: Sources;
   readonly node: string;
+  /** The versions of the libraries in that build of Node whose output a program can see. Absent before 0.7.0. */
+  readonly nodeLibraries?: { readonly [name: string]: string };
   readonly scenario: string;
   readonly file: string | null;
   readonly input: RunResult["input"];
@@ -105,6 +107,8 @@ export class Provenance {
 /** The hashes of the code that ran, by file or layer, and the commit that it belongs to. */
 export type CodeVersion = { readonly sources: Sources; readonly commit: Commit | null };
 
+const NODE_LIBRARIES = ["zlib", "brotli", "zstd", "icu", "tz", "openssl", "nghttp2", "llhttp", "ada", "sqlite"];
+
 /** The repro of a run. `from` describes the code that ran. */
 export function makeRepro(
   ref: ScenarioRef,
@@ -121,6 +125,7 @@ export function makeRepro(
     commit,
     sources,
     node: process.versions.node,
+    nodeLibraries: Object.fromEntries(NODE_LIBRARIES.map((name) => [name, process.versions[name] ?? "none"])),
     scenario: ref.name,
     file: ref.file === null ? null : portable(path.relative(process.cwd(), ref.file)),
     input: result.input,

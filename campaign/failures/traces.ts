@@ -17,13 +17,13 @@ export class Traces {
     return this.tasks.length < TRACES_MAX || index < this.tasks.at(-1)!.index;
   }
 
-  add(task: Task, input: RunInput, { digest, properties }: RunLine): void {
+  add(task: Task, input: RunInput, { digest, programs, properties }: RunLine): void {
     // Only a run that traces contents knows where a rejected promise was created.
     const isTracingContents = properties.some(({ name }) => name === "no-uncaught-error");
     // The trace and the digest end at a missed deadline, and a run that may be stopped has no overtime after it.
     const how = isTracingContents ? { isTracingContents } : { untilUs: Number.MAX_SAFE_INTEGER };
     const job = { ...task.job, input, isTracing: true, ...how, ...knownLoopOf({ properties }) };
-    this.tasks.push({ ...task, job, digest });
+    this.tasks.push({ ...task, job, digest, programs });
     this.tasks.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
   }
 }

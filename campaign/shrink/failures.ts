@@ -79,7 +79,11 @@ export async function shrinkFailures(
       const kept = keptFirst(found.signatures, kind.kind);
       const { smallest, record } = await shrink(laboratory, as, found.failing, kept, limits);
       const file = new StoredFailure(path.dirname(kind.first.repro)).path("shrunk");
-      const shrunk = { ...failureRepro(entry.ref, smallest.details, provenance), shrunk: record };
+      const shrunk = {
+        ...failureRepro(entry.ref, smallest.details, provenance),
+        sources: repro.sources,
+        shrunk: record,
+      };
       writeWhole(file, `${JSON.stringify(shrunk, null, 1)}\n`);
       onShrunk({ ...kind, file, record, details: smallest.details });
     }

@@ -62,7 +62,7 @@ export class Records {
       ...(summary.aimed === undefined ? {} : { aimed: summary.aimed }),
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),
       ...(summary.specification === undefined ? {} : { specification: summary.specification }),
-      ...(summary.programs === undefined ? {} : { node: process.versions.node }),
+      ...(summary.programs === undefined ? {} : { node: process.versions.node, programs: summary.programs }),
       ...originOf(run),
       repro: null,
       ...signatureOf(details),

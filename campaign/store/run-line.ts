@@ -54,6 +54,8 @@ export type RunLine = {
   readonly specification?: ValidationResult;
   /** The Node version, if the run had guests: their digests depend on it. */
   readonly node?: string;
+  /** The hash of the files of each guest. */
+  readonly programs?: { readonly [name: string]: string };
   /** The run came from the corpus. Such runs are counted separately. */
   readonly isCorpus: boolean;
   /** The campaign added this seed, because no fault had had an effect in its scenario. */
@@ -166,6 +168,7 @@ const lineSchema = z.looseObject({
     })
     .optional(),
   node: z.string().optional(),
+  programs: z.record(z.string(), z.string()).optional(),
   isCorpus: z.boolean(),
   isAdded: z.literal(true).optional(),
   corpusId: z.string().optional(),

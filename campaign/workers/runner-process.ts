@@ -6,6 +6,8 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { spawnRunner } from "../../runtime/spawn.ts";
 import { LOOP_MB, type RunnerLimits } from "./runner-limits.ts";
+import { BUNDLE_VARIABLE, bundleUrl } from "../../runtime/loader/build.mjs";
+import { pinnedEnvironment, savedFiles } from "./pinned-files.ts";
 
 /**
  * What a runner is used for. A repeat checks that a run has the same digest in another process, so no runner does both
@@ -50,7 +52,8 @@ export function startRunner(kind: RunnerKind): ChildProcess {
   // The runner that was started ahead lacks the flags for a long life, so it waits for the repeats.
   const fits = (child: ChildProcess): boolean =>
     child.connected && (uses.has(child) ? kind.use === "any" || kind.use === uses.get(child) : !kind.isLongLived);
-  const child = isOrdinary(kind) ? idle.findLast(fits) : undefined;
+  // An idle runner has no overlay, and may not have loaded the scenario yet.
+  const child = isOrdinary(kind) && savedFiles().length === 0 ? idle.findLast(fits) : undefined;
   if (child === undefined) return spawn(kind);
   idle.splice(idle.indexOf(child), 1);
   child.ref();
@@ -92,6 +95,7 @@ function spawn({ execPath, entry, measurement, loop, isLongLived = false }: Runn
     heapMbMax: loop === undefined ? HEAP_MB_MAX : LOOP_MB,
     isMemoryWatched: true,
     hasWatchdog: true,
+    ...(entry === undefined && { env: { [BUNDLE_VARIABLE]: bundleUrl ?? "", ...pinnedEnvironment() } }),
     isLongLived,
     ...(execPath === undefined ? {} : { execPath }),
   });

@@ -149,6 +149,17 @@ test("a guest that has changed, and another version of Node beneath it, are name
   );
 });
 
+test("another build of the same Node is named by its library, and is no nondeterminism", async () => {
+  copied(await project());
+  edit("results/repro.json", (repro) => {
+    const digest = "0000000000000000";
+    const recorded = { ...repro.recorded, digest: hashJson(digest) };
+    Object.assign(repro, { digest, recorded, nodeLibraries: { ...repro.nodeLibraries, zlib: "1.0" } });
+  });
+  const err = `differs: this is another build of Node: zlib is ${process.versions.zlib}, it was 1.0\n`;
+  expect(await replay("results/repro.json")).toMatchObject({ code: 1, err });
+});
+
 test.each<[string, (repro: { -readonly [field in keyof Repro]: Repro[field] }) => void, RegExp]>([
   [
     "plan",

@@ -80,6 +80,9 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   const file = options.out ?? new StoredFailure(path.dirname(target)).path("shrunk");
   // Checked now, because the search may take minutes.
   writing(file, () => demandWritable(file));
+  // A file may be saved during the search.
+  const provenance = new Provenance();
+  provenance.sources(entry.ref.file);
   const signals = [options.signal, timeLimitMs === undefined ? undefined : AbortSignal.timeout(timeLimitMs)];
   const signal = AbortSignal.any(signals.filter((each) => each !== undefined));
   const loop = recorded.property === ENDLESS_LOOP_PROPERTY ? "possible" : undefined;
@@ -99,7 +102,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
       keptFirst(found.signatures, opened.kind),
       limits,
     );
-    const repro = { ...failureRepro(entry.ref, smallest.details, new Provenance(), recorded.bug), shrunk: record };
+    const repro = { ...failureRepro(entry.ref, smallest.details, provenance, recorded.bug), shrunk: record };
     writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
     return { kind: "shrunk", file, repro, details: smallest.details };
   } finally {

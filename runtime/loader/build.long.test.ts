@@ -32,8 +32,9 @@ function write(name: string, text: string): void {
   fs.writeFileSync(path.join(folder, name), text);
 }
 
-function boot(): string {
-  return execFileSync(process.execPath, ["runtime/boot.mjs", "main.ts"], { cwd: folder, encoding: "utf8" });
+function boot(more = {}): string {
+  const env = { ...process.env, ...more };
+  return execFileSync(process.execPath, ["runtime/boot.mjs", "main.ts"], { cwd: folder, env, encoding: "utf8" });
 }
 
 function builds(): readonly string[] {
@@ -49,6 +50,12 @@ it("builds once, and again when a source has changed", async () => {
   write("said.ts", `console.log("other" satisfies string);\n`);
   expect(boot()).toContain("other");
   expect(builds()).toHaveLength(2);
+});
+
+it("runs the bundle of its parent, although a source has changed", () => {
+  boot();
+  write("said.ts", `console.log("other");\n`);
+  expect(boot({ SEEDBED_BUNDLE: `${pathToFileURL(folder)}/.built/main-ts/${builds()[0]}/` })).toContain("first");
 });
 
 it("leaves each source its place: import.meta.url, and lines of stacks", () => {
