@@ -126,5 +126,6 @@ test("a campaign whose executions differed is unknown", () => {
 test("a report names the runs that were set aside, and has one warning for each draw", () => {
   const warnings = ["the draw at a.ts:1: x", "the draw at a.ts:1: y"];
   const { report } = ended([line("a", "1", { warnings })], { setAside: [{ run: repro, killed: { reason: "slow" } }] });
+  expect(report.verdict).toBe("unknown");
   expect([report.setAside, report.scenarios[0].warnings]).toEqual([['a, corpus run "old" (slow)'], [warnings[0]]]);
 });

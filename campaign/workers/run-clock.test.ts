@@ -22,3 +22,10 @@ test("progress extends the limit, up to thirty times", () => {
   clock.hear("progress", 30_000);
   expect(clock.isOver(30_001)).toBe(true);
 });
+
+test("a repeated run gets more time only while its longest event grows", () => {
+  const clock = new RunClock(0, 1_000);
+  expect([clock.extend(1_001, 0, false), clock.extend(1_001, 100, false)]).toEqual([false, true]);
+  expect([clock.isOver(31_000), clock.isOver(32_000)]).toEqual([false, true]);
+  expect([clock.extend(32_000, 3_000, true), clock.extend(63_000, 3_100, true)]).toEqual([true, false]);
+});

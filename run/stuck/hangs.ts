@@ -2,7 +2,7 @@
  * An event of a `Host` program that never ends. Unlike a guest, such a program has no steps to count, so processor time
  * and memory decide. The event is abandoned at an arbitrary point, so the run has no digest, and no check is asked.
  */
-import { getHeapStatistics } from "node:v8";
+import { getHeapStatistics, promiseHooks } from "node:v8";
 import { collectGarbage } from "../../runtime/garbage.ts";
 import type { Look } from "../../runtime/long-events.ts";
 import { longEvents } from "../../runtime/progress.ts";
@@ -42,6 +42,16 @@ export function lookForHangs(run: Run): Look {
   const { prepareStackTrace, stackTraceLimit } = Error;
   let last = { event: -1, observerCall: 0, cpuMs: 0, wallMs: 0 };
   let [spentMs, baseBytes, stacks] = [0, 0, [] as Error[]];
+  let hasAskedPromise = false;
+  // A chain of promise reactions may always be interrupted between two of them, where it has no stack.
+  const sampleNextPromise = (): "wait" => {
+    hasAskedPromise = true;
+    const stop = promiseHooks.onInit(() => {
+      stop();
+      stacks.unshift(takeStack());
+    });
+    return "wait";
+  };
   return () => {
     const host = world.runningHost;
     if (host === null) return "wait";
@@ -61,7 +71,9 @@ export function lookForHangs(run: Run): Look {
     longEvents.longestMs = Math.max(longEvents.longestMs, spentMs);
     stacks = [takeStack(), ...stacks.slice(0, STACKS_MAX - 1)];
 
-    const isKnown = options.knownLoop !== undefined && callsOf(stacks[0]!).map(functionOf).includes(options.knownLoop);
+    const sampled = options.knownLoop === undefined ? null : stacks.flatMap(callsOf).map(functionOf);
+    if (sampled?.length === 0) sampleNextPromise();
+    const isKnown = sampled?.includes(options.knownLoop!) === true;
     const msMax = isKnown ? KNOWN.ms : HANG_MS;
     const bytesMax = isKnown ? KNOWN.bytes : Math.min(HANG_BYTES, HEAP_SHARE_MAX * getHeapStatistics().heap_size_limit);
     const isFull = (): boolean => Math.min(usedBytes() - baseBytes, process.memoryUsage.rss()) > bytesMax;
@@ -69,6 +81,7 @@ export function lookForHangs(run: Run): Look {
     if (run.error !== null) return "abandon";
     if (spentMs < msMax && isFull()) collectGarbage();
     if (spentMs < msMax && !isFull()) return "wait";
+    if (!hasAskedPromise && stacks.flatMap(callsOf).length === 0) return sampleNextPromise();
 
     // The tracer may be in the midst of reading a stack.
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });

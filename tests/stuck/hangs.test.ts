@@ -9,7 +9,8 @@ const { knownLoopOf } = await import("../../run/stuck/hangs.ts");
 const { cpuUsage } = process;
 
 function compute(ms: number): void {
-  for (const start = cpuUsage(); cpuUsage(start).user < ms * 1000; );
+  const usedMs = ({ user, system } = cpuUsage()) => (user + system) / 1000;
+  for (const endMs = usedMs() + ms; usedMs() < endMs; );
 }
 
 function doing(act, more = {}) {
