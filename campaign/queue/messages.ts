@@ -102,6 +102,7 @@ const job = z.strictObject({
   eventsMax: count.optional(),
   soleProperty: z.string().optional(),
   soughtProperty: z.string().optional(),
+  knownLoop: z.string().optional(),
   untilUs: count.optional(),
   disk: z.never().optional(),
 } satisfies Record<keyof Job, z.ZodType>);
