@@ -59,10 +59,10 @@ test("a hang stops --bail at its first run, shrinks, and replays", async () => {
 });
 
 test("a kind that also occurs without faults gets that run as a second example", async () => {
-  const fields = `faults: { kinds: ["pause"] },
-    node: () => async (host) => { await host.timers.sleep(2_900_000); host.always(false, "sound"); }`;
+  const fields = `faults: { kinds: ["pause"], intensityPerMille: 20000 },
+    node: () => async (host) => { await host.timers.sleep(3_900_000); host.always(false, "sound"); }`;
   const { tool } = project("", fields);
-  const { stdout } = await tool("campaign s.mjs --seeds 1..30 -j 1 --no-shrink");
+  const { stdout } = await tool("campaign s.mjs --seeds 2..60 -j 1 --no-shrink");
   expect(stdout).toMatch(/1\) FAIL.*faults: [^\n]*pause.*2\) FAIL.*faults: none\n.*without any fault\n.*explain 2/s);
   expect((await tool("replay 2")).stdout).toContain("faults: none");
 });

@@ -56,11 +56,11 @@ async function keep(kind, flags = "", env = {}) {
   fs.cpSync(corpus, corpora.get(key), { recursive: true });
 }
 
-test("each kind is printed once, and the summary says what a range of seeds left out", async () => {
+test("a kind is printed again only without faults, and the summary says what a range of seeds left out", async () => {
   await keep("rare");
   const { stdout, stderr } = await campaign("--seeds 1..60");
   expect(stderr.match(/^found in .*/gm).sort()).toEqual(["found in two: sound: often", "found in two: sound: rare"]);
-  expect(stdout.match(/^ {4}it is \w+/gm)).toEqual(["    it is often", "    it is rare"]);
+  expect(stdout.match(/^ {4}it is \w+/gm)).toEqual(["    it is often", "    it is rare", "    it is often"]);
   expect(stdout).toMatch(/kind: sound: often, in \d+ of 60 runs.*kind: sound: rare, in \d+ of 60 runs/s);
   expect(stdout).toContain("two fails without any fault");
   expect(stdout).toContain("corpus: 1 entry skipped because of --seeds 1..60\n");

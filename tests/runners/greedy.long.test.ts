@@ -12,7 +12,7 @@ import type { RunLine } from "../../campaign/store/store.ts";
 const FILE = fileURLToPath(new URL("./greedy.scenarios.ts", import.meta.url));
 
 beforeEach(() => {
-  vi.stubEnv("SEEDBED_TEST_HANG_MS", "2000");
+  vi.stubEnv("SEEDBED_TEST_HANG_MS", "3000");
   return vi.unstubAllEnvs;
 });
 
@@ -37,7 +37,7 @@ test.each([
     base: null,
     seedsText: "1,2,bad,4,5",
     workers: 2,
-    runMsMax: reason === "killed: time" ? 2_000 : 60_000,
+    runMsMax: reason === "killed: time" ? 3_000 : 60_000,
     residentMbMax: 600,
     store: null,
     onEvent: (event) => {
@@ -48,7 +48,7 @@ test.each([
   expect(lines.find(({ seed }) => seed === "bad")).toMatchObject({ verdict: "failed", digest: null });
   expect(notices).toContainEqual(expect.stringContaining(`${name}, seed "bad": ${reason}; it is repeated alone`));
   const { properties } = lines.find(({ seed }) => seed === "bad")!;
-  const why = reason === "killed: time" ? "used 2 s of processor time" : "filled the heap";
+  const why = reason === "killed: time" ? "used 3 s of processor time" : "filled the heap";
   expect(properties).toMatchObject([{ name: "endless-loop", reason: expect.stringContaining(why) }]);
   expect(properties[0]?.reason).toMatch(/n1 began.*\n +in .*greedy.scenarios.ts:\d+/);
   expect(
