@@ -10,6 +10,7 @@ import { keyValue, replicas } from "../../workloads/index.ts";
 import { numberedSeeds, planRuns } from "../runs/run-plan.ts";
 import { Aggregate } from "./aggregate.ts";
 import { conclude } from "./campaign-report.ts";
+import { compose } from "../../run/compose/compose.ts";
 
 const steps = (...names) => names.map((f) => ({ process: 0, afterUs: 300_000, f, value: f === "add" ? 0 : null }));
 const answering = (outcome) => () => ({ invoke: async ({ f }) => (f === "cas" ? outcome : { type: "ok", value: 0 }) });
@@ -100,6 +101,7 @@ const rare = ["Error: busy", "Error: busy", "Error: corrupt", ...outages].map(th
 const idle = {
   watch: () => ({ monitors: [{ name: "m", verdict: () => ({ ...passing[0].check(), operations: 0 }) }] }),
 };
+const part = scenario({ ...BASE, ...idle, acceptedGaps: ["monitors: m"] });
 const onNodes = {
   ...onClients,
   faults: { kinds: ["kill"] },
@@ -124,6 +126,7 @@ test.each([
   ["a mistake that mentions a timeout", [throwing("RpcError: timeout is not defined")], /threw once/],
   ["an idle monitor", [idle], /^unknown\nthe monitor "m"/],
   ["an accepted idle monitor", [{ ...idle, acceptedGaps: ["monitors: m"] }], /^held$/],
+  ["the same in two parts", [compose({ name: "s", title: "s", parts: { a: part, b: part } })], /^held$/],
   ["an optional monitor", [{ ...idle, optionalMonitors: ["m"] }], /^held$/],
   ["clients without faults", [onNodes], /no client was hit/],
   ["clients that need none", [{ ...onNodes, acceptedGaps: ["clients"] }], /^held$/],

@@ -85,8 +85,12 @@ export function compose(composition: Definition): Scenario {
       sentences: async () => Object.assign({}, ...(await Promise.all(scenarios.map((it) => it.sentences?.())))),
     }),
     optionalMonitors: optionalMonitorsOf(parts),
-    acceptedGaps: parts.flatMap(({ prefix, scenario: { acceptedGaps = [] } }) =>
-      acceptedGaps.map((gap) => gap.replace(/^(operations|errors): /, `$&${prefix}`)),
+    acceptedGaps: parts.flatMap(({ name, prefix, scenario: { acceptedGaps = [] } }) =>
+      acceptedGaps.flatMap((gap) =>
+        gap.startsWith("monitors: ")
+          ? [gap, gap.replace(": ", `: ${name}-`)]
+          : gap.replace(/^(operations|errors): /, `$&${prefix}`),
+      ),
     ),
     floors: floorsOf(parts),
     limits: { ...unite(scenarios.map((it) => ({ ...LIMITS, ...it.limits }))), ...limits },
