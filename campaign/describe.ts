@@ -5,13 +5,17 @@ import type { Profile } from "../nemesis/draw/fitted/profile.ts";
 import type { Spared } from "../nemesis/reach.ts";
 import { BUILT_IN_TARGETS } from "../nemesis/execute/targets.ts";
 import { learnTiming, run } from "../run/execute.ts";
-import { boundsOf, contextOf, groupsOf } from "../run/resolve.ts";
+import { boundsOf, contextOf, groupsOf, patternsOf } from "../run/resolve.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { resolveSettings, type SettingsSpec, settingsSpec } from "../run/settings.ts";
 import { partsOf, specificationFolder } from "../run/specification/specification-files.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { chaosEndsUs } from "./runs/given-plan.ts";
 import { demandSimulated } from "../run/real-time/real-time.ts";
+import { PATTERNS } from "../nemesis/draw/patterns.ts";
+import { ScenarioError } from "../run/definition/scenario-error.ts";
+import { kindWarnings } from "../run/obstacles.ts";
+import { installGuards } from "../runtime/guards.ts";
 
 /** The hosts of the largest run. Every run has the first `countMin` of them. */
 export type Hosts = { readonly names: readonly string[]; readonly countMin: number };
@@ -27,6 +31,10 @@ export type ScenarioDescription = {
   readonly faults: readonly FaultKind[];
   readonly clientFaults?: readonly FaultKind[];
   readonly spared?: Spared;
+  /** The patterns that generated plans have, in their order of precedence. */
+  readonly patterns: readonly string[];
+  /** The kinds that cannot be tested, with the reasons. */
+  readonly warnings: readonly string[];
   /** What `timing: "auto"` has learned. */
   readonly profile?: Profile;
   /** The earliest and the latest end of the chaos phase, or the only one. */
@@ -41,6 +49,8 @@ export type ScenarioDescription = {
 
 /** Monitors can depend on the settings, so those of several seeds are collected. */
 const SEEDS = ["1", "2", "3", "4", "5", "6", "7", "8"];
+/** Enough to meet a pattern that one plan in forty has. */
+const PLANS = 200;
 
 /** Throws UsageError if the scenario cannot set up a run. */
 export async function describeScenario(given: Scenario): Promise<ScenarioDescription> {
@@ -64,6 +74,8 @@ export async function describeScenario(given: Scenario): Promise<ScenarioDescrip
     faults: scenario.faults.kinds,
     ...(clientKinds && { clientFaults: clientKinds }),
     ...(spared && { spared }),
+    patterns: drawnPatterns(scenario),
+    warnings: kindWarnings(scenario, {}),
     ...(profile && { profile }),
     chaosEndsUs: chaosEndsUs(scenario),
     triggers: scenario.faults.points ?? {},
@@ -72,6 +84,20 @@ export async function describeScenario(given: Scenario): Promise<ScenarioDescrip
     recovery: [...(scenario.livenessOperations === undefined ? [] : ["liveness"]), ...recovery],
     specifications: partsOf(scenario).map((part) => ({ module: part.module, folder: specificationFolder(part) })),
   };
+}
+
+function drawnPatterns(scenario: Scenario): string[] {
+  const removeGuards = installGuards();
+  try {
+    const drawn = new Set(Array.from({ length: PLANS }, (_, seed) => patternsOf(scenario, String(seed))).flat());
+    return PATTERNS.filter((pattern) => drawn.has(pattern)).map(({ name }) => name);
+  } catch (error) {
+    throw error instanceof ScenarioError
+      ? new UsageError(`${scenario.name} cannot draw a plan: ${error.message}`)
+      : error;
+  } finally {
+    removeGuards();
+  }
 }
 
 /** Only `watch` knows the monitors, so a run is set up as far as that call, and then abandoned. */

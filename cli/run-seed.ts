@@ -9,6 +9,7 @@ import type { Inspect } from "./debug/inspect.ts";
 import { commandFor, type InputArguments, inputOf, oneScenario, timed } from "./input.ts";
 import { makeTerminal } from "./terminal.ts";
 import { demandSimulated } from "../run/real-time/real-time.ts";
+import { strategyWarnings } from "../run/obstacles.ts";
 
 export type SeedArguments = InputArguments & {
   readonly scenario: string;
@@ -35,6 +36,7 @@ export async function runSeed(args: SeedArguments, inspect?: Inspect): Promise<n
     isBrief && !args.json && args.plan === undefined ? shownWarnings(result, terminal) : warningsOf(result);
   if (args.plan !== undefined)
     warnings.unshift(...planWarnings(entry.scenario, { file: args.plan, value: input.plan }, result.input.settings));
+  warnings.unshift(...strategyWarnings(entry.scenario, input));
   if (args.validate === "all" && !options.isValidating)
     warnings.push(`--validate all had no effect: ${entry.scenario.name} has no specification.`);
   if (args.json) terminal.out(`${JSON.stringify({ ...result, wallMs, warnings }, null, 2)}\n`);

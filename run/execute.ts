@@ -25,6 +25,7 @@ import { ignoreLoopsSeenWithoutFaults, type Simulated } from "./stuck/usual-loop
 import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { watchFractions } from "./warnings.ts";
+import { learnedWarnings } from "./obstacles.ts";
 
 /**
  * Runs a scenario once. Throws SettingError, PlanError or UsageError for invalid input. An error in the scenario's own
@@ -66,6 +67,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   const { parts, runError } = resolveWatched(scenario, input, warnings);
   noteSettings(input.seed, parts.settings);
   if (runError !== null) return unstarted(parts, runError);
+  for (const warning of learnedWarnings(given, input)) warnings.add(warning);
   const { workload: _, ...withoutWorkload } = parts;
   const malformed = input.workload === undefined ? malformedOperations(given, parts) : null;
   if (malformed !== null) return unstarted(withoutWorkload, malformed);

@@ -26,6 +26,8 @@ import { underGuards } from "./definition/under-guards.ts";
 import type { ResolvedInput, RunInput } from "./result.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { versionsOf } from "./upgrade/upgrade.ts";
+import { drawPatterns } from "../nemesis/draw/generate.ts";
+import { PATTERNS, type Pattern } from "../nemesis/draw/patterns.ts";
 
 export type WholeInput = Required<ResolvedInput>;
 
@@ -170,21 +172,35 @@ export function boundsOf(scenario: Scenario, name: "nodes" | "clients" | "chaosU
   return [...new Set(values.map(Number))].sort((x, y) => x - y);
 }
 
-function drawPlan(scenario: Scenario, { seed, strategy = "swarm", aim }: RunInput, context: ScenarioContext): unknown {
+function drawPlan(scenario: Scenario, input: RunInput, context: ScenarioContext): unknown {
+  const { seed, strategy = "swarm" } = input;
   if (!STRATEGIES.includes(strategy))
     throw new UsageError(`strategy: there is no ${quoted(strategy)} (known are ${STRATEGIES.join(", ")}).`);
   const random = new Random(seed, "plan");
   if (scenario.plan !== undefined) return scenario.plan(random, context);
   const { hasFaults } = context.settings;
   if (!hasFaults && !scenario.faults.kinds.includes("upgrade")) return { format: 1, faults: [] };
-  const options = faultOptions(scenario, context);
   // Without an upgrade the run could not pass.
-  if (!hasFaults) return drawFaults("swarm", random, { ...options, kinds: ["upgrade"] });
+  if (!hasFaults) return drawFaults("swarm", random, { ...faultOptions(scenario, context), kinds: ["upgrade"] });
+  return drawFaults(strategy, random, seedOptions(scenario, input, context));
+}
+
+/** The patterns that have faults in the default plan of a seed. */
+export function patternsOf(given: Scenario, seed: string): Pattern[] {
+  const scenario = guarded(underGuards(given, seed));
+  const context = contextOf(settingsOf(scenario, { seed }), scenario);
+  if (scenario.plan !== undefined || !context.settings.hasFaults) return [];
+  const options = seedOptions(scenario, { seed }, context);
+  return drawPatterns(new Random(seed, "plan"), options, PATTERNS).map(({ pattern }) => pattern);
+}
+
+function seedOptions(scenario: Scenario, { seed, aim }: RunInput, context: ScenarioContext): GenerateOptions {
+  const options = faultOptions(scenario, context);
   // Aimed faults replace half of the drawn ones, so that the system has as much time to work.
   const intensityPerMille = Math.ceil(options.intensityPerMille / (aim === undefined ? 1 : 2));
   const fitting = fittingOf(scenario, seed, context, () => workloadOf(scenario, { seed }, context));
   const storm = scenario.faults.storms === true && stormOf(context.settings);
-  return drawFaults(strategy, random, { ...options, intensityPerMille, ...fitting, ...storm });
+  return { ...options, intensityPerMille, ...fitting, ...storm };
 }
 
 /** What the faults of a run are drawn from. */

@@ -170,6 +170,8 @@ export class Run {
     }
 
     // The system's own assertions and errors.
+    if (scenario.faults.mayRefuseDamage === true && world.hasFixes07)
+      world.properties.mayThrow = (host) => control.host(host).disk.hasLastingHarm;
     if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;
     world.properties.onViolation = this.stopEarly;
     if (scenario.uncaughtIsFailure !== false) world.properties.onUncaught = this.stopEarly;

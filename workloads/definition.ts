@@ -1,7 +1,7 @@
 /** What the definitions of all workloads have in common, and its validation. See docs/simulation/workloads.md. */
 import { z } from "zod";
 import { describeIssue, formatPath, suggestion, valueAt } from "../nemesis/issue.ts";
-import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
+import { type FaultKind, isLasting, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import type { Spared } from "../nemesis/reach.ts";
 import { LATENCIES, type LatencyPreset } from "../run/definition/latencies.ts";
 import type { Scenario } from "../run/scenario.ts";
@@ -60,6 +60,8 @@ export type Survived = {
   readonly also?: Pick<Survived, "servers" | "participants">;
   /** Hosts that faults never target, or for each host the kinds that do not: `{ db: ["kill"] }`. */
   readonly spared?: Spared;
+  /** On how many hosts of a run `wipe` and the kinds that damage a disk are injected, if any is named. Default: 1. */
+  readonly lastingHarmMax?: number;
 };
 
 const PASSED = [
@@ -129,7 +131,12 @@ const count = z.int().min(1).max(16);
 const kinds = z.array(z.enum(KNOWN_KINDS)).optional();
 const sides = { servers: kinds, participants: kinds };
 const NESTED: { readonly [path: string]: z.ZodRawShape } = {
-  faults: { ...sides, also: z.strictObject(sides).optional(), spared: z.unknown().optional() },
+  faults: {
+    ...sides,
+    also: z.strictObject(sides).optional(),
+    spared: z.unknown().optional(),
+    lastingHarmMax: count.optional(),
+  },
   "faults.also": sides,
 };
 
@@ -169,8 +176,18 @@ export function requireDefinition(workload: string, definition: Definition<never
   if (typeof servers === "object" && server !== undefined) complain("server", "is not used if servers has names.");
   if (!hasServers(definition) && (faults?.servers ?? faults?.also?.servers) !== undefined)
     complain("faults", "names faults of servers, but there is no server.");
+  if (faults?.lastingHarmMax !== undefined && !namesDamage(faults))
+    complain("faults.lastingHarmMax", 'needs a kind that causes permanent damage, such as "wipe" or "disk-rot".');
 }
 
 export function hasServers({ server, servers = {} }: Pick<Definition<never>, "server" | "servers">): boolean {
   return server !== undefined || Object.keys(servers).length > 0;
+}
+
+export function namedKinds(faults: Survived, side: "servers" | "participants"): FaultKind[] {
+  return [...(faults[side] ?? []), ...(faults.also?.[side] ?? [])];
+}
+
+export function namesDamage(faults: Survived): boolean {
+  return [...namedKinds(faults, "servers"), ...namedKinds(faults, "participants")].some(isLasting);
 }

@@ -1,10 +1,10 @@
 /** The faults of a workload: its defaults, and what the user's definition adds to them or puts in their place. */
 import { CONDITIONS } from "../nemesis/draw/fitted/conditions.ts";
-import type { FaultKind } from "../nemesis/kinds/registry.ts";
+import { type FaultKind, UNDETECTABLE_KINDS } from "../nemesis/kinds/registry.ts";
 import { type Spared, sparingAlso } from "../nemesis/reach.ts";
 import type { FaultPolicy } from "../run/definition/fault-policy.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
-import { type Definition, hasServers, type Server } from "./definition.ts";
+import { type Definition, hasServers, namedKinds, namesDamage, type Server } from "./definition.ts";
 
 /** What a system survives that keeps nothing on disk. */
 const USUAL_KINDS: readonly FaultKind[] = [
@@ -36,6 +36,23 @@ export function participantKindsOf({ faults = {}, hasSilentConnections }: Faulte
 }
 
 export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
+  const { faults = {} } = definition;
+  const unnamed = (side: "servers" | "participants"): FaultKind[] =>
+    [...USUAL_KINDS, "kill" as const].filter((kind) => !namedKinds(faults, side).includes(kind));
+  const clients = unnamed("participants");
+  return {
+    ...reachOf(definition, kills),
+    impliedKinds: { nodes: hasServers(definition) ? unnamed("servers") : clients, clients },
+    // The user claims that the system survives the damage, so Seedbed does not help with a quarantine.
+    ...(namesDamage(faults) && {
+      lastingHarmMax: (settings) => (settings["hasFixes07"] === true ? (faults.lastingHarmMax ?? 1) : 0),
+      selfQuarantined: UNDETECTABLE_KINDS,
+      mayRefuseDamage: true,
+    }),
+  };
+}
+
+function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
   const { servers, also, spared } = definition.faults ?? {};
   const participants = participantKindsOf(definition, kills.killsParticipants);
   const conditions = CONDITIONS.filter((name) => name !== "silent-connections" || definition.hasSilentConnections);

@@ -26,6 +26,7 @@ import { type GuidedStrategy, isGuided, type SearchStrategy } from "../search/st
 import type { Shard } from "./shard.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";
 import { unexportedScripts } from "../../run/scenario-file.ts";
+import { kindWarnings, strategyWarnings } from "../../run/obstacles.ts";
 
 /** For each scenario that is named. */
 const SEEDS_DEFAULT = 60;
@@ -116,6 +117,12 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
     }
   for (const entry of selected)
     await checkTheme(entry.scenario, choice.settings, seedList, (seed) => input(entry, seed), notice);
+  const asked = { settings: choice.settings, plan: plan?.value, ...(strategy && !isGuided(strategy) && { strategy }) };
+  for (const { scenario, ref } of selected) {
+    for (const warning of strategyWarnings(scenario, asked)) notice(warning);
+    // A user cannot change the kinds of a built-in scenario.
+    if (ref.file !== null) for (const warning of kindWarnings(scenario, asked)) notice(`${scenario.name}: ${warning}.`);
+  }
   const { corpus, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
   const orphans = isWhole ? await orphansOf(selected) : {};
   const first = [...corpus];

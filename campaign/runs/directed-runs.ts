@@ -73,7 +73,7 @@ export function narrowToKinds(
 /** The same scenario with fewer kinds of faults. */
 export function restrictKinds(entry: Cataloged, kinds: readonly string[]): Cataloged {
   const { scenario } = entry;
-  const { faults } = scenario;
+  const { kindsOfParts: _, ...faults } = scenario.faults;
   const isKept = (kind: FaultKind): boolean => kinds.includes(kind);
   const ofClients = faults.clientKinds === undefined ? {} : { clientKinds: faults.clientKinds.filter(isKept) };
   const variant = (settings: Settings): FaultVariant => ({

@@ -37,6 +37,8 @@ export function scenarioLines(scenario: ScenarioDescription, terminal: Terminal)
       ["kinds", scenario.faults.join(", ") || "none"],
       ["on clients", scenario.clientFaults?.join(", ") ?? ""],
       ["spared", sparedText(scenario.spared ?? [])],
+      ["patterns", scenario.patterns.join(", ")],
+      ...scenario.warnings.map((warning): Row => ["warning", warning]),
       ["injected until", `${chaosEndsUs.map((us) => us / 1e6).join(" to ")} s (setting chaosUs)`],
       ...Object.entries(scenario.triggers).map(([on, names = []]) => triggerRow(on, names)),
     ]),

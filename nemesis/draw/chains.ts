@@ -8,7 +8,7 @@ import { sideOfLeader } from "../kinds/draw-targets.ts";
 import type { Points } from "../kinds/record.ts";
 import type { Fault, When } from "../plan.ts";
 import { CHANCES } from "./fitted/chances.ts";
-import { isMesh, profileOf } from "./fitted/hosts.ts";
+import { profileOf } from "./fitted/hosts.ts";
 import { type Stage, whileBusy } from "./stage.ts";
 
 /** The chains that a run may have. One that needs a fault kind, a target or time that the run lacks is not drawn. */
@@ -58,16 +58,17 @@ const EXCESS_PER_MILLE = { min: 1_100, max: 1_800 };
 
 export type DrawChain = (random: Random, chains: FaultChains, stage: Stage) => Chain | null;
 
-/** Draws from the declared chains, and in a mesh from the learned time of a failover. */
-export function drawChain(draw: DrawChain): (random: Random, stage: Stage) => Chain | null {
-  return (random, whole) => {
-    const stage = whileBusy(whole);
-    const timeoutsUs =
-      stage.isLearned && isMesh(stage) ? stage.nodes.flatMap((node) => profileOf(stage, node).timeoutsUs) : [];
-    const failoverUs = failoverUsOf(random.fork("failover"), timeoutsUs, stage.endUs - stage.startUs);
-    const learned = failoverUs === null ? {} : { failoverUs, perMillion: CHANCES.failoverChain };
-    return draw(random.fork("episode"), { ...learned, ...stage.episodes }, stage);
-  };
+/** A mesh needs no `failoverUs`, because one of its learned timeouts takes that place. */
+export function drawLearnedFailover(random: Random, whole: Stage): Chain | null {
+  const stage = whileBusy(whole);
+  const timeoutsUs = stage.nodes.flatMap((node) => profileOf(stage, node).timeoutsUs);
+  const failoverUs = failoverUsOf(random.fork("failover"), timeoutsUs, stage.endUs - stage.startUs);
+  if (failoverUs === null || stage.episodes?.failoverUs !== undefined) return null;
+  return drawFailover(
+    random.fork("episode"),
+    { failoverUs, perMillion: CHANCES.failoverChain, ...stage.episodes },
+    stage,
+  );
 }
 
 /** `reorder` delays the original, but not its copy. So a request arrives again after its response, and after later ones. */

@@ -9,7 +9,7 @@
  */
 import type { Random } from "../../sim/random.ts";
 import { leaderOr, sideOfLeader } from "../kinds/draw-targets.ts";
-import type { DrawContext } from "../kinds/record.ts";
+import type { Stage } from "./stage.ts";
 import type { PartitionFault } from "../plan.ts";
 
 const LONG_CUT_PER_MILLION = 200_000;
@@ -25,8 +25,9 @@ const ROTATION_CUT_US = { min: 80_000, max: 500_000 };
 const ROTATION_GAP_US = { min: 10_000, max: 250_000 };
 
 /** None, or one cut. A cluster of two has nobody to spare. */
-export function drawLongCut(random: Random, context: DrawContext): PartitionFault[] {
-  if (context.nodes.length < 3 || !random.chance(LONG_CUT_PER_MILLION)) return [];
+export function drawLongCut(random: Random, context: Stage): PartitionFault[] {
+  if (context.nodes.length < 3 || !context.kinds.includes("partition") || !random.chance(LONG_CUT_PER_MILLION))
+    return [];
   const spanUs = context.endUs - context.startUs;
   const perMille = random.between(LONG_CUT_PER_MILLE.min, LONG_CUT_PER_MILLE.max);
   const forUs = Math.max(1, Math.floor((spanUs * perMille) / 1000));
@@ -40,7 +41,7 @@ export function drawLongCut(random: Random, context: DrawContext): PartitionFaul
 }
 
 /** None, or a row of cuts of whoever leads at the time; none where the scenario cannot say who leads. */
-export function drawRotation(random: Random, context: DrawContext): PartitionFault[] {
+export function drawRotation(random: Random, context: Stage): PartitionFault[] {
   if (!context.targets.includes("leader") || context.nodes.length < 3) return [];
   if (!random.chance(ROTATION_PER_MILLION)) return [];
   const atElections = context.points.state.includes("leader") && random.chance(500_000);

@@ -33,7 +33,7 @@ export function drawPatterns(random: Random, options: GenerateOptions, patterns:
     if (drawn.faults.length === 0) continue;
     if (group !== undefined) groups.add(group);
     const faults = isRequired ? drawn.faults : withoutSpared(drawn.faults, stage.spared, stage.nodes);
-    all = all.filter((earlier) => !displaces?.(earlier.fault, drawn));
+    all = all.filter((earlier) => earlier.pattern.isKept || !displaces?.(earlier.fault, drawn));
     all.push(...faults.map((fault) => ({ fault: bounded(fault), pattern })));
   }
   return all;

@@ -4,11 +4,19 @@
  */
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
-import { type Chain, type DrawChain, drawChain, drawDamage, drawFailover, drawLateCopies, ifPicked } from "./chains.ts";
+import {
+  type Chain,
+  type DrawChain,
+  drawDamage,
+  drawFailover,
+  drawLateCopies,
+  drawLearnedFailover,
+  ifPicked,
+} from "./chains.ts";
 import { onClients } from "./client-faults.ts";
 import { drawLongCut } from "./cut-patterns.ts";
 import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./fitted/conditions.ts";
-import { drawFitted } from "./fitted/fitted.ts";
+import { drawFitted, drawLastingHarm } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
 import { drawRollout } from "./rollout.ts";
 import { type Stage, whileBusy } from "./stage.ts";
@@ -27,6 +35,8 @@ export type Pattern = {
   readonly draw: (random: Random, stage: Stage) => readonly Fault[] | Chain | null;
   /** Whether it removes this fault of an earlier row. Default: none. */
   readonly displaces?: (fault: Fault, drawn: Chain) => boolean;
+  /** The scenario has asked for it, so no later row displaces it. */
+  readonly isKept?: true;
   /** A run cannot pass without it, so neither `spared` nor an intensity of 0 applies. */
   readonly isRequired?: true;
   /** The name of its random stream, or null for that of the whole plan. Default: `name`. */
@@ -47,7 +57,7 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "long-outages", needs: (it) => it.timing?.hasLongOutages, draw: longOutage },
   // The base, with `timing: "auto"`.
   { name: "fitted", needs: (it) => it.isLearned, draw: drawFitted },
-  { name: "long-cut", needs: maySplitMesh, draw: (random, it) => drawLongCut(random, whileBusy(it)) },
+  { name: "long-cut", needs: isLearnedMesh, draw: (random, it) => drawLongCut(random, whileBusy(it)) },
 
   // `faults.episodes`
   chain("damage", drawDamage),
@@ -56,7 +66,15 @@ export const PATTERNS: readonly Pattern[] = [
   chain("transfer", ifPicked("transfer")),
   chain("deposed", ifPicked("deposed")),
   chain("stalled", ifPicked("stalled")),
-  { name: "late-copies", needs: (it) => !it.isCalm, draw: drawLateCopies, stream: "episode/late-copies" },
+  {
+    name: "learned-failover",
+    group: "chain",
+    needs: isLearnedMesh,
+    draw: drawLearnedFailover,
+    displaces: breaksCalm,
+    stream: null,
+  },
+  { name: "late-copies", needs: (it) => !it.isCalm, draw: drawLateCopies, isKept: true, stream: "episode/late-copies" },
 
   // `faults.clientKinds`, which "fitted" covers by itself.
   { name: "client-swarm", needs: (it) => !it.isLearned, draw: onClients(drawSwarm), stream: "clients" },
@@ -70,6 +88,8 @@ export const PATTERNS: readonly Pattern[] = [
   { ...theme("blackouts"), needs: (it) => it.storm && (it.storm.theme === "blackouts" || isStorageTested(it)) },
   layer("noise", "hasNoise", noise),
   layer("lost-replies", "hasLostReplies", lostReplies),
+  // A storm displaces the crashes that show what a disk has suffered, so some plans get the damage again.
+  { name: "lasting-harm", needs: (it) => it.mayHarm, draw: drawLastingHarm, stream: "fitted" },
 
   // `faults.conditions`
   condition("slow-storage"),
@@ -87,18 +107,20 @@ export const PATTERNS: readonly Pattern[] = [
   ROLLOUT,
 ];
 
-function maySplitMesh(stage: Stage): boolean {
-  return stage.isLearned && isMesh(stage) && stage.kinds.includes("partition");
+function isLearnedMesh(stage: Stage): boolean {
+  return stage.isLearned && isMesh(stage);
 }
 
-function chain(name: string, draw: DrawChain): Pattern {
+function chain(name: string, drawChain: DrawChain): Pattern {
+  const draw: Pattern["draw"] = (random, it) => (it.episodes ? drawChain(random, it.episodes, whileBusy(it)) : null);
   return {
     name,
     group: "chain",
     needs: (it) => !it.isCalm,
-    draw: drawChain(draw),
+    draw,
     displaces: breaksCalm,
-    stream: null,
+    isKept: true,
+    stream: "episode",
   };
 }
 

@@ -1,5 +1,5 @@
 /**
- * Search strategies: other ways to draw a plan than the swarm (generate.ts), by which docs/simulation/strategies.md
+ * Search strategies: other ways to draw a plan than the default (patterns.ts), by which docs/simulation/strategies.md
  * compares them. Each is a function of the same options; what a scenario cannot execute is never drawn.
  */
 import type { Random } from "../../sim/random.ts";
@@ -7,8 +7,9 @@ import { onClients } from "./client-faults.ts";
 import { drawPatterns, generatePlan, planOf } from "./generate.ts";
 import { drawFault, type FaultKind, familyOf } from "../kinds/registry.ts";
 import type { Fault, Plan } from "../plan.ts";
-import { type Pattern, ROLLOUT } from "./patterns.ts";
-import type { GenerateOptions, Stage } from "./stage.ts";
+import { PATTERNS, type Pattern, ROLLOUT } from "./patterns.ts";
+import { type GenerateOptions, type Stage, stageOf } from "./stage.ts";
+import { pointsOf, triggerIn } from "./storms/rounds.ts";
 
 export type Strategy = "swarm" | "targeted" | "pct" | "jepsen";
 
@@ -17,8 +18,8 @@ type Draw = (random: Random, options: GenerateOptions) => Plan;
 const DRAW: { readonly [name in Strategy]: Draw } = {
   /** Enables a random subset of the kinds, and injects faults at random times. */
   swarm: generatePlan,
-  /** Like swarm, but each fault is triggered by a message, a disk operation or a mark. */
-  targeted: (random, options) => generatePlan(random, { ...options, isAtPoints: true }),
+  /** Like swarm, but faults are triggered by a message, a disk operation or a mark. */
+  targeted: drawTargeted,
   /** Gives hosts priorities that change a few times, and delays the messages of the lowest-priority host. */
   pct: drawPct,
   /** Injects one fault at a time at fixed intervals, like a Jepsen test. This is the baseline for comparisons. */
@@ -29,6 +30,31 @@ export const STRATEGIES: readonly Strategy[] = Object.keys(DRAW) as Strategy[]; 
 
 export function drawPlan(strategy: Strategy, random: Random, options: GenerateOptions): Plan {
   return DRAW[strategy](random, options);
+}
+
+/** Why the strategy draws the default plan on this stage; null if it applies. */
+export function whyDefault(strategy: Strategy, stage: Stage): string | null {
+  if (strategy === "pct" && !allowsPct(stage)) return 'it needs two nodes and the fault kind "delay"';
+  if (strategy === "targeted" && pointsOf(stage, stage.nodes).length === 0) return "the nodes have no trigger points";
+  return null;
+}
+
+/**
+ * The swarm draws its triggers itself. The timed faults of fitted plans and storms wait for the next occurrence of a
+ * frequent point instead. Simultaneous ones wait for the same point, so that they stay together.
+ */
+function drawTargeted(random: Random, options: GenerateOptions): Plan {
+  const stage = stageOf(random, options);
+  const points = pointsOf(stage, stage.nodes).filter(({ isRare }) => !isRare);
+  const drawn = drawPatterns(random, { ...options, isAtPoints: true }, PATTERNS).map(({ fault, pattern }) => {
+    const { atUs, ...untimed } = fault;
+    const isMoved = stage.isLearned ? !pattern.isKept && !pattern.isRequired : fault.layer !== undefined;
+    if (atUs === undefined || !isMoved || points.length === 0) return { fault, pattern };
+    const draws = random.fork(`targeted/${atUs}`);
+    const when = triggerIn(draws, draws.pick(points), { atUs, forUs: Math.max(1, stage.endUs - atUs) });
+    return { fault: { ...untimed, when }, pattern };
+  });
+  return planOf(drawn);
 }
 
 /** Jepsen's usual ones, as far as a simulated host has them: github.com/jepsen-io/jepsen, jepsen.nemesis.combined. */
@@ -64,7 +90,7 @@ function drawJepsen(random: Random, stage: Stage): Fault[] {
  */
 function drawPct(random: Random, options: GenerateOptions): Plan {
   const { kinds, nodes, startUs, endUs } = options;
-  if (!kinds.includes("delay") || nodes.length < 2) return generatePlan(random, options);
+  if (!allowsPct(options)) return generatePlan(random, options);
   const others = generatePlan(random, { ...options, kinds: kinds.filter((kind) => familyOf(kind) !== "network") });
   const draws = random.fork("pct");
   const stepUs = draws.logarithmic(2_000, 64_000);
@@ -83,4 +109,8 @@ function drawPct(random: Random, options: GenerateOptions): Plan {
     });
   });
   return { format: 1, faults: [...faults, ...others.faults] };
+}
+
+function allowsPct({ kinds, nodes }: GenerateOptions): boolean {
+  return kinds.includes("delay") && nodes.length > 1;
 }

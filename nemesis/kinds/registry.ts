@@ -83,6 +83,11 @@ export function harmOf<Kind extends FaultKind>(
   return typeof harm === "function" ? harm(fault) : harm;
 }
 
+/** Whether every fault of the kind damages its host permanently. */
+export function isLasting(kind: FaultKind): boolean {
+  return harmOf({ kind }) !== "passing";
+}
+
 /** What these leave behind no system can notice. */
 export const UNDETECTABLE_KINDS: readonly FaultKind[] = FAULT_KINDS.filter(
   (kind) => KINDS[kind].harm === "undetectable",

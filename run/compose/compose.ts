@@ -9,17 +9,20 @@ import {
   type Floors,
   type Scenario,
   type ScenarioContext,
+  type ScenarioDefinition,
   type Specification,
   scenario,
 } from "../scenario.ts";
 import { requireScenario } from "../definition/scenario-schema.ts";
 import { RESOURCES, resourceBounds } from "../leaks.ts";
-import type { Settings } from "../settings.ts";
-import { composeFaults, unite } from "./faults.ts";
-import { createNamer, Part } from "./part.ts";
+import { COMMON_SETTINGS, type Settings } from "../settings.ts";
+import { composeFaults, merged, unite } from "./faults.ts";
+import { createNamer, Part, targetsOf } from "./part.ts";
 import { composePrograms } from "./program.ts";
 import { composeSettings } from "./settings.ts";
 import { composeWatches } from "./watch.ts";
+import type { ReleasedFields } from "../service.ts";
+import { HALF_OPEN } from "../verdict/connections.ts";
 
 /** A run has only one of each. */
 const SHARED = ["network", "disk", "clocks", "clockStart", "groups", "plan"] as const;
@@ -49,6 +52,17 @@ export type Composition = Pick<Scenario, (typeof OWN)[number] | (typeof SHARED)[
 
 type Definition = Omit<Composition, "faults"> & { readonly faults?: Partial<FaultsDefinition> };
 
+/** The fields that `compose` merges itself. A new field of scenarios is among them, unless it is listed here. */
+type Derived = Omit<
+  ScenarioDefinition,
+  | ("name" | "title" | "default") // the composition's own
+  | ((typeof SHARED)[number] | "nodeNames") // sharedFields
+  | ("client" | "operations" | "livenessOperations" | "finalOperations") // clientsOf
+  | "checksNeedFinal" // checksOf
+  | "nodesAreClients" // leftOutOf
+  | ("upgrade" | "script" | "service" | keyof ReleasedFields) // refused by partsOf
+>;
+
 type Refuse = (what: string) => never;
 
 /**
@@ -64,26 +78,26 @@ export function compose(composition: Definition): Scenario {
   const scenarios = parts.map((part) => part.scenario);
   const variant = (values: Settings): FaultVariant => ({ ...composeFaults(parts, values), ...faults }) as FaultVariant;
   const hasVariants = scenarios.some((it) => it.faults.variant !== undefined);
-  const policy = { ...composeFaults(parts), ...(hasVariants && { variant }), ...faults };
+  const chosen = faults?.kinds && { kindsOfParts: { nodes: [], clients: [] } };
+  const policy = { ...composeFaults(parts), ...(hasVariants && { variant }), ...chosen, ...faults };
   if (faults?.kinds === undefined && policy.kinds.length === 0 && scenarios.some((it) => it.faults.kinds.length > 0))
     refuse("the parts have no fault kind in common. List the kinds in the composition's faults.kinds.");
-  const targetOf = createNamer();
   const [specification, ...also] = parts.flatMap(specificationsOf);
-  return scenario({
+  const derived = merged<Derived>({
     settings: composeSettings(parts, settings, refuse),
     node: (name, context) => composePrograms(parts.map((part) => part.scenario.node(name, part.context(context)))),
-    ...(scenarios.some(({ client }) => isGiven(client)) && clientsOf(parts)),
     faults: policy,
-    targets: parts.flatMap((part) => (part.scenario.targets ?? []).map((name) => targetOf(part, name))),
+    targets: targetsOf(parts, ({ targets }) => targets),
     watch: (control, context, options) => {
       const watches = parts.map((part) => part.scenario.watch?.(control, part.context(context), options) ?? {});
       return composeWatches(parts, watches);
     },
     checks: checksOf(parts).concat(checks),
-    ...(specification && { specification: { ...specification, also } }),
-    ...(scenarios.some(({ sentences }) => sentences !== undefined) && {
-      sentences: async () => Object.assign({}, ...(await Promise.all(scenarios.map((it) => it.sentences?.())))),
-    }),
+    specification: specification && { ...specification, also },
+    sentences: scenarios.some(({ sentences }) => sentences !== undefined)
+      ? async () => Object.assign({}, ...(await Promise.all(scenarios.map((it) => it.sentences?.()))))
+      : undefined,
+    leftOut: leftOutOf(parts),
     optionalMonitors: optionalMonitorsOf(parts),
     acceptedGaps: parts.flatMap(({ name, prefix, scenario: { acceptedGaps = [] } }) =>
       acceptedGaps.flatMap((gap) =>
@@ -96,16 +110,33 @@ export function compose(composition: Definition): Scenario {
     limits: { ...unite(scenarios.map((it) => ({ ...LIMITS, ...it.limits }))), ...limits },
     uncaughtIsFailure: scenarios.some((it) => it.uncaughtIsFailure !== false),
     hasProductionLimits: scenarios.some((it) => it.hasProductionLimits === true),
-    ...(scenarios.some((it) => it.checksLeaks) && {
-      checksLeaks: (context) => {
-        const all = parts.map((part) => resourceBounds(part.scenario, part.context(context)));
-        return Object.fromEntries(RESOURCES.map((name) => [name, all.reduce((sum, each) => sum + each[name], 0)]));
-      },
-    }),
+    checksLeaks: scenarios.some((it) => it.checksLeaks)
+      ? (context) => {
+          const all = parts.map((part) => resourceBounds(part.scenario, part.context(context)));
+          return Object.fromEntries(RESOURCES.map((name) => [name, all.reduce((sum, each) => sum + each[name], 0)]));
+        }
+      : undefined,
     aimsFaults: composition.plan === undefined && scenarios.every((it) => it.aimsFaults === true),
-    ...sharedFields(parts, composition, refuse),
-    ...own,
   });
+  const clients = scenarios.some(({ client }) => isGiven(client)) && clientsOf(parts);
+  return scenario({ ...derived, ...clients, ...sharedFields(parts, composition, refuse), ...own });
+}
+
+/** A gap that a part's own setting or property closes stays that part's. The others are listed once. */
+function leftOutOf(parts: readonly Part[]): Scenario["leftOut"] {
+  const nameOf = createNamer();
+  const all = parts.flatMap((part) => {
+    const { leftOut = [], settings = {}, nodesAreClients } = part.scenario;
+    const own = leftOut.map((gap) => {
+      if (gap.unless === undefined || gap.unless === HALF_OPEN || gap.unless in COMMON_SETTINGS) return gap;
+      const unless = gap.unless in settings ? `${part.name}.${gap.unless}` : nameOf(part, gap.unless);
+      return { what: `${gap.what} in ${part.name}`, unless };
+    });
+    return nodesAreClients
+      ? [...own, { what: `crashes of the clients of ${part.name} together with their nodes` }]
+      : own;
+  });
+  return all.length === 0 ? undefined : [...new Map(all.map((gap) => [gap.what, gap])).values()];
 }
 
 /** A part without a client leaves its share of the client hosts idle. */

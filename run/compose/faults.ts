@@ -4,9 +4,10 @@ import type { Points } from "../../nemesis/kinds/record.ts";
 import { type FaultKind, KNOWN_KINDS, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { isSpared, type Spared, sparedHostsOf } from "../../nemesis/reach.ts";
 import type { Timing } from "../../nemesis/draw/timing.ts";
-import { type FaultPolicy, policyOf } from "../definition/fault-policy.ts";
+import { type FaultPolicy, namedKindsOf, policyOf } from "../definition/fault-policy.ts";
 import type { Settings } from "../settings.ts";
-import type { Part } from "./part.ts";
+import { type Part, targetsOf } from "./part.ts";
+import { CONDITIONS } from "../../nemesis/draw/fitted/conditions.ts";
 
 /** With `values`, it is the policy of a run that has these settings. */
 export function composeFaults(parts: readonly Part[], values?: Settings): FaultPolicy {
@@ -23,25 +24,43 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
   const clientKinds = (policies[0]!.clientKinds ?? []).filter((kind) =>
     policies.every((it) => it.clientKinds?.includes(kind)),
   );
-  const spared = policies.flatMap((it) => (it.spared === undefined ? [] : [it.spared]));
-  return {
+  const some = (field: keyof FaultPolicy): true | undefined => policies.some((it) => it[field]) || undefined;
+  const every = (field: keyof FaultPolicy): true | undefined => policies.every((it) => it[field]) || undefined;
+  const named = (role: "nodes" | "clients"): FaultKind[] => policies.flatMap((it) => namedKindsOf(it, role));
+  const [nodes, clients] = [named("nodes"), named("clients")];
+  const allBut = (others: FaultKind[]): FaultKind[] => KNOWN_KINDS.filter((kind) => !others.includes(kind));
+  // A silent connection is the only condition that claims more than the kinds do.
+  const conditions = CONDITIONS.filter((name) =>
+    policies[name === "silent-connections" ? "every" : "some"]((it) => it.conditions?.includes(name)),
+  );
+  return merged<FaultPolicy>({
     kinds,
+    clientKinds: clientKinds.length > 0 ? clientKinds : undefined,
+    impliedKinds: some("impliedKinds") && { nodes: allBut(nodes), clients: allBut(clients) },
+    kindsOfParts: { nodes, clients },
+    clientTargets: some("clientTargets") && targetsOf(parts, ({ faults }) => faults.clientTargets),
+    spared: some("spared") && unite(policies.map(({ spared = [] }) => byHost(spared))),
     selfQuarantined: kinds.filter((kind) => handling(kind) === parts.length),
     lastingHarmMax: (settings) => Math.min(...each(settings, (it, own) => it.lastingHarmMax?.(own) ?? 0)),
-    ...(clientKinds.length > 0 && { clientKinds }),
-    ...(spared.length > 0 && { spared: unite(spared.map(byHost)) }),
-    ...(policies.some(({ learnsTiming }) => learnsTiming === true) && { learnsTiming: true }),
-    ...(policies.every(({ storms }) => storms === true) && { storms: true }),
-    killsClients: policies.every(({ killsClients }) => killsClients === true),
+    // The parts share a process, so one that refuses to start ends all.
+    mayRefuseDamage: some("mayRefuseDamage"),
+    killsClients: every("killsClients") ?? false,
     intensityPerMille: Math.min(...policies.map(({ intensityPerMille = 1000 }) => intensityPerMille)),
     points: unite<Partial<Points>>(policies.map(({ points = {} }) => points)),
-    ...(policies.some(({ episodes }) => episodes !== undefined) && {
-      episodes: (settings) => unite<FaultChains>(each(settings, (it, own) => it.episodes?.(own))),
-    }),
-    ...(policies.some(({ timing }) => timing !== undefined) && {
-      timing: (settings) => unite<Timing>(each(settings, (it, own) => it.timing?.(own))),
-    }),
-  };
+    episodes: some("episodes") && ((settings) => unite<FaultChains>(each(settings, (it, own) => it.episodes?.(own)))),
+    timing: some("timing") && ((settings) => unite<Timing>(each(settings, (it, own) => it.timing?.(own)))),
+    learnsTiming: some("learnsTiming"),
+    conditions: some("conditions") && conditions,
+    storms: every("storms"),
+    // The composition learns its own profile, and its variant calls this function with `values`.
+    profile: undefined,
+    variant: undefined,
+  });
+}
+
+/** Takes a value for every field, so that a new field does not compile without a merge rule. Drops undefined ones. */
+export function merged<T>(fields: { readonly [Field in keyof Required<T>]: T[Field] | undefined }): T {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }
 
 function byHost(spared: Spared): { [host: string]: FaultKind[] } {

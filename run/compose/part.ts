@@ -14,6 +14,8 @@ export class Part {
   readonly #index: number;
   readonly #count: number;
   readonly #ownSettings: readonly string[];
+  /** One for each run, because a ready workload finds its participants by it. */
+  readonly #contexts: WeakMap<ScenarioContext, ScenarioContext> = new WeakMap();
 
   constructor(name: string, scenario: Scenario, place: { readonly index: number; readonly count: number }) {
     this.name = name;
@@ -49,9 +51,12 @@ export class Part {
     ]);
   }
 
-  context({ settings, nodes, clients }: ScenarioContext): ScenarioContext {
-    const own = clients.filter((_, process) => process % this.#count === this.#index);
-    return { settings: this.settings(settings), nodes, clients: own };
+  context(whole: ScenarioContext): ScenarioContext {
+    const { settings, nodes } = whole;
+    const clients = whole.clients.filter((_, process) => process % this.#count === this.#index);
+    const own = this.#contexts.get(whole) ?? { settings: this.settings(settings), nodes, clients };
+    if (settings["hasFixes07"] === true) this.#contexts.set(whole, own);
+    return own;
   }
 
   ownProcess(process: number): number {
@@ -98,4 +103,11 @@ export function createNamer(): Namer {
     if (!owners.has(name)) owners.set(name, part);
     return owners.get(name) === part ? name : nameOf(part, `${part.name}-${name}`);
   };
+}
+
+/** Some targets of each part, as the composition names them. */
+export function targetsOf(parts: readonly Part[], select: (part: Scenario) => readonly string[] | undefined): string[] {
+  const nameOf = createNamer();
+  for (const part of parts) for (const name of part.scenario.targets ?? []) nameOf(part, name);
+  return parts.flatMap((part) => (select(part.scenario) ?? []).map((name) => nameOf(part, name)));
 }

@@ -32,6 +32,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    * with an empty disk. Seedbed does not quarantine the node for these.
    */
   readonly selfQuarantined?: readonly FaultKind[];
+  /** A host with permanent damage may refuse to work by throwing an uncaught error. Default: false. */
+  readonly mayRefuseDamage?: boolean;
   /**
    * The disk operations, message types, marks and states that can trigger faults in generated plans. Default: common
    * disk operations. See docs/simulation/plan.md#triggers.
@@ -56,6 +58,10 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly variant?: (settings: Settings<S>) => FaultVariant<S>;
   /** Set by `scenario()` in the place of `timing: "auto"`. A `timing` function takes precedence. */
   readonly learnsTiming?: boolean;
+  /** Set by ready workloads: the kinds that the user has not named. No warning says that these cannot be tested. */
+  readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
+  /** Set by `compose`: the kinds that any part names. A warning lists those that the composition lacks. */
+  readonly kindsOfParts?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /** Set by `learnTiming`. */
   readonly profile?: Profile;
 };
@@ -67,6 +73,13 @@ export type FaultVariant<S extends SettingsSpec = SettingsSpec> = Partial<
 /** The policy of a run with these settings. */
 export function policyOf(faults: FaultPolicy, settings: Settings): FaultPolicy {
   return { ...faults, ...faults.variant?.(settings) };
+}
+
+/** The kinds that the author of a test has asked for. */
+export function namedKindsOf(faults: FaultPolicy, role: "nodes" | "clients"): FaultKind[] {
+  const own = role === "nodes" ? faults.kinds : (faults.clientKinds ?? []);
+  const all = new Set([...own, ...(faults.kindsOfParts?.[role] ?? [])]);
+  return [...all].filter((kind) => !faults.impliedKinds?.[role].includes(kind));
 }
 
 /** `faults` as `scenario()` takes it. */

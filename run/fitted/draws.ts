@@ -63,11 +63,12 @@ export function fittingOf(
   const busyUntilUs = profile.isBusyAlone
     ? chaosEndUs(settings)
     : Math.max(sharedEndUs, workloadEndUs(workload, profile.operationUs));
-  const mayHarm = (lastingHarmMax?.(settings) ?? 0) > 0;
+  const harmedMax = lastingHarmMax?.(settings) ?? 0;
+  const harm = { mayHarm: harmedMax > 0, ...(storms === true && { harmedMax }) };
   const isExtended = longerChaos(scenario, seed).chaosUs === settings.chaosUs;
   const ofWorkload = {
     bulksUs: bulksUs(workload, WORKLOAD_START_US),
     quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),
   };
-  return { fitting: { profile, busyUntilUs, clientTargets, mayHarm, conditions, isExtended, ...ofWorkload } };
+  return { fitting: { profile, busyUntilUs, clientTargets, ...harm, conditions, isExtended, ...ofWorkload } };
 }

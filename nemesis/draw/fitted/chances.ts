@@ -26,6 +26,8 @@ export const CHANCES = {
   keepsClients: 500_000,
   /** A mesh gets a failover chain, which takes the place of later faults. */
   failoverChain: 250_000,
+  /** With storms: a plan gets a sequence of permanent damage. The damaged host may be of no use afterwards. */
+  lastingHarm: 400_000,
   /** With conditions: the chaos phase is extended for a rare timer or a long outage. Such a run costs several others. */
   extendedRun: 100_000,
   /** A storm may get conditions too, although they can mask its theme. */

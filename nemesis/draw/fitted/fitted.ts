@@ -19,7 +19,7 @@ import {
   profileOf,
   trafficGapUs,
 } from "./hosts.ts";
-import { drawFault, type FaultKind, familyOf, harmOf, KINDS } from "../../kinds/registry.ts";
+import { drawFault, type FaultKind, familyOf, harmOf, isLasting, KINDS } from "../../kinds/registry.ts";
 import type { Fault, When } from "../../plan.ts";
 import { type Profile, type ProfiledPoint, timeoutsOf } from "./profile.ts";
 import { onHost, onHostAlone, sparedHostsOf } from "../../reach.ts";
@@ -33,6 +33,8 @@ export type Fitting = Conditioning & {
   readonly clientTargets?: readonly string[];
   /** Whether the scenario allows permanent damage. */
   readonly mayHarm: boolean;
+  /** On how many hosts the pattern "lasting-harm" may cause it. Default: 0. */
+  readonly harmedMax?: number;
 };
 
 type FittedStage = Stage & { readonly isMesh: boolean };
@@ -42,6 +44,8 @@ type Step = { readonly kind: FaultKind; readonly host: string; readonly forUs: n
 
 const STEPS = { min: 3, max: 16 };
 const STEPS_MAX = 40;
+/** A sequence of permanent damage has one to four steps. */
+const HARM_INTENSITY_PER_MILLE = 250;
 /** The rest of the phase is left for the programs to recover and to work. */
 const FAULTY_PER_MILLE = 600;
 const SHORTEST_US = 10_000;
@@ -57,10 +61,8 @@ const BURST_CRASHES = { min: 10, max: 20 };
 
 /** The faults of one plan, in no particular order. */
 export function drawFitted(random: Random, given: Stage): Fault[] {
-  const { nodes, clients, clientKinds = [], mayHarm, busyUntilUs } = given;
-  const harmed = mayHarm
-    ? random.fork("harmed").pick([...nodes, ...(clientKinds.some(isLasting) ? clients : [])])
-    : null;
+  const { mayHarm, busyUntilUs } = given;
+  const harmed = mayHarm ? drawHarmed(random, given)[0]! : null;
   const stage = { ...withClientKills(given), harmed, isMesh: isMesh(given) };
   const possible = candidatesOf(stage).filter(({ kind }) => KINDS[kind].isPossible?.(stage) ?? true);
   if (possible.length === 0) return [];
@@ -76,8 +78,24 @@ export function drawFitted(random: Random, given: Stage): Fault[] {
   return outage === null ? steps : [...steps, outage];
 }
 
-function isLasting(kind: FaultKind): boolean {
-  return harmOf({ kind }) !== "passing";
+/** One kind of permanent damage for each host that may suffer it, with the crashes that show it. */
+export function drawLastingHarm(random: Random, given: Stage): Fault[] {
+  const draws = random.fork("lasting-harm");
+  if (!draws.chance(CHANCES.lastingHarm)) return [];
+  const sequences = drawHarmed(random, given).flatMap((harmed) => {
+    const stage = { ...given, harmed, isMesh: false, intensityPerMille: HARM_INTENSITY_PER_MILLE };
+    const lasting = candidatesOf(stage).filter(({ kind }) => isLasting(kind));
+    return lasting.length === 0
+      ? []
+      : [drawSequence(draws.fork(harmed), stage, [draws.pick(lasting)], stage.busyUntilUs)];
+  });
+  return sequences.slice(0, given.harmedMax ?? 0).flat();
+}
+
+/** The order in which hosts are damaged. Patterns must agree on it, or the budget would refuse their faults. */
+function drawHarmed(random: Random, { nodes, clients, clientKinds = [] }: Stage): string[] {
+  const [draws, hosts] = [random.fork("harmed"), [...nodes, ...(clientKinds.some(isLasting) ? clients : [])]];
+  return [...new Set([draws.pick(hosts), ...draws.shuffle(hosts)])];
 }
 
 /** Many brief crashes, and nothing else. */

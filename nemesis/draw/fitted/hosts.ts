@@ -1,6 +1,6 @@
 /** On which hosts a kind of fault can have an effect, according to the profile. */
 import { CONNECTION_KINDS } from "../../kinds/connections.ts";
-import { type FaultKind, familyOf, harmOf, KINDS, KNOWN_KINDS } from "../../kinds/registry.ts";
+import { type FaultKind, familyOf, isLasting, KINDS, KNOWN_KINDS } from "../../kinds/registry.ts";
 import type { Fault } from "../../plan.ts";
 import { CLIENTS, gapUsOf, type HostProfile, type Profile, type ProfiledPoint } from "./profile.ts";
 import { isSpared, type Reach } from "../../reach.ts";
@@ -35,15 +35,21 @@ export function isAllowed({ nodes, kinds, clientKinds = [], spared }: Cluster, k
 }
 
 export function canAffect(cluster: Cluster, kind: FaultKind, host: string): boolean {
-  if (!isAllowed(cluster, kind, host)) return false;
-  if (harmOf({ kind }) !== "passing" && host !== cluster.harmed) return false;
-  const profile = profileOf(cluster, host);
-  if (ON_CONNECTIONS.includes(kind)) return profile.hasConnections;
-  if (ON_DATAGRAMS.includes(kind)) return profile.hasDatagrams;
-  if (familyOf(kind) === "network") return profile.peers.length > 0;
-  if (familyOf(kind) !== "disk") return true;
-  const hasWrites = profile.points.some(isWrite);
-  return hasWrites && (KINDS[kind].shownBy === undefined || crashesOf(cluster, kind, host).length > 0);
+  if (!isAllowed(cluster, kind, host) || (isLasting(kind) && host !== cluster.harmed)) return false;
+  return lackOf(profileOf(cluster, host), kind) === null && isShown(cluster, kind, host);
+}
+
+/** What a host would have to do for this kind to affect it; null if it does that. */
+export function lackOf(profile: HostProfile, kind: FaultKind): string | null {
+  if (ON_CONNECTIONS.includes(kind)) return profile.hasConnections ? null : "use a TCP connection";
+  if (ON_DATAGRAMS.includes(kind)) return profile.hasDatagrams ? null : "exchange datagrams";
+  if (familyOf(kind) === "network") return profile.peers.length > 0 ? null : "exchange messages";
+  return familyOf(kind) !== "disk" || profile.points.some(isWrite) ? null : "write to a disk after start-up";
+}
+
+/** False for a disk fault that only a crash shows, on a host that cannot have that crash. */
+export function isShown(cluster: Cluster, kind: FaultKind, host: string): boolean {
+  return KINDS[kind].shownBy === undefined || crashesOf(cluster, kind, host).length > 0;
 }
 
 /** The crashes of this host that would show what a disk fault did. */

@@ -72,3 +72,10 @@ test("a trigger ignores the points from beforeUs on", () => {
   const faults = [{ kind: "kill", hosts: ["n1"], forUs: 1, when: { ...when, beforeUs: 5 } }];
   expect(() => parsePlan({ format: 1, faults }, known)).toThrow('when.beforeUs: is not later than "afterUs"');
 });
+
+test.each(THEMES)("a declared chain survives %s, and no learned chain takes its place", (theme) => {
+  const mesh = { ...fitting, profile: { hosts: { n1: { ...host, peers: nodes }, clients: host } } };
+  const more = { fitting: mesh, episodes: { transfers: ["snapshot"], perMillion: 1_000_000 } };
+  for (const { faults } of plans(theme, more)) expect(faults.map(({ when }) => when?.name)).toContain("snapshot");
+  expect(faultsOf(theme, more)).toEqual(faultsOf(theme, { fitting: mesh }));
+});

@@ -1,0 +1,105 @@
+/** A workload injects the permanent damage that its definition names. */
+import { expect, test } from "vitest";
+import { openJournal, rpc } from "../index.ts";
+import { isLasting } from "../nemesis/kinds/registry.ts";
+import { learnTiming, run } from "../run/execute.ts";
+import { resolvePlan } from "../run/resolve.ts";
+import { sweep } from "../tests/sweep.ts";
+import { keyValue } from "./index.ts";
+
+const protocol = rpc(1, ["get", "put"]);
+const newer = (x, y) => (y.version > x.version || (y.version === x.version && y.value > x.value) ? y : x);
+
+/** It refuses to start if its journal is damaged. */
+async function server(host) {
+  const cells = new Map();
+  const get = (key) => cells.get(key) ?? { version: 0, value: null };
+  const apply = ([key, cell]) => void cells.set(key, newer(get(key), cell));
+  const journal = await openJournal(host, { apply, snapshot: () => cells.entries() });
+  protocol.serve(host, { get, put: (key, cell) => journal.append([key, cell]) });
+}
+
+/** Registers after Attiya, Bar-Noy and Dolev. Quorums of three in four share two servers, so one may forget. */
+function participant(host, { servers }) {
+  const clients = servers.map((name) => protocol.client(host, name));
+  const quorum = (call) =>
+    new Promise((resolve, reject) => {
+      const [replies, errors, spare] = [[], [], servers.length >> 2];
+      for (const client of clients)
+        call(client).then(
+          (reply) => replies.push(reply) === servers.length - spare && resolve(replies),
+          (error) => errors.push(error) > spare && reject(new Error("no quorum")),
+        );
+    });
+  const update = async (key, change) => {
+    const cell = change((await quorum((it) => it.get(key))).reduce(newer));
+    await quorum((it) => it.put(key, cell));
+    return cell.value;
+  };
+  return {
+    read: (key) => update(key, (cell) => cell),
+    write: async (key, value) => void (await update(key, ({ version }) => ({ version: version + 1, value }))),
+  };
+}
+
+const also = { servers: ["kill", "power-loss", "wipe", "disk-rot", "disk-lost-sync"] };
+const store = (servers, more = {}) => keyValue({ server, servers, participant, faults: { also, ...more } });
+const [single, replicated] = [store(1), store(4)];
+const given = (faults, settings = {}) => ({
+  seed: "1",
+  settings: { chaosUs: 3e6, ...settings },
+  plan: { format: 1, faults },
+});
+
+test("a server with the only copy of its data loses it", async () => {
+  const failed = [];
+  for (let seed = 1; seed <= 20 && !failed.includes("linearizable"); seed++) {
+    const { properties } = await run(single, { seed: `${seed}`, settings: { loadFactor: 1 } });
+    failed.push(...properties.filter(({ verdict }) => verdict === "invalid").map(({ name }) => name));
+  }
+  expect(failed).toContain("linearizable");
+});
+
+test("a store that masks one damaged server holds", async () => {
+  let damages = 0;
+  for (let seed = 1; seed <= sweep(6, 60); seed++) {
+    const { properties, faults } = await run(replicated, { seed: `${seed}`, settings: { loadFactor: 1 } });
+    expect(properties.filter(({ verdict }) => verdict !== "valid")).toEqual([]);
+    damages += Object.keys(faults).filter((kind) => isLasting(kind) && faults[kind].effective > 0).length;
+  }
+  expect(damages).toBeGreaterThan(0);
+});
+
+test("only a damaged server may refuse to start", async () => {
+  const refusing = (host) => {
+    if (host.boot.incarnation > 1) throw new Error("the data is missing");
+    return server(host);
+  };
+  const scenario = keyValue({ server: refusing, servers: 4, participant, faults: { also } });
+  const after = async (kind) => (await run(scenario, given([{ kind, hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]))).verdict;
+  expect([await after("wipe"), await after("kill")]).toEqual(["held", "failed"]);
+});
+
+test("an older repro gets no damage", async () => {
+  const { unstruck } = await run(
+    single,
+    given([{ kind: "wipe", hosts: ["n1"], atUs: 2e6, forUs: 1e5 }], { hasFixes07: false }),
+  );
+  expect(unstruck).toMatchObject([{ kind: "wipe" }]);
+});
+
+test.each([
+  [1, replicated],
+  [2, store(4, { lastingHarmMax: 2 })],
+])("plans damage up to %i servers", async (most, scenario) => {
+  const fitted = await learnTiming(scenario);
+  const counts = Array.from({ length: 30 }, (_, seed) => {
+    const { faults } = resolvePlan(fitted, { seed: `${seed}` });
+    return new Set(faults.flatMap(({ kind, hosts }) => (isLasting(kind) ? hosts : []))).size;
+  });
+  expect(Math.max(...counts)).toBe(most);
+});
+
+test("a budget without a kind of damage is refused", () => {
+  expect(() => store(4, { also: {}, lastingHarmMax: 2 })).toThrow("faults.lastingHarmMax: needs a kind");
+});
