@@ -40,6 +40,11 @@ export function learnedWarnings(scenario: Scenario, input: RunInput): readonly s
   return learned.get(scenario)!.warnings;
 }
 
+/** Whether one of these lines of `kindWarnings` is about the kind. */
+export function isWarnedOf(warnings: readonly string[], kind: FaultKind, role: Obstacle["role"]): boolean {
+  return warnings.some((line) => line.split(` cannot be tested on the ${role}`).at(-2)?.split(", ").includes(kind));
+}
+
 /** It runs no program, so a scenario that has not learned its profile yet may have more. */
 export function obstaclesOf(scenario: Scenario, given: Given = {}): Obstacle[] {
   // Seedbed chooses the kinds of an application.

@@ -79,7 +79,7 @@ describe.each(Object.entries(WAYS))("%s", (_, define) => {
     ]);
     let missing = kinds.filter((kind) => !OUTSIDE_KINDS.includes(kind));
     for (let seed = 1; seed <= SEEDS && missing.length > 0; seed++) {
-      if (seed % ROUND === 0) fitted = await learnTiming(define([...new Set([...missing, "power-loss"])]));
+      if (seed % ROUND === 0) fitted = await learnTiming(define([...new Set([...missing, "kill", "power-loss"])]));
       const input = { seed: `${seed}` };
       if (!resolvePlan(fitted, input).faults.some(({ kind }) => missing.includes(kind))) continue;
       const { faults } = await run(fitted, input, { untilUs: 3_000_000 });

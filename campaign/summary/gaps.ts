@@ -3,7 +3,7 @@
  * makes the campaign unknown if it leaves a pass without meaning, and chance cannot explain it. Any other is a remark.
  */
 import { writeTest } from "../../checkers/writes.ts";
-import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
+import { type FaultKind, familyOf, isLasting } from "../../nemesis/kinds/registry.ts";
 import { allKindsOf, isSpared, sparedHostsOf } from "../../nemesis/reach.ts";
 import { acceptsGap, type GapKind, readTest } from "../../run/definition/floors.ts";
 import { isGiven, readyOperations } from "../../run/definition/optional-parts.ts";
@@ -18,6 +18,7 @@ import type { Gap, ScenarioReport } from "./aggregate.ts";
 import type { Conclusion } from "./campaign-report.ts";
 import type { NeverReport, TestedReport } from "./tested.ts";
 import { runLabel } from "../runs/run-name.ts";
+import { isWarnedOf, kindWarnings } from "../../run/obstacles.ts";
 
 type Account = ScenarioReport & {
   readonly tested: TestedReport;
@@ -176,14 +177,20 @@ function disks({ name, tested, scenario: { faults, nodesAreClients }, minds }: A
   return hosts.length === 0 ? [] : [gap(what, 'give these hosts the fault "power-loss"', "crashes")];
 }
 
-function faultKinds({ name, tested, faults: injected, scenario: { faults, plan }, minds }: Account): Gap[] {
+function faultKinds({ name, tested, faults: injected, scenario, minds, warnings = [] }: Account): Gap[] {
+  const { faults, plan } = scenario;
   if (tested.runsWithOverlap < RUNS_FOR_KINDS_MIN || plan !== undefined) return [];
   // The summary has the kinds that were injected without any effect. Learned timing omits those that can have none.
   const isNews = (kind: FaultKind): boolean =>
-    injected[kind]?.effective !== 0 && !(faults.learnsTiming && ["network", "disk"].includes(familyOf(kind)));
+    injected[kind]?.effective !== 0 &&
+    !(faults.learnsTiming && !isLasting(kind) && ["network", "disk"].includes(familyOf(kind)));
+  // More seeds cannot help these kinds.
+  const warned = [...warnings, ...kindWarnings(scenario, {})];
   return (["nodes", "clients"] as const).flatMap((role) => {
     const declared = role === "nodes" ? faults.kinds : (faults.clientKinds ?? []);
-    const idle = declared.filter((kind) => !tested.faults[role][kind] && isNews(kind) && minds("faults", kind));
+    const idle = declared.filter(
+      (kind) => !tested.faults[role][kind] && isNews(kind) && minds("faults", kind) && !isWarnedOf(warned, kind, role),
+    );
     const what = `${idle.join(", ")} had no effect on the ${role} of ${name} during the workload`;
     return idle.length === 0 ? [] : gap(what, "run more seeds", "faults");
   });

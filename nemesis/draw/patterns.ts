@@ -89,7 +89,7 @@ export const PATTERNS: readonly Pattern[] = [
   layer("noise", "hasNoise", noise),
   layer("lost-replies", "hasLostReplies", lostReplies),
   // A storm displaces the crashes that show what a disk has suffered, so some plans get the damage again.
-  { name: "lasting-harm", needs: (it) => it.mayHarm, draw: drawLastingHarm, stream: "fitted" },
+  { name: "permanent-damage", needs: (it) => it.mayHarm, draw: drawLastingHarm, stream: "fitted" },
 
   // `faults.conditions`
   condition("slow-storage"),
