@@ -21,12 +21,12 @@ export type RunInput = {
   /** A plan as JSON; checked against the scenario before the run. */
   readonly plan?: unknown;
   /**
-   * How to generate the plan if neither the input nor the scenario has one (docs/simulation/strategies.md). Default:
+   * How to generate the plan if neither the input nor the scenario has one (docs/simulation/nemesis.md). Default:
    * swarm.
    */
   readonly strategy?: Strategy;
   /**
-   * Adds aimed faults to the plan (docs/simulation/strategies.md). It holds the hits of earlier runs, `{}` if there
+   * Adds aimed faults to the plan (docs/simulation/nemesis.md). It holds the hits of earlier runs, `{}` if there
    * were none. The resolved input has the added faults in its plan instead.
    */
   readonly aim?: PairHits;

@@ -163,7 +163,7 @@ export type Watch = {
   readonly sometimes?: (run: RunEnd) => { readonly [name: string]: boolean };
   /** Returns internal data for checks that the history alone cannot decide. Called once, at the end. */
   readonly witness?: () => unknown;
-  /** Maps observations to abstract states, for guided search (docs/simulation/strategies.md). */
+  /** Maps observations to abstract states, for guided search (docs/simulation/nemesis.md). */
   readonly states?: StateReaders;
   /** Set by `application` in a run of episodes, which ends with its workload. Called once, at the end. */
   readonly episodes?: () => EpisodeReport;
@@ -304,7 +304,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
    * `true` takes the default bounds. Default: false.
    */
   readonly checksLeaks?: boolean | ResourceBounds | ((context: ScenarioContext<S>) => ResourceBounds);
-  /** If true, every third run of a campaign aims faults at the least-hit points (docs/simulation/strategies.md). */
+  /** If true, every third run of a campaign aims faults at the least-hit points (docs/simulation/nemesis.md). */
   readonly aimsFaults?: boolean;
 };
 

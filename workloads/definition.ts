@@ -95,7 +95,7 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   /** What the system claims to survive. docs/simulation/workloads.md#faults has the defaults. */
   readonly faults?: Survived;
   /**
-   * The latency of the network (docs/simulation/timing.md#latency). Default: 0.2 to 4 ms from the setting `latencyUs`,
+   * The latency of the network (docs/simulation/nemesis.md#latency). Default: 0.2 to 4 ms from the setting `latencyUs`,
    * or "internet" for `replicas`.
    */
   readonly latency?: LatencyPreset;

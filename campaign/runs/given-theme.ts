@@ -28,6 +28,6 @@ export async function checkTheme(
   }
   notice(
     `--set storm=${theme}: the first plans of ${scenario.name} have other faults. ` +
-      "docs/simulation/storms.md lists the kinds and hosts that each theme needs.",
+      "docs/simulation/nemesis.md lists the kinds and hosts that each theme needs.",
   );
 }

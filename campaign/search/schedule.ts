@@ -1,5 +1,5 @@
 /**
- * The runs of a campaign with counted seeds, handed out in rounds (docs/simulation/strategies.md).
+ * The runs of a campaign with counted seeds, handed out in rounds.
  *
  * The runs of a scenario form generations of doubling length, and an aimed run knows the hits of all earlier generations.
  * Its input therefore depends neither on timing nor on the order within a generation. With a time limit, a round gives

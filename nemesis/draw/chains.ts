@@ -1,6 +1,6 @@
 /**
  * Chains of faults that independent draws almost never produce. A scenario opts in with `faults.episodes`,
- * and a plan has at most one. See docs/simulation/storms.md.
+ * and a plan has at most one. See docs/simulation/nemesis.md.
  */
 import type { Random } from "../../sim/random.ts";
 import { drawFailovers, failoverUsOf } from "./failover.ts";

@@ -1,5 +1,5 @@
 /**
- * Search strategies: other ways to draw a plan than the default (patterns.ts), by which docs/simulation/strategies.md
+ * Search strategies: other ways to draw a plan than the default (patterns.ts), by which docs/simulation/nemesis.md
  * compares them. Each is a function of the same options; what a scenario cannot execute is never drawn.
  */
 import type { Random } from "../../sim/random.ts";

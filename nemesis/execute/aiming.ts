@@ -1,5 +1,5 @@
 /**
- * Aimed faults (docs/simulation/strategies.md): every point that a run reaches is a candidate for a crash, a pause or
+ * Aimed faults (docs/simulation/nemesis.md): every point that a run reaches is a candidate for a crash, a pause or
  * an isolation, of its own host or of that host's peer. Pairs of point and kind that earlier runs have hit least are
  * the most likely.
  *

@@ -43,14 +43,14 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly killsClients?: boolean;
   /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;
-  /** Chains of faults that generated plans may have in addition (docs/simulation/storms.md). Default: none. */
+  /** Chains of faults that generated plans may have in addition (docs/simulation/nemesis.md). Default: none. */
   readonly episodes?: (settings: Settings<S>) => FaultChains;
   /** Fits the durations of faults to the timeouts of the programs. Default: 10 ms to a few seconds. */
   readonly timing?: (settings: Settings<S>) => Timing;
-  /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/storms.md). Default: none. */
+  /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/nemesis.md). Default: none. */
   readonly conditions?: readonly Condition[];
   /**
-   * Most plans repeat one theme of faults throughout (docs/simulation/storms.md). It adds the settings `storm`,
+   * Most plans repeat one theme of faults throughout (docs/simulation/nemesis.md). It adds the settings `storm`,
    * `hasNoise` and `hasLostReplies`. Default: false.
    */
   readonly storms?: boolean;
@@ -84,7 +84,7 @@ export function namedKindsOf(faults: FaultPolicy, role: "nodes" | "clients"): Fa
 
 /** `faults` as `scenario()` takes it. */
 export type FaultsDefinition<S extends SettingsSpec = SettingsSpec> = Omit<FaultPolicy<S>, "timing"> & {
-  /** "auto" learns the timing from a run without faults (docs/simulation/timing.md). A function declares it. */
+  /** "auto" learns the timing from a run without faults (docs/simulation/nemesis.md). A function declares it. */
   readonly timing?: FaultPolicy<S>["timing"] | "auto";
 };
 

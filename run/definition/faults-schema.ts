@@ -6,7 +6,7 @@ import { type FaultKind, KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { type Spared, sparedHostsOf } from "../../nemesis/reach.ts";
 import { OPERATIONS } from "../../sim/disk/service-queue.ts";
 
-const SEE = "docs/simulation/timing.md describes it.";
+const SEE = "docs/simulation/nemesis.md describes it.";
 
 export const anyFunction: z.ZodType<(...args: never) => unknown> = z.custom<(...args: never) => unknown>(
   (value) => typeof value === "function",

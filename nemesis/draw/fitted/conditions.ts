@@ -1,6 +1,6 @@
 /**
  * Conditions (`faults.conditions`): faults that a fitted plan gets in addition to its sequence, because the sequence
- * is unlikely to produce them. Each uses only kinds that the scenario allows. See docs/simulation/storms.md.
+ * is unlikely to produce them. Each uses only kinds that the scenario allows. See docs/simulation/nemesis.md.
  */
 import type { Random } from "../../../sim/random.ts";
 import { CHANCES } from "./chances.ts";

@@ -3,7 +3,7 @@
  *
  * A kind is drawn only for hosts where it can have an effect, starts at a point that they reach, and often outlasts one
  * of their timeouts. Faults follow one another, because a host that is down reaches no trigger. Overlaps are deliberate:
- * the pairs of each kind. See docs/simulation/timing.md.
+ * the pairs of each kind. See docs/simulation/nemesis.md.
  */
 import type { Random } from "../../../sim/random.ts";
 import type { Conditioning } from "./conditions.ts";
@@ -33,7 +33,7 @@ export type Fitting = Conditioning & {
   readonly clientTargets?: readonly string[];
   /** Whether the scenario allows permanent damage. */
   readonly mayHarm: boolean;
-  /** On how many hosts the pattern "lasting-harm" may cause it. Default: 0. */
+  /** On how many hosts the pattern "permanent-damage" may cause it. Default: 0. */
   readonly harmedMax?: number;
 };
 

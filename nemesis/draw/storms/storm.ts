@@ -1,7 +1,7 @@
 /**
  * Storms (`faults.storms`): plans that repeat one theme for most of the chaos phase. A replicated system masks a single
  * fault by design, and a narrow window takes many tries. Themes mask each other, so a run has only one. See
- * docs/simulation/storms.md.
+ * docs/simulation/nemesis.md.
  */
 import type { Random } from "../../../sim/random.ts";
 import { drawFailovers, failoverUsOf } from "../failover.ts";
