@@ -109,6 +109,7 @@ export function compose(composition: Definition): Scenario {
     floors: floorsOf(parts),
     limits: { ...unite(scenarios.map((it) => ({ ...LIMITS, ...it.limits }))), ...limits },
     uncaughtIsFailure: scenarios.some((it) => it.uncaughtIsFailure !== false),
+    copyingRunsPerMillion: Math.max(...scenarios.map((it) => it.copyingRunsPerMillion ?? 1_000_000)),
     hasProductionLimits: scenarios.some((it) => it.hasProductionLimits === true),
     checksLeaks: scenarios.some((it) => it.checksLeaks)
       ? (context) => {
