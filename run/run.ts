@@ -171,7 +171,7 @@ export class Run {
 
     // The system's own assertions and errors.
     if (scenario.faults.mayRefuseDamage === true && world.hasFixes07)
-      world.properties.mayThrow = (host) => control.host(host).disk.hasLastingHarm;
+      for (const host of control.hosts) host.crashes.mayRefuse = () => host.disk.hasLastingHarm;
     if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;
     world.properties.onViolation = this.stopEarly;
     if (scenario.uncaughtIsFailure !== false) world.properties.onUncaught = this.stopEarly;

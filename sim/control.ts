@@ -258,13 +258,9 @@ export class Control {
     const name = error instanceof Error ? error.name : typeof error;
     world.noteText(name);
     const text = error instanceof Error ? (error.stack ?? `${error.name}: ${error.message}`) : String(error);
-    world.properties.recordUncaught({
-      host: incarnation.hostName,
-      incarnation: incarnation.number,
-      ...event,
-      error: text,
-    });
     const machine = this.#machines[incarnation.hostIndex]!;
+    if (!machine.crashes.mayRefuse())
+      world.properties.recordUncaught({ host: machine.name, incarnation: incarnation.number, ...event, error: text });
     machine.end("kill", `uncaught ${name}`);
     this.#exited(machine, `uncaught ${name}`, false, text);
   }

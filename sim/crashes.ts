@@ -19,6 +19,8 @@ export class Crashes {
   guest: "service" | "script" | null = null;
   /** Limits the back-off of a service. Null: it backs off only after crashes during loading, as other programs do. */
   backOffUsMax: number | null = null;
+  /** Whether the program is entitled to refuse to run. Its uncaught errors are then no failure, and it backs off. */
+  mayRefuse: () => boolean = () => false;
   /** The crashes in a row. */
   count = 0;
   /** The error or the reason of the last one. */
@@ -79,7 +81,7 @@ export class Crashes {
 
   /** Loading takes real time and no virtual time, so a run would spend most of its time on such a program. */
   restartDelayUs(usualUs: number): number {
-    const usMax = this.guest === "service" ? this.backOffUsMax : null;
+    const usMax = this.guest === "service" || this.mayRefuse() ? this.backOffUsMax : null;
     const crashes = usMax === null ? this.#whileLoading : this.#sinceFault;
     const doublings = Math.min(Math.max(0, crashes - PROMPT_RESTARTS), 20);
     return Math.max(usualUs, Math.min(usualUs * (1 << doublings), usMax ?? RESTART_US_MAX));

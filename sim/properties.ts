@@ -50,8 +50,6 @@ export class Properties {
   onViolation: () => void = () => {};
   /** Called at each recorded uncaught error. */
   onUncaught: () => void = () => {};
-  /** The uncaught errors of such a host end its process, but are not recorded. */
-  mayThrow: (host: string) => boolean = () => false;
 
   violate(violation: Violation): void {
     if (this.violations.length < VIOLATIONS_MAX) this.violations.push(violation);
@@ -59,7 +57,6 @@ export class Properties {
   }
 
   recordUncaught(uncaught: Uncaught): void {
-    if (this.mayThrow(uncaught.host)) return;
     if (this.uncaught.length < VIOLATIONS_MAX) this.uncaught.push(uncaught);
     this.onUncaught();
   }

@@ -70,11 +70,22 @@ test("a store that masks one damaged server holds", async () => {
   expect(damages).toBeGreaterThan(0);
 });
 
+const refusing = (host) => {
+  if (host.boot.incarnation > 1) throw new Error("the data is missing");
+  return server(host);
+};
+
+test("a refusal that stops the system is named in the failure, and its restarts back off", async () => {
+  let boots = 0;
+  const counted = (host) => host.timers.sleep(++boots).then(() => refusing(host));
+  const scenario = keyValue({ server: counted, participant, faults: { also }, limits: { overtimeUs: 0 } });
+  const result = await run(scenario, given([{ kind: "wipe", hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]));
+  expect(result.verdict).toBe("failed");
+  expect(JSON.stringify(result)).toContain("n1 never came back from a crash loop: Error: the data is missing");
+  expect(boots).toBeLessThan(50);
+});
+
 test("only a damaged server may refuse to start", async () => {
-  const refusing = (host) => {
-    if (host.boot.incarnation > 1) throw new Error("the data is missing");
-    return server(host);
-  };
   const scenario = keyValue({ server: refusing, servers: 4, participant, faults: { also } });
   const after = async (kind) => (await run(scenario, given([{ kind, hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]))).verdict;
   expect([await after("wipe"), await after("kill")]).toEqual(["held", "failed"]);
