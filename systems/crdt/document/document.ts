@@ -11,7 +11,7 @@ import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
 import type { RecordFields, RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { assertWhole, CrdtError } from "../violation.ts";
 import { withAnyClock } from "./any-clock.ts";
-import { type Editors, editorsOf, type ReadOf, readOf } from "./editors.ts";
+import { type Editors, editorsOf, lazyEditorsOf, type Place, type ReadOf, readOf } from "./editors.ts";
 import type { Change, Encoded, Snapshot } from "./format.ts";
 import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
 import { Schema } from "./schema.ts";
@@ -68,7 +68,7 @@ export class CrdtDocument<F extends RecordFields> {
     this.#logBytesMax = logBytesMax;
     this.#committed = { version: new Clock(), heads: new Clock(), state: type.create() };
     this.#draft = type.create();
-    this.fields = this.#editors(() => false);
+    this.fields = editorsOf(this.#type.fields, this.#place()) as Editors<F>;
   }
 
   /**
@@ -97,21 +97,22 @@ export class CrdtDocument<F extends RecordFields> {
   update<R>(edit: (fields: Editors<F>) => R): R {
     if (edit?.constructor.name === "AsyncFunction") throw new TypeError(ASYNC_UPDATE);
     let isRefused = false;
+    // An update has editors of its own, because an async helper goes on after its update was undone.
+    const place = this.#place(() => isRefused);
     return this.#atomically(() => {
-      const result = edit(this.#editors(() => isRefused));
+      const result = edit(lazyEditorsOf(this.#type.fields, place) as Editors<F>);
       isRefused = discardPromise(result);
       if (isRefused) throw new TypeError(ASYNC_UPDATE);
       return result;
     });
   }
 
-  /** An update has editors of its own, because an async helper goes on after its update was undone. */
-  #editors(isRefused: () => boolean): Editors<F> {
+  #place(isRefused?: () => boolean): Place {
     const emit = (op: RecordOp): void => {
-      if (isRefused()) throw new TypeError(ASYNC_UPDATE);
+      if (isRefused?.()) throw new TypeError(ASYNC_UPDATE);
       this.#atomically(() => this.#edit(op));
     };
-    return editorsOf(this.#type.fields, { actor: this.#actor, get: <S>() => this.#draft as S, emit }) as Editors<F>;
+    return { actor: this.#actor, get: <S>() => this.#draft as S, emit };
   }
 
   #atomically<R>(work: () => R): R {

@@ -57,7 +57,7 @@ type StoreEditor<S> =
   S extends OrSetStore<infer V> ? SetEditor<V> : never;
 
 /** Where a value lives. The tag of its type tells what `get` returns, and which operations `emit` takes. */
-type Place = { readonly actor: Actor; get<S>(): S; emit(op: unknown): void };
+export type Place = { readonly actor: Actor; get<S>(): S; emit(op: unknown): void };
 
 export function editorsOf(fields: RecordFields, { actor, get, emit }: Place): object {
   const editors = Object.entries(fields).map(([field, type]) => [
@@ -65,6 +65,16 @@ export function editorsOf(fields: RecordFields, { actor, get, emit }: Place): ob
     editorOf(type, { actor, get: <S>() => get<Record<string, S>>()[field]!, emit: (op) => emit({ field, op }) }),
   ]);
   return Object.freeze(Object.fromEntries(editors));
+}
+
+/** Like `editorsOf`, but it makes only the editors that are used, which keeps the updates of a large record fast. */
+export function lazyEditorsOf(fields: RecordFields, place: Place): object {
+  const get = (made: Record<string, unknown>, field: string): unknown => {
+    if (Object.hasOwn(fields, field) && made[field] === fields[field])
+      Object.assign(made, editorsOf({ [field]: fields[field]! }, place));
+    return made[field];
+  };
+  return new Proxy({ ...fields }, { get, set: () => false });
 }
 
 export function readOf(editor: object): unknown {

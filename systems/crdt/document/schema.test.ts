@@ -72,7 +72,7 @@ test("devices that add fields at any time behave like twins that always had all,
     for (const [i, action, n] of script) {
       const { fields, pair } = devices[i];
       const { path, edit } = fields[n % fields.length];
-      if (action < 3) for (const document of pair) edit(at(document.fields, path), n);
+      if (action < 3) for (const document of pair) document.update((all) => edit(at({ ...all }, path), n));
       else if (action === 3)
         devices[i] = start([...new Set([FIELDS[n % 8], ...fields, ...devices[n % 3].fields])], devices[i]);
       else if (action === 4 || sent.length === 0) pull(devices[i], devices[n % 3]);
