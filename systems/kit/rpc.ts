@@ -211,7 +211,7 @@ function nameBoot({ hasFixes07, boot, random }: Host): number {
   return hasFixes07 === false ? boot.incarnation : (random.uint32() >>> 11) * 0x1_0000_0000 + random.uint32();
 }
 
-/** The simulator passes messages by reference, so neither side may hold a part of one. */
+/** A call or a reply may be resent later, and some runs, such as those of older repros, pass it by reference. */
 function copy<T>(value: T, what: string, depthMax?: number): T {
   if (value === undefined) return value;
   const text = strictJson(value, what, undefined, depthMax);

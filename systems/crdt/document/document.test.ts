@@ -136,7 +136,7 @@ test("a bundle for browsers runs without Node's globals", () => {
   expect(runInNewContext(text + use, { crypto, btoa, TextEncoder, TextDecoder })).toBe("é");
 });
 
-test("whatever the clocks show, every edit is accepted, a write replaces what it saw, and stored changes replay", () => {
+test("whatever the clocks show, all edits are accepted, a write replaces what it saw, and changes replay", () => {
   const steps = fc.array(fc.tuple(fc.nat(2), fc.nat(2), fc.constantFrom(0, 5, 1e9, 1e15)), { minLength: 20 });
   const property = fc.property(steps, fc.constantFrom(0, 9999), (script, logBytesMax) => {
     let nowUs = 0;

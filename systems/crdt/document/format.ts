@@ -94,6 +94,6 @@ function open(schema: Schema, bytes: Uint8Array | ArrayBuffer): [ByteReader, wri
   if (written !== null) return [reader, written];
   return reader.fail(
     `the schema is not ${schema.type.name}. If the writer has more fields, upgrade this application. ` +
-      'If it has fewer, list its record in the option "earlier". Fields cannot be removed, renamed or given another type.',
+      'If it has fewer, list its record in the option "earlier". Fields cannot be removed, renamed or retyped.',
   );
 }
