@@ -4,7 +4,6 @@
  */
 import { withNodeEngine } from "../runtime/engine.ts";
 import { installGuards } from "../runtime/guards.ts";
-import { onLongStep } from "../runtime/long-events.ts";
 import { noteSettings } from "../runtime/progress.ts";
 import { hashText } from "../sim/hash.ts";
 import { guarded } from "./definition/checked-scenario.ts";
@@ -20,7 +19,7 @@ import { Run } from "./run.ts";
 import type { Scenario } from "./scenario.ts";
 import { batchedThenExact } from "./specification/batching.ts";
 import { demandSpecification, hasOwnSpecification } from "./specification/specification-files.ts";
-import { lookForHangs } from "./stuck/hangs.ts";
+import { watchForHangs } from "./stuck/hangs.ts";
 import { ignoreLoopsSeenWithoutFaults, type Simulated } from "./stuck/usual-loops.ts";
 import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
@@ -85,7 +84,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
     const unwatch = watchFractions(warnings);
     try {
       made = new Run(scenario, parts as WholeInput, options, { ...provided, engine });
-      onLongStep(lookForHangs(made));
+      watchForHangs(made);
       await goThroughPhases(made);
     } catch (thrown) {
       const error = runErrorOf(thrown);
@@ -93,7 +92,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
       if (made === undefined) return unstarted(parts, error);
       made.error = error;
     } finally {
-      onLongStep(null);
+      watchForHangs(null);
       unwatch();
     }
     return { outcome: takeOutcome(made), loops: made.stuck.loops.judged };

@@ -9,8 +9,11 @@ export type Sign = "progress" | "time";
 
 export type RunSettings = { readonly [name: string]: number | boolean | string };
 
-/** Processor time of events of `Host` programs: of those that hung, and of the longest one since. */
-export const longEvents = { abandonedMs: 0, longestMs: 0 };
+/**
+ * Processor time of events of `Host` programs: of those that hung, and of the longest one since. They are watched while
+ * such programs are being simulated.
+ */
+export const longEvents = { abandonedMs: 0, longestMs: 0, areWatched: (): boolean => false };
 
 let listener: ((sign: Sign) => void) | null = null;
 let settingsListener: ((seed: string, settings: RunSettings) => void) | null = null;

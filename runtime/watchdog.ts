@@ -35,18 +35,21 @@ export function startWatchdog(): void {
   if (process.env[WATCHDOG_VARIABLE] === undefined) return;
   delete process.env[WATCHDOG_VARIABLE];
   const value = (): string =>
-    `${Math.round(longEvents.abandonedMs + longEvents.longestMs)} ${current()?.hostName ?? ""}`;
+    `${Math.round(longEvents.abandonedMs + longEvents.longestMs)} ${longEvents.areWatched()} ${current()?.hostName ?? ""}`;
   Object.defineProperty(process, Symbol.for(DOOR), { value });
   new Worker(SOURCE, { eval: true, execArgv: [], env: {} }).on("error", () => {}).unref();
 }
 
-/** In the parent. `host` is null between events. `longMs` is the sum of `longEvents`, and null if there is no answer. */
-export async function askRunner(runner: ChildProcess): Promise<{ host: string | null; longMs: number | null }> {
+/** `host` is null between events. The others are from `longEvents`; `longMs` is null if the runner did not answer. */
+type RunnerState = { readonly host: string | null; readonly longMs: number | null; readonly isWatched: boolean };
+
+/** In the parent. */
+export async function askRunner(runner: ChildProcess): Promise<RunnerState> {
   const pipe = runner.stdio[WATCHDOG_DESCRIPTOR] as Socket;
   const text = await new Promise<string>((resolve) => {
     setTimeout(resolve, ANSWER_MS_MAX, "").unref();
     pipe.once("data", (line) => resolve(String(line))).write("?");
   });
-  const [, ms, host] = /(\d+) (.*)\n$/.exec(text) ?? [];
-  return { host: host || null, longMs: ms === undefined ? null : Number(ms) };
+  const [, ms, watched, host] = /(\d+) (\w+) (.*)\n$/.exec(text) ?? [];
+  return { host: host || null, longMs: ms === undefined ? null : Number(ms), isWatched: watched === "true" };
 }

@@ -25,7 +25,7 @@ export class KilledRuns {
   /** Those that have no result yet. */
   readonly waiting: Set<KilledRun> = new Set();
   readonly #parts: Parts;
-  #count = 0;
+  #first: KilledRun | undefined;
   #hasFoundLoop = false;
   #isDue = false;
 
@@ -41,7 +41,8 @@ export class KilledRuns {
   /** A repeat leaves the other workers idle, so it comes at once only if the user or the corpus's search waits for it. */
   add(run: KilledRun): void {
     const { crew, elsewhere, onEvent, refusal } = this.#parts;
-    const isSoon = this.#count++ === 0 || run.run.isCorpus || (maybeLoops(run.killed) && !this.#hasFoundLoop);
+    this.#first ??= run;
+    const isSoon = run === this.#first || run.run.isCorpus || (maybeLoops(run.killed) && !this.#hasFoundLoop);
     const next = refusal() === null ? `; it is repeated alone ${isSoon ? "now" : "after the other runs"}` : "";
     onEvent?.({ type: "notice", message: `${shownRun(nameOf(run.run))}: ${run.killed.reason}${next}` });
     this.waiting.add(run);
@@ -63,7 +64,8 @@ export class KilledRuns {
     };
     const refused = refusal();
     if (refused !== null) return take({ ...run.killed, type: "killed", id: run.job.id }, refused);
-    const alone = { workers: 1, measurement, loop: maybeLoops(run.killed) ? "likely" : "possible" } as const;
+    const loop = maybeLoops(run.killed) ? "likely" : run === this.#first ? "first" : "possible";
+    const alone = { workers: 1, measurement, loop } as const;
     await crew.runRounds(alone, [[run]], (_, result) => take(result, "twice, the second time alone"));
   }
 }

@@ -54,11 +54,14 @@ export class RunClock {
     return true;
   }
 
+  isAdvancing(nowMs: number): boolean {
+    const recentMs = Math.max(RECENT_MS_MIN, this.limitMs / 3);
+    return this.#advancedMs.filter((atMs) => nowMs - atMs <= recentMs).length === 2;
+  }
+
   /** What to do about a run that is killed now, in an event of `host`. */
   advice(nowMs: number, host: string | null = null): string[] {
-    const recentMs = Math.max(RECENT_MS_MIN, this.limitMs / 3);
-    if (this.#advancedMs.filter((atMs) => nowMs - atMs <= recentMs).length === 2)
-      return [`The run is slow, but it was still advancing. To let it finish, ${RAISE}.`];
+    if (this.isAdvancing(nowMs)) return [`The run is slow, but it was still advancing. To let it finish, ${RAISE}.`];
     return [
       `Look for an endless loop${host === null ? "" : ` in the code of ${host}`}: virtual time had stopped advancing.`,
       `If a single step takes that long, such as loading or a check, ${RAISE}.`,

@@ -23,9 +23,9 @@ export type RunnerLimits = {
   readonly residentMbMax: number;
   /**
    * Gives an endless loop the time and memory that it needs to fail its run. If one is likely, the run also gets more
-   * time to reach it.
+   * time to reach it. So does a campaign's first repeat, if it is simulating `Host` programs.
    */
-  readonly loop?: "possible" | "likely" | undefined;
+  readonly loop?: "possible" | "first" | "likely" | undefined;
 };
 
 export type WatchedRunner = {
@@ -47,11 +47,18 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
   runner.isAsked = true;
   // From here on, the pool takes no result.
   if (loop === undefined) runner.killing = { reason: "killed: time" };
-  const { host, longMs } = await askRunner(runner.process);
+  const { host, longMs, isWatched } = await askRunner(runner.process);
   runner.isAsked = false;
-  if (runner.clock !== clock || (loop !== undefined && clock.extend(nowMs, longMs, loop === "likely"))) return;
+  // A short limit may pass before the runner has measured anything.
+  const isStuck = isWatched && !clock.isAdvancing(nowMs);
+  const mayReachLoop = isStuck || loop === "likely" || (loop === "first" && isWatched);
+  if (runner.clock !== clock || (loop !== undefined && clock.extend(nowMs, longMs, mayReachLoop))) return;
   const advice = clock.advice(nowMs, host).join("\n");
-  kill(runner, { reason: "killed: time", advice, ...(clock.isInLongEvent(longMs) && { hadLongEvent: true }) });
+  kill(runner, {
+    reason: "killed: time",
+    advice,
+    ...((isStuck || clock.isInLongEvent(longMs)) && { hadLongEvent: true }),
+  });
 }
 
 function kill(runner: WatchedRunner, killed: Killed): void {

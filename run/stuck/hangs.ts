@@ -4,7 +4,7 @@
  */
 import { getHeapStatistics, promiseHooks } from "node:v8";
 import { collectGarbage } from "../../runtime/garbage.ts";
-import type { Look } from "../../runtime/long-events.ts";
+import { type Look, onLongStep } from "../../runtime/long-events.ts";
 import { longEvents } from "../../runtime/progress.ts";
 import { MIB } from "../../runtime/text-file.ts";
 import { callsOf } from "../place.ts";
@@ -24,7 +24,7 @@ const STACKS_MAX = 20;
 const FRAMES = { taken: 100, shown: 5 };
 /** How much of the event stays in the trace. */
 const RECORDS_MAX = 20;
-const HEADLINE = "An event never ends.";
+const HEADLINE = "an event never ends";
 
 /** For further executions of a run that hung, and of its variants, so that not each of them takes a minute. */
 export function knownLoopOf({ properties }: Pick<RunResult, "properties">): { readonly knownLoop?: string } {
@@ -36,8 +36,22 @@ export function hasHung(result: Pick<RunResult, "properties">): boolean {
   return knownLoopOf(result).knownLoop !== undefined;
 }
 
-export function lookForHangs(run: Run): Look {
-  const { control, context, options } = run;
+/** Call it with null when the run has ended. */
+export function watchForHangs(run: Run | null): void {
+  onLongStep(run && lookForHangs(run));
+  longEvents.areWatched = () => run !== null && isWatched(run);
+}
+
+/** Guests have a rule of their own, and Seedbed's servers are not under test. */
+function isWatched({ control, context, testedNodes }: Run): boolean {
+  const { runningHost: host, loopStepsMax, programs } = control.world;
+  if (loopStepsMax === null) return false;
+  if (host === null) return programs.size === 0;
+  return control.host(host).crashes.guest === null && (testedNodes.includes(host) || !context.nodes.includes(host));
+}
+
+function lookForHangs(run: Run): Look {
+  const { control, options } = run;
   const { world } = control;
   const { prepareStackTrace, stackTraceLimit } = Error;
   let last = { event: -1, observerCall: 0, cpuMs: 0, wallMs: 0 };
@@ -55,8 +69,7 @@ export function lookForHangs(run: Run): Look {
   return () => {
     const host = world.runningHost;
     if (host === null) return "wait";
-    const isProvided = context.nodes.includes(host) && !run.testedNodes.includes(host);
-    if (isProvided || world.loopStepsMax === null || control.host(host).crashes.guest) return "ignore";
+    if (!isWatched(run)) return "ignore";
 
     const { user, system } = process.cpuUsage();
     const [before, { eventCount: event, observerCall }] = [last, world];

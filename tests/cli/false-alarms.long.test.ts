@@ -16,7 +16,7 @@ export default {
 };`;
   const write = (name, text) => fs.writeFileSync(path.join(cwd, name), text);
   for (const [name, text] of Object.entries({ "s.mjs": source, ...files })) write(name, text);
-  const env = { SEEDBED_TEST_HANG_MS: "1200" };
+  const env = { SEEDBED_TEST_HANG_MS: "2000" };
   return { tool: (line: string) => seedbed(line.split(" "), { cwd, env }) };
 }
 
@@ -51,18 +51,18 @@ const SPIN = "function spin() { for (;;); }";
 test("a hang stops --bail at its first run, shrinks, and replays", async () => {
   const { tool } = project(SPIN, "node: () => spin");
   const { code, stdout, stderr } = await tool(
-    "campaign s.mjs --seeds 1..99 -j 1 -x --run-timeout 1s --shrink-attempts 1",
+    "campaign s.mjs --seeds 1..99 -j 1 -x --run-timeout 2s --shrink-attempts 1",
   );
   expect(stderr.match(/.*killed.*/g)).toEqual(['s, seed "1": killed: time; it is repeated alone now']);
   expect([code, stdout]).toEqual([1, expect.stringMatching(/endless-loop.*spin.* \(s.mjs:1\).*1 run, 1 failed/s)]);
-  expect(await tool("replay 1")).toMatchObject({ code: 1, stdout: expect.stringContaining("used 1.2 s of processor") });
+  expect(await tool("replay 1")).toMatchObject({ code: 1, stdout: expect.stringContaining("used 2 s of processor") });
 });
 
 test("a kind that also occurs without faults gets that run as a second example", async () => {
-  const fields = `faults: { kinds: ["pause"], intensityPerMille: 20000 },
-    node: () => async (host) => { await host.timers.sleep(3_900_000); host.always(false, "sound"); }`;
+  const fields = `faults: { kinds: ["kill"], intensityPerMille: 5000 },
+    node: () => async (host) => { await host.timers.sleep(host.boot.incarnation > 1 ? 1 : 2_900_000); host.always(false, "sound"); }`;
   const { tool } = project("", fields);
-  const { stdout } = await tool("campaign s.mjs --seeds 2..60 -j 1 --no-shrink");
-  expect(stdout).toMatch(/1\) FAIL.*faults: [^\n]*pause.*2\) FAIL.*faults: none\n.*without any fault\n.*explain 2/s);
+  const { stdout } = await tool("campaign s.mjs --seeds 2..30 -j 1 --no-shrink");
+  expect(stdout).toMatch(/1\) FAIL.*faults: [^\n]*kill.*2\) FAIL.*faults: none\n.*without any fault\n.*explain 2/s);
   expect((await tool("replay 2")).stdout).toContain("faults: none");
 });
