@@ -8,6 +8,7 @@ import { Random } from "../sim/random.ts";
 import { guarded } from "./definition/checked-scenario.ts";
 import { acceptsGap } from "./definition/floors.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
+import { underGuards } from "./definition/under-guards.ts";
 import { contextOf, faultOptions } from "./resolve.ts";
 import type { RunInput } from "./result.ts";
 import type { Scenario } from "./scenario.ts";
@@ -92,7 +93,7 @@ function whyUntested(kind: FaultKind, all: readonly string[], stage: Stage): str
 }
 
 function inEverySeed<T>(given: Scenario, input: Given, find: (stage: Stage) => T[]): T[] {
-  const scenario = guarded(given);
+  const scenario = guarded(underGuards(given, "0"));
   const { profile, learnsTiming, timing, lastingHarmMax } = scenario.faults;
   const findIn = (seed: string): T[] => {
     const settings = resolveSettings(scenario, seed, input.settings ?? {});
