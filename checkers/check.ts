@@ -34,7 +34,10 @@ export const CHECKERS: readonly HistoryChecker[] = [
  * unknown, and so is a valid one with writes of which none succeeded or was seen by a read.
  */
 export function checkHistory(history: RecordedHistory, request: CheckRequest = {}): Verdict {
-  const checker = checkerFor(history, request.model);
+  return checkWith(checkerFor(history, request.model), history, request);
+}
+
+export function checkWith(checker: HistoryChecker, history: RecordedHistory, request: CheckRequest): Verdict {
   const verdict = applyChecker(checker, history, request);
   const unwritten = verdict.kind === "valid" && checker.judgesFailures !== true ? withoutWrites(history) : null;
   if (unwritten === null) return verdict;

@@ -31,18 +31,30 @@ export function checkLinearizability<S>(
   model: Model<S>,
   options: LinearizabilityOptions = {},
 ): Verdict {
-  const meter = new Meter(options.budget ?? DEFAULT_BUDGET);
+  return checkByKey(operations, model, options.budget ?? DEFAULT_BUDGET, (part, meter) => {
+    const decide = (some: readonly Operation[]): Verdict =>
+      checkPartition(some, model, meter, options.isShrinking ?? true);
+    const verdict = checkSpecially(part, options.special, decide) ?? decide(part);
+    return verdict.kind === "invalid" ? { ...verdict, evidence: inPlainWords(verdict.evidence, part, model) } : verdict;
+  });
+}
+
+/** Combines the verdicts of all partitions, which share one budget. */
+export function checkByKey(
+  operations: readonly Operation[],
+  model: Pick<Model<never>, "keyOf">,
+  budget: Budget,
+  check: (part: readonly Operation[], meter: Meter) => Verdict,
+): Verdict {
+  const meter = new Meter(budget);
   const parts = partition(operations, model);
   const linearization: number[] = [];
   const checkers = new Set<string>();
   let unknown: Unknown | undefined;
   for (const part of parts) {
-    const decide = (some: readonly Operation[]): Verdict =>
-      checkPartition(some, model, meter, options.isShrinking ?? true);
-    const verdict = checkSpecially(part, options.special, decide) ?? decide(part);
+    const verdict = check(part, meter);
     checkers.add(verdict.checker);
-    if (verdict.kind === "invalid")
-      return { ...verdict, operations: operations.length, evidence: inPlainWords(verdict.evidence, part, model) };
+    if (verdict.kind === "invalid") return { ...verdict, operations: operations.length };
     if (verdict.kind === "unknown") unknown ??= { ...verdict, operations: operations.length };
     else for (const id of verdict.linearization ?? []) linearization.push(id);
     if (meter.steps >= meter.budget.stepsMax) break;

@@ -34,6 +34,8 @@ export type Model<S> = {
   hash(state: S): string | number;
   /** Compares states. By default, states with equal hashes are equal. */
   equal?(left: S, right: S): boolean;
+  /** The memory that a state takes, for a model whose states can be large and many. */
+  bytesOf?(state: S): number;
   /** Operations of one class are interchangeable in `step`. Default: the same function, key, argument and result. */
   classOf?(operation: Operation): string | undefined;
   /** Operations of different keys are independent: each key is checked on its own. Absent: one partition. */

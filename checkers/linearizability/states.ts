@@ -35,7 +35,7 @@ export class StateTable<S> {
     this.#model = model;
     this.#classes = classes;
     this.#meter = meter;
-    this.#isDense = classes.length <= DENSE_CLASSES_MAX;
+    this.#isDense = classes.length <= DENSE_CLASSES_MAX && model.bytesOf === undefined;
     this.intern(model.init);
   }
 
@@ -55,7 +55,7 @@ export class StateTable<S> {
       if (equal === undefined) return bucket[0]!; // a bucket is never empty
       for (const id of bucket) if (equal(this.#states[id]!, state)) return id;
     }
-    this.#meter.hold(STATE_BYTES);
+    this.#meter.hold(STATE_BYTES + (this.#model.bytesOf?.(state) ?? 0));
     const id = this.#states.length;
     this.#states.push(state);
     if (bucket === undefined) this.#byHash.set(hash, [id]);
@@ -80,6 +80,12 @@ export class StateTable<S> {
     return code;
   }
 
+  /** The same as a list of states. */
+  after(state: number, operationClass: number): readonly number[] {
+    const code = this.step(state, operationClass);
+    return code === ILLEGAL ? [] : code >= 0 ? [code] : this.list(code);
+  }
+
   list(code: number): readonly number[] {
     return this.#lists[FIRST_LIST - code]!; // codes come from step
   }
@@ -96,11 +102,7 @@ export class StateTable<S> {
     const next = this.#model.step(this.#states[state]!, this.#classes[operationClass]!, this.#meter);
     if (next.length === 0) return ILLEGAL;
     if (next.length === 1) return this.intern(next[0]!);
-    const ids: number[] = [];
-    for (const one of next) {
-      const id = this.intern(one);
-      if (!ids.includes(id)) ids.push(id);
-    }
+    const ids = [...new Set(next.map((one) => this.intern(one)))];
     if (ids.length === 1) return ids[0]!;
     this.#lists.push(ids);
     return FIRST_LIST - (this.#lists.length - 1);

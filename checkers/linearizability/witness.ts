@@ -47,7 +47,7 @@ export function buildLinearization<S>(
   return order.map((operation) => problem.operations[operation]!.id);
 }
 
-function readPath<S>(result: SearchResult<S>): Step[] {
+export function readPath<S>(result: SearchResult<S>): Step[] {
   const { nodes } = result;
   const path: Step[] = [];
   for (let node = result.goal; node >= 0; node = nodes.parentOf(node)) {

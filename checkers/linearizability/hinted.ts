@@ -1,0 +1,105 @@
+/**
+ * Decides one partition with the help of hints. The guided and the complete search take turns, with growing limits.
+ * A hint cannot make a verdict wrong: an order is verified against the definition, and only the complete search refutes.
+ */
+import { BudgetSpent, Meter } from "../budget.ts";
+import type { Operation } from "../history.ts";
+import { followHint, type Hint, type Measured, type Prefix } from "./guided.ts";
+import { type Problem, prepareProblem } from "./problem.ts";
+import { searchLinearization } from "./search.ts";
+import { findMisplaced } from "./special/special.ts";
+import { StateTable } from "./states.ts";
+import { readPath } from "./witness.ts";
+
+/** The longest legal order that was found, with the state after each step, and the operation that cannot follow. */
+export type Impasse<S> = {
+  readonly path: readonly { readonly operation: Operation; readonly state: S }[];
+  readonly failing: Operation;
+};
+
+export type Decision<S> =
+  | { readonly kind: "valid"; readonly linearization: readonly number[] }
+  | { readonly kind: "invalid"; readonly impasse: Impasse<S> }
+  | { readonly kind: "unknown"; readonly reason: string; readonly impasse?: Impasse<S> };
+
+type Step = Pick<Prefix, "operation" | "state">;
+
+/** `share` is that of the complete search in the remaining steps. Some are always left for other partitions. */
+const ROUNDS = [
+  { patience: 100, share: 0 },
+  { patience: 1_000, share: 0.02 },
+  { patience: 20_000, share: 0.45 },
+];
+const GUIDED_SHARE = 0.45;
+
+export function decideWithHints<S>(
+  operations: readonly Operation[],
+  // With these two traits, the complete search would leave operations out of its path.
+  { isPure: _, isBlind: __, ...model }: Measured<S>,
+  hints: readonly Hint[],
+  whole: Meter,
+): Decision<S> {
+  const meters: Meter[] = [];
+  const meterFor = (share: number): Meter => {
+    const stepsMax = Math.floor((whole.budget.stepsMax - whole.steps) * share);
+    meters.push(new Meter({ stepsMax, bytesMax: whole.budget.bytesMax / 2 }));
+    return meters.at(-1)!;
+  };
+  let reason = "";
+  const withinBudget = <T>(task: () => T): T | undefined => {
+    try {
+      return task();
+    } catch (error) {
+      if (!(error instanceof BudgetSpent)) throw error;
+      reason = error.message;
+      return undefined;
+    }
+  };
+  const decision = withinBudget((): Decision<S> => {
+    const meter = meterFor(GUIDED_SHARE);
+    const problem = prepareProblem(operations, model, meter);
+    const states = new StateTable(model, problem.classes, meter);
+    const impasseOf = (at: number, steps: readonly Step[], table = states) => ({
+      path: steps.map((step) => ({ operation: problem.operations[step.operation]!, state: table.stateOf(step.state) })),
+      failing: problem.operations[problem.returning[at]!]!,
+    });
+    let best: Prefix | undefined;
+    for (const { patience, share } of ROUNDS) {
+      for (const hint of hints) {
+        const found = withinBudget(() => followHint({ problem, model, states, meter }, hint, patience));
+        if (found !== undefined && found.at > (best?.at ?? -1)) best = found;
+        if (best?.at === problem.returns) return verified(problem, states, stepsTo(best));
+      }
+      if (share === 0) continue;
+      const result = searchLinearization(problem, model, meterFor(share));
+      const { kind, nodes, furthest } = result;
+      if (kind === "found") return verified(problem, result.states, readPath(result));
+      reason = result.reason;
+      if (kind === "spent") continue;
+      if (best?.at === furthest) return { kind: "invalid", impasse: impasseOf(furthest, stepsTo(best)) };
+      let goal = 0;
+      while (nodes.frontierOf(goal) < furthest) goal++;
+      return { kind: "invalid", impasse: impasseOf(furthest, readPath({ ...result, goal }), result.states) };
+    }
+    return { kind: "unknown", reason, ...(best && { impasse: impasseOf(best.at, stepsTo(best)) }) };
+  });
+  for (const { steps, budget } of meters) whole.spend(Math.min(steps, budget.stepsMax));
+  return decision ?? { kind: "unknown", reason };
+}
+
+/** Checks an order against real time, and each of its steps against what the model has returned for it. */
+function verified<S>({ operations, classOf }: Problem, states: StateTable<S>, steps: readonly Step[]): Decision<S> {
+  const order = steps.map(({ operation }) => operations[operation]!);
+  const isLegal = steps.every(({ operation, state }, i) =>
+    states.after(steps[i - 1]?.state ?? 0, classOf[operation]!).includes(state),
+  );
+  const fault = isLegal ? findMisplaced(order, operations) : "the model does not allow one of its steps";
+  if (fault !== undefined) throw new Error(`the search returned an order that is not a linearization: ${fault}`);
+  return { kind: "valid", linearization: order.map(({ id }) => id) };
+}
+
+function stepsTo(end: Prefix): Prefix[] {
+  const steps: Prefix[] = [];
+  for (let each = end; each.parent !== null; each = each.parent) steps.push(each);
+  return steps.reverse();
+}
