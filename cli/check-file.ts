@@ -1,6 +1,6 @@
 /** Judges one file; a file that cannot be judged is refused with its reason, and the others go on. */
-import { checkerFor, checkHistory, optionsFromText } from "../checkers/check.ts";
-import { CheckUsageError } from "../checkers/checker.ts";
+import { checkerFor, checkWith, optionsFromText } from "../checkers/check.ts";
+import { CheckUsageError, type HistoryChecker } from "../checkers/checker.ts";
 import { operationsOf } from "../checkers/checker.ts";
 import { readHistory } from "../checkers/formats/read-history.ts";
 import { HistoryError } from "../checkers/history.ts";
@@ -20,9 +20,21 @@ export type Refusal = { readonly file: string; readonly refused: string };
 
 export type FileResult = CheckedHistory | Refusal;
 
-export function tryFile(file: string, request: CheckRequest): FileResult {
+/** Like `tryFile`, and --model may also be a file, with `#name` for one of its exports. No named model has a dot. */
+export async function tryWithModel(file: string, request: CheckRequest): Promise<FileResult> {
+  const { model = "" } = request;
+  if (!model.includes(".")) return tryFile(file, request);
   try {
-    return checkFile(file, request);
+    return tryFile(file, request, await (await import("./model-file.ts")).checkerIn(model));
+  } catch (error) {
+    if (error instanceof UsageError) return { file, refused: error.message };
+    throw error;
+  }
+}
+
+export function tryFile(file: string, request: CheckRequest, own?: HistoryChecker): FileResult {
+  try {
+    return checkFile(file, request, own);
   } catch (error) {
     if (error instanceof HistoryError || error instanceof CheckUsageError) {
       return { file, refused: `${file}: ${error.message}` };
@@ -32,12 +44,12 @@ export function tryFile(file: string, request: CheckRequest): FileResult {
   }
 }
 
-function checkFile(file: string, args: CheckRequest): CheckedHistory {
+function checkFile(file: string, args: CheckRequest, own: HistoryChecker | undefined): CheckedHistory {
   const history = readHistory(chunksOf(file), args.format === undefined ? {} : { format: args.format });
-  const checker = checkerFor(history, args.model);
+  const checker = own ?? checkerFor(history, args.model);
   const options = optionsFromText(checker, args.options);
   const startMs = performance.now();
-  const verdict = checkHistory(history, { model: checker.name, options });
+  const verdict = checkWith(checker, history, { options });
   const wallMs = Math.round((performance.now() - startMs) * 1000) / 1000;
   return {
     file,

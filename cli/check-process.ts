@@ -1,5 +1,5 @@
 /** The entry of the child process that checks history files for check-runner.ts, one for each message. */
-import { type CheckRequest, type FileResult, tryFile } from "./check-file.ts";
+import { type CheckRequest, type FileResult, tryWithModel } from "./check-file.ts";
 
 export type CheckJob = CheckRequest & { readonly file: string };
 
@@ -8,13 +8,13 @@ export type CheckReply = { readonly result: FileResult } | { readonly isOutOfMem
 /** How V8 reports an array, a string or a table that cannot grow. */
 const CANNOT_GROW = /allocation failed|maximum size exceeded|invalid (typed )?(array|string) (buffer )?length/i;
 
-function reply({ file, ...request }: CheckJob): CheckReply {
+async function reply({ file, ...request }: CheckJob): Promise<CheckReply> {
   try {
-    return { result: tryFile(file, request) };
+    return { result: await tryWithModel(file, request) };
   } catch (error) {
     if (error instanceof RangeError && CANNOT_GROW.test(error.message)) return { isOutOfMemory: true };
     throw error;
   }
 }
 
-process.on("message", (job: CheckJob) => process.send?.(reply(job)));
+process.on("message", async (job: CheckJob) => process.send?.(await reply(job)));

@@ -73,3 +73,25 @@ it("refuses a file that is too large, or has too many operations, before it pars
   const many = save("many.txt", Buffer.alloc(13 * 5_000_001, "0 :invoke :r\n"));
   expectRefusal(await check([many], checkCommand), "many.txt: expected at most 5000000 operations");
 });
+
+it("checks a history against a model in a file", async () => {
+  const source = `export const sum = { initial: () => [0], add: (s: number[], n: number) => void (s[0] += n), read: (s) => s[0] };
+    export const idle = { ...sum, add() {} };
+    export const broken = { ...sum, read: (s) => s.no.such };`;
+  const model = save("models.mts", source);
+  const entries = [
+    ["invoke", "add", 2],
+    ["ok", "add", 2],
+    ["invoke", "read", "nil"],
+    ["ok", "read", 2],
+  ];
+  const file = save(
+    "sum.edn",
+    entries.map(([type, f, it]) => `{:process 0 :type :${type} :f :${f} :value ${it}}\n`).join(""),
+  );
+  const said = async (suffix: string) => Object.values(await check([file], undefined, model + suffix)).join();
+  expect(await said("#sum")).toContain('"verdict": "valid"');
+  expect(await said("#idle")).toContain("read() returned 2, but the model returns 0");
+  expect(await said("#broken")).toContain("model.read() threw TypeError");
+  expect(await said("")).toContain("name one of the models");
+});

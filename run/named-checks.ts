@@ -1,8 +1,16 @@
 /** Checks by the name of their model. To look one up and validate its options, this file loads every checker. */
 import { CHECKERS } from "../checkers/check.ts";
 import type { HistoryChecker } from "../checkers/checker.ts";
+import { type Insight, plainChecker } from "../checkers/linearizability/plain/checker.ts";
+import {
+  type ModelBase,
+  ModelError,
+  type PlainModel,
+  problemWithModel,
+} from "../checkers/linearizability/plain/model.ts";
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { checkRun, type ModelOptions } from "./checks.ts";
+import { ScenarioError } from "./definition/scenario-error.ts";
 import type { Check } from "./scenario.ts";
 
 /** These models take the end of the history for the final state. The others hold for every prefix of a valid history. */
@@ -12,7 +20,11 @@ const READ_THE_END: ReadonlySet<string> = new Set(["final-set", "total-queue", "
  * Checks that the history is linearizable under a model, such as "register" or "kv". Throws TypeError for an unknown
  * model or option.
  */
-export function linearizable(model: string, options: ModelOptions = {}): Check {
+export function linearizable(model: string, options?: ModelOptions): Check;
+/** The same under a model of your own (docs/simulation/models.md). */
+export function linearizable<State>(model: PlainModel<State> | ModelBase<State>, options?: ModelOptions): Check;
+export function linearizable(model: string | object, options: ModelOptions = {}): Check {
+  if (typeof model === "object") return underPlainModel(model as PlainModel, options);
   const checker = requireModel("linearizable", model, options);
   return {
     name: "linearizable",
@@ -34,6 +46,20 @@ function readsTheEnd(model: string, options: ModelOptions): boolean {
   return READ_THE_END.has(model) || String(options["polled-to-end"]) === "true";
 }
 
+function underPlainModel(model: PlainModel, options: ModelOptions): Check {
+  const problem = problemWithModel(model);
+  if (problem !== null) throw new TypeError(`linearizable(model): ${problem}`);
+  requireOptions("linearizable(model)", plainChecker(model, "model"), options);
+  const check: Check["check"] = (run) => {
+    try {
+      return checkRun(run, plainChecker(model, "model", run.insight as Insight | undefined), options);
+    } catch (error) {
+      throw error instanceof ModelError ? new ScenarioError(error.part, error.what, error.cause) : error;
+    }
+  };
+  return { name: "linearizable", needsFinal: false, needsInsight: true, check };
+}
+
 function requireModel(by: string, model: string, options: ModelOptions): HistoryChecker {
   const names = CHECKERS.map(({ name }) => name);
   const found = CHECKERS.find(({ name }) => name === model);
@@ -41,9 +67,13 @@ function requireModel(by: string, model: string, options: ModelOptions): History
     throw new TypeError(
       `${by}(${showValue(model)}): there is no such model. ${suggestion(String(model), names, "Models")}`,
     );
+  return requireOptions(`${by}(${showValue(model)})`, found, options);
+}
+
+function requireOptions(call: string, found: HistoryChecker, options: ModelOptions): HistoryChecker {
   const known = Object.keys(found.options);
   const stray = Object.keys(options).find((name) => !known.includes(name));
   if (stray === undefined) return found;
   const next = known.length === 0 ? "It has none." : suggestion(stray, known, "Options");
-  throw new TypeError(`${by}(${showValue(model)}): the model has no option ${showValue(stray)}. ${next}`);
+  throw new TypeError(`${call}: the model has no option ${showValue(stray)}. ${next}`);
 }

@@ -10,6 +10,7 @@ import type { Engine } from "../sim/engine.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import { Random } from "../sim/random.ts";
+import { CallOrder } from "./clients/call-order.ts";
 import { simulatedClients } from "./clients/client-stage.ts";
 import { FINAL_US_MAX } from "./clients/completion.ts";
 import { Workload } from "./clients/workload.ts";
@@ -67,6 +68,7 @@ export class Run {
   /** The nodes that are not Seedbed's own servers, whose programs have the mark `isProvided`. */
   readonly testedNodes: string[] = [];
   readonly workload: Workload;
+  readonly order: CallOrder | null;
   readonly watch: Watch;
   /** Those that `watch` listens to. */
   readonly topics: readonly Topic[];
@@ -138,7 +140,9 @@ export class Run {
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
     if (context.settings["checksCodecs"] === true) checkCodecs(this);
     this.stuck = new StuckPrograms(this);
-    const stage = { ...simulatedClients(control), retryUsMin: () => this.stuck.retryUsMin() };
+    this.order = scenario.checks.some(({ needsInsight }) => needsInsight) ? new CallOrder() : null;
+    world.follower = this.order;
+    const stage = { ...simulatedClients(control, this.order), retryUsMin: () => this.stuck.retryUsMin() };
     this.workload = new Workload(stage, context.clients);
     this.#addHosts();
 

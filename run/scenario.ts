@@ -70,7 +70,12 @@ export type Outcome =
 export type GivenOutcome = Outcome | { readonly type: "fail" | "info"; readonly error?: undefined };
 
 /** Performs the operations of one client process, one at a time. A rejection counts as `info`. */
-export type Client = { invoke(operation: PlannedOperation): Promise<Outcome> };
+export type Client = {
+  /** Carries out one operation. */
+  invoke(operation: PlannedOperation): Promise<Outcome>;
+  /** Set by `workload`, and called right before `invoke`. The history has its result in place of the planned `value`. */
+  argumentOf?(operation: PlannedOperation): PlainJson;
+};
 
 /** The settings and host names of a run. `S` is the scenario's declaration of its settings. */
 export type ScenarioContext<S extends SettingsSpec = SettingsSpec> = {
@@ -93,6 +98,8 @@ export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> 
    * unknown verdict, but never to override an invalid one.
    */
   readonly witness?: unknown;
+  /** What the simulation knows about the order of the calls. It is for `linearizable` alone, and its form may change. */
+  readonly insight?: unknown;
 };
 
 /** Verifies the history after a run. `check` must be synchronous. */
@@ -103,6 +110,8 @@ export type Check<S extends SettingsSpec = SettingsSpec> = {
   readonly check: (run: RunData<S>) => Verdict;
   /** Whether it is unknown in a run that fails before its final operations complete. Default: `checksNeedFinal`. */
   readonly needsFinal?: boolean;
+  /** Set by `linearizable` with a plain model, so that the run collects `insight`. */
+  readonly needsInsight?: boolean;
 };
 
 /** A condition that must become true after healing, such as "all replicas agree". */

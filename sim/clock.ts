@@ -32,6 +32,9 @@ export type HostClockOptions = {
   readonly offsetUsMax?: number | undefined;
 };
 
+/** How far a wall clock starts from true time, by default. */
+export const WALL_OFFSET_US_MAX = 50_000;
+
 const MILLION = 1_000_000;
 
 function drifted(durationUs: number, driftPpm: number): number {

@@ -4,7 +4,7 @@
  *
  * Faults take effect immediately. Inject them between `run` calls, in an `after` callback, or from a trigger.
  */
-import { HostClock, type WallFault } from "./clock.ts";
+import { HostClock, type WallFault, WALL_OFFSET_US_MAX } from "./clock.ts";
 import { HostDisk, type HostDiskOptions } from "./disk/host-disk.ts";
 import type { Address, Program } from "./host.ts";
 import { scale } from "./hash.ts";
@@ -117,13 +117,12 @@ export class Control {
     const consumer = this.world.consumer(`clock/${spec.name}`);
     const within = (bound: number, ordinal: number): number =>
       scale(this.world.outcome(consumer, ordinal, PURPOSE.clock), 2 * bound + 1) - bound;
-    const offsetUsMax = clocks?.offsetUsMax;
+    const { offsetUsMax, wallOffsetUsMax = WALL_OFFSET_US_MAX } = clocks ?? {};
     const clock = new HostClock(
       {
         bootUs: clocks?.bootUs ?? 0,
         epochUs: clocks?.epochUs ?? EPOCH_US,
-        wallOffsetUs:
-          offsetUsMax === undefined ? within(clocks?.wallOffsetUsMax ?? 50_000, 0) : offsetInBand(offsetUsMax, within),
+        wallOffsetUs: offsetUsMax === undefined ? within(wallOffsetUsMax, 0) : offsetInBand(offsetUsMax, within),
         offsetUsMax,
         driftPpm: within(driftPpmMax, 1),
       },

@@ -146,6 +146,12 @@ export class World implements Kernel {
   onPoint: PointListener | null = null;
   /** Set by the owner of the run: called when a program sets a timer. A guest's timers share one timer of its host. */
   onTimer: ((host: string, delayUs: number, isGuest: boolean) => void) | null = null;
+  /** Set by the owner of the run: learns which event schedules which. It must not touch the simulation. */
+  follower: {
+    scheduled(id: EventId, insteadOf?: EventId): void;
+    dropped(id: EventId): void;
+    began(id: EventId, owner: Incarnation | null): void;
+  } | null = null;
   /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
   hasObservationPoints = false;
   hasCommandPoints = false;
@@ -322,11 +328,13 @@ export class World implements Kernel {
     const key = Math.imul(this.#hashOf(kind) ^ host, 0x9e3779b1) ^ tieKey;
     const id = this.#queue.push(timeUs, key, kind, owner, a, b, kind.sync ?? isSync);
     this.#causes?.scheduled(id, this.#isInEvent ? this.eventCount : 0);
+    this.follower?.scheduled(id);
     return id;
   }
 
   cancel(id: EventId): boolean {
     this.#causes?.dropped(id);
+    this.follower?.dropped(id);
     return this.#queue.cancel(id);
   }
 
@@ -339,6 +347,7 @@ export class World implements Kernel {
   requeue(event: QueuedEvent<EventKind, Incarnation | null>): void {
     const { tieKey, kind, owner, a, b, isSync } = event;
     const id = this.#queue.push(this.nowUs, tieKey, kind, owner, a, b, isSync);
+    this.follower?.scheduled(id, event.id);
     this.#causes?.dropped(event.id);
     this.#causes?.scheduled(id, this.#isInEvent ? this.eventCount : 0);
   }
@@ -553,6 +562,7 @@ export class World implements Kernel {
     this.nowUs = event.timeUs;
     this.eventCount++;
     this.#causes?.began(this.eventCount, event.id);
+    this.follower?.began(event.id, owner);
     if (this.#reseeds.length > 0 && this.#reseeds[0]!.atEvent <= this.eventCount) this.#reseed();
     if (this.#pctChangePoints.length > 0 && this.#pctChangePoints[0]! <= this.eventCount) this.#changePriorities();
     const digest = this.digest;

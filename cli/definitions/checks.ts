@@ -71,7 +71,7 @@ export const CHECKING: CommandGroup = {
       positionals: { files: oneOrMore("history files") },
       flags: {
         format: text("the format of the files (default: detect it)"),
-        model: text("the model or checker, if the file does not name one"),
+        model: text("the model or checker, if the history names none, or a file that exports your own model"),
         option: list("an option of the checker: name=value"),
         ...OUTPUT,
       },

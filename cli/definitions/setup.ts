@@ -77,7 +77,7 @@ export const STARTING: CommandGroup = {
       summary: "create an example system, scenario and CI workflow",
       positionals: { folder: withDefault("the directory to write to", ".") },
       flags: {
-        workload: text("start from a ready workload, such as key-value, replicas, lock or queue"),
+        workload: text("start from a ready workload, such as key-value, lock or queue, or model for any other API"),
         go: toggle("write the workload's participant in Go: key-value, lock or queue"),
       },
       run: async (args) => (await import("../commands/init.ts")).initCommand(args),

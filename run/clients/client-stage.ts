@@ -3,6 +3,7 @@ import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import type { Control } from "../../sim/control.ts";
 import { hashWords } from "../../sim/hash.ts";
 import type { EventKind } from "../../sim/kernel.ts";
+import type { CallOrder } from "./call-order.ts";
 
 export type ClientStage = {
   /** The one clock of the history. */
@@ -32,13 +33,16 @@ export function retryPauseUs(stage: ClientStage, retries: number, deadlineUs: nu
 
 const INVOKE: EventKind = { name: "client.invoke", sync: false, run: (invoke: () => void) => invoke() };
 
-export function simulatedClients(control: Control): ClientStage {
+export function simulatedClients(control: Control, order: CallOrder | null = null): ClientStage {
   const { world } = control;
   return {
     nowUs: () => world.nowUs,
     schedule: (host, afterUs, invoke) => {
       const owner = control.host(host).incarnation;
-      if (owner !== null) world.at(world.nowUs + afterUs, { owner, kind: INVOKE, a: invoke });
+      if (owner === null) return;
+      const id = world.at(world.nowUs + afterUs, { owner, kind: INVOKE, a: invoke });
+      // The next call is no effect of the one before it.
+      order?.dropped(id);
     },
     uncaughtOf: (host) => {
       const { incarnation } = control.host(host);
@@ -52,6 +56,7 @@ export function simulatedClients(control: Control): ClientStage {
     },
     record: (host, event, result) => {
       const { process, type, f, key, value } = event;
+      order?.recorded(host, event);
       world.note(process);
       world.note(hashWords([type, f, key ?? "", jsonOf(value), jsonOf(result)]));
       if (!world.isTracing) return;

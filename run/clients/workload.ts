@@ -182,12 +182,13 @@ export class Workload {
   }
 
   #call(slot: Slot, { operation, process, onEnd }: Omit<Call, "fate">, isInterrupted: () => boolean): void {
-    const fate = { operation, isOfWorkload: !slot.mustSucceed, startUs: slot.invokedUs, endUs: slot.invokedUs };
+    const sent = slot.client!.argumentOf ? { ...operation, value: slot.client!.argumentOf(operation) } : operation;
+    const fate = { operation: sent, isOfWorkload: !slot.mustSucceed, startUs: slot.invokedUs, endUs: slot.invokedUs };
     const call: Call = { operation, process, fate, onEnd };
     this.fates.push(fate);
     slot.next++;
     slot.outstanding.add(call);
-    this.#record(slot, call, "invoke", operation.value);
+    this.#record(slot, call, "invoke", sent.value);
     if (slot === this.#taker) {
       this.#taker = null;
       this.#sharedUs = slot.invokedUs;
@@ -263,7 +264,7 @@ export class Workload {
     this.counts[outcome.type]++;
     settle(call.fate, outcome, this.#stage.nowUs());
     if (outcome.type === "ok") this.#record(slot, call, "ok", outcome.value, outcome.result);
-    else this.#record(slot, call, outcome.type, call.operation.value, undefined, outcome.error);
+    else this.#record(slot, call, outcome.type, call.fate.operation.value, undefined, outcome.error);
   }
 
   #isDone({ lastError }: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
@@ -273,7 +274,7 @@ export class Workload {
 
   #record(
     slot: Slot,
-    { operation, process }: Call,
+    { fate: { operation }, process }: Call,
     type: HistoryEvent["type"],
     reported: PlainJson | undefined,
     result?: PlainJson,

@@ -201,9 +201,10 @@ function checksOf(parts: readonly Part[]): Check[] {
   const nameOf = createNamer();
   return parts.flatMap((part, i) =>
     part.scenario.checks.map(
-      ({ name, check, needsFinal = part.scenario.checksNeedFinal ?? true }): Check => ({
+      ({ name, check, needsInsight, needsFinal = part.scenario.checksNeedFinal ?? true }): Check => ({
         name: nameOf(part, name),
         needsFinal: needsFinal && part.scenario.finalOperations !== undefined,
+        ...(needsInsight && { needsInsight }),
         // `clients` stays whole, because the entries keep their process numbers.
         check: (run) =>
           check({

@@ -79,6 +79,10 @@ export class Part {
 
   client(own: Client): Client {
     return {
+      ...(own.argumentOf && {
+        argumentOf: ({ f, ...rest }) =>
+          f.startsWith(this.prefix) ? own.argumentOf!({ ...rest, f: f.slice(this.prefix.length) }) : rest.value,
+      }),
       invoke: ({ process, f, ...rest }) =>
         // Shrinking moves operations between clients.
         f.startsWith(this.prefix)

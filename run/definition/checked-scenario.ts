@@ -159,10 +159,11 @@ function guardedFaults(faults: FaultPolicy): FaultPolicy {
   };
 }
 
-function guardedCheck({ name, check, needsFinal }: Check): Check {
+function guardedCheck({ name, check, needsFinal, needsInsight }: Check): Check {
   return {
     name,
     ...(needsFinal !== undefined && { needsFinal }),
+    ...(needsInsight && { needsInsight }),
     check: guard(`check ${JSON.stringify(name)}`, check, checks.requireVerdict),
   };
 }

@@ -48,7 +48,12 @@ const setting = z.discriminatedUnion("kind", [
   }),
 ]);
 
-const check = z.strictObject({ name: text, check: anyFunction, needsFinal: z.boolean().optional() });
+const check = z.strictObject({
+  name: text,
+  check: anyFunction,
+  needsFinal: z.boolean().optional(),
+  needsInsight: z.boolean().optional(),
+});
 
 const oneSpecification = z.strictObject({
   folder: text,

@@ -2,6 +2,7 @@
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Evidence, Verdict } from "../../checkers/verdict.ts";
 import { installGuards } from "../../runtime/guards.ts";
+import { insightOf } from "../clients/call-order.ts";
 import { guarded } from "../definition/checked-scenario.ts";
 import { chaosEndUs } from "../timeline.ts";
 import { contextOf } from "../resolve.ts";
@@ -35,8 +36,9 @@ export function firstWrong(
     const check = sound.checks.find(({ name }) => name === failed?.name);
     if (check === undefined) return null;
     const context = contextOf(result.input.settings as Settings, scenario);
+    const known = check.needsInsight && { insight: insightOf(sound, context) };
     const judge = (length: number): Verdict =>
-      check.check({ ...context, history: history.slice(0, length), stepsMax: STEPS_MAX });
+      check.check({ ...context, ...known, history: history.slice(0, length), stepsMax: STEPS_MAX });
     const whole = judge(history.length);
     if (whole.kind !== "invalid") return null;
     const found = bisect(history, whole.evidence, judge);

@@ -39,6 +39,7 @@ type Evidence = {
   readonly context: ScenarioContext;
   readonly history: readonly HistoryEvent[];
   readonly watch: Watch;
+  readonly insight?: unknown;
   readonly properties: Properties;
   readonly liveness: Verdict | null;
   /** What `eventually` came to, each by its name. */
@@ -218,7 +219,7 @@ function firstThrown([first]: readonly Thrown[]): string {
 }
 
 function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVerdict[] {
-  const { scenario, context, history, watch, limits, runError, soughtProperty } = evidence;
+  const { scenario, context, history, watch, limits, runError, soughtProperty, insight } = evidence;
   const named: NamedVerdict[] = [];
   const skipped: string[] = [];
   const add = (name: string, monitor: boolean, ask: () => Verdict): void => {
@@ -233,7 +234,10 @@ function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVe
     for (const { name, check, needsFinal = scenario.checksNeedFinal ?? true } of scenario.checks) {
       if (soughtProperty !== null && soughtProperty !== name) continue;
       if (needsFinal && evidence.lacksFinal === true) skipped.push(name);
-      else add(name, false, () => check({ ...context, history: [...history], stepsMax, ...seen }));
+      else
+        add(name, false, () =>
+          check({ ...context, history: [...history], stepsMax, ...seen, ...(insight ? { insight } : {}) }),
+        );
     }
     for (const monitor of watch.monitors ?? []) add(monitor.name, true, () => monitor.verdict(endOf(evidence)));
   }

@@ -1,6 +1,7 @@
 /** Turns what a simulated run has left into its outcome: judge.ts decides the verdict, and the rest is copied. */
 import type { Undecided } from "../../runtime/undecided.ts";
 import { invalidVerdict } from "../checks.ts";
+import { insightOf } from "../clients/call-order.ts";
 import { hasFinalOperations } from "../clients/completion.ts";
 import { around } from "../extension.ts";
 import type { NodeState, ResolvedInput, RunOutcome, RunResult } from "../result.ts";
@@ -46,11 +47,13 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
   const { scenario, context, options, limits, control, workload } = run;
   const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
   const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
+  const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...windows.map(({ startUs }) => startUs));
   return judge({
     scenario,
     context,
     history,
     watch: run.watch,
+    insight: run.order && insightOf(scenario, context, { hints: run.order.hints(), firstFaultUs }),
     properties: control.world.properties,
     liveness: run.liveness,
     eventually: [...run.eventually.values()],
