@@ -61,7 +61,7 @@ export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signature
     /** The operations that change the system. The account takes all others for reads. */
     readonly writes: readonly string[];
     /** Called at each boot of a participant. */
-    readonly invoker: (participant: Participant<Functions>, context: ScenarioContext) => Client["invoke"];
+    readonly invoker: (participant: Participant<Functions>, context: ScenarioContext) => Client["invoke"] | Client;
     readonly scenario: Pick<Scenario, "title" | "operations"> & Partial<Scenario>;
   };
 
@@ -92,7 +92,8 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       attempts: attemptsOf(context),
     });
     register(context, participant);
-    return { invoke: parts.invoker(participant, context) };
+    const invoke = parts.invoker(participant, context);
+    return typeof invoke === "function" ? { invoke } : invoke;
   };
   return scenario({
     name: parts.workload.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),

@@ -7,6 +7,7 @@ import * as all from "./index.ts";
 
 const workloads = { ...all };
 const ALWAYS = { kind: "boolean", truePerMillion: 1_000_000, about: "always on" };
+const SUM = { initial: () => [0], add: (sum, amount) => void (sum[0] += amount), read: ([sum]) => sum };
 
 const participant = (...argv) => go(new URL("./fixtures/participant", import.meta.url), { argv });
 
@@ -29,6 +30,7 @@ describe.runIf(has("go"))("a participant in Go", () => {
     ["set", {}, "set-full"],
     ["replicas", {}, "replicas-converge"],
     ["counter", {}, "counter-bounds"],
+    ["workload", { writes: { add: () => [2] }, reads: { read: () => [] }, model: SUM }, "linearizable"],
   ])("holds %s, and fails it with a bug", async (name, fields, property) => {
     const violated = ({ properties }) => properties.filter(({ verdict }) => verdict !== "valid");
     const held = await resultOf(name, fields, name);

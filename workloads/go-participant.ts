@@ -23,7 +23,9 @@ const VERSION = 1;
 const PAGE = "docs/simulation/go.md#libraries";
 
 const serveOf = (workload: string): string =>
-  `workload.Serve${workload === "uniqueIds" ? "UniqueIDs" : workload[0]!.toUpperCase() + workload.slice(1)}`;
+  workload === "workload"
+    ? "workload.Serve"
+    : `workload.Serve${workload === "uniqueIds" ? "UniqueIDs" : workload[0]!.toUpperCase() + workload.slice(1)}`;
 
 /** Throws UsageError for a program that serves no workload. */
 export function goLoader({ command, canServe, start }: GoStarter, served: Served): Loader {
@@ -79,8 +81,8 @@ function loadedOf({ version, workload, functions, mistakes }: Greeting, wanted: 
         send(name, args, ({ value, error }) => (error === undefined ? resolve(value) : reject(new Error(error)))),
       );
   const all: { [name: string]: Call } = Object.fromEntries(Object.keys(functions).map((name) => [name, remote(name)]));
-  if ("holds" in functions) all["holds"] = holdsOf(send);
-  if ("isLeader" in functions) addTerms(all, remote("isLeader"));
+  if (workload === "lock" && "holds" in functions) all["holds"] = holdsOf(send);
+  if (workload === "election" && "isLeader" in functions) addTerms(all, remote("isLeader"));
   return { functions: all, ...(mistakes.length > 0 && { problem: mistakes.join(" ") }) };
 }
 

@@ -1,5 +1,8 @@
 /** Ready workloads: the user supplies what the system does, and gets a scenario (docs/simulation/workloads.md). */
 export type { Definition, GuestFile, Neighbors, Refused, Server, Startable, Survived } from "./definition.ts";
+export type { Deadline, ModelContext, PlainModel } from "../checkers/linearizability/plain/model.ts";
+export type { GeneratorContext, Generators, RecordedCall, WorkloadDefinition } from "./general/definition.ts";
+export { workload } from "./general/workload.ts";
 export type { HolderGuarantee } from "./holder-watch.ts";
 export {
   type LockDefinition,

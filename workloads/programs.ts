@@ -15,7 +15,7 @@ import type { Definition, GuestFile, Neighbors, Server } from "./definition.ts";
 import { goLoader, type Served } from "./go-participant.ts";
 
 const HERE = path.dirname(fileURLToPath(import.meta.url));
-const OWN_FOLDERS = [HERE, path.join(HERE, "maelstrom")];
+const OWN_FOLDERS = [HERE, path.join(HERE, "general"), path.join(HERE, "maelstrom")];
 
 /** To be called while the scenario's file calls the workload. */
 export function serverOf(server: Server): (neighbors: Neighbors) => Program {

@@ -26,6 +26,8 @@ const FORGETS: Edit = ["// For a server that keeps its data on disk: ", ""];
 export const FAULTY: readonly (readonly [workload: string, bug: string, Edit, RegExp])[] = [
   ["key-value", "ignores the condition of cas", ["values.get(key) !== from", "false"], /invalid linearizable/],
   ["key-value", "loses its memory", FORGETS, /invalid linearizable/],
+  ["model", "repeats requests", REPEATS, /invalid linearizable: .* returned .* the model/],
+  ["model", "sells a seat twice", ["if (seats.has(seat)) return null;", ""], /but the model returns null/],
   ["set", "acknowledges early", ['=> call("n1", "add"', '=> void call("n1", "add"'], /invalid set-full: stale/],
   ["set", "loses its memory", FORGETS, /invalid set-full: lost/],
   ["counter", "repeats requests", REPEATS, /invalid counter-bounds/],

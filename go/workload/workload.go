@@ -23,6 +23,15 @@ type Rester interface {
 	AtRest(ctx context.Context) (string, error)
 }
 
+// Serve serves the general workload. Each exported method of p that takes a context first is an operation, whose name
+// begins in lower case. It returns an error, or a result and an error. Arguments and results are converted as JSON.
+func Serve(p any) {
+	all, mistakes := operationsOf(p)
+	s := newServer("workload", p, all)
+	s.mistakes = append(s.mistakes, mistakes...)
+	s.serve()
+}
+
 // KeyValue is the participant of keyValue. With the option hasCas, it must also be a Swapper.
 type KeyValue interface {
 	// Read returns "" for a key without a value.

@@ -137,7 +137,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const output = await project.expect(campaign);
     expect(output).toContain("held: 1 run");
     expect(output.match(/untested.*/g)).toEqual(["untested: a second lock (names)"]);
-    for (const name of ["pub-sub", "rate-limit"]) {
+    for (const name of ["pub-sub", "rate-limit", "model"]) {
       await project.expect(`seedbed init ${name} --workload ${name}`);
       await project.expect(`seedbed run ${name}/${name}.scenario.mjs --seed 1 --set hasBursts=true`);
     }

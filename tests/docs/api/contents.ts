@@ -42,7 +42,8 @@ export const PAGES: { readonly [name: string]: Page } = {
     intro: "Import these from `seedbed/workloads`. docs/simulation/workloads.md describes their faults and checks.",
     exports: {
       "workloads/index.ts": `Definition Survived Startable keyValue replicas lock election queue pubSub rateLimit membership
-        set counter uniqueIds transactions`,
+        set counter uniqueIds transactions workload WorkloadDefinition Generators GeneratorContext RecordedCall PlainModel
+        ModelContext Deadline`,
     },
   },
   production: {

@@ -1,0 +1,89 @@
+/** The calls of one run of `workload`: how participants make them, and the results that later calls can use. */
+import type { PlainJson } from "../../checkers/history.ts";
+import { copyOf, jsonOf } from "../../checkers/linearizability/plain/data.ts";
+import { argumentsIn, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
+import { canonicalText } from "../../checkers/values.ts";
+import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
+import { outcomeOf, type Participant } from "../participant.ts";
+import type { Step } from "../stress.ts";
+import { drawValue, type Earlier, type Planned, recentOf } from "./arguments.ts";
+import type { Generators, WorkloadDefinition } from "./definition.ts";
+
+/** For each function that reads. */
+const FINAL = { draws: 200, readsMax: 32 };
+/** Above the numbers of all planned calls. */
+const UNPLANNED_FROM = 1_000_000;
+
+export class Calls {
+  /** Set before the first call. */
+  nowUs: () => number = () => 0;
+  /** When the first final read was invoked. */
+  finalUs: number = Infinity;
+  readonly #definition: WorkloadDefinition;
+  readonly #generators: Generators;
+  readonly #results: Map<string, Earlier[]>;
+  #unplanned = UNPLANNED_FROM;
+
+  constructor(definition: WorkloadDefinition) {
+    this.#definition = definition;
+    this.#generators = { ...definition.writes, ...definition.reads };
+    this.#results = new Map(Object.keys(this.#generators).map((f) => [f, []]));
+  }
+
+  /** With `probes`, a write is sent only if the participant's last read succeeds again, so that few get no answer. */
+  clientOf(participant: Participant<UntypedFunctions>, probes: boolean): Client {
+    const { writes, model } = this.#definition;
+    const taskOf = (f: string, value: PlainJson) => (functions: UntypedFunctions) =>
+      functions[f]!(...copyOf(argumentsIn(value)));
+    let probe: ReturnType<typeof taskOf> | undefined;
+    let prepared: ReturnType<Calls["prepare"]> | undefined;
+    const invoke = async (operation: PlannedOperation): Promise<Outcome> => {
+      const [{ f }, { unique, value }] = [operation, prepared ?? this.prepare(operation)];
+      prepared = undefined;
+      if (value === undefined) return { type: "fail", error: "skipped, because it needs an earlier result" };
+      const [task, isWrite] = [taskOf(f, value), Object.hasOwn(writes, f)];
+      if (probes && isWrite && probe && unique < UNPLANNED_FROM && (await participant.call(probe)).type !== "ok")
+        return { type: "fail", error: "skipped, because the read before it failed" };
+      const answer = await participant.call(async (functions) => {
+        const returned = task(functions);
+        // The system may change an object that it has returned, so the copy must not wait.
+        const result = jsonOf(typeof returned?.then === "function" ? await returned : returned);
+        if (result === "refused") return result;
+        if (result !== null && result !== false) this.#results.get(f)!.push({ unique, timeUs: this.nowUs(), result });
+        if (!isWrite) probe = task;
+        return result;
+      });
+      // The named checkers expect what a read returned in `value`.
+      const fieldsOf = (result: PlainJson) => (isWrite || model !== undefined ? { result } : { value: result, result });
+      return outcomeOf(answer, (result) => ({ type: "ok", ...fieldsOf(result) }), isWrite ? undefined : "fail");
+    };
+    return { invoke, argumentOf: (operation) => (prepared = this.prepare(operation)).value ?? null };
+  }
+
+  /** A script gives the arguments themselves. */
+  prepare({ f, value: given }: Step): { readonly unique: number; readonly value: PlainJson | undefined } {
+    const planned = (Object(given).$call === 1 ? given : { value: given }) as Planned;
+    const { unique = ++this.#unplanned, seed = 0, value, isFinal } = planned;
+    if (isFinal) this.finalUs = Math.min(this.finalUs, this.nowUs());
+    if (value !== undefined) return { unique, value };
+    const drawn = drawValue(this.#generators, { f, unique, seed }, (name, random) =>
+      recentOf(this.#results.get(name)!, random, this.nowUs()),
+    );
+    return { unique, value: drawn };
+  }
+
+  /** Each read, with the different arguments that its generator yields. */
+  finalReads(): Step[] {
+    return Object.keys(this.#definition.reads ?? {}).flatMap((f) => {
+      const steps = new Map<string, Step>();
+      for (let draw = 1; draw <= FINAL.draws && steps.size < FINAL.readsMax; draw++) {
+        const value = drawValue(this.#generators, { f, unique: 2 * UNPLANNED_FROM + draw, seed: 0 }, (name, random) => {
+          const results = this.#results.get(name)!;
+          return results.length === 0 ? undefined : random.pick(results);
+        });
+        if (value !== undefined) steps.set(canonicalText(value), { f, value: { $call: 1, value, isFinal: true } });
+      }
+      return [...steps.values()];
+    });
+  }
+}

@@ -1,0 +1,115 @@
+/** The argument of `workload`, and its validation. See docs/simulation/models.md. */
+import { z } from "zod";
+import {
+  type ArgumentsOf,
+  type PlainModel,
+  problemWithModel,
+  type ResultOf,
+  type Untyped,
+  type UntypedFunctions,
+} from "../../checkers/linearizability/plain/model.ts";
+import type { Check } from "../../run/scenario.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import type { Random } from "../../sim/random.ts";
+import { type Definition, requireDefinition } from "../definition.ts";
+
+/** The second argument of a generator. */
+export type GeneratorContext<Functions = UntypedFunctions> = {
+  /** A positive integer that no other call of the run gets. */
+  readonly unique: number;
+  /**
+   * A result that this function has returned to any participant, mostly a recent one, and never null or false. If there
+   * is none yet, the call is skipped.
+   */
+  readonly earlier: <Name extends keyof Functions>(
+    name: Name,
+  ) => Exclude<ResultOf<Functions[Name]>, null | undefined | false>;
+};
+
+/** No value has the second type. It makes TypeScript take a list for a tuple before it knows the participant. */
+type Tuple<Args> = Readonly<Args> | readonly [never];
+
+/** For each function to call, a generator of its list of arguments, or a fast-check arbitrary of that list. */
+export type Generators<Functions = UntypedFunctions> = {
+  readonly [Name in keyof Functions]?:
+    | ((random: Random, context: GeneratorContext<Functions>) => Tuple<ArgumentsOf<Functions[Name]>>)
+    | { generate(random: never, bias: undefined): { readonly value: Readonly<ArgumentsOf<Functions[Name]>> } };
+};
+
+/** The name `f` of a function, the arguments of one call, and its result, which is undefined without an answer. */
+type CallOf<Functions> = {
+  [Name in keyof Functions]: {
+    readonly f: Name;
+    readonly args: ArgumentsOf<Functions[Name]>;
+    readonly result: ResultOf<Functions[Name]> | undefined;
+  };
+}[keyof Functions];
+
+/** A call that took effect, or may have. */
+export type RecordedCall<Functions = UntypedFunctions> = CallOf<Functions> & {
+  /** The host that made the call. */
+  readonly participant: string;
+  /** True if it threw or got no answer, so that it may or may not have taken effect. */
+  readonly isPending: boolean;
+  /** When it began, in microseconds of the run. */
+  readonly startUs: number;
+  /** When it returned, or Infinity if it is pending. */
+  readonly endUs: number;
+};
+
+/** Like NoInfer, which would hide the names of the functions from a mapped type. */
+type Later<T> = [T][T extends unknown ? 0 : never];
+
+/** It needs at least one of `model`, `assert` and `checks`. */
+export type WorkloadDefinition<Functions = UntypedFunctions, State = Untyped> = Definition<Functions> & {
+  /** The functions that may change the system. */
+  readonly writes: Generators<Later<Functions>>;
+  /** The functions that change nothing. Each participant also calls them at the end of the run. */
+  readonly reads?: Generators<Later<Functions>>;
+  /** The calls must be linearizable under this model. */
+  readonly model?: PlainModel<State, Later<Functions>>;
+  /** Gets the calls before the final reads, and those reads. It throws or returns false to fail the run. */
+  readonly assert?: NoInfer<(calls: RecordedCall<Functions>[], finalReads: RecordedCall<Functions>[]) => unknown>;
+  /** Checks of the history, as in a scenario. */
+  readonly checks?: readonly Check[];
+  /** The pause before the final reads, for a system whose replicas need time to agree. Default: 0. */
+  readonly settleUs?: number;
+};
+
+const isFunction = (value: unknown): boolean => typeof value === "function";
+const generators = z.record(
+  z.string(),
+  z.custom(
+    (value) => isFunction(value) || isFunction(Object(value).generate),
+    "expected a function that returns the arguments, as in (random) => [random.below(3)], or a fast-check arbitrary",
+  ),
+);
+
+export const FIELDS: z.ZodRawShape = {
+  writes: generators,
+  reads: generators.optional(),
+  model: z.unknown().optional(),
+  assert: z.custom(isFunction, "expected a function of the calls and the final reads").optional(),
+  checks: z.array(z.unknown()).optional(),
+  settleUs: z.int().min(0).optional(),
+};
+
+/** Throws UsageError for the first mistake. */
+export function requireWorkload(definition: WorkloadDefinition): void {
+  requireDefinition("workload", definition as Definition<never>, FIELDS);
+  const complain = (what: string): never => {
+    throw new UsageError(`workload(): ${what}\ndocs/simulation/models.md has examples.`);
+  };
+  const { writes, reads = {}, model, assert, checks = [] } = definition;
+  const names = [...Object.keys(writes), ...Object.keys(reads)];
+  if (Object.keys(writes).length === 0) complain("writes: it needs at least one function.");
+  for (const [i, name] of names.entries()) {
+    if (names.indexOf(name) < i) complain(`"${name}" is in both writes and reads.`);
+    if (name === "start" || name === "atRest")
+      complain(`"${name}" is reserved in a participant. Rename the operation.`);
+  }
+  if (model === undefined && assert === undefined && checks.length === 0)
+    complain("nothing would be checked. Give it a model, assert or checks.");
+  const problem = model === undefined ? null : problemWithModel(model, names);
+  if (problem !== null) complain(`model: ${problem}`);
+}

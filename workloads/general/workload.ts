@@ -1,0 +1,125 @@
+/** The workload for any API: the user names the operations, and gives a model or an assertion. */
+import { pairOperations } from "../../checkers/history.ts";
+import { copyOf } from "../../checkers/linearizability/plain/data.ts";
+import { argumentsIn, type Untyped, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
+import { isThenable } from "../../nemesis/issue.ts";
+import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
+import { linearizable } from "../../run/named-checks.ts";
+import type { Check, Scenario, ScenarioContext } from "../../run/scenario.ts";
+import type { Setting } from "../../run/settings.ts";
+import { assemble, stepsOf } from "../assemble.ts";
+import { spreadWithReserve } from "../load.ts";
+import { drawValue } from "./arguments.ts";
+import { Calls } from "./calls.ts";
+import { FIELDS, type Generators, type RecordedCall, requireWorkload, type WorkloadDefinition } from "./definition.ts";
+
+const WEIGHTS = [1, 1, 2, 4];
+/** For each participant. */
+const OPERATIONS = { usual: 180, short: 12 };
+const LOAD_MAX = 2;
+
+const share = (truePerMillion: number, about: string): Setting => ({
+  kind: "boolean",
+  truePerMillion,
+  inProfile: false,
+  about,
+});
+/** To refute a history takes time that is exponential in its unanswered writes. These runs have few. */
+const IS_SHORT = share(150_000, "the run has few calls, so that the checker can try every order");
+const PROBES = share(400_000, "a write is sent only after a read has succeeded, so that few get no answer");
+
+/**
+ * Calls your own functions with generated arguments, and checks their results against a model, an assertion or ordinary
+ * checks (docs/simulation/models.md).
+ */
+export function workload<Functions = UntypedFunctions, State = Untyped>(
+  definition: WorkloadDefinition<Functions, State>,
+): Scenario;
+export function workload(definition: WorkloadDefinition): Scenario {
+  requireWorkload(definition);
+  const { model, assert, checks = [], settleUs = 0 } = definition;
+  const generators = { ...definition.writes, ...definition.reads };
+  const [names, writes] = [Object.keys(generators), Object.keys(definition.writes)];
+  const hasReads = names.length > writes.length;
+  const runs = new WeakMap<ScenarioContext, Calls>();
+  const callsOf = (context: ScenarioContext): Calls =>
+    runs.get(context) ?? runs.set(context, new Calls(definition)).get(context)!;
+  return assemble(definition, {
+    workload: "workload",
+    fields: FIELDS,
+    operationNames: names,
+    writes,
+    signatures: Object.fromEntries(names.map((name) => [name, "…"])),
+    killsParticipants: false,
+    loadMax: LOAD_MAX,
+    invoker: (participant, context) => callsOf(context).clientOf(participant, context.settings["probes"] === true),
+    scenario: {
+      title: `${names.join(", ")}: the results ${model ? "agree with the model" : "pass the checks"}`,
+      settings: { ...(model && { isShort: IS_SHORT }), ...(model && hasReads && { probes: PROBES }) },
+      operations: operationsOf(generators, writes),
+      livenessOperations: (process) => {
+        const f = writes.find((each) => drawValue(generators, { f: each, unique: 1, seed: 0 }) !== undefined);
+        return stepsOf(process, { f: f ?? writes[0]!, value: { $call: 1 } });
+      },
+      finalOperations: (context) => {
+        const reads = callsOf(context).finalReads();
+        return context.clients.flatMap((_, process) =>
+          reads.map((step, i) => ({ process, afterUs: 10_000 + (i === 0 ? settleUs : 0), ...step })),
+        );
+      },
+      watch: (control, context) => {
+        const calls = callsOf(context);
+        calls.nowUs = () => control.nowUs;
+        return { witness: () => calls.finalUs };
+      },
+      checks: [...(model ? [linearizable(model)] : []), ...(assert ? [asserting(assert)] : []), ...checks],
+      floors: { operationsMin: model ? 3 : 10, catchUpUsMax: 60_000_000 },
+      leftOut: hasReads ? [] : [{ what: "final reads (reads)" }],
+    },
+  });
+}
+
+function operationsOf(generators: Generators, writes: readonly string[]): Scenario["operations"] {
+  return (random, context) => {
+    const weightOf = (f: string): number => random.pick(WEIGHTS) * (writes.includes(f) ? 2 : 1);
+    const mix = Object.keys(generators).flatMap((f) => Array<string>(weightOf(f)).fill(f));
+    const isShort = context.settings["isShort"] === true;
+    const settings = { ...context.settings, ...(isShort && { loadFactor: 1 }) } as typeof context.settings;
+    return spreadWithReserve(isShort ? OPERATIONS.short : OPERATIONS.usual, (_, unique) => {
+      const [f, seed] = [random.pick(mix), random.uint32()];
+      const value = drawValue(generators, { f, unique, seed });
+      return { f, value: { $call: 1, unique, ...(value === undefined ? { seed } : { value }) } };
+    })(random, { ...context, settings });
+  };
+}
+
+function asserting(assert: NonNullable<WorkloadDefinition["assert"]>): Check {
+  const name = "assert";
+  const check: Check["check"] = ({ history, clients, witness: finalUs }) => {
+    if (typeof finalUs !== "number") return unknownVerdict(name, 0, "the assertion needs the workload's own watch");
+    const all = pairOperations(history).map(
+      ({ f, input, output, process, isPending, callUs, returnUs }): RecordedCall => ({
+        ...copyOf({ f, args: [...argumentsIn(input)], result: isPending ? undefined : output }),
+        participant: clients[process % clients.length]!,
+        isPending,
+        startUs: callUs,
+        endUs: isPending ? Infinity : returnUs,
+      }),
+    );
+    const failure = (message: string) =>
+      invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
+    try {
+      const calls = all.filter(({ startUs }) => startUs < finalUs);
+      const returned = assert(calls, all.slice(calls.length));
+      if (!isThenable(returned))
+        return returned === false ? failure("assert returned false") : validVerdict(name, all.length);
+      returned.then(undefined, () => {});
+      throw new TypeError("assert must be synchronous.");
+    } catch (error) {
+      // These are mistakes in the assertion itself.
+      if (error instanceof TypeError || error instanceof ReferenceError) throw error;
+      return failure(Object(error).message || String(error));
+    }
+  };
+  return { name, needsFinal: true, check };
+}
