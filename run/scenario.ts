@@ -272,7 +272,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly acceptedGaps?: readonly string[];
   /**
    * What the scenario could test and does not, or only in the runs where the Boolean setting `unless` is true, or the
-   * monitor of that name has checked something. A campaign's summary lists what no run has tested.
+   * monitor of that name has checked something. A campaign's summary lists what no run has tested. Default: storms
+   * and final reads, if the scenario lacks them.
    */
   readonly leftOut?: readonly { readonly what: string; readonly unless?: string }[];
   /** A TLA+ specification that the system's steps must follow (docs/simulation/tla.md#validation). */

@@ -26,6 +26,7 @@ export const BUILT_IN = {
   aimsFaults: true,
   checksNeedFinal: false,
   optionalMonitors: true,
+  leftOut: [],
 } as const;
 
 /**

@@ -18,6 +18,7 @@ const BASE = {
   ...{ name: "s", title: "s", node: () => () => {}, faults: { kinds: [] }, client: answering({ type: "fail" }) },
   operations: () => steps("add", "read"),
   checks: [satisfies("counter-bounds")],
+  leftOut: [],
 };
 
 /** A campaign with a run for each change of the scenario. Its report must not depend on their order. */

@@ -39,6 +39,7 @@ const OWN = [
   "checksNeedFinal",
   "optionalMonitors",
   "acceptedGaps",
+  "leftOut",
 ] as const;
 
 /** The argument of `compose`. Its optional fields replace what is derived from the parts. */

@@ -74,3 +74,15 @@ export function missingPart(parts: Parts): { readonly field: "client" | "operati
 export function readyOperations({ client }: Scenario): readonly string[] | undefined {
   return (client as { readonly operationNames?: readonly string[] }).operationNames;
 }
+
+/** The default of `leftOut`: what a ready workload would test, and this scenario neither has nor declines. */
+export function lacksOf(scenario: Scenario): NonNullable<Scenario["leftOut"]> {
+  const { faults, plan, script, service, operations, finalOperations, checks } = scenario;
+  if (script !== undefined || service !== undefined) return [];
+  const lacksStorms = faults.storms === undefined && plan === undefined && faults.kinds.length > 0;
+  const lacksReads = isGiven(operations) && checks.length > 0 && !isGiven(finalOperations);
+  return [
+    ...(lacksStorms ? [{ what: "storms (faults.storms)" }] : []),
+    ...(lacksReads ? [{ what: "final reads (finalOperations)" }] : []),
+  ];
+}

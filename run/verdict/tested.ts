@@ -3,7 +3,7 @@ import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
 import type { CallFate } from "../clients/call-fates.ts";
-import { isGiven } from "../definition/optional-parts.ts";
+import { lacksOf, isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResult, Tested } from "../result.ts";
 import type { Run } from "../run.ts";
@@ -204,8 +204,9 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
 }
 
-function omitted({ scenario: { leftOut }, control, context }: Run, { verdicts }: Facts): Happened {
-  if (leftOut === undefined) return {};
+function omitted({ scenario, control, context }: Run, { verdicts }: Facts): Happened {
+  const leftOut = scenario.leftOut ?? lacksOf(scenario);
+  if (leftOut.length === 0) return {};
   const isTested = (unless: string): boolean =>
     unless === HALF_OPEN
       ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0

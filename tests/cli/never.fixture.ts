@@ -18,6 +18,7 @@ function service(name: string, more: Partial<ScenarioDefinition>): Scenario {
       host.net.connect({ host: "db", port: 7 }, () => ({ onData: () => {} })).catch(() => {});
       return { invoke: async () => ({ type: "ok" }) };
     },
+    leftOut: [],
     acceptedGaps: ["overlap", "writes"],
     operations: () => [{ process: 0, afterUs: 0, f: "ping", value: null }],
     faults: { kinds: [] },

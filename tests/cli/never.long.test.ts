@@ -53,5 +53,9 @@ test("a scenario with the same error in every run is given up, and the others go
 
 test("no monitor of a rare event makes a short campaign of a built-in scenario unknown", async () => {
   for (const { name, load } of LISTED.filter(({ variable }) => variable === undefined))
-    expect(await load(), name).toMatchObject({ optionalMonitors: true, checksNeedFinal: false });
+    expect(await load(), name).toMatchObject({
+      optionalMonitors: true,
+      checksNeedFinal: false,
+      leftOut: expect.any(Array),
+    });
 });

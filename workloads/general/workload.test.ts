@@ -140,3 +140,12 @@ test.each([
 ])("a definition is refused: %#", (change, message) => {
   expect(() => list(change)).toThrow(message);
 });
+
+test("a scenario of the lower level reports the storms and final reads that it lacks", async () => {
+  const { leftOut: _, ...whole } = list();
+  const lacking = { ...whole, faults: { kinds: ["pause"] }, finalOperations: undefined };
+  const leftOutBy = async (scenario) => (await run(scenario, WITHOUT_MODEL)).happened?.leftOut;
+  expect(await leftOutBy(lacking)).toEqual(["storms (faults.storms)", "final reads (finalOperations)"]);
+  expect(await leftOutBy({ ...lacking, leftOut: [] })).toBeUndefined();
+  expect(await leftOutBy(whole)).toBeUndefined();
+});
