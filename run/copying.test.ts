@@ -50,7 +50,7 @@ test("a system that works only through shared memory fails, except in older repr
 
 test.each(["crdt-sets", "stack"])("%s and its monitors do not depend on the identity of messages", async (name) => {
   const listed = await loadListed(name);
-  const { digest } = await run({ ...listed, copyingRunsPerMillion: 1 }, { seed: "1" });
+  const { digest } = await run({ ...listed, copyingRunsPerMillion: 0 }, { seed: "1" });
   expect(await run({ ...listed, copyingRunsPerMillion: 1_000_000 }, { seed: "1" })).toMatchObject({
     verdict: "held",
     digest,

@@ -1,6 +1,6 @@
 /**
  * Watches the messages between the members of a group. A node may receive only what a member has sent, and every message
- * must survive its codec: the simulator passes datagrams by reference, so most would never be encoded.
+ * must survive its codec: most runs pass datagrams by reference, so they would never be encoded.
  */
 import { DecodeError } from "../../systems/kit/decode-error.ts";
 import { raftCodec } from "../../systems/raft/codec.ts";

@@ -112,7 +112,7 @@ const scenarioSchema = z.strictObject({
   groups: anyFunction.optional(),
   uncaughtIsFailure: z.boolean().optional(),
   hasProductionLimits: z.boolean().optional(),
-  copyingRunsPerMillion: z.number().int().min(1).max(1_000_000).optional(),
+  copyingRunsPerMillion: z.number().int().min(0).max(1_000_000).optional(),
   checksLeaks: z
     .union(
       [z.boolean(), resourceBoundsSchema, anyFunction],

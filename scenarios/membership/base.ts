@@ -67,6 +67,7 @@ export type MembershipVariant = {
   readonly hasReentrantListeners?: boolean;
   readonly intensityPerMille?: number;
   readonly plan?: Scenario<typeof MEMBERSHIP_SETTINGS>["plan"];
+  readonly copyingRunsPerMillion?: number;
   readonly operationsMin?: number;
   readonly limits?: Scenario["limits"];
   /** False for clusters that take minutes. */
@@ -80,6 +81,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     name: variant.name,
     title: variant.title,
     ...BUILT_IN,
+    copyingRunsPerMillion: variant.copyingRunsPerMillion ?? BUILT_IN.copyingRunsPerMillion,
     checksLeaks: { files: 1, sockets: 7, timers: 16 },
     sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
     aimsFaults: variant.plan === undefined,

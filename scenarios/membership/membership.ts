@@ -129,6 +129,8 @@ function wipePlan(random: Random, { nodes, settings }: ScenarioContext): unknown
  */
 export const membershipLarge: Scenario = membershipScenario({
   ...listed("membership-large"),
+  // With copies, one process would hold a million member records.
+  copyingRunsPerMillion: 0,
   kinds: ["kill", "power-loss", "pause", "group-crash", "partition", "loss", "delay"],
   settings: {
     nodes: { kind: "choice", of: [100, 300, 1_000], about: "nodes" },

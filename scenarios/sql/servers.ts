@@ -137,7 +137,7 @@ export const sqlServed: Scenario = serversScenario({
 
 const BYTES: Codec<Uint8Array> = { typeOf: () => "bytes", encode: (bytes) => bytes, decode: (bytes) => bytes };
 
-/** The simulator passes messages by reference, but a guest sends and receives bytes. */
+/** Most runs pass messages by reference, but a guest sends and receives bytes. */
 function encoding(host: Host): Host {
   const open: Net["open"] = ({ port, codec, onMessage }) => {
     const socket = host.net.open({

@@ -3,7 +3,7 @@
  *
  * Source of the protocol: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (the paper), and
  * Ongaro's thesis "Consensus: Bridging Theory and Practice" (sections 3.10 transfer, 6.4 reads, 9.6 PreVote, 10.2
- * pipelining). Records are immutable once made: simulated networks hand them over by reference, and logs share entries.
+ * pipelining). Records are immutable once made: a simulation may hand them over by reference, and logs share entries.
  */
 import type { Chunks } from "./chunks.ts";
 

@@ -1,5 +1,5 @@
 /**
- * Checks the codec of replicas on the messages of a run. The simulator passes messages by reference, and a checksum
+ * Checks the codec of replicas on the messages of a run. Most runs pass messages by reference, and a checksum
  * stops the damaged ones, so no run would otherwise execute a decoder.
  */
 import type { Violation } from "../../monitor.ts";

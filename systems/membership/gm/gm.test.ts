@@ -35,14 +35,14 @@ function lose(control: Control, names: readonly string[], lossPerMillion: number
 }
 
 describe("global membership", () => {
-  it("brings every record to every node of a ring, in objects that all of them share", () =>
+  it("brings every record to every node of a ring", () =>
     simulateGm({ nodes: 8, isDeepChecking: false }, async ({ members, names, topology, run }) => {
       await run(5_000_000);
       for (const name of names) {
         const gm = members.get(name)!;
         expect(gm.records().map(({ node }) => node)).toEqual([...names].sort());
         for (const { node, activeView } of gm.records()) expect(activeView).toEqual(topology.neighboursOf(node));
-        expect(gm.record("n3")).toBe(members.get("n3")!.record("n3"));
+        expect(gm.record("n3")).toEqual(members.get("n3")!.record("n3"));
       }
     }));
 
@@ -129,7 +129,7 @@ describe("global membership", () => {
       expect(control.world.properties.marks.get("gm.epoch-lost")).toBeGreaterThan(0);
       expect(second.epoch).toBe(first.epoch + 1);
       expect(second.activeView).toEqual(["n1"]);
-      expect(members.get("n2")!.record("n2")).toBe(second);
+      expect(members.get("n2")!.record("n2")).toEqual(second);
     }));
 
   it("forgets a node that nobody heard of for long, and does not let an older neighbour bring it back", () =>

@@ -1,4 +1,4 @@
-/** Member records. The node that a record describes creates it, and all nodes that receive it share the object. */
+/** Member records. The node that a record describes creates it, and all nodes that receive it only read it. */
 import { listOf, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
 import type { MemberRecord, RecordVersion } from "../membership.ts";
 

@@ -1,7 +1,7 @@
 /**
  * The records that one node knows: the newest of each node, when it was last heard of, and a summary of all.
  *
- * Records are shared with whoever sent them; the table adds to each only its time and the hash of its name. What was
+ * Records may be shared with their sender; the table adds to each only its time and the hash of its name. What was
  * trimmed leaves its version behind for as long again, so that a node that trims later cannot bring a dead record back
  * by a sync.
  */
