@@ -36,16 +36,18 @@ export type Generators<Functions = UntypedFunctions> = {
     | { generate(random: never, bias: undefined): { readonly value: Readonly<ArgumentsOf<Functions[Name]>> } };
 };
 
-/** The name `f` of a function, the arguments of one call, and its result, which is undefined without an answer. */
 type CallOf<Functions> = {
   [Name in keyof Functions]: {
+    /** The name of the function. */
     readonly f: Name;
+    /** Its arguments. */
     readonly args: ArgumentsOf<Functions[Name]>;
+    /** What it returned, as JSON. Undefined without an answer. */
     readonly result: ResultOf<Functions[Name]> | undefined;
   };
 }[keyof Functions];
 
-/** A call that took effect, or may have. */
+/** A call that took effect, or may have. It also has the name `f` of its function, `args` and `result`. */
 export type RecordedCall<Functions = UntypedFunctions> = CallOf<Functions> & {
   /** The host that made the call. */
   readonly participant: string;
