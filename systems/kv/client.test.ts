@@ -88,3 +88,21 @@ test.each([
   await play(hosts, (t) => t.on("user", (client) => client.invoke({ f: "get", key: "k" })));
   expect(asked.map((name) => (name === asked[0] ? "a" : "b"))).toEqual(expected);
 });
+
+test("a client repeats no request number of a closed one, whose port it may have", async () => {
+  const requests = [];
+  const servers = [{ id: 1, address: { host: "n1", port: 7_001 } }];
+  const settings = { ...KV_CLIENT_DEFAULTS, attemptsMax: 1 };
+  const onMessage = ({ request }) => void requests.push(request);
+  const hosts = cluster({ n1: (host) => host.net.open({ port: 7_001, codec: kvCodec, onMessage }), user: () => {} });
+  await play(hosts, (t) =>
+    t.on("user", async (_, host) => {
+      for (let i = 0; i < 3; i++) {
+        const client = createKvClient(host, { servers, settings });
+        await client.invoke({ f: "get", key: "k" });
+        client.close();
+      }
+    }),
+  );
+  expect(new Set(requests).size).toBe(3);
+});

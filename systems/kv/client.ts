@@ -50,6 +50,10 @@ export function createKvClient(host: Host, options: KvClientOptions): KvClient {
 const REQUESTS_MAX = 0x1_0000_0000;
 const BOOTS_MAX = 0x1_0000;
 
+/** A closed client leaves its next request number on the host, because a later client may get its port and its replies. */
+const FIRST_UNUSED = Symbol("first unused request");
+const firstUnusedOn = ({ net }: Host): number => Reflect.get(net, FIRST_UNUSED) ?? 0;
+
 type Waiting = { readonly request: KvRequest; readonly answer: (reply: KvReply | null) => void; readonly timer: Timer };
 
 /** One operation's budget of time and attempts. */
@@ -75,7 +79,7 @@ class Client implements KvClient {
     this.#host = host;
     this.#options = options;
     this.#random = options.random ?? host.random;
-    this.#nextRequest = (host.boot.incarnation % BOOTS_MAX) * REQUESTS_MAX + 1;
+    this.#nextRequest = Math.max((host.boot.incarnation % BOOTS_MAX) * REQUESTS_MAX + 1, firstUnusedOn(host));
     this.#target = this.#random.below(options.servers.length);
     this.#socket = (options.transport ?? datagrams)(host, {
       port: 0,
@@ -86,6 +90,9 @@ class Client implements KvClient {
 
   close(): void {
     this.#socket.close();
+    const host = this.#host;
+    if (host.hasFixes07 !== false)
+      Reflect.set(host.net, FIRST_UNUSED, Math.max(this.#nextRequest, firstUnusedOn(host)));
   }
 
   async invoke(operation: KvOperation): Promise<Outcome> {
