@@ -88,9 +88,9 @@ export class Repeats {
     const guests = Object.keys(programs).filter(
       (name) => (second?.programs?.[name] ?? programs[name]) !== programs[name],
     );
-    const changed = difference === null ? [...savedFiles(), ...guests].join(", ") : "";
+    const changed = difference === null ? [...new Set([...savedFiles(), ...guests])].join(", ") : "";
     if (changed !== "") {
-      this.noteOnce([`The code of ${changed} changed during the campaign, so repeated runs could not be compared.`]);
+      this.noteOnce([`${changed} changed during the campaign, so repeated runs could not be compared.`]);
       return false;
     }
     this.#determinism.differed++;

@@ -104,6 +104,26 @@ test("each step has its own kind of failure, and a known entry of 0.6.0 excuses 
   expect(reasons).toEqual([["old"], [], [], [], [], []]);
 });
 
+test("the assertions under one Promise.all have different kinds", async () => {
+  for (const wrong of [0, 1]) {
+    const helper = async (t, i) => assert.notEqual(await t.on("n1", () => i), wrong);
+    const story = scripted("story", hosts, async (t) => {
+      await Promise.all([helper(t, 0), helper(t, 1)]);
+    });
+    expect(describeKinds(await execute(story, { seed: "1" }))[0]).toContain(`(index ${wrong})`);
+  }
+});
+
+test("a connection to the host's own closed port is refused, even if that is its next free port", () =>
+  play(hosts, async (t) => {
+    const connect = (host) => {
+      const listener = host.net.listen(0, () => ({ onData() {} }));
+      listener.close();
+      return host.net.connect(listener.address, () => ({ onData() {} }));
+    };
+    await assert.rejects(t.on("n1", connect), { code: "ECONNREFUSED" });
+  }));
+
 test("a second journal in one folder is refused, because it would delete the files of the first", () =>
   play(hosts, async (t) => {
     const open = (folder) => t.on("n1", (host) => openJournal(host, { apply() {}, snapshot: () => [], folder }));

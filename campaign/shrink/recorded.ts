@@ -29,7 +29,7 @@ export async function reproduce(
   if (result.type === "killed") return { kind: "unknown", reason: `its run was ${result.reason}` };
   if (result.type === "error") throw new Error(`${repro.scenario}: ${result.message}\n${result.stack}`);
   const { summary, details } = result;
-  if (isAsRecorded && summary.digest !== repro.digest) return { kind: "diverged" };
+  if (isAsRecorded && repro.digest !== null && summary.digest !== repro.digest) return { kind: "diverged" };
   if (summary.verdict === "held" || details === null) return { kind: "held" };
   if (summary.verdict === "unknown") return { kind: "unknown", reason: "its verdict is now unknown" };
   const property = firstInvalid(details.result);

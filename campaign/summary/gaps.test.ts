@@ -96,9 +96,11 @@ const outages = [
   "Error: read ECONNRESET",
   "Error: Connection is closed.",
   "TimeoutError: x",
+  "Error: timeout",
+  "Error: timeout of 5ms exceeded",
   "TypeError: fetch failed",
 ];
-const rare = ["Error: busy", "Error: busy", "Error: corrupt", ...outages].map(throwing);
+const rare = ["Error: busy", "Error: busy", "Error: timeout must be positive", ...outages].map(throwing);
 const idle = {
   watch: () => ({ monitors: [{ name: "m", verdict: () => ({ ...passing[0].check(), operations: 0 }) }] }),
 };
@@ -121,7 +123,7 @@ test.each([
   [
     "errors under faults",
     rare,
-    /^held\n.*"cas" of s threw once in runs with faults \(seed "2": Error: corrupt\), and.*$/,
+    /^held\n.*"cas" of s threw once in runs with faults \(seed "2": Error: timeout must be positive\), and.*$/,
   ],
   ["timeouts and broken connections", outages.map(throwing), /^held$/],
   ["a mistake that mentions a timeout", [throwing("RpcError: timeout is not defined")], /threw once/],

@@ -8,16 +8,24 @@ import * as path from "node:path";
 import { importsOf } from "../../runtime/imports.ts";
 import { OVERLAY_VARIABLE, writeOverlay } from "../../runtime/loader/overlay.mjs";
 
-type Pinned = { readonly text: string; readonly changedMs: number | undefined };
-type Pins = { readonly files: ReadonlyMap<string, Pinned>; overlay?: string };
+type Pins = {
+  readonly texts: ReadonlyMap<string, string>;
+  /** Also of the data files that these name, which cannot be pinned. */
+  readonly changedMs: ReadonlyMap<string, number | undefined>;
+  overlay?: string;
+};
+
+const QUOTED_FILE = /(?<=["'`])[\w./-]{1,200}\.\w{1,8}(?=["'`])/g;
 
 /** One for each campaign that this process is conducting. */
 const open = new Set<Pins>();
 
 export async function withPinnedFiles<T>(scenarioFiles: readonly string[], work: () => Promise<T>): Promise<T> {
   const all = [...new Set(scenarioFiles)].flatMap((file) => importsOf(file).files).map((file) => fs.realpathSync(file));
-  const pin = (file: string): Pinned => ({ changedMs: changedMsOf(file), text: fs.readFileSync(file, "utf8") });
-  const pins: Pins = { files: new Map(all.map((file) => [file, pin(file)])) };
+  const changedMs = new Map(all.map((file) => [file, changedMsOf(file)]));
+  const pins: Pins = { changedMs, texts: new Map(all.map((file) => [file, fs.readFileSync(file, "utf8")])) };
+  for (const file of [...pins.texts].flatMap(filesNamedIn))
+    if (!changedMs.has(file)) changedMs.set(file, changedMsOf(file));
   open.add(pins);
   try {
     return await work();
@@ -29,7 +37,7 @@ export async function withPinnedFiles<T>(scenarioFiles: readonly string[], work:
 
 /** The pinned files that were written since, relative to the working folder. */
 export function savedFiles(): string[] {
-  const saved = [...open].flatMap(({ files }) => [...files]).filter(([file, it]) => changedMsOf(file) !== it.changedMs);
+  const saved = [...open].flatMap(({ changedMs }) => [...changedMs]).filter(([file, ms]) => changedMsOf(file) !== ms);
   return saved.map(([file]) => path.relative(".", file));
 }
 
@@ -39,9 +47,14 @@ export function pinnedEnvironment(): { readonly [name: string]: string } {
   if (pins === undefined || open.size > 1 || savedFiles().length === 0) return {};
   if (pins.overlay === undefined) {
     pins.overlay = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-pinned-"));
-    writeOverlay(pins.overlay, new Map([...pins.files].map(([file, { text }]) => [file, text])));
+    writeOverlay(pins.overlay, new Map(pins.texts));
   }
   return { [OVERLAY_VARIABLE]: pins.overlay };
+}
+
+function filesNamedIn([file, text]: [string, string]): string[] {
+  const names = text.match(QUOTED_FILE) ?? [];
+  return names.flatMap((name) => [path.resolve(name), path.resolve(file, "..", name)]).filter(fs.existsSync);
 }
 
 function changedMsOf(file: string): number | undefined {

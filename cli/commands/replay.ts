@@ -140,7 +140,8 @@ function conclude(
           : { label: "details", replay: terminal.command(`replay ${args.name}${at} --verbose`) },
     });
   }
-  if (isSame || differences.length > 0) return exitOfVerdict(result.verdict);
+  // A run without a digest met a limit of the machine, such as that of an endless loop.
+  if (isSame || differences.length > 0 || repro.digest === null) return exitOfVerdict(result.verdict);
   if (isInspected(args)) {
     terminal.err("The digest differs. An expression that the debugger evaluated may have changed the run.\n");
     return exitOfVerdict(result.verdict);

@@ -17,6 +17,8 @@ type Waiting = { readonly withinUs?: number | undefined; readonly why?: () => st
 const STEPS_MAX = 100_000;
 const STEPS_SHOWN = 5;
 const CODE_LENGTH_MAX = 100;
+/** Tells apart the calls that one statement awaits together. */
+const BRANCH = /(?<=^\s+at async Promise\.all) \(index \d+\)/gm;
 const RACE = /^\s+at (Function|Promise)\.(race|any) \(<anonymous>/m;
 
 export class Steps {
@@ -165,7 +167,9 @@ function fileOf(line = ""): string {
 function pathTo(error: unknown, site: Error | undefined): string {
   const callers = ownFramesOf(site);
   const own = ownFramesOf(error).filter(({ file }) => site === undefined || callers.some((it) => it.file === file));
-  return [...new Set([...own, ...callers].reverse().map(statementAt))].filter(Boolean).join(" > ");
+  const path = [...new Set([...own, ...callers].reverse().map(statementAt))].filter(Boolean).join(" > ");
+  const branches = `${Object(site ?? error).stack}`.match(BRANCH) ?? [];
+  return path && path + branches.join("");
 }
 
 /** The kind that 0.6.0 gave a failure. */

@@ -65,7 +65,9 @@ function withoutBrackets(text: string): string {
 /** Programs and their libraries have no common code for these errors, so their words decide. */
 const OUTAGES = [
   /\bE(CONN[A-Z]+|TIMEDOUT|PIPE|(HOST|NET)UNREACH|NOTFOUND|AI_AGAIN)\b|^(Net|Abort|MaxRetriesPerRequest)Error\b/,
-  /timed out|timeout(Error|\b)|deadline.exceeded|\b(no|not) .*\b(in time|within \d)/i,
+  // Not every mention of a timeout is one, as in "invalid timeout" or "timeout must be positive".
+  /(:|i\/o|read|write|connect(ion)?|request|socket|query|command|operation) timeout\W*$|\btimeout\b.* (exceeded|expired|after|while)\b/i,
+  /timed out|timeoutError|deadline.exceeded|\b(no|not) .*\b(in time|within \d)/i,
   /\b(connection|socket)\b.*\b(closed|lost|reset|refused|terminated|ended|hang up)|not connected|broken pipe|: EOF$/i,
   /^RpcError: \S+ restarted during|^ReplicaError: The command may or may not/,
 ];

@@ -447,8 +447,9 @@ export class Streams implements Protocol, EndpointContext {
       else if (other !== undefined) return null;
       return wanted;
     }
+    const ownPort = this.kernel.hasFixes07 && link.to === host ? remotePort : null;
     const isTaken = (port: number): boolean =>
-      host.listeners.has(port) || host.endpoints.has(endpointKey(port, link.to.index, remotePort));
+      port === ownPort || host.listeners.has(port) || host.endpoints.has(endpointKey(port, link.to.index, remotePort));
     const port = freePort(host.nextStreamPort, isTaken);
     if (port !== null) host.nextStreamPort = port + 1;
     return port;

@@ -38,6 +38,13 @@ test("later workers run an imported file as it was when the campaign began", asy
   expect([code, stderr]).toEqual([0, expect.stringContaining("Saved during the campaign: us.ts.")]);
 });
 
+test("a data file that was saved is named, and is no nondeterminism", async () => {
+  const head = `import * as fs from "node:fs"; const us = +fs.readFileSync("us.txt"); ${saving("us.txt", "900")}`;
+  const { tool } = project(head, "node: () => (host) => host.timers.sleep(us)", { "us.txt": "100" });
+  const { code, stderr } = await tool(TWICE);
+  expect([code, stderr]).toEqual([0, expect.stringContaining("us.txt changed during the campaign")]);
+});
+
 test("a guest that was saved is named, and its runs are not compared", async () => {
   const head = `import { guest } from "seedbed/guests"; ${saving("g.cjs", "setInterval(() => {}, 700);")}`;
   const { tool } = project(head, 'node: () => guest("./g.cjs")', { "g.cjs": "setInterval(() => {}, 500);" });
