@@ -35,7 +35,7 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
 /** Another digest though nothing is known to differ. `unhashed`: code that nobody could compare. */
 export function divergenceText(unhashed: readonly string[], tellsEdits: boolean): string {
   if (unhashed.length === 0 && tellsEdits)
-    return "The digest differs although the sources, input, Seedbed version and Node version are the same: this run is not deterministic. Use --verify-determinism to find the first difference.";
+    return "The digest differs although the sources, input, Seedbed version and Node version are the same: this run is not deterministic, or depends on an environment variable or a file. Use --verify-determinism to find the first difference.";
   const why =
     unhashed.length > 0
       ? `Seedbed cannot determine whether the code changed (${unhashed.join(", ")} could not be followed)`

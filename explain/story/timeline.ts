@@ -49,7 +49,7 @@ export class Timeline {
     const marks = mark === "" ? [] : [mark];
     const told = this.#entries.find((entry) => entry.step === step);
     if (told !== undefined) {
-      told.marks.push(...marks);
+      if (!told.marks.includes(mark)) told.marks.push(...marks);
       return;
     }
     const { event, timeUs, host } = step;

@@ -25,7 +25,7 @@ const OPTIONS = {
 const CHECKER = "frontier";
 /** Users store kinds, so keep these words. */
 const KIND = "a result differs from the model";
-const CALLS = { shown: 5, searched: 200 };
+const CALLS = { shown: 5, concurrent: 2, searched: 200 };
 
 /** `check` throws ModelError for a mistake in the model. */
 export function plainChecker(plain: PlainModel, name: string, insight?: Insight): HistoryChecker {
@@ -90,6 +90,7 @@ function checkPart(
         ? ["The model and the system disagree without any concurrency or fault, so check the model first."]
         : []),
       ...(thrown ? [`The model may be at fault: ${thrown.message}`] : []),
+      `The model's state was ${show(jsonOf((decision.impasse.path.at(-1)?.state ?? steps.model.init).value))}.`,
     ];
     return { kind: "invalid", ...common, evidence: { ...found!, lines } };
   }
@@ -130,7 +131,10 @@ function evidenceOf({ path, failing }: Impasse<State>, steps: Steps): Evidence |
     return canonicalText(result);
   };
   const relevant = changes.filter((i) => outcomeAt(i) !== outcomeAt(i - 1));
-  const last = (relevant.length > 0 ? relevant : changes).slice(-CALLS.shown).map((i) => path[i]!.operation);
+  const causes = (relevant.length > 0 ? relevant : changes).map((i) => path[i]!.operation);
+  // The failing call may be legal by itself, and only contradict a concurrent one.
+  const rivals = path.flatMap(({ operation: it }) => (!it.isPending && it.return > failing.call ? [it] : []));
+  const last = [...new Set([...rivals.slice(-CALLS.concurrent), ...causes.reverse()])].slice(0, CALLS.shown);
   const { output: actual, key } = failing;
   const call = `${describeCall(failing)}${key === undefined ? "" : ` on ${show(key)}`}`;
   const instead = expected === undefined ? "which the model rejects" : `but the model returns ${show(expected)}`;
