@@ -35,7 +35,6 @@ setInterval(() => {
     const session = connect();
     session.post("Runtime.terminateExecution", () => session.disconnect());
     Atomics.store(state, 0, ${IDLE});
-    Atomics.notify(state, 0);
     polls = 0;
   } else if (polls > 1 && (Atomics.compareExchange(state, 0, ${IDLE}, ${ASKED}) === ${IDLE} || polls % ${POLLS_MAX} === 0)) {
     const session = connect();
@@ -74,5 +73,6 @@ function interrupt(host: HostGlobals | null): void {
   }
   Atomics.store(state, 0, decision === "abandon" ? ABANDON : IDLE);
   // The event must not end by itself before the termination is on its way, which would then hit other code.
-  Atomics.wait(state, 0, ABANDON);
+  // Not Atomics.wait: the interrupted code may be in one, and a nested wait corrupts the memory of V8.
+  while (Atomics.load(state, 0) === ABANDON);
 }
