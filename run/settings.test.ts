@@ -89,7 +89,7 @@ test("an input with a plan, a workload and only some settings is not an older re
   const plain = scenario({ ...REST, operations: () => [] });
   const input = { seed: "1", plan: { format: 1, faults: [] }, workload: [] };
   const whole = resolveInput(plain, input);
-  for (const settings of [{}, { nodes: whole.settings["nodes"] }])
+  for (const settings of [{}, { nodes: whole.settings["nodes"]! }])
     expect(resolveInput(plain, { ...input, settings })).toEqual(whole);
 });
 
