@@ -48,7 +48,10 @@ test("a failure has the call, both results, and only the calls that changed the 
     ["put", ["b", 2]],
     ["get", "a", 2],
   ]);
-  expect(evidence.lines).toEqual(['get("a") returned 2, but the model returns 1', `The model's state was {"a":1,"b":2}.`]);
+  expect(evidence.lines).toEqual([
+    'get("a") returned 2, but the model returns 1',
+    `The model's state was {"a":1,"b":2}.`,
+  ]);
   expect(evidence.proof.map(({ id }) => id)).toEqual([0, 2]);
 });
 

@@ -18,7 +18,8 @@ let browser: Browser;
 let page: Page;
 
 beforeAll(async () => {
-  const outcome = await execute(lessonStaleRead, { seed: "13" }, { isTracing: true });
+  // Healing keeps a node down in this older run, which gives the legend an entry.
+  const outcome = await execute(lessonStaleRead, { seed: "13", settings: { hasFixes07: false } }, { isTracing: true });
   fs.writeFileSync(file, await formatPage(runPage(outcome, { replay: "seedbed replay lesson-stale-read --seed 13" })));
   browser = await chromium.launch({ executablePath: process.env["CHROMIUM"] ?? "/usr/bin/chromium", timeout: 120_000 });
   page = await browser.newPage({ viewport: { width: 1280, height: 1000 } });
