@@ -5,10 +5,10 @@ import { expect, test, vi } from "vitest";
 import { lessonCommand } from "./lesson.ts";
 
 const SHOWN = [
-  "shrunk from 12 faults, 200 operations, 3 clients, 3 nodes, 1.71 s",
+  "shrunk from 2 faults, 200 operations, 2 clients, 3 nodes, 1.58 s",
   "Needs 1 lost message. 20 of 20 reruns with other timing fail with it, 0 without.",
-  "712.145 ms  #6   n1 loses its copy message to n2 (message fault)  <- fault",
-  "1770.774 ms  #13  c1 completes read -> null  <- violation",
+  "659.075 ms  #6   n1 loses its copy message to n2 (message fault)  <- fault",
+  "1721.398 ms  #13  c1 completes read -> null  <- violation",
 ];
 
 test("the lesson ends with a small failure, its reason and its page", async () => {

@@ -23,7 +23,7 @@ import { makeTerminal } from "../terminal.ts";
 const SCENARIO = "lesson-stale-read";
 const FOLDER = path.join(".seedbed", "lesson");
 /** From here on the first failure is one that a single lost message explains. */
-const SEED_FIRST = 13;
+const SEED_FIRST = 5;
 const SEEDS_MAX = 100;
 
 const INTRODUCTION = `This lesson finds a bug in ${SCENARIO}, a register that is stored on three replicas.
