@@ -15,7 +15,7 @@ process.on("message", ({ job }) => {
   turn = turn.then(() => new Promise((then) => setTimeout(then, 20))).then(() => {
     if (job.input.seed === "crash") process.exit(1);
     const digest = job.input.seed === "flags" ? process.execArgv.join(" ") : String(process.pid);
-    process.send({ type: "done", id: job.id, summary: { digest }, wallMs: 0, cpuMs: 0, details: null });
+    process.send({ type: "done", id: job.id, summary: { digest, properties: [] }, wallMs: 0, cpuMs: 0, details: null });
   });
 });
 `;
