@@ -32,7 +32,7 @@ export type Extension = {
   /** The program that a node runs until the scenario's own is installed. */
   readonly oldProgram?: (node: string, context: ScenarioContext) => Program | undefined;
   /** Wraps the program of each host. */
-  readonly program?: (program: Program) => Program;
+  readonly program?: (program: Program, context: ScenarioContext) => Program;
   /** Joins those of `watch`, also in a run without monitors. */
   readonly monitor?: Required<Watch>["monitors"][number];
   /** Runs once the hosts have booted, and delays the chaos phase by the time that it takes. */

@@ -204,7 +204,8 @@ export class Run {
     const groups = groupsOf(scenario, context);
     const startClient = (host: Host): void =>
       this.workload.setClient(context.clients.indexOf(host.name), scenario.client(host, context));
-    const extended = (program: Program): Program => extensions.reduce((it, each) => each.program?.(it) ?? it, program);
+    const extended = (program: Program): Program =>
+      extensions.reduce((it, each) => each.program?.(it, context) ?? it, program);
     const withClient = (given: Program): Program => {
       const program = extended(given);
       if (scenario.nodesAreClients !== true) return program;

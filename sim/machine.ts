@@ -9,6 +9,7 @@ import { Crashes } from "./crashes.ts";
 import type { HostDisk } from "./disk/host-disk.ts";
 import type { HostGlobals } from "./engine.ts";
 import type { QueuedEvent } from "./event-queue.ts";
+import { type Handle, handleOf } from "./handles.ts";
 import { SimulatedHost } from "./host-object.ts";
 import type { Program } from "./host.ts";
 import { type ActiveFault, type EventKind, type Incarnation, PURPOSE } from "./kernel.ts";
@@ -73,6 +74,7 @@ export class Machine {
   readonly #parts: MachineParts;
   #incarnation: (Incarnation & { readonly globals: HostGlobals }) | null = null;
   #host: SimulatedHost | null = null;
+  #handle: Handle | null = null;
   #boots = 0;
   /** The last boot that received SIGTERM. */
   #askedBoot = 0;
@@ -105,6 +107,11 @@ export class Machine {
 
   get incarnation(): Incarnation | null {
     return this.#incarnation;
+  }
+
+  /** The exports of the running guest, or the functions of a workload's participant or server, once it has started. */
+  get handle(): unknown {
+    return this.#handle?.read?.();
   }
 
   /** The version that the next boot runs. Null for a machine with one program. */
@@ -151,6 +158,7 @@ export class Machine {
       this.end("kill", reason);
       this.#parts.onExit(reason, this.#askedBoot === number);
     });
+    this.#handle = handleOf(face);
     world.trace("host.boot", this.name, { incarnation: number, isClusterFirst, ...(version && { version }) });
     this.#parts.onChange("up");
     world.at(world.nowUs, { owner: incarnation, kind: BOOT, a: () => program(face) });
@@ -179,6 +187,7 @@ export class Machine {
     this.crashes.ended(world.nowUs);
     this.#host!.end();
     this.#host = null;
+    this.#handle = null;
     world.note(how === "kill" ? 0x6b111 : 0x10551);
     world.trace(`host.${how}`, this.name, { reason, incarnation: incarnation.number });
     network.detach(incarnation, how);

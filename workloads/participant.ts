@@ -5,6 +5,7 @@ import { ScenarioError } from "../run/definition/scenario-error.ts";
 import type { Outcome } from "../run/scenario.ts";
 import { REFUSED } from "../run/clients/workload.ts";
 import { DefinitionError } from "../runtime/errors.ts";
+import { handleOf, offerHandle } from "../sim/handles.ts";
 import type { Host } from "../sim/host.ts";
 import type { Neighbors, Startable } from "./definition.ts";
 import type { Loader } from "./programs.ts";
@@ -48,13 +49,14 @@ export class Participant<Functions> {
   constructor(host: Host, neighbors: Neighbors, contract: Contract<Functions>) {
     this.host = host;
     this.#contract = contract;
+    handleOf(host).isExpected = true;
     this.ready = new Promise((resolve) =>
       host.spawn("participant", async () => {
         const loaded = await contract.loader.load(host, neighbors);
         if (loaded.problem !== undefined) throw this.mistake(loaded.problem);
         const functions = this.#checked(loaded.functions);
         this.#functions = functions;
-        if (await this.orRestart("start", () => functions.start?.())) resolve(functions);
+        if (await this.orRestart("start", () => functions.start?.())) resolve(offerHandle(host, functions));
       }),
     );
   }

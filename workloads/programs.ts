@@ -6,10 +6,11 @@ import { UsageError } from "../runtime/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";
 import { entryOf } from "../runtime/guests/entry.ts";
 import { starterOf } from "../runtime/guests/go/starter.ts";
-import { guest } from "../runtime/guests/guest.ts";
+import { exportsOf, guest } from "../runtime/guests/guest.ts";
 import { requireOptions } from "../runtime/guests/options.ts";
 import { programOf } from "../runtime/guests/project/program.ts";
 import { bootGuest } from "../runtime/guests/realm.ts";
+import { offerHandle } from "../sim/handles.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { Definition, GuestFile, Neighbors, Server } from "./definition.ts";
 import { goLoader, type Served } from "./go-participant.ts";
@@ -20,9 +21,13 @@ const OWN_FOLDERS = [HERE, path.join(HERE, "general"), path.join(HERE, "maelstro
 /** To be called while the scenario's file calls the workload. */
 export function serverOf(server: Server): (neighbors: Neighbors) => Program {
   if (typeof server === "function")
-    return (neighbors) => Object.assign((host: Host) => server(host, neighbors), { hasHandle: true }) as Program;
+    return (neighbors) => Object.assign((host: Host) => offered(host, server(host, neighbors)), { hasHandle: true });
   const { file, options } = locate(server);
   return (neighbors) => guest(file, withNeighbors(options, neighbors));
+}
+
+function offered(host: Host, result: unknown): unknown {
+  return result instanceof Promise ? result.then((handle) => offerHandle(host, handle)) : offerHandle(host, result);
 }
 
 /** `functions` is the object that has them. `problem` says why they cannot be used. */
@@ -49,9 +54,7 @@ export function loaderOf(participant: Definition<unknown>["participant"], served
       const program = programOf(file, options.root, options.replace);
       const { module, running } = bootGuest(host, program, withNeighbors(options, neighbors), "client");
       await running;
-      const { exports } = module;
-      const inner: unknown = exports["default"];
-      return { functions: typeof inner === "object" && inner !== null ? { ...inner, ...exports } : exports };
+      return { functions: exportsOf(module) };
     },
   };
 }

@@ -1,6 +1,7 @@
 /** The steps with which a script waits, and calls its hosts. */
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { fetchClient } from "../../runtime/guests/fetch/client.ts";
+import { handleOf } from "../../sim/handles.ts";
 import type { Host } from "../../sim/host.ts";
 import { simulatedClients } from "../clients/client-stage.ts";
 import { readyOperations } from "../definition/optional-parts.ts";
@@ -16,6 +17,8 @@ type Fetcher = typeof fetchClient;
 export type Boot = { readonly host: Host; isReady: boolean; handle?: unknown; fetcher?: ReturnType<Fetcher> };
 
 const POLL_US = 10_000;
+/** How long `t.on` waits for exports. A top-level `await` may never end, and the task may need only the host. */
+const EXPORTS_US = 10_000_000;
 
 export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>): Omit<Script, keyof FaultVerbs> {
   const { control, context, workload, watch } = run;
@@ -38,7 +41,11 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
     const boot = boots.get(name);
     return boot?.isReady && boot.host.boot.incarnation === control.host(name).incarnation?.number ? boot : undefined;
   };
-  const on = <R>(text: string, name: string, task: (boot: Boot) => R): Promise<Awaited<R>> => {
+  const handleIn = ({ host, handle }: Boot): unknown =>
+    handle === undefined && handleOf(host).isScripted ? handleOf(host).read?.() : handle;
+  const isStarting = (boot: Boot): boolean | undefined =>
+    handleOf(boot.host).isScripted && handleOf(boot.host).isExpected && handleIn(boot) === undefined;
+  const on = <R>(text: string, name: string, task: (boot: Boot) => R, exportsDueUs = 0): Promise<Awaited<R>> => {
     lookAt("host", name, hosts);
     if (control.stateOf(name) === "down") steps.refuse(`${name} is down, so nothing can run on it: restart it first`);
     const work = (): Promise<Awaited<R>> => {
@@ -47,7 +54,7 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
         running.add((call = { name, reject }));
         const attempt = async (): Promise<void> => {
           const boot = readyBoot(name);
-          if (boot === undefined) return schedule(POLL_US);
+          if (boot === undefined || (control.nowUs < exportsDueUs && isStarting(boot))) return schedule(POLL_US);
           const result = await task(boot);
           // The code of a process that has exited runs on to the end of its event.
           if (readyBoot(name) === boot) resolve(result);
@@ -84,13 +91,14 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
       };
       return steps.wait(`wait for ${what}`, poll, { withinUs });
     },
-    on: (node, task) => on(`call on ${node}`, node, ({ handle, host }) => task(handle, host)),
+    on: (node, task) =>
+      on(`call on ${node}`, node, (boot) => task(handleIn(boot), boot.host), control.nowUs + EXPORTS_US),
     peek(node) {
       lookAt("host", node, hosts);
       const boot = readyBoot(node);
-      if (boot !== undefined && "handle" in boot && boot.handle === undefined)
+      if (boot !== undefined && "handle" in boot && handleIn(boot) === undefined && !isStarting(boot))
         steps.refuse(`${node} has no handle, because its program returned nothing`);
-      return boot?.handle;
+      return boot && handleIn(boot);
     },
     target(name) {
       lookAt("target", name, Object.keys(watch.targets ?? {}));

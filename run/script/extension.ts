@@ -1,4 +1,5 @@
 /** Plays a scenario's script before the chaos phase. */
+import { handleOf } from "../../sim/handles.ts";
 import { unknownVerdict, validVerdict } from "../checks.ts";
 import type { Extension } from "../extension.ts";
 import type { Run } from "../run.ts";
@@ -15,12 +16,15 @@ export function script({ script }: Scenario): Extension | null {
   const boots = new Map<string, Boot>();
   let steps: Steps | undefined;
   return {
-    program: (program) => async (host) => {
-      const boot: Boot = { host, isReady: !("hasHandle" in program) };
-      boots.set(host.name, boot);
-      boot.handle = await program(host);
-      boot.isReady = true;
-    },
+    program:
+      (program, { settings }) =>
+      async (host) => {
+        const boot: Boot = { host, isReady: !("hasHandle" in program) };
+        boots.set(host.name, boot);
+        handleOf(host).isScripted = settings["hasFixes07"] === true;
+        boot.handle = await program(host);
+        boot.isReady = true;
+      },
     monitor: {
       name: SCRIPT_PROPERTY,
       verdict: () => steps?.verdict ?? unknownVerdict(SCRIPT_PROPERTY, 1, "the run ended before its script"),

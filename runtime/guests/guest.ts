@@ -1,5 +1,6 @@
 /** Unmodified Node programs as programs of simulated hosts. */
 import { fileURLToPath } from "node:url";
+import { handleOf } from "../../sim/handles.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { current } from "../guards/kit.ts";
 import type { GuestOptions } from "./boot.ts";
@@ -35,9 +36,22 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
   const tls = WITH_TLS.get(file);
   const isRedis = file === fileURLToPath(redisServer);
   const optionsNow = () => (isRedis ? withRedisSettings(options) : options);
-  const boot: Program = (host) =>
-    void bootGuest(tls === undefined ? host : withTls(host, tls), program, optionsNow(), "service");
+  const boot: Program = (host) => {
+    const { module, running } = bootGuest(tls ? withTls(host, tls) : host, program, optionsNow(), "service");
+    const handle = Object.assign(handleOf(host), { isExpected: true });
+    const offer = (): void => void (handle.read = () => exportsOf(module));
+    if (running === undefined) offer();
+    else void running.then(offer);
+  };
   return isRedis ? Object.assign(boot, { isProvided: true }) : boot;
+}
+
+/** The named exports, and the members of a default export that is an object. */
+export function exportsOf({ exports }: { readonly exports: { readonly default?: unknown } | null }): unknown {
+  const inner = exports?.default;
+  if (typeof inner !== "object" || inner === null) return exports;
+  // A copy would lack the methods of a class.
+  return Object.keys(exports!).length === 1 ? inner : { ...inner, ...exports };
 }
 
 function withRedisSettings(options: GuestOptions): GuestOptions {

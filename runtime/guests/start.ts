@@ -4,6 +4,7 @@
  * host fails the run with the property "guest-runs". Later boots may end like this: after a crash there can be a reason.
  * With the option `mustRun` no boot may end by itself, whenever it is.
  */
+import { handleOf } from "../../sim/handles.ts";
 import type { Boot } from "./boot.ts";
 import type { GuestProcess } from "./process.ts";
 
@@ -22,8 +23,15 @@ export function watchStart(boot: Boot, process: GuestProcess): void {
     if (mustRun) when = "while it was running";
     else process.off("exit", onExit);
     if ([...waiting].some((each) => each.hasRef())) return;
+    const { isScripted, read } = handleOf(host);
+    if (isScripted && !isEmpty(read?.() ?? {})) return;
     process.off("exit", onExit);
     report("ended as soon as it had started: it listens to nothing, connects to nothing and waits for no timer.");
     process.exit();
   });
+}
+
+/** A function or an instance of a class can be called without having a key. */
+function isEmpty(exports: object): boolean {
+  return Object.keys(exports).length === 0 && (exports.constructor?.name ?? "Object") === "Object";
 }

@@ -1,0 +1,25 @@
+/** The functions that one boot of a program offers to the test side, which finds them in `Machine.handle`. */
+import type { Host } from "./host.ts";
+
+export type Handle = {
+  /** Returns a module's exports, or what a program has returned. Call its functions only in an event of the host. */
+  read?: () => unknown;
+  /** `read` will follow once the program has started. */
+  isExpected?: boolean;
+  /** A script may call it, so the program need not listen to anything. */
+  isScripted?: boolean;
+};
+
+/** Wrappers copy a Host, but keep its `boot`. */
+const handles: WeakMap<Host["boot"], Handle> = new WeakMap();
+
+export function handleOf({ boot }: Pick<Host, "boot">): Handle {
+  if (!handles.has(boot)) handles.set(boot, {});
+  return handles.get(boot)!;
+}
+
+/** Makes `functions` the handle of this boot, unless it is undefined, and returns it. */
+export function offerHandle<T>(host: Host, functions: T): T {
+  if (functions !== undefined) handleOf(host).read = () => functions;
+  return functions;
+}
