@@ -2,6 +2,7 @@
  * The Host of one incarnation, as its program sees it, over the kernel. Every call first passes the gate: inert after
  * the end, an error outside an event of its own.
  */
+import { AGREE } from "./agreement.ts";
 import { assertDelay, logDetails } from "./arguments.ts";
 import { HostChannel } from "./channel.ts";
 import type { HostGlobals } from "./engine.ts";
@@ -130,6 +131,10 @@ export class SimulatedHost {
       },
       always: (condition, property, details) => {
         if (!condition && this.#enter()) this.#violate(property, details);
+      },
+      agree: (key, value) => {
+        const conflict = this.#enter() && world.properties.agreement.conflictOf(key, value, name, world.nowUs);
+        if (conflict) this.#violate(AGREE, () => conflict);
       },
       sometimes: (condition, property, distance) => {
         if (this.#enter()) world.properties.see(property, condition, distance);

@@ -75,6 +75,12 @@ export type Host = {
    */
   always(condition: boolean, name: string, details?: () => PlainData): void;
   /**
+   * Fails the run with the property `agree` if any host or boot has given this key another value, as in
+   * `agree("entry 7", command)`. Values are compared by content. It does nothing in production. Every host of Seedbed
+   * has it, but your own implementation need not, so TypeScript requires `host.agree?.(key, value)`.
+   */
+  agree?(key: string | number, value: unknown): void;
+  /**
    * Declares a reachability property: the condition should be true in at least one run of a campaign. `distance` is how
    * far it is from true, in any unit. If no run reaches it, `campaign --verbose` lists `name` with the closest run.
    */

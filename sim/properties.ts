@@ -4,6 +4,7 @@
  *
  * A violation is recorded, never thrown: the system's bugs end in a verdict, not in an exception of ours.
  */
+import { Agreement } from "./agreement.ts";
 import type { PlainData } from "./host.ts";
 
 export type Violation = {
@@ -39,6 +40,7 @@ const VIOLATIONS_MAX = 100;
 export class Properties {
   readonly violations: Violation[] = [];
   readonly uncaught: Uncaught[] = [];
+  readonly agreement: Agreement = new Agreement();
   /** Whether each reachability property was ever true in this run. */
   readonly sometimes: Map<string, boolean> = new Map();
   /** The smallest distance reported for each reachability property. */

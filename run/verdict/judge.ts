@@ -2,16 +2,16 @@
  * From what a run left to its verdict: every property with its own, the worst of them for the run, and the numbers of
  * its floors.
  */
-import type { Mismatch } from "../../checkers/differences.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { thin, type Verdict } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
-import { bootKey, doubtOfSharing, uncaughtOrigins } from "../../runtime/event-hooks.ts";
+import { doubtOfSharing } from "../../runtime/event-hooks.ts";
 import type { Undecided } from "../../runtime/undecided.ts";
 import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
+import { claims, type NamedVerdict } from "./claims.ts";
 import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
-import { summarizeStack, withErrors } from "./errors.ts";
+import { withErrors } from "./errors.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
@@ -74,8 +74,6 @@ type Evidence = {
   /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
   readonly undecided?: Undecided | undefined;
 };
-
-type NamedVerdict = { readonly name: string; readonly verdict: Verdict; readonly monitor: boolean };
 
 export function judge(evidence: Evidence): Judgement {
   const { history, watch, context } = evidence;
@@ -241,7 +239,7 @@ function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVe
     }
     for (const monitor of watch.monitors ?? []) add(monitor.name, true, () => monitor.verdict(endOf(evidence)));
   }
-  named.push(...claims(evidence));
+  named.push(...claims(evidence.properties, scenario));
   if (evidence.liveness !== null)
     named.push({ name: evidence.liveness.checker, verdict: evidence.liveness, monitor: false });
   for (const verdict of evidence.recovery ?? []) named.push({ name: verdict.checker, verdict, monitor: false });
@@ -251,42 +249,6 @@ function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVe
   for (const name of skipped)
     named.push({ name, verdict: unknownVerdict(name, 0, "the final operations did not complete"), monitor: false });
   return named;
-}
-
-/** What the code under test claimed itself: violated `always`, and errors that nobody caught. Clients see neither. */
-function claims(evidence: Evidence): NamedVerdict[] {
-  const { properties, scenario } = evidence;
-  const named: NamedVerdict[] = [];
-  const seen = new Set<string>();
-  for (const violation of properties.violations) {
-    if (seen.has(violation.property)) continue;
-    seen.add(violation.property);
-    const where = `${violation.host ?? "the run"} at ${(violation.timeUs / 1000).toFixed(3)} ms (event ${violation.eventIndex})`;
-    const details = violation.details === null ? [] : [JSON.stringify(violation.details)];
-    const lines = [`${where}: ${violation.property} is violated.`, ...details];
-    named.push({
-      name: violation.property,
-      verdict: invalidVerdict(violation.property, 0, lines, [], mismatchIn(violation.details)),
-      monitor: true,
-    });
-  }
-  const uncaught = properties.uncaught[0];
-  if (uncaught !== undefined && scenario.uncaughtIsFailure !== false) {
-    const where = `${uncaught.host} at ${(uncaught.timeUs / 1000).toFixed(3)} ms (event ${uncaught.eventIndex})`;
-    const origin = uncaughtOrigins.get(bootKey(uncaught.host, uncaught.incarnation)) ?? [];
-    const lines = [`${where} did not catch an error.`, ...uncaught.error.split("\n").slice(0, 3), ...origin];
-    const verdict = withErrors(invalidVerdict("no-uncaught-error", 0, lines), [summarizeStack(uncaught.error)]);
-    named.push({ name: "no-uncaught-error", verdict, monitor: true });
-  }
-  return named;
-}
-
-/** The details of a failed assertion may have `about`, `expected`, and either `actual` or `found`. */
-function mismatchIn(details: unknown): Mismatch {
-  const { about, expected, found, actual = found } = Object(details) as { readonly [name: string]: unknown };
-  const names = [about].flat().filter((name) => typeof name === "string");
-  if (actual === undefined || expected === undefined) return { about: names };
-  return { about: names, differences: [{ about: names[0] ?? "the value", actual, expected }] };
 }
 
 function reasonOf(verdict: Verdict): string {

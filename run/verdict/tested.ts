@@ -16,6 +16,7 @@ import { HALF_OPEN, halfOpenNotes } from "./connections.ts";
 import { denialNotes } from "./denials.ts";
 import { acceptsGap, readTest } from "../definition/floors.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
+import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
 
 type Facts = Judgement & {
@@ -69,6 +70,7 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   const names = declared.map(({ name }) => name);
   if (isGiven(scenario.livenessOperations)) names.push("liveness");
   if (scenario.checksLeaks) names.push(LEAK_PROPERTY);
+  if (control.world.properties.agreement.firsts.size > 0) names.push(AGREE);
   const hasChecked = (property: string): boolean =>
     verdicts.some(
       ({ name, verdict: { kind, operations } }) =>

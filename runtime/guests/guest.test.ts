@@ -59,3 +59,15 @@ test("messages of the listed diagnostics channels are observed, and change no di
   expect(heard).toEqual([1, 2].map((count) => ["heard", "n1", { count }]));
   expect(() => run("heard" as never)).toThrow('channels must be a list of names, found "heard".');
 });
+
+test("a guest asserts and observes through the global seedbed", async () => {
+  const asserts = guest("./fixtures/asserts.cjs");
+  await simulate({ n1: asserts, n2: asserts }, async (control) => {
+    const steps: unknown[] = [];
+    control.world.onObservation("step", (_host, _boot, step) => void steps.push(step));
+    await control.run(500_000);
+    const { violations, sometimes } = control.world.properties;
+    expect(violations.map(({ property }) => property).sort()).toEqual(["agree", "first"]);
+    expect([sometimes.get("booted"), steps]).toEqual([true, [7, 7]]);
+  });
+});

@@ -157,6 +157,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
     },
     // These serve campaigns only.
     identify: () => {},
+    agree: () => {},
     sometimes: () => {},
     reachable: () => {},
     buggify: () => false,

@@ -25,7 +25,7 @@ export type NestedLifeRecord = {
 };
 
 export type NestOptions = {
-  /** Labels observations and log records. The members of one Raft group have the same label on all hosts. */
+  /** Labels observations, log records and the keys of `agree`. All members of one Raft group have the same label. */
   readonly label: string;
   /** The parent's folder that becomes "/". The owner creates and removes it; see folders.ts. */
   readonly directory: string;
@@ -114,6 +114,9 @@ export function nestHost(parent: Host, options: NestOptions): NestedHost {
     },
     always: (condition, property, details) => {
       if (life.isAlive) parent.always(condition, property, details);
+    },
+    agree: (key, value) => {
+      if (life.isAlive) parent.agree?.(`${label}: ${key}`, value);
     },
     sometimes: (condition, property, distance) => {
       if (life.isAlive) parent.sometimes(condition, property, distance);

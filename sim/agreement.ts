@@ -1,0 +1,44 @@
+/** `host.agree`: the first value of each key, which all later ones must equal. */
+import type { PlainData } from "./host.ts";
+
+export const AGREE = "agree";
+const SHOWN_MAX = 80;
+
+export class Agreement {
+  /** How many values were compared with an earlier one. */
+  compared = 0;
+  readonly firsts: Map<string, { readonly text: string; readonly origin: string }> = new Map();
+
+  /** Returns the details of a violation, or null. */
+  conflictOf(key: string | number, value: unknown, host: string, timeUs: number): PlainData {
+    if (typeof key !== "string" && typeof key !== "number")
+      throw new TypeError(`agree(key, value): the key must be a string or a number, and is of type ${typeof key}.`);
+    const [about, own] = [`${key}`, { text: textOf(value), origin: `on ${host} at ${(timeUs / 1000).toFixed(3)} ms` }];
+    const first = this.firsts.get(about);
+    if (first === undefined) this.firsts.set(about, own);
+    else this.compared++;
+    if (first === undefined || first.text === own.text) return null;
+    const [was, is] = [first, own].map(
+      ({ text, origin }) => `${text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}...` : text} ${origin}`,
+    );
+    const isCut = Math.max(own.text.length, first.text.length) > SHOWN_MAX;
+    const whole = isCut && { actual: JSON.parse(own.text), expected: JSON.parse(first.text) };
+    return { conflict: `${JSON.stringify(about)} was ${was}, but is ${is}.`, about, ...whole };
+  }
+}
+
+/** JSON in which fields, and the entries of maps and sets, are sorted. */
+function textOf(value: unknown): string {
+  const { then, toJSON, has, [Symbol.iterator]: iterator } = Object(value);
+  if (typeof value === "function" || typeof then === "function")
+    throw new TypeError("agree(key, value): the value must be data, without functions or promises.");
+  if (typeof value === "bigint" || Number.isFinite(value)) return `${value}`;
+  if (typeof value !== "object" || value === null)
+    return JSON.stringify(typeof value === "number" ? `${value}` : value) ?? "null";
+  if (value instanceof ArrayBuffer) return textOf(new Uint8Array(value));
+  const items = iterator && Array.from(value as Iterable<unknown>, textOf);
+  if (items) return `[${has ? items.sort() : items}]`;
+  if (typeof toJSON === "function") return textOf(toJSON.call(value));
+  const fields = Object.entries(value).filter(([, each]) => each !== undefined);
+  return `{${fields.map(([name, each]) => `${textOf(name)}:${textOf(each)}`).sort()}}`;
+}
