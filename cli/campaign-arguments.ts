@@ -7,7 +7,7 @@ import { isGuided } from "../campaign/search/strategy.ts";
 import { formatShard } from "../campaign/runs/shard.ts";
 import { CAMPAIGN_FILES } from "../campaign/store/store-files.ts";
 import type { CampaignConfig, StoredFlags } from "../campaign/store/stored-campaign.ts";
-import { type FaultKind, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
+import { type FaultKind, PLAN_KINDS } from "../nemesis/kinds/registry.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import {
@@ -112,7 +112,7 @@ function kindsOf(text: string): FaultKind[] {
     throw new UsageError(
       `--nemesis takes fault kinds, such as partition,kill. For a file, use --plan ${quoted(text)}.`,
     );
-  return words("--nemesis", text, KNOWN_KINDS) as FaultKind[];
+  return words("--nemesis", text, PLAN_KINDS) as FaultKind[];
 }
 
 function episodesOf(args: ChoiceFlags): Pick<RunChoice, "episodes"> {

@@ -8,7 +8,7 @@ import { hostsOf } from "./reach.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 import { BUSIEST } from "./execute/busiest.ts";
 import { describeIssue, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
-import { checkFields, KNOWN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
+import { checkFields, PLAN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan, When } from "./plan.ts";
 import { fieldsOf, planSchema } from "./plan-schema.ts";
 import type { Versions } from "./draw/rollout.ts";
@@ -102,7 +102,7 @@ function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complai
     }
     case "invalid_union":
       if (found === undefined) return complain(path, "the kind of the fault is missing.", SEE);
-      return complain(path, `unknown kind ${show(found)}.`, suggestion(String(found), KNOWN_KINDS, "Kinds"));
+      return complain(path, `unknown kind ${show(found)}.`, suggestion(String(found), PLAN_KINDS, "Kinds"));
     case "too_small":
       return complain(path, describeIssue(issue, found), found === undefined || typeof found === "number" ? SEE : FILL);
     default:

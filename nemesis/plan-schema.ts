@@ -3,14 +3,14 @@
  * plan look as if it did something. Only the first plan that is parsed pays for building it.
  */
 import { z } from "zod";
-import { type FaultKind, KNOWN_KINDS, isFaultKind, KINDS } from "./kinds/registry.ts";
+import { type FaultKind, PLAN_KINDS, isFaultKind, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 
 /** A drawn plan has some tens; one of this size keeps a run busy for its whole time. */
 const FAULTS_MAX = 10_000;
 
 const faultSchema = z.lazy((): z.ZodType<Fault> => {
-  const [first, ...others] = KNOWN_KINDS.map((kind) =>
+  const [first, ...others] = PLAN_KINDS.map((kind) =>
     z.strictObject({ kind: z.literal(kind), ...KINDS[kind].fields() }),
   );
   // Each schema is held to the type of its field where it is written (SchemasOf); here they are put together.

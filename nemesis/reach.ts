@@ -17,12 +17,17 @@ export function allKindsOf({ kinds, clientKinds }: Reach): readonly FaultKind[] 
   return clientKinds === undefined ? kinds : [...new Set([...kinds, ...clientKinds])];
 }
 
+/** The kinds that a plan may have. */
+export function planKindsOf(reach: Reach & { readonly hasActions?: boolean }): readonly FaultKind[] {
+  return reach.hasActions === true ? [...allKindsOf(reach), "action"] : allKindsOf(reach);
+}
+
 export function sparedHostsOf(spared: Spared = []): readonly string[] {
   return isList(spared) ? spared : Object.keys(spared);
 }
 
 export function isSpared(spared: Spared | undefined, kind: FaultKind, host: string): boolean {
-  if (spared === undefined) return false;
+  if (spared === undefined || kind === "action") return false;
   return isList(spared) ? spared.includes(host) : Object.hasOwn(spared, host) && spared[host]!.includes(kind);
 }
 

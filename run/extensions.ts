@@ -1,4 +1,5 @@
 /** The features that attach to a run through extension.ts. Each has a folder. */
+import { actions } from "./actions/actions.ts";
 import { episodes } from "./episodes/extension.ts";
 import type { Extension } from "./extension.ts";
 import { fittedTiming } from "./fitted/learn.ts";
@@ -12,6 +13,7 @@ import { script } from "./script/extension.ts";
 const EXTENSIONS: readonly ((scenario: Scenario) => Extension | null)[] = [
   realTime,
   fittedTiming,
+  actions,
   upgrade,
   overtime,
   episodes,

@@ -8,7 +8,7 @@ import {
   PlanError,
   STRATEGIES,
 } from "../nemesis/index.ts";
-import { allKindsOf } from "../nemesis/reach.ts";
+import { planKindsOf } from "../nemesis/reach.ts";
 import { installGuards } from "../runtime/guards.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
 import { requireOperations } from "./definition/return-checks.ts";
@@ -148,7 +148,7 @@ export function planContext(scenario: Scenario, context: ScenarioContext): Param
     hosts: [...context.nodes, ...clientHostsOf(context)],
     groups: [...new Set(Object.values(groupsOf(scenario, context)).flat())],
     targets: scenario.targets ?? [],
-    kinds: allKindsOf(policyOf(scenario.faults, context.settings)),
+    kinds: planKindsOf(policyOf(scenario.faults, context.settings)),
     ...versionsOf(scenario, context),
     scenario: scenario.name,
     settingFor: (host) => settingFor(scenario, host),
@@ -228,6 +228,7 @@ export function faultOptions(
     ...(faults.episodes === undefined ? {} : { episodes: faults.episodes(settings) }),
     ...(clientKinds === undefined ? {} : { clientKinds }),
     ...(spared === undefined ? {} : { spared }),
+    ...(faults.hasActions && { hasActions: true }),
     killsClients: faults.killsClients ?? false,
   };
 }

@@ -96,7 +96,7 @@ export type OperationRow = {
 
 /** What became of all that a scenario declares (docs/simulation/scenarios.md#the-account). A campaign adds it up. */
 export type Tested = {
-  /** The names after the first 100 of a run share the row "(other operations)". */
+  /** The names after the first 100 of a run share the row "(other operations)". An action has "actions.NAME". */
   readonly operations: { readonly [f: string]: OperationRow };
   /** The successful writes of the workload, and the successful reads of all phases. */
   readonly writes: number;
@@ -221,6 +221,8 @@ export type Thrown = { readonly error: string; readonly times: number };
 
 export type FaultWindow = {
   readonly kind: string;
+  /** Only for an action. */
+  readonly name?: string;
   /** The hosts that it was aimed at; none for a fault of links. */
   readonly hosts?: readonly string[];
   /** The setting `healing: core` kept these hosts down. Only a failed run lists that, and no count includes it. */

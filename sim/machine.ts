@@ -114,6 +114,11 @@ export class Machine {
     return this.#handle?.read?.();
   }
 
+  /** The same for each part of a composition. */
+  get offers(): readonly { readonly [name: string]: unknown }[] {
+    return this.#handle?.all.map((read) => Object(read())) ?? [];
+  }
+
   /** The version that the next boot runs. Null for a machine with one program. */
   get installedVersion(): ProgramVersion | null {
     return this.#installed;

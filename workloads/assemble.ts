@@ -107,6 +107,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       ...(isCluster ? {} : { clientTargets: parts.scenario.targets ?? [] }),
       timing: "auto",
       storms: true,
+      hasActions: true,
       intensityPerMille: 1_500,
     },
     network: ({ settings }) => ({

@@ -48,6 +48,11 @@ export type Startable = {
    * connection is checked out"`.
    */
   readonly atRest?: () => unknown;
+  /**
+   * Further things to do during the faults, such as a compaction. Each must preserve the guarantee. A server can have
+   * them too. See docs/simulation/workloads.md#actions.
+   */
+  readonly actions?: { readonly [name: string]: () => unknown };
 };
 
 /** The fault kinds that the system claims to survive. A list replaces the workload's default. */

@@ -4,7 +4,7 @@
  */
 import { directedPlan, type FaultKind } from "../../nemesis/index.ts";
 import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
-import { allKindsOf } from "../../nemesis/reach.ts";
+import { planKindsOf } from "../../nemesis/reach.ts";
 import { Random } from "../../sim/random.ts";
 import type { PlannedRun } from "./run-plan.ts";
 import type { Cataloged } from "../catalog.ts";
@@ -57,12 +57,12 @@ export function narrowToKinds(
   const notices: string[] = [];
   for (const entry of entries) {
     const { name, faults, plan } = entry.scenario;
-    const supported = allKindsOf(faults);
+    const supported = planKindsOf(faults);
     const missing = supported.filter((kind) => !kinds.includes(kind));
     if (missing.length === supported.length) {
       const has = supported.length === 0 ? "it has no faults" : `it supports ${supported.join(", ")}`;
       notices.push(`scenario ${name} supports none of ${kinds.join(", ")}: ${has}. It is skipped.`);
-    } else if (plan !== undefined && missing.length > 0) {
+    } else if (plan !== undefined && missing.some((kind) => kind !== "action")) {
       notices.push(`scenario ${name} has a plan of its own that also needs ${missing.join(", ")}. It is skipped.`);
     } else kept.push(restrictKinds(entry, kinds));
   }
@@ -80,6 +80,7 @@ export function restrictKinds(entry: Cataloged, kinds: readonly string[]): Catal
     ...faults.variant?.(settings),
     kinds: policyOf(faults, settings).kinds.filter(isKept),
   });
+  if (faults.hasActions) faults.hasActions = isKept("action");
   return {
     ref: entry.ref,
     scenario: { ...scenario, faults: { ...faults, kinds: faults.kinds.filter(isKept), variant, ...ofClients } },

@@ -19,6 +19,7 @@ import type { Conclusion } from "./campaign-report.ts";
 import type { NeverReport, TestedReport } from "./tested.ts";
 import { runLabel } from "../runs/run-name.ts";
 import { isWarnedOf, kindWarnings } from "../../run/obstacles.ts";
+import { ACTION_ROW } from "../../run/actions/actions.ts";
 
 type Account = ScenarioReport & {
   readonly tested: TestedReport;
@@ -78,7 +79,7 @@ function remedyFor(scenario: Scenario, remedy: string): string {
 function workload({ name, runs, tested, scenario, minds, failedWrites }: Account): Gap[] {
   if (!isGiven(scenario.operations)) return [];
   const { writes, reads, runsWithData, emptyReads = 0, runsWithFaults: all, runsWithOverlap: some } = tested;
-  const rows = Object.values(tested.operations);
+  const rows = Object.entries(tested.operations).flatMap(([f, row]) => (f.startsWith(ACTION_ROW) ? [] : row));
   // Runs that miss their floor stay unknown, whatever the scenario accepts.
   const isAcceptable = tested.thinRuns * 10 <= runs;
   const lack = (kind: GapKind, what: string, remedy: string, isUnknown = false): Gap[] =>
@@ -105,7 +106,7 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
 function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
   // A ready workload declares every write that its options allow, also as a part of a composition.
   const declared = readyOperations(scenario) ? undefined : scenario.floors?.writes;
-  const isRead = readTest(scenario);
+  const isRead = (f: string): boolean => !f.startsWith(ACTION_ROW) && readTest(scenario)(f);
   const isOfPart = (f: string): boolean => scenario.floors?.byPrefix?.[`${f.split("/")[0]}/`] !== undefined;
   const absent = (declared ?? []).filter((f) => !Object.hasOwn(tested.operations, f) && !isOfPart(f));
   const unused = { planned: 0, invoked: 0, succeeded: 0, duringFaults: 0, threw: 0 };
@@ -122,7 +123,7 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
     const isGrave = alwaysThrows(row) || (needsRead && isRead(f) && invoked - duringFaults >= CALLS_MIN);
     if (succeeded === 0 && (isSure || row.threw > 0))
       return never(`succeeded (${invoked} invoked${causeOf(row)})`, "fix that operation", isSure && isGrave);
-    if (tested.runsWithOverlap < RUNS_MIN) return [];
+    if (tested.runsWithOverlap < RUNS_MIN || f.startsWith(ACTION_ROW)) return [];
     if (invoked === 0) return never("was invoked by the workload", "check operations()");
     return duringFaults === 0 && invoked >= 2 * runs ? never("overlapped a fault", "spread it over chaosUs") : [];
   });

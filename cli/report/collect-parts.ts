@@ -1,12 +1,12 @@
 /** Faults, checkers and formats as `list` shows them, out of the code itself: this loads every checker. */
 import { CHECKERS } from "../../checkers/check.ts";
 import { FORMATS } from "../../checkers/formats/read-history.ts";
-import { KNOWN_KINDS, familyOf, harmOf } from "../../nemesis/kinds/registry.ts";
+import { PLAN_KINDS, familyOf, harmOf } from "../../nemesis/kinds/registry.ts";
 import type { ListParts } from "./list-parts.ts";
 
 export function collectParts(): ListParts {
   return {
-    faults: KNOWN_KINDS.map((kind) => ({ kind, family: familyOf(kind), harm: harmOf({ kind }) })),
+    faults: PLAN_KINDS.map((kind) => ({ kind, family: familyOf(kind), harm: harmOf({ kind }) })),
     checkers: CHECKERS.map(({ name, summary, options }) => ({ name, summary, options })),
     formats: FORMATS,
   };

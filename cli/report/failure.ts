@@ -169,6 +169,7 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
       const scope = isHoldOfScript(injected[i]) ? "by the script" : "all links";
       return {
         ...window,
+        ...(window.name !== undefined && { kind: `action ${window.name}`, endUs: window.startUs }),
         targets: [named, order].find(({ length }) => length > 0) ?? (isEverywhere ? [scope] : []),
       };
     })

@@ -1,7 +1,7 @@
 /** The text of `seedbed list NAME`. */
 import * as path from "node:path";
 import type { Hosts, ScenarioDescription } from "../../campaign/describe.ts";
-import { type FaultKind, KINDS, KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
+import { type FaultKind, KINDS, PLAN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { ownFieldsOf } from "../../nemesis/plan-schema.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { Spared } from "../../nemesis/reach.ts";
@@ -57,7 +57,7 @@ export function scenarioLines(scenario: ScenarioDescription, terminal: Terminal)
   ];
 }
 
-export function faultKindLines({ style }: Terminal, kinds: readonly FaultKind[] = KNOWN_KINDS): string[] {
+export function faultKindLines({ style }: Terminal, kinds: readonly FaultKind[] = PLAN_KINDS): string[] {
   const rows = kinds.map((kind): Row => [kind, `${KINDS[kind].does} Fields: ${ownFieldsOf(kind).join(", ")}.`]);
   return section(style.bold("Fault kinds (each also takes atUs or when; ? marks an optional field)"), rows);
 }

@@ -21,6 +21,7 @@ import { unknownLines } from "./unknowns.ts";
 import { gapRemarks } from "./untested.ts";
 import { verdictLines } from "./verdict.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
+import { ACTION_ROW } from "../../run/actions/actions.ts";
 
 export type SummaryWish = {
   readonly isVerbose: boolean;
@@ -121,11 +122,14 @@ function testedLine(scenario: ScenarioReport): string {
   const isSkewed = runs >= 5 && operations.ok > 3 * Math.max(1, completedMedian) * (runs + corpusRuns);
   const median = isSkewed ? ` (${grouped(completedMedian)} in the median run)` : "";
   const isScript = scenario.tested?.properties[SCRIPT_PROPERTY] !== undefined;
+  const actions = Object.entries(scenario.tested?.operations ?? {}).filter(([f]) => f.startsWith(ACTION_ROW));
+  const acted = actions.reduce((sum, [, { succeeded }]) => sum + succeeded, 0);
   return `tested ${name}: ${[
     counted(runs + corpusRuns, "run") + added,
     ...(failed === 0 ? [] : [`${grouped(failed)} failed`]),
     ...(unknown === 0 ? [] : [`${grouped(unknown)} unknown`]),
     ...(operations.ok === 0 && isScript ? [] : [counted(operations.ok, "successful operation") + median]),
+    ...(actions.length === 0 ? [] : [counted(acted, "action")]),
     `${counted(effective, "fault")} with an effect`,
   ].join(", ")}`;
 }

@@ -159,6 +159,7 @@ function faultText(strike: TraceRecord, outcome: RunOutcome): string {
   const heal = trace.find((record) => isOwn(record, "nemesis.heal"));
   const where = whereText(strike, outcome);
   const planned = result.input.plan!.faults[Number(fault)]!;
+  if (planned.kind === "action") return `the action ${planned.name}${where} at ${ms(timeUs)}`;
   const { remarks, lasts } = variantOf(planned);
   const span =
     heal === undefined || lasts === "forever"

@@ -46,7 +46,7 @@ export function deedOf(trace: readonly TraceRecord[], fault: number, near: Near)
   const at = shownAt(trace, effect);
   const kind = String(trace[effect]!.data!["kind"]);
   const notes = [
-    ...([`host.${kind}`, `net.${kind}`, "disk.harm"].includes(trace[at]!.action) ? [] : [kind]),
+    ...([`host.${kind}`, `net.${kind}`, "action.begin", "disk.harm"].includes(trace[at]!.action) ? [] : [kind]),
     ...(effects.length > 1 ? [`1 of ${effects.length} effects`] : []),
   ];
   // Why it was lost, or went down, is the fault.
@@ -63,5 +63,5 @@ export function shownAt(trace: readonly TraceRecord[], effect: number): number {
   const crash = `host.${trace[effect]!.data!["kind"]}`;
   for (let i = effect - 1; trace[i]?.event === trace[effect]!.event; i--) if (trace[i]!.action === crash) return i;
   if (isNear(effect - 1, /^host\.(kill|power-loss|pause|wipe)$/)) return effect - 1;
-  return isNear(effect + 1, /^(net|disk)\./) ? effect + 1 : effect;
+  return isNear(effect + 1, /^(net|disk|action)\./) ? effect + 1 : effect;
 }

@@ -79,6 +79,8 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "nemesis.effect": ({ kind }, host) => (host === null ? `applies ${kind}` : `is affected by ${kind}`),
   "property.violated": ({ property }) => `violates ${property ?? "the property"}`,
   "nemesis.quarantine": () => "is quarantined: nothing that it sends arrives",
+  "action.begin": ({ name }) => `begins the action ${name}`,
+  "action.end": ({ name, error }) => `ends the action ${name}${because(error)}`,
   "host.stop": () => "is asked to stop",
   "nemesis.script": ({ text, line }) => `script: ${text}${because(line)}`,
   "nemesis.miss": ({ kind, reason }) => `skips ${kind}: ${reason}`,

@@ -28,7 +28,8 @@ export function drawPatterns(random: Random, options: GenerateOptions, patterns:
     const { name, group, needs = () => true, draw, displaces, isRequired, stream = name } = pattern;
     if (stage.intensityPerMille === 0 && !isRequired) continue;
     if (groups.has(group) || !needs(stage, groups, random)) continue;
-    const result = draw(stream === null ? random : random.fork(stream), stage) ?? [];
+    const soFar = all.map(({ fault }) => fault);
+    const result = draw(stream === null ? random : random.fork(stream), stage, soFar) ?? [];
     const drawn = "faults" in result ? result : { faults: result, calmFromUs: null };
     if (drawn.faults.length === 0) continue;
     if (group !== undefined) groups.add(group);

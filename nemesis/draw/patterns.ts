@@ -4,6 +4,7 @@
  */
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
+import { drawActions } from "./actions.ts";
 import {
   type Chain,
   type DrawChain,
@@ -32,7 +33,7 @@ export type Pattern = {
   readonly group?: "chain" | "storm";
   /** `earlier` has the groups that the plan has so far. Default: every run. */
   readonly needs?: (stage: Stage, earlier: ReadonlySet<Pattern["group"]>, random: Random) => boolean | undefined;
-  readonly draw: (random: Random, stage: Stage) => readonly Fault[] | Chain | null;
+  readonly draw: (random: Random, stage: Stage, earlier: readonly Fault[]) => readonly Fault[] | Chain | null;
   /** Whether it removes this fault of an earlier row. Default: none. */
   readonly displaces?: (fault: Fault, drawn: Chain) => boolean;
   /** The scenario has asked for it, so no later row displaces it. */
@@ -105,6 +106,7 @@ export const PATTERNS: readonly Pattern[] = [
   soleCondition("missed-bulk"),
 
   ROLLOUT,
+  { name: "actions", needs: (it) => it.hasActions, draw: drawActions },
 ];
 
 function isLearnedMesh(stage: Stage): boolean {

@@ -47,6 +47,8 @@ export type GenerateOptions = {
   readonly timing?: Timing;
   /** For the kind `upgrade`. Default: every node has two versions, and none is rolled back. */
   readonly versions?: Versions;
+  /** Also calls the actions that the profile names. Default: false. */
+  readonly hasActions?: boolean;
   /** Takes the place of most other faults. Default: none. */
   readonly storm?: Storm;
 };

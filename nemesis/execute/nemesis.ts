@@ -164,11 +164,12 @@ export class Nemesis {
   }
 
   /** Returns when each fault, or each effective one, was active. The window of one that is still active ends now. */
-  windows({ isEffective = false }: { readonly isEffective?: boolean } = {}): readonly FaultWindow[] {
+  windows({ isEffective, hasActions }: { isEffective?: boolean; hasActions?: boolean } = {}): readonly FaultWindow[] {
     return this.#strikes.flatMap(({ fault, struck, state, endUs, active }) => {
       if (struck === null || (isEffective && active.effects === 0)) return [];
       const { hosts = [], timeUs: startUs } = struck;
-      return [{ kind: fault.kind, hosts, startUs, endUs: state === "active" ? this.#stage.nowUs() : endUs }];
+      const window = { kind: fault.kind, hosts, startUs, endUs: state === "active" ? this.#stage.nowUs() : endUs };
+      return fault.kind !== "action" ? [window] : hasActions ? [{ ...window, name: fault.name }] : [];
     });
   }
 
@@ -224,7 +225,8 @@ export class Nemesis {
     }
     const untilUs = deadlineUs ?? stage.nowUs() + this.#waitUsMax;
     if (stage.nowUs() + RETRY_US > untilUs) {
-      const reason = `its target matched no host for ${this.#waitUsMax / 1000} ms`;
+      const able = strike.fault.kind === "action" ? ` that could begin the action ${strike.fault.name}` : "";
+      const reason = `its target matched no host${able} for ${this.#waitUsMax / 1000} ms`;
       this.#miss(strike, { code: "no-target", reason });
       return;
     }

@@ -9,6 +9,7 @@ import type { Field, Hosts, Where } from "../kinds/record.ts";
 import { strikeFault } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
 import { type Pick, pairsBetween } from "./targets.ts";
+import { actionsOf, runningActions } from "../kinds/action.ts";
 
 /** Why a node is stopped at healing, with the setting `healing: core`. */
 export const KEPT_DOWN: string = "kept down, so that a majority has to recover alone";
@@ -24,6 +25,8 @@ export type FaultStage = {
   stateOf(host: string): MachineState;
   /** The version that the host's next boot runs; null if it has only one. Absent on a stage without upgrades. */
   versionOf?(host: string): ProgramVersion | null;
+  /** Whether the host's program has this action, and is in no other. */
+  canAct?(host: string, name: string): boolean;
   groupMembers(group: string): readonly string[];
   /** The random picks of the fault with this index in the plan. They are the same at every call. */
   picker(index: number): Pick;
@@ -54,6 +57,8 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
     schedule: (atUs, callback) => void world.schedule(atUs, callback),
     stateOf: (host) => control.stateOf(host),
     versionOf: (host) => control.host(host).installedVersion,
+    canAct: (host, name) =>
+      actionsOf(control.host(host)).has(name) && runningActions(control).every(({ owner }) => owner.hostName !== host),
     groupMembers: (group) => control.group(group).map((machine) => machine.name),
     picker: (index) => {
       const consumer = world.consumer(`nemesis/${index}`);
@@ -63,7 +68,8 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
     strike: (fault, where, active, start) => {
       const time = { startUs: world.nowUs, endUs: Number.POSITIVE_INFINITY };
       const injected = { kind: fault.kind, planned: fault, hosts: where.hosts, ...time };
-      injectedFaults(control).push(injected);
+      // An action excuses nothing.
+      if (fault.kind !== "action") injectedFaults(control).push(injected);
       const heal = start?.(active) ?? strikeFault(fault.kind, fault, where, active, field);
       return () => {
         injected.endUs = world.nowUs;

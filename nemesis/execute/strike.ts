@@ -83,7 +83,7 @@ export type FaultStats = { readonly [kind: string]: { readonly injected: number;
 export function statsOf(strikes: readonly Strike[]): FaultStats {
   const stats: Record<string, { injected: number; effective: number }> = {};
   for (const { fault, active, struck } of strikes) {
-    if (struck === null) continue;
+    if (struck === null || fault.kind === "action") continue;
     stats[fault.kind] ??= { injected: 0, effective: 0 };
     const counts = stats[fault.kind]!; // set in the line before
     counts.injected++;

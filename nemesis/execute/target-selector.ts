@@ -112,6 +112,7 @@ export class TargetSelector {
   #canStrike(fault: Fault, host: string): boolean {
     const { strikesWhen } = KINDS[fault.kind];
     if (strikesWhen !== undefined && !strikesWhen.includes(this.#stage.stateOf(host))) return false;
+    if (fault.kind === "action" && this.#stage.canAct?.(host, fault.name) !== true) return false;
     if (fault.kind === "upgrade") return this.#stage.versionOf?.(host) === (fault.to === "old" ? "new" : "old");
     const lane = laneOf(fault.kind, host);
     return lane === null || !this.#lanes.has(lane);

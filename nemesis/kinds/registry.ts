@@ -1,6 +1,7 @@
 /** The registry of fault kinds. `npm run layers` writes their table in docs/simulation/faults.md. */
 import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
+import { type ActionFaults, actionKind } from "./action.ts";
 import { type ClockFaults, clockKinds } from "./clock.ts";
 import { type ConnectionFaults, connectionKinds } from "./connections.ts";
 import { type DiskFaults, diskKinds } from "./disk.ts";
@@ -28,7 +29,8 @@ type FieldsOfKinds = PartitionFaults &
   ProcessFaults &
   ClockFaults &
   DiskFaults &
-  OutsideFaults;
+  OutsideFaults &
+  ActionFaults;
 
 export type FaultKind = keyof FieldsOfKinds;
 
@@ -44,9 +46,13 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...clockKinds,
   ...diskKinds,
   ...outsideKinds,
+  ...actionKind,
 };
 
-export const KNOWN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
+export const PLAN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
+
+/** Those that a scenario can list. Its programs name their actions themselves. */
+export const KNOWN_KINDS: readonly FaultKind[] = PLAN_KINDS.filter((kind) => kind !== "action");
 
 /**
  * All kinds but those that break connections, or need an outside service or a second version. Scenarios list these, so

@@ -60,6 +60,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly learnsTiming?: boolean;
   /** Set by ready workloads: the kinds that the user has not named. No warning says that these cannot be tested. */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
+  /** Set by ready workloads: plans also call the programs' `actions`. */
+  readonly hasActions?: boolean;
   /** Set by `compose`: the kinds that any part names. A warning lists those that the composition lacks. */
   readonly kindsOfParts?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /** Set by `learnTiming`. */

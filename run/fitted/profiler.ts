@@ -13,6 +13,7 @@ import type { Control } from "../../sim/control.ts";
 import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
 import { clientHostsOf } from "../resolve.ts";
 import type { ScenarioContext } from "../scenario.ts";
+import { actionsOf } from "../../nemesis/kinds/action.ts";
 
 /** Shorter timers schedule work. Longer ones do not fit into a run. */
 const TIMEOUT_US = { min: 20_000, max: 60_000_000 };
@@ -58,6 +59,7 @@ export type ProfiledRun = {
 };
 
 export class Profiler {
+  readonly #control: Control;
   readonly #context: ScenarioContext;
   readonly #logs: Map<string, HostLog> = new Map();
   readonly #userTimeoutUs: number;
@@ -66,6 +68,7 @@ export class Profiler {
 
   /** To be called before the first event. */
   constructor(control: Control, context: ScenarioContext, userTimeoutUs: number = STREAM_DEFAULT.userTimeoutUs) {
+    this.#control = control;
     this.#context = { ...context, clients: clientHostsOf(context) };
     this.#userTimeoutUs = userTimeoutUs;
     const { world } = control;
@@ -132,7 +135,10 @@ export class Profiler {
     // The operating system gives up on a connection like a timer of the program.
     const all = new Map([...own].map(([delayUs, { times }]) => [delayUs, times]));
     if (hasConnections) all.set(this.#userTimeoutUs, Number.POSITIVE_INFINITY);
+    const machines = this.#control.hosts.filter((host) => this.#roleOf(host.name) === name);
+    const actions = [...new Set(machines.flatMap((host) => [...actionsOf(host).keys()]))];
     return {
+      ...(actions.length > 0 && { actions }),
       timeoutsUs: usualOfEachOctave(all),
       points: points
         .sort((x, y) => x.gapUs - y.gapUs)

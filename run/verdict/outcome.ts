@@ -35,7 +35,7 @@ export function takeOutcome(run: Run): RunOutcome {
       prints: control.world.prints,
       trace: workload.late.amendedTrace(control.world.traceRecords),
       verdicts: judged.verdicts,
-      faultWindows: [...ending.windows, ...run.unplanned, ...keptDown],
+      faultWindows: [...nemesis.windows({ hasActions: true }), ...run.unplanned, ...keptDown],
       fates: control.world.fates.complete(),
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };

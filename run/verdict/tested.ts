@@ -18,6 +18,7 @@ import { acceptsGap, readTest } from "../definition/floors.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
+import { actionFates } from "../actions/actions.ts";
 
 type Facts = Judgement & {
   readonly history: readonly HistoryEvent[];
@@ -82,11 +83,12 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   const isCalm = ({ endUs }: CallFate): boolean =>
     windows.length + run.input.choices.length === 0 &&
     (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
-  const thrown = workload.fates.filter(({ isThrown }) => isThrown);
+  const actions = actionFates(run);
+  const thrown = [...workload.fates, ...actions].filter(({ isThrown }) => isThrown);
   const provoked = errorsOf(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? "")));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   return {
-    operations: operationRows(run, own, windows, writes > 0),
+    operations: operationRows(run, [...own, ...actions], windows, writes > 0),
     writes,
     reads: workload.fates.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation))).length,
     ...readData(history, { isWrite, isRead: readTest(scenario) }, work.endUs),

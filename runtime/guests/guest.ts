@@ -1,6 +1,6 @@
 /** Unmodified Node programs as programs of simulated hosts. */
 import { fileURLToPath } from "node:url";
-import { handleOf } from "../../sim/handles.ts";
+import { handleOf, offerLazily } from "../../sim/handles.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { current } from "../guards/kit.ts";
 import type { GuestOptions } from "./boot.ts";
@@ -38,8 +38,8 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
   const optionsNow = () => (isRedis ? withRedisSettings(options) : options);
   const boot: Program = (host) => {
     const { module, running } = bootGuest(tls ? withTls(host, tls) : host, program, optionsNow(), "service");
-    const handle = Object.assign(handleOf(host), { isExpected: true });
-    const offer = (): void => void (handle.read = () => exportsOf(module));
+    handleOf(host).isExpected = true;
+    const offer = (): void => offerLazily(host, () => exportsOf(module));
     if (running === undefined) offer();
     else void running.then(offer);
   };

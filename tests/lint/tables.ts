@@ -1,7 +1,7 @@
 /** The tables of the manual that follow from the definitions of commands and of fault kinds. */
 import { HELP } from "../../cli/definitions/help.ts";
 import { DEFINITIONS, GROUPS } from "../../cli/definitions/index.ts";
-import { KINDS, KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
+import { KINDS, PLAN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { ownFieldsOf } from "../../nemesis/plan-schema.ts";
 import { type Command, usageOf, withSubcommands } from "../../runtime/command/definition.ts";
 import type { Flag } from "../../runtime/command/flags.ts";
@@ -73,7 +73,7 @@ function spelling(name: string, { options }: Flag<unknown>): string {
 }
 
 function faultKinds(): string {
-  const rows = KNOWN_KINDS.map((kind): Row => {
+  const rows = PLAN_KINDS.map((kind): Row => {
     const fields = ownFieldsOf(kind).filter((field) => !COMMON_FIELDS.includes(field));
     return [code(kind), fields.map(code).join(" "), KINDS[kind].does, KINDS[kind].effective];
   });

@@ -16,6 +16,7 @@ export type HostProfile = {
   readonly hasConnections: boolean;
   readonly hasDatagrams: boolean;
   readonly hasDisk?: boolean;
+  readonly actions?: readonly string[];
   readonly periods?: readonly Period[];
   /** The names of its `command` points, those of start-up included. Learned only for "between-commands". */
   readonly commands?: readonly string[];

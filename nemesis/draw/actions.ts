@@ -1,0 +1,35 @@
+/** Calls of some of the programs' actions: at any time of the workload, and right before and after other faults. */
+import type { Random } from "../../sim/random.ts";
+import { BUSIEST } from "../execute/busiest.ts";
+import type { Fault } from "../plan.ts";
+import { isMesh, profileOf } from "./fitted/hosts.ts";
+import type { Stage } from "./stage.ts";
+
+const ENABLED_PER_MILLION = 750_000;
+const COUNT_MAX = { alone: 24, atFaults: 12 };
+/** From less than a message's latency to a usual timeout. */
+const GAP_US = { min: 100, max: 300_000 };
+
+export function drawActions(random: Random, stage: Stage, faults: readonly Fault[]): Fault[] {
+  const { nodes, clients, startUs, busyUntilUs, endUs } = stage;
+  const namesOf = (host: string): readonly string[] => profileOf(stage, host).actions ?? [];
+  const names = [...new Set([...nodes, ...clients].flatMap(namesOf))].filter(() => random.chance(ENABLED_PER_MILLION));
+  if (names.length === 0) return [];
+  const near = ({ atUs = 0, when, forUs }: Fault): Pick<Fault, "atUs" | "when"> => {
+    const gapUs = random.logarithmic(GAP_US.min, GAP_US.max);
+    const shiftUs = random.pick([-gapUs, -gapUs, gapUs, forUs + gapUs]);
+    if (when !== undefined) return { when: { ...when, delayUs: Math.max(0, (when.delayUs ?? 0) + shiftUs) } };
+    return { atUs: Math.max(startUs, Math.min(endUs - 1, atUs + shiftUs)) };
+  };
+  const length = random.logarithmic(2, COUNT_MAX.alone);
+  const alone = Array.from({ length }, () => ({ atUs: random.between(startUs, busyUntilUs - 1) }));
+  const chosen = random.shuffle([...faults]).slice(0, random.between(1, COUNT_MAX.atFaults));
+  return [...alone, ...chosen.map(near)].map((time) => {
+    const name = random.pick(names);
+    const able = [...nodes, ...clients].filter((host) => namesOf(host).includes(name));
+    const one = [random.pick(able)];
+    // Many actions work only on a leader.
+    const leader = isMesh(stage) && nodes.every((node) => able.includes(node)) ? [BUSIEST] : one;
+    return { kind: "action", name, hosts: random.pick([one, leader, able]), ...time, forUs: 1 };
+  });
+}

@@ -1,0 +1,77 @@
+/** Calls one of the `actions` of a program. Plans treat that as a fault, but checks and counts of faults do not. */
+import { z } from "zod";
+import type { Control } from "../../sim/control.ts";
+import type { ActiveFault, EventKind, Incarnation } from "../../sim/kernel.ts";
+import type { Machine } from "../../sim/machine.ts";
+import { type OnHosts, onHosts } from "./fields.ts";
+import type { RecordsOf } from "./record.ts";
+
+export type ActionFaults = { action: OnHosts & { readonly name: string } };
+
+type End = { readonly endUs: number; readonly error?: string; readonly isThrown?: true };
+type ActionCall = { readonly name: string; readonly owner: Incarnation; readonly startUs: number; end?: End };
+
+const CALL: EventKind = { name: "host.action", sync: false, run: (call: () => Promise<void>) => void call() };
+const calls: WeakMap<Control, ActionCall[]> = new WeakMap();
+
+export const actionKind: RecordsOf<ActionFaults> = {
+  action: {
+    family: "process",
+    does: "Calls one of the program's `actions`. The host begins no other until it has ended and `forUs` has passed.",
+    effective: "never, since an action is counted as a call",
+    harm: "passing",
+    isOptIn: true,
+    lane: "own",
+    strikesWhen: ["up"],
+    fields: () => ({ ...onHosts, name: z.string().min(1) }),
+    frequency: { perMille: 0, minUs: 1, maxUs: 1 },
+    draw: needsName,
+    directed: needsName,
+    strike: ({ name }, { hosts }, active, { control }) => {
+      for (const host of hosts) begin(control, control.host(host), name, active);
+      return () => {};
+    },
+  },
+};
+
+function needsName(): never {
+  throw new RangeError("only the program knows the names of its actions");
+}
+
+/** Those of the running program. A function that needs arguments is something else. */
+export function actionsOf({ offers }: Machine): Map<string, () => unknown> {
+  const entries = offers.flatMap(({ actions }) =>
+    Object.entries(actions ?? {}).flatMap(([name, it]) =>
+      typeof it === "function" && it.length === 0 ? [[name, it.bind(actions)] as const] : [],
+    ),
+  );
+  return new Map(entries);
+}
+
+/** The list grows during the run. */
+export function actionCalls(control: Control): ActionCall[] {
+  return calls.get(control) ?? calls.set(control, []).get(control)!;
+}
+
+export function runningActions(control: Control): ActionCall[] {
+  return actionCalls(control).filter(({ owner, end }) => owner.isAlive && end === undefined);
+}
+
+function begin(control: Control, machine: Machine, name: string, active: ActiveFault): void {
+  const { world } = control;
+  // The selector has found the host up, with this action.
+  const [owner, action] = [machine.incarnation!, actionsOf(machine).get(name)!];
+  const call: ActionCall = { name, owner, startUs: world.nowUs };
+  actionCalls(control).push(call);
+  const act = async (): Promise<void> => {
+    world.effect(active);
+    world.trace("action.begin", machine.name, { name });
+    try {
+      call.end = { ...((await action()) === "refused" && { error: "refused" }), endUs: world.nowUs };
+    } catch (error) {
+      call.end = { error: String(error).split("\n")[0]!, isThrown: true, endUs: world.nowUs };
+    }
+    world.trace("action.end", machine.name, { name, error: call.end.error });
+  };
+  world.at(world.nowUs, { owner, kind: CALL, a: act });
+}

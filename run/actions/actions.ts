@@ -1,0 +1,42 @@
+/** Healing waits for the programs' actions, and the account counts them. nemesis/kinds/action.ts calls them. */
+import { actionCalls, actionsOf, runningActions } from "../../nemesis/kinds/action.ts";
+import type { CallFate } from "../clients/call-fates.ts";
+import type { Extension } from "../extension.ts";
+import type { Run } from "../run.ts";
+import type { Scenario } from "../scenario.ts";
+
+/** Begins the name of an action's row in the account. */
+export const ACTION_ROW = "actions.";
+
+const WAIT_US_MAX = 30_000_000;
+const POLL_US = 50_000;
+
+export function actions({ faults }: Scenario): Extension | null {
+  return faults.hasActions === true ? { heal } : null;
+}
+
+async function heal(run: Run, endFaults: () => Promise<void>): Promise<void> {
+  const { control, workload, warnings } = run;
+  for (const host of control.hosts)
+    for (const { actions } of host.offers) {
+      const names = Object.keys(actions ?? {});
+      if (typeof actions === "function" || names.some((name) => !actionsOf(host).has(name)))
+        warnings.add("actions must be an object of functions without required arguments: anything else is not called");
+    }
+  await endFaults();
+  if (runningActions(control).length === 0) return;
+  workload.assign([], { mustSucceed: false });
+  const endUs = control.nowUs + WAIT_US_MAX;
+  while (runningActions(control).length > 0 && control.nowUs < endUs)
+    if (!(await run.runUntil(control.nowUs + POLL_US))) return;
+  for (const { name } of runningActions(control))
+    warnings.add(`the action ${name} had not ended ${WAIT_US_MAX / 1e6} s after the faults, so the checks went on`);
+}
+
+export function actionFates({ control }: Run): CallFate[] {
+  return actionCalls(control).map(({ name, startUs, end = { endUs: control.nowUs, error: "it did not end" } }) => {
+    const operation = { f: ACTION_ROW + name, value: null, process: 0, afterUs: 0 };
+    const flags = { isOk: end.error === undefined, isThrown: false, isOfWorkload: false, hasResult: false };
+    return { operation, called: operation.f, startUs, ...flags, ...end };
+  });
+}
