@@ -160,7 +160,7 @@ test("every other mistake has a message that says where, what and what next", ()
     Give either a time ("atUs") or a trigger ("when").
 
     an unknown point:
-    plan.json: faults[0].when.on: expected one of "disk", "message", "mark", "state", "observation", "command", found "dsk".
+    plan.json: faults[0].when.on: expected one of "disk", "message", "mark", "state", "observation", "command", "code", found "dsk".
     docs/simulation/faults.md lists the kinds and their fields.
 
     a rate above one:

@@ -9,7 +9,7 @@ import { OPERATIONS } from "../sim/disk/service-queue.ts";
 import { BUSIEST } from "./execute/busiest.ts";
 import { describeIssue, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
 import { checkFields, PLAN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
-import type { Fault, Plan, When } from "./plan.ts";
+import type { Fault, Plan } from "./plan.ts";
 import { fieldsOf, planSchema } from "./plan-schema.ts";
 import type { Versions } from "./draw/rollout.ts";
 import { nearest } from "./suggest.ts";
@@ -62,7 +62,7 @@ export function parsePlan(json: unknown, context: PlanContext): Plan {
 }
 
 /** The trigger points that a scenario declares, by type. */
-export type DeclaredPoints = { readonly [on in Exclude<When["on"], "observation" | "command">]?: readonly string[] };
+export type DeclaredPoints = { readonly [on in "disk" | "message" | "mark" | "state"]?: readonly string[] };
 
 /**
  * Returns a warning for each trigger on a message, mark or state that is not in `faults.points`. It is not an error,
@@ -70,7 +70,7 @@ export type DeclaredPoints = { readonly [on in Exclude<When["on"], "observation"
  */
 export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[] {
   return plan.faults.flatMap(({ when }, index) => {
-    if (when === undefined || when.on === "disk" || when.on === "observation" || when.on === "command") return [];
+    if (when?.on !== "message" && when?.on !== "mark" && when?.on !== "state") return [];
     if (when.on === "state" && when.name === BUSIEST) return [];
     const declared = points[when.on] ?? [];
     if (declared.length === 0 || declared.includes(when.name)) return [];

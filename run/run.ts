@@ -129,6 +129,7 @@ export class Run {
       new ScenarioError(`watch(), which observes ${JSON.stringify(kind)}`, null, error);
     world.hasObservationPoints = isAimed || input.plan.faults.some(({ when }) => when?.on === "observation");
     world.hasCommandPoints = input.plan.faults.some(({ when }) => when?.on === "command");
+    world.hasCodePoints = input.plan.faults.some(({ when }) => when?.on === "code");
     world.followsLinux = context.settings["followsLinux"] === true;
     if (context.settings["followsRedis"] !== true) world.redisSeed = null;
     world.spreadsStalls = context.settings["spreadsStalls"] === true;

@@ -29,6 +29,9 @@ export type Engine = {
   readonly noteTime?: (nowUs: number) => void;
 };
 
+/** The `code` point after each reading of a clock by a Node guest. Those of Go are named after functions. */
+export const CLOCK_POINT = "clock";
+
 /** The host state that the guarded globals use during an event of that host. */
 export type HostGlobals = {
   /** The host's name, or a description of the scenario code for error messages. */
@@ -53,6 +56,8 @@ export type HostGlobals = {
   readonly deny?: (kind: "refused" | "optional" | "unresolved", what: string) => void;
   /** A Node or Go program begins. Returns null if the run does not look for stuck guests. */
   readonly startGuest?: (kind: "service" | "script") => LoopWatch | null;
+  /** Offers a `code` point, and returns the length of the pause that begins there, or 0. Absent if none is awaited. */
+  reach?: (name: string) => number;
   /** False in repros of 0.4.0, whose guests keep the disk and the sockets that they had. */
   readonly followsLinux?: boolean;
   /** False in repros of 0.5.0, whose goroutines stall only at locks, and at one rate for all modules. */

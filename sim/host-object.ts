@@ -23,19 +23,19 @@ export class SimulatedHost {
   readonly #boot: Boot;
   readonly #world: World;
   readonly #parts: MachineParts;
-  readonly #crashes: Machine["crashes"];
   readonly #output: Output;
+  readonly #machine: Machine;
   readonly #timers: PendingTimers = new PendingTimers();
   readonly #random: Random;
   readonly #buggifyVisits: Map<string, number> = new Map();
   #hasCoarseClock: boolean;
   #guestDelaysUs: () => readonly number[] = () => [];
 
-  constructor(parts: MachineParts, boot: Boot, { crashes, output, hasCoarseClock }: Machine) {
-    this.#hasCoarseClock = hasCoarseClock;
+  constructor(parts: MachineParts, boot: Boot, machine: Machine) {
+    this.#hasCoarseClock = machine.hasCoarseClock;
     this.#parts = parts;
-    this.#crashes = crashes;
-    this.#output = output;
+    this.#output = machine.output;
+    this.#machine = machine;
     this.#boot = boot;
     this.#world = parts.world;
     this.#random = parts.world.stream(`host/${parts.name}/${boot.incarnation}`);
@@ -238,8 +238,9 @@ export class SimulatedHost {
     const world = this.#world;
     this.#hasCoarseClock = false;
     this.incarnation.followsLinux = world.followsLinux;
+    if (world.hasCodePoints) this.incarnation.globals.reach = this.#machine.reach;
     if (world.loopStepsMax === null) return null;
-    this.#crashes.guest = kind;
+    this.#machine.crashes.guest = kind;
     return {
       stepsMax: world.loopStepsMax,
       report: ({ ageUs, ...sighting }) => {

@@ -16,6 +16,8 @@ export type Incarnation = {
   isPaused: boolean;
   /** The true time until which a blocking call occupies its thread. Earlier events are deferred. */
   busyUntilUs?: number;
+  /** Set during a pause that began inside a callback: the observations of the rest of that callback. */
+  deferred?: (() => void)[] | undefined;
   /** It runs a Node or Go program, in a world that follows Linux. */
   followsLinux?: boolean;
   /** Called before an uncaught error crashes the program. Returning true prevents the crash. */

@@ -7,7 +7,7 @@
 import type { HostClock } from "./clock.ts";
 import { Crashes } from "./crashes.ts";
 import type { HostDisk } from "./disk/host-disk.ts";
-import type { HostGlobals } from "./engine.ts";
+import { CLOCK_POINT, type HostGlobals } from "./engine.ts";
 import type { QueuedEvent } from "./event-queue.ts";
 import { type Handle, handleOf } from "./handles.ts";
 import { SimulatedHost } from "./host-object.ts";
@@ -79,6 +79,8 @@ export class Machine {
   /** The last boot that received SIGTERM. */
   #askedBoot = 0;
   #parked: Parked[] = [];
+  #point: { readonly name: string; pauseUs: number } | null = null;
+  #suspendedUntilUs = 0;
   #installed: ProgramVersion | null;
   #booted: ProgramVersion | null = null;
 
@@ -158,6 +160,8 @@ export class Machine {
     const host = new SimulatedHost(this.#parts, { incarnation: number, isClusterFirst }, this);
     const incarnation = host.incarnation;
     this.#incarnation = incarnation;
+    // The last boot may have read its clock at that time.
+    incarnation.busyUntilUs = this.#suspendedUntilUs;
     this.#host = host;
     const face = host.face(network.attach(incarnation), this.disk.attach(incarnation), (reason) => {
       this.end("kill", reason);
@@ -182,6 +186,7 @@ export class Machine {
       return false;
     }
     const { world, network } = this.#parts;
+    publishDeferred(incarnation);
     incarnation.isAlive = false;
     incarnation.isPaused = false;
     // Faults and triggers keep ended incarnations, and a handler keeps all memory of its program.
@@ -225,6 +230,34 @@ export class Machine {
     return true;
   }
 
+  /** See `HostGlobals.reach`. */
+  readonly reach = (name: string): number => {
+    const point = { name, pauseUs: 0 };
+    this.#point = point;
+    if (this.state === "up") this.#parts.world.onPoint?.("code", name, this.#incarnation);
+    this.#point = null;
+    return point.pauseUs;
+  };
+
+  /**
+   * Begins a pause at the `code` point that the program is at, if any. Returns true if it stalls only one goroutine.
+   * JavaScript cannot stop in a callback, so the rest of that runs at once, with the later time on its clocks. Its
+   * packets, observations and results wait until that time.
+   */
+  suspend(forUs: number, peers: readonly string[]): boolean {
+    const [point, incarnation, { world, network }] = [this.#point, this.#incarnation, this.#parts];
+    if (point === null || incarnation === null) return false;
+    point.pauseUs = Math.max(point.pauseUs, forUs);
+    if (point.name !== CLOCK_POINT) return true;
+    const release = network.addRule({ pairs: peers.map((to) => [this.name, to]), props: { hold: true }, fault: null });
+    world.block(incarnation, forUs);
+    this.#suspendedUntilUs = world.nowUs + forUs;
+    incarnation.deferred = [];
+    world.schedule(this.#suspendedUntilUs - 1, () => publishDeferred(incarnation));
+    world.schedule(this.#suspendedUntilUs, release);
+    return false;
+  }
+
   resume(): boolean {
     if (this.#incarnation === null || !this.#incarnation.isPaused) return false;
     this.#incarnation.isPaused = false;
@@ -259,4 +292,10 @@ export class Machine {
       if (fault !== null) world.effect(fault);
     });
   }
+}
+
+function publishDeferred(incarnation: Incarnation): void {
+  const { deferred = [] } = incarnation;
+  incarnation.deferred = undefined;
+  for (const publish of deferred) publish();
 }

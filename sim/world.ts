@@ -80,7 +80,7 @@ export class SimulationError extends Error {
 }
 
 type PointListener = (
-  on: "disk" | "message" | "mark" | "state" | "observation" | "command",
+  on: "disk" | "message" | "mark" | "state" | "observation" | "command" | "code",
   name: string,
   incarnation: Incarnation | null,
   sender?: string,
@@ -155,6 +155,7 @@ export class World implements Kernel {
   /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
   hasObservationPoints = false;
   hasCommandPoints = false;
+  hasCodePoints = false;
   /** Set these three before the first boot. */
   followsLinux = true;
   redisSeed: string | null;
@@ -522,6 +523,7 @@ export class World implements Kernel {
   }
 
   publish(incarnation: Incarnation, topic: Topic, value: unknown): void {
+    if (incarnation.deferred?.push(() => this.publish(incarnation, topic, value))) return;
     const { kind, observers } = topic;
     topic.hasRecords = true;
     const changes = this.#observedChanges?.of(incarnation, kind, value) ?? null;

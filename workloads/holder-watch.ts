@@ -10,6 +10,7 @@ import {
 } from "../checkers/holders.ts";
 import type { Moment } from "../checkers/monitor.ts";
 import { thin, type Verdict, withMismatch } from "../checkers/verdict.ts";
+import { TICK_US } from "../nemesis/draw/callback-pauses.ts";
 import { type InjectedFault, injectedFaults } from "../nemesis/execute/injected.ts";
 import { familyOf } from "../nemesis/kinds/registry.ts";
 import { unknownVerdict, validVerdict } from "../run/checks.ts";
@@ -171,6 +172,7 @@ export function isInTheWay({ kind, hosts }: InjectedFault, affected?: readonly s
 
 /** The connections of a blackhole stay dead until their client notices, which nothing here can observe. */
 export function withAftermath(fault: InjectedFault): Interval {
+  if (fault.kind === "pause" && fault.planned.when?.on === "code" && fault.planned.forUs <= TICK_US) return fault;
   return fault.kind === "blackhole" ? { startUs: fault.startUs, endUs: Number.POSITIVE_INFINITY } : withGrace(fault);
 }
 

@@ -185,6 +185,7 @@ export function variantOf(fault: Fault): { readonly remarks: string; readonly la
     isRefusing && "new connections are refused",
     isSilent && "the connection stays open, and never delivers again",
     fault.kind === "disk-slow" && fault.minUs !== undefined && `each operation takes at least ${ms(fault.minUs)}`,
+    on === "code" && delayUs === 0 && (name === "clock" ? "after a reading of the clock" : `at a goroutine in ${name}`),
     on === "command" && delayUs === 0 && `between the commands ${name.replace(" > ", " and ")}`,
   ].filter(Boolean);
   const lasts = isSilent ? "forever" : fault.kind === "reset" && !isRefusing ? "instant" : "span";

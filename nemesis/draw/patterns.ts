@@ -5,6 +5,7 @@
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
 import { drawActions } from "./actions.ts";
+import { callbackPauses } from "./callback-pauses.ts";
 import {
   type Chain,
   type DrawChain,
@@ -89,6 +90,7 @@ export const PATTERNS: readonly Pattern[] = [
   { ...theme("blackouts"), needs: (it) => it.storm && (it.storm.theme === "blackouts" || isStorageTested(it)) },
   layer("noise", "hasNoise", noise),
   layer("lost-replies", "hasLostReplies", lostReplies),
+  { name: "callback-pauses", needs: (it) => it.isLearned, draw: drawLayer("callback-pauses", callbackPauses) },
   // A storm displaces the crashes that show what a disk has suffered, so some plans get the damage again.
   { name: "permanent-damage", needs: (it) => it.mayHarm, draw: drawLastingHarm, stream: "fitted" },
 

@@ -72,7 +72,7 @@ export class Aiming {
   /** Called at every point of the run, and adds a fault to the plan at some of them. */
   offer(on: string, name: string, incarnation: Incarnation | null, sender?: string | null): void {
     // A crash marks what it has damaged, on a host that can no longer be hit.
-    if (incarnation === null || !incarnation.isAlive) return;
+    if (incarnation === null || !incarnation.isAlive || on === "code") return;
     const { nodes, startUs, endUs } = this.#options;
     const host = incarnation.hostName;
     if (typeof sender === "string" && sender !== host && nodes.includes(sender)) this.#peers.set(host, sender);

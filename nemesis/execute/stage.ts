@@ -72,7 +72,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       if (fault.kind !== "action") injectedFaults(control).push(injected);
       const heal = start?.(active) ?? strikeFault(fault.kind, fault, where, active, field);
       return () => {
-        injected.endUs = world.nowUs;
+        injected.endUs = fault.kind === "pause" && fault.when?.on === "code" ? time.startUs + fault.forUs : world.nowUs;
         heal();
       };
     },

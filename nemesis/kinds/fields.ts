@@ -31,8 +31,8 @@ export type LinkEntry = string;
 
 /** A trigger: injects the fault at the `count`-th occurrence of the named point. */
 export type When = {
-  readonly on: "disk" | "message" | "mark" | "state" | "observation" | "command";
-  /** A disk operation ("sync"), a message type ("vote"), a mark, a state, a kind of observation or a command. */
+  readonly on: "disk" | "message" | "mark" | "state" | "observation" | "command" | "code";
+  /** A disk operation ("sync"), a message type ("vote"), a mark, a state, a kind of observation, a command or code. */
   readonly name: string;
   /** Counts only points on these hosts. Default: all nodes. */
   readonly target?: HostEntry;
@@ -47,7 +47,7 @@ export type When = {
 };
 
 const when = z.strictObject({
-  on: z.enum(["disk", "message", "mark", "state", "observation", "command"]),
+  on: z.enum(["disk", "message", "mark", "state", "observation", "command", "code"]),
   name,
   target: name.exactOptional(),
   count,

@@ -53,7 +53,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 2) }),
     pairs: [["clock-step", 300]],
     directed: ({ leader }) => ({ hosts: [leader], forUs: 400_000 }),
-    strike: (_fault, { hosts }, active, field) => pause(hosts, active, field),
+    strike: ({ forUs }, { hosts }, active, field) => pause(hosts, forUs, active, field),
   },
 
   wipe: {
@@ -186,12 +186,14 @@ function stop(hosts: readonly string[], active: ActiveFault, { control, keptDown
   };
 }
 
-function pause(hosts: readonly string[], active: ActiveFault, { control }: Field): () => void {
+function pause(hosts: readonly string[], forUs: number, active: ActiveFault, { control }: Field): () => void {
   const paused = hosts.flatMap((name) => {
     const machine = control.host(name);
-    if (!machine.pause()) return [];
+    const peers = control.hosts.flatMap((each) => (each === machine ? [] : each.name));
+    const isOneGoroutine = machine.suspend(forUs, peers);
+    if (!isOneGoroutine && !machine.pause()) return [];
     control.world.effect(active);
-    return [{ machine, incarnation: machine.incarnation }];
+    return isOneGoroutine ? [] : [{ machine, incarnation: machine.incarnation }];
   });
   return () => {
     // Killed while paused: the next incarnation is none of this fault's business.

@@ -12,8 +12,10 @@ export type ClientStage = {
   schedule(host: string, afterUs: number, invoke: () => void): void;
   /** Returns a function that reports an uncaught error of the host's current boot. */
   uncaughtOf(host: string): (error: unknown) => void;
-  /** Returns a function that says whether a fault has ended the host's current boot at a command. */
+  /** Returns a function that says whether a fault has ended the host's current boot at a command or in code. */
   interruptionOf?(host: string): () => boolean;
+  /** If a pause has begun inside the running callback, returns true, and calls `again` after that pause. */
+  defers?(host: string, again: () => void): boolean;
   /** Lengthens the pause before an operation is tried again. */
   retryUsMin?(): number;
   /** Called for each event of the history. `result` is what the client reported. */
@@ -52,7 +54,12 @@ export function simulatedClients(control: Control, order: CallOrder | null = nul
     },
     interruptionOf: (host) => {
       const { incarnation } = control.host(host);
-      return () => world.hasCommandPoints && incarnation?.isAlive === false;
+      return () => (world.hasCommandPoints || world.hasCodePoints) && incarnation?.isAlive === false;
+    },
+    defers: (host, again) => {
+      const owner = world.hasCodePoints ? control.host(host).incarnation : null;
+      if (owner?.deferred) world.at(world.nowUs, { owner, kind: INVOKE, a: again });
+      return owner?.deferred !== undefined;
     },
     record: (host, event, result) => {
       const { process, type, f, key, value } = event;

@@ -234,6 +234,7 @@ export class Workload {
     const take = (answer: Outcome): void => {
       const outcome = requireOutcome(answer, `client().invoke(${call.operation.f}).late`);
       if (isInterrupted?.() || outcome.type === "info" || outcome.type === said) return;
+      if (this.#stage.defers?.(slot.host, () => take(answer))) return;
       // After a `fail`, the client has gone on under the same number.
       const process = said === "fail" ? this.#newProcess(slot) : call.process;
       this.counts[said]--;
@@ -244,6 +245,7 @@ export class Workload {
   }
 
   #complete(slot: Slot, call: Call, outcome: GivenOutcome): void {
+    if (this.#stage.defers?.(slot.host, () => this.#complete(slot, call, outcome))) return;
     const { operation } = call;
     slot.outstanding.delete(call);
     slot.lastError = outcome.type === "ok" ? null : (call.thrown ?? outcome.error ?? null);

@@ -145,6 +145,7 @@ async function profileRun(
       if (control.nowUs === 0 && scenario.uncaughtIsFailure !== false) control.isSupervising = false;
     };
     control.world.hasCommandPoints = scenario.faults.conditions?.includes("between-commands") === true;
+    control.world.hasCodePoints = scenario.faults.storms === true;
     profiler = new Profiler(control, context, scenario.network?.(context).stream?.userTimeoutUs);
     return found;
   };

@@ -127,10 +127,12 @@ export class Profiler {
     const { sightings, timers, guestTimers, commands, peers, hasConnections, hasDatagrams, hasDisk } =
       this.#logOf(name);
     const sharers = name === CLIENTS ? this.#context.clients.length : 1;
-    const points = [...sightings.values()].flatMap(({ on, name, timesUs }): ProfiledPoint[] => {
+    const reached = [...sightings.values()].flatMap(({ on, name, timesUs }): ProfiledPoint[] => {
       const times = timesUs.filter((us) => us >= startUs).length;
       return times === 0 ? [] : [{ on, name, gapUs: Math.ceil((spanUs * sharers) / times) }];
     });
+    const points = reached.filter(({ on }) => on !== "code");
+    const code = reached.filter(({ on }) => on === "code").sort((x, y) => y.gapUs - x.gapUs);
     const own = guestTimers.size > 0 ? guestTimers : timers;
     // The operating system gives up on a connection like a timer of the program.
     const all = new Map([...own].map(([delayUs, { times }]) => [delayUs, times]));
@@ -149,6 +151,7 @@ export class Profiler {
       hasDisk,
       periods: periodsOf(own, { sharers, endUs }),
       commands: [...commands],
+      ...(code.length > 0 && { codePoints: code.map(({ name }) => name) }),
     };
   }
 

@@ -1,5 +1,5 @@
 /** Clocks: Date, performance, hrtime, the default date of Intl, Temporal.Now, time stamps of events and files. */
-import type { HostGlobals } from "../../sim/engine.ts";
+import { CLOCK_POINT, type HostGlobals } from "../../sim/engine.ts";
 import { FineClock } from "./fine-clock.ts";
 import {
   type AnyFunction,
@@ -18,24 +18,30 @@ const LOCALE = "en-US";
 
 export function wallMs(owner: HostGlobals): number {
   countStep(STEPS.reading, true);
-  return Math.floor(owner.wallUs() / 1000);
+  return pausing(owner, Math.floor(owner.wallUs() / 1000));
+}
+
+function pausing(owner: HostGlobals, reading: number): number {
+  if (owner.reach !== undefined && fineClocks.get(owner)?.mayPause) owner.reach(CLOCK_POINT);
+  return reading;
 }
 
 /** Only guests have one. Other programs read the host's clock as it is. */
-const fineClocks = new WeakMap<HostGlobals, { readonly clock: FineClock; readonly phaseNs: number }>();
+const fineClocks = new WeakMap<HostGlobals, Readonly<{ clock: FineClock; phaseNs: number; mayPause: boolean }>>();
 
 /** Call it in the first event of a boot. The last three digits come from the host's name, so hosts differ too. */
-export function startFineClock(): void {
+export function startFineClock(mayPause: boolean): void {
   const owner = current()!;
   const phaseNs = [...owner.hostName].reduce((hash, char) => (hash * 31 + char.charCodeAt(0)) % 997, 0);
-  fineClocks.set(owner, { clock: new FineClock(), phaseNs });
+  fineClocks.set(owner, { clock: new FineClock(), phaseNs, mayPause });
 }
 
 /** A reading of the program, which advances a guest's fine clock. */
 export function monotonicNs(owner: HostGlobals): number {
   countStep(STEPS.reading, true);
   const fine = fineClocks.get(owner);
-  return fine === undefined ? owner.monotonicUs() * 1000 : fine.clock.read(owner.monotonicUs()) * 1000 + fine.phaseNs;
+  if (fine === undefined) return owner.monotonicUs() * 1000;
+  return pausing(owner, fine.clock.read(owner.monotonicUs()) * 1000 + fine.phaseNs);
 }
 
 export function monotonicMs(owner: HostGlobals): number {

@@ -20,6 +20,8 @@ export type HostProfile = {
   readonly periods?: readonly Period[];
   /** The names of its `command` points, those of start-up included. Learned only for "between-commands". */
   readonly commands?: readonly string[];
+  /** The names of its `code` points, the rarest first. Learned only for storms, and absent if there is none. */
+  readonly codePoints?: readonly string[];
 };
 
 export type Profile = {

@@ -6,6 +6,7 @@
  * before the next one arrives. Only a stall, in which time passes, makes them overlap.
  */
 import type { Host } from "../../../sim/host.ts";
+import { current } from "../../guards/kit.ts";
 import { STALL } from "../../undecided.ts";
 
 /** One in how many locks and unlocks yields. Zero is never. */
@@ -40,6 +41,7 @@ type Budget = { readonly oneInMin: number; oneIn: number; creditUs: number };
 
 export class Interleaving {
   readonly #host: Host;
+  readonly #reach: ((name: string) => number) | undefined = current()?.reach;
   readonly #yieldOneIn: number;
   readonly #preemptOneIn: number;
   readonly #stallOneIn: number;
@@ -54,7 +56,8 @@ export class Interleaving {
   constructor(host: Host, spreadsStalls: boolean, stallUsMax: number = Math.max(...STALL_US)) {
     const { pick } = host.random;
     this.#host = host;
-    this.#yieldOneIn = pick(YIELD_ONE_IN);
+    // Go offers stalls only in a boot that yields.
+    this.#yieldOneIn = pick(this.#reach ? YIELD_ONE_IN.filter(Boolean) : YIELD_ONE_IN);
     this.#preemptOneIn = pick(PREEMPT_ONE_IN);
     this.#stallOneIn = this.#yieldOneIn === 0 ? 0 : pick(STALL_ONE_IN);
     this.#lateOneIn = this.#yieldOneIn === 0 || !spreadsStalls ? 0 : pick(LATE_ONE_IN);
@@ -77,9 +80,10 @@ export class Interleaving {
     if (STANDARD.test(caller) && !(isStart && caller === GROUP_START)) return 0;
     const { random } = this.#host;
     const budget = this.#common ?? this.#budgetOf(`${MODULE.exec(caller)![0]} ${isStart}`, 1);
-    if (budget !== this.#common && (budget.creditUs < 0 || random.below(budget.oneIn) !== 0)) return 0;
-    const delayUs = Math.min(random.pick(STALL_US), this.#stallUsMax);
-    budget.creditUs -= delayUs;
+    const pauseUs = this.#reach?.(caller) ?? 0;
+    if (pauseUs === 0 && budget !== this.#common && (budget.creditUs < 0 || random.below(budget.oneIn) !== 0)) return 0;
+    const delayUs = pauseUs || Math.min(random.pick(STALL_US), this.#stallUsMax);
+    budget.creditUs -= delayUs - pauseUs;
     this.#host.log(`${STALL} ${delayUs / 1000} ms at ${isStart ? "its start, created by" : "a lock in"} ${caller}`);
     return delayUs;
   }
