@@ -1,5 +1,5 @@
 import { availableParallelism } from "node:os";
-import { defineConfig, type ViteUserConfig } from "vitest/config";
+import { configDefaults, defineConfig, type ViteUserConfig } from "vitest/config";
 import { runsGuests } from "./runtime/guests/majors.ts";
 import { SOURCE_FOLDERS } from "./runtime/layers.ts";
 import { engineFlags } from "./runtime/spawn.ts";
@@ -70,9 +70,16 @@ const native = {
   },
 };
 
+/** These read the imports from the files, and triggers would make them select every test. */
+const isByChange = process.argv.some((word) => /^(--changed|related$)/.test(word));
+
 const config: ViteUserConfig = defineConfig({
   test: {
     ...native,
+    // Since Node imports the sources, `--watch` does not know which tests depend on one.
+    ...(!isByChange && {
+      forceRerunTriggers: [...configDefaults.forceRerunTriggers, `**/${folders}/**/!(*.test).{ts,mjs}`],
+    }),
     pool: "forks",
     reporters: ["default", new Audit(), ...(process.env["SEEDBED_TEST_RECORD"] === "1" ? [new CostRecorder()] : [])],
     maxWorkers: "100%",

@@ -5,7 +5,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
-import { prepareForUserFiles } from "../runtime/user-files.ts";
+import { preloadRequired, prepareForUserFiles } from "../runtime/user-files.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 
 /** Compiling a large project takes seconds; a top level that waits this long waits for nothing. */
@@ -33,6 +33,7 @@ export async function loadUserFile(file: string, options: LoadOptions = {}): Pro
     throw new UsageError(`There is no file ${quoted(file)}, so no scenario can be loaded from it.`);
   if (!found.isFile()) throw new UsageError(`${file} is not a file, so no scenario can be loaded from it.`);
   await prepareForUserFiles();
+  await preloadRequired(absolute);
   const before = process.exitCode;
   const edition = editions.has(absolute) ? `?edition=${editions.get(absolute)}` : "";
   try {

@@ -75,8 +75,19 @@ function watchStrays(): void {
   process.on("uncaughtException", onStray).on("unhandledRejection", onStray);
 }
 
+/** In a clone, the place and text of an error with which the stripper, Node's linker or tsx refuses a source. */
+function syntaxErrorOf(error: unknown): string | null {
+  if (!import.meta.url.endsWith(".ts")) return null;
+  const { name, message = "", stack = "" } = Object(error) as Partial<Error>;
+  if (name === "TransformError") return message.replace(/^.*\n/, "").replaceAll("ERROR: ", "");
+  const place = name === "SyntaxError" ? /^(?:file:\/\/)?(.*\.ts:\d+)\n/.exec(stack)?.[1] : undefined;
+  return place === undefined ? null : `${place}: ${message}`;
+}
+
 /** Writes what went wrong to stderr and sets the exit code. */
-function tell(error: unknown): void {
+function tell(thrown: unknown): void {
+  const syntax = syntaxErrorOf(thrown);
+  const error = syntax === null ? thrown : new UsageError(`syntax error in ${syntax}`);
   if (error instanceof UsageError) {
     printError(`seedbed: ${error.message}\n`);
     process.exitCode = EXIT.usage;

@@ -5,10 +5,12 @@
  * The tool itself runs compiled, from the package or from its own build (build.mjs), and registers tsx at the first such
  * file only.
  */
+import { readFileSync } from "node:fs";
 import Module from "node:module";
 import { fileURLToPath } from "node:url";
 import { builtUrl, bundleUrl, isBuilt } from "./loader/build.mjs";
 import { installGuards } from "./guards.ts";
+import { importsOf } from "./imports.ts";
 import { registerHooks } from "./loader/hooks.mjs";
 import { ENTRY_POINTS } from "./layers.ts";
 import { registerTypeScript } from "./loader/typescript.mjs";
@@ -20,6 +22,17 @@ let ready: Promise<void> | null = null;
 export function prepareForUserFiles(): Promise<void> {
   ready ??= prepare();
   return ready;
+}
+
+/** `require` cannot load the tool's TypeScript. Without a bundle, this imports what `file` and its imports will require. */
+export async function preloadRequired(file: string): Promise<void> {
+  if (!isBuilt() || bundleUrl !== null) return;
+  const text = importsOf(file).files.map((each) => readFileSync(each, "utf8"));
+  for (const [, name] of text.join().matchAll(/require\(\s*["'`](seedbed[\w/-]*)/g)) {
+    if (!Object.hasOwn(ENTRY_POINTS, name!)) continue;
+    const require = Module.createRequire(file);
+    require.cache[require.resolve(name!)] = { exports: await import(name!), loaded: true } as NodeJS.Module;
+  }
 }
 
 async function prepare(): Promise<void> {

@@ -32,9 +32,13 @@ function write(name: string, text: string): void {
   fs.writeFileSync(path.join(folder, name), text);
 }
 
-function boot(more = {}): string {
+function boot(more = {}, ...args): string {
   const env = { ...process.env, ...more };
-  return execFileSync(process.execPath, ["runtime/boot.mjs", "main.ts"], { cwd: folder, env, encoding: "utf8" });
+  return execFileSync(process.execPath, ["runtime/boot.mjs", "main.ts", ...args], {
+    cwd: folder,
+    env,
+    encoding: "utf8",
+  });
 }
 
 function builds(): readonly string[] {
@@ -79,4 +83,9 @@ it("keeps only the files of the bundle from the later hooks", () => {
   expect(resolve("zod", { parentURL: url }, next)).toEqual(next());
   expect(resolve("./fail.ts", { parentURL: import.meta.url }, next)).toEqual(next());
   expect(load(import.meta.url, {}, next)).toEqual(next());
+});
+
+it("runs a single run from the sources instead of waiting for a bundle", () => {
+  expect(boot({}, "run")).toContain(`${folder}/inner/fail.ts:5:`);
+  expect(fs.existsSync(path.join(folder, ".built"))).toBe(false);
 });

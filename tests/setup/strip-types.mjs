@@ -1,28 +1,5 @@
-// Lets a Node that cannot import TypeScript do so, with the type stripper of later versions. Lines and columns stay as
-// they are, so stack traces need no source maps.
-import { createHash } from "node:crypto";
-import * as fs from "node:fs";
-import { register } from "node:module";
-import { isMainThread } from "node:worker_threads";
+// Lets the tests' processes import the sources without vitest or tsx.
+import "../../runtime/loader/strip.mjs";
 
-const CACHE = new URL("../../node_modules/.cache/stripped/", import.meta.url);
-
-// Node imports this file again in the thread of its loader.
-if (isMainThread && !process.features.typescript) register(import.meta.url);
-
-/** Bypasses vitest's module runner. The cache goes by content, so copies of a file are stripped once. */
+/** Bypasses vitest's module runner. */
 export const importNatively = (url) => import(url);
-
-export async function load(url, context, nextLoad) {
-  if (!url.startsWith("file:") || !new URL(url).pathname.endsWith(".ts")) return nextLoad(url, context);
-  const source = fs.readFileSync(new URL(url), "utf8");
-  const cached = new URL(createHash("sha1").update(source).digest("hex"), CACHE);
-  if (!fs.existsSync(cached)) {
-    const { transformSync } = await import("@swc/wasm-typescript");
-    const draft = new URL(`${cached}.${process.pid}`);
-    fs.mkdirSync(CACHE, { recursive: true });
-    fs.writeFileSync(draft, transformSync(source, { mode: "strip-only", filename: url }).code);
-    fs.renameSync(draft, cached);
-  }
-  return { format: "module", source: fs.readFileSync(cached), shortCircuit: true };
-}
