@@ -10,22 +10,28 @@ import { casRegisterModel } from "./linearizability/models/register.ts";
 import { checkRow, publicText } from "./public-histories.fixture.ts";
 
 describe("recorded histories", () => {
-  it.runIf(hasPublicData)("porcupine's etcd logs and key-value files get their published verdicts", () => {
-    expect(PORCUPINE_ROWS.length).toBe(108);
-    expect(PORCUPINE_ROWS.map(checkRow)).toEqual(PORCUPINE_ROWS);
-  });
+  it.runIf(hasPublicData("histories/porcupine"))(
+    "porcupine's etcd logs and key-value files get their published verdicts",
+    () => {
+      expect(PORCUPINE_ROWS.length).toBe(108);
+      expect(PORCUPINE_ROWS.map(checkRow)).toEqual(PORCUPINE_ROWS);
+    },
+  );
 
-  it.runIf(hasPublicData)("the verdict valid of an etcd log carries an order that is legal by the definition", () => {
-    const valid = PORCUPINE_ROWS.filter(({ format, verdict }) => format === "jepsen-log" && verdict === "valid");
-    for (const row of valid) {
-      const history = readHistory([publicText(row.file)]);
-      const operations = operationsOf(history);
-      const verdict = checkHistory(history);
-      const order = (verdict.kind === "valid" ? (verdict.linearization ?? []) : []).map((id) => operations[id]!);
-      const meter = new Meter({ stepsMax: 1e6, bytesMax: 1e6 });
-      expect(findFault(order, operations, casRegisterModel(), meter)).toBeUndefined();
-    }
-  });
+  it.runIf(hasPublicData("histories/porcupine"))(
+    "the verdict valid of an etcd log carries an order that is legal by the definition",
+    () => {
+      const valid = PORCUPINE_ROWS.filter(({ format, verdict }) => format === "jepsen-log" && verdict === "valid");
+      for (const row of valid) {
+        const history = readHistory([publicText(row.file)]);
+        const operations = operationsOf(history);
+        const verdict = checkHistory(history);
+        const order = (verdict.kind === "valid" ? (verdict.linearization ?? []) : []).map((id) => operations[id]!);
+        const meter = new Meter({ stepsMax: 1e6, bytesMax: 1e6 });
+        expect(findFault(order, operations, casRegisterModel(), meter)).toBeUndefined();
+      }
+    },
+  );
 
   const elsewhere = [...KNOSSOS_ROWS, ...GENERATED_ROWS, ...JEPSEN_ROWS, ...AWDIT_ROWS];
 

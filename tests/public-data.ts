@@ -8,14 +8,22 @@ import type { TestProject } from "vitest/node";
 
 const folder = process.env["SEEDBED_TEST_DATA"] ?? "";
 
-/** Tests that need the data are declared with `describe.runIf(hasPublicData)` or `test.runIf(hasPublicData)`. */
-export const hasPublicData: boolean = folder !== "";
+const HISTORIES = ["porcupine", "knossos", "elle", "elle/elle-cases.json", "elle-cli", "awdit", "generated"];
+const SETS = [...HISTORIES.map((name) => `histories/${name}`), "editing-traces", "tla-examples", "tla-examples.json"];
+const missing = SETS.filter((set) => folder === "" || !fs.existsSync(path.join(folder, set)));
 
-export const SKIP_NOTICE = "SEEDBED_TEST_DATA is not set: checks on public data are skipped (see CONTRIBUTING.md).";
+/** A test is declared with `runIf(hasPublicData(…))` for the sets that it reads. */
+export function hasPublicData(...sets: readonly string[]): boolean {
+  const unknown = sets.find((set) => !SETS.includes(set));
+  if (unknown !== undefined) throw new Error(`${unknown} is no set of the public data.`);
+  return sets.every((set) => !missing.includes(set));
+}
 
-/** The path of a file or folder of the data. Throws if it is missing, so that a wrong folder cannot pass. */
+export const SKIP_NOTICE: string = `SEEDBED_TEST_DATA ${folder === "" ? "is not set" : `lacks ${missing.join(", ")}`}: checks on ${folder === "" ? "public" : "that"} data are skipped (see CONTRIBUTING.md).`;
+
+/** The path of a file or folder of the data. Throws if it is missing, so that an incomplete set cannot pass. */
 export function publicData(...parts: readonly string[]): string {
-  if (!hasPublicData) throw new Error(SKIP_NOTICE);
+  if (folder === "") throw new Error(SKIP_NOTICE);
   const file = path.resolve(folder, ...parts);
   if (!fs.existsSync(file)) throw new Error(`SEEDBED_TEST_DATA has no ${path.join(...parts)}: ${file} is missing.`);
   return file;
@@ -23,5 +31,7 @@ export function publicData(...parts: readonly string[]): string {
 
 /** The global setup of vitest: prints one line when the tests are skipped. */
 export function setup(project: TestProject): void {
-  if (!hasPublicData && project.isRootProject()) process.stderr.write(`${SKIP_NOTICE}\n`);
+  if (folder !== "" && missing.length === SETS.length)
+    throw new Error(`SEEDBED_TEST_DATA names ${folder}, which has none of the data (see CONTRIBUTING.md).`);
+  if (missing.length > 0 && project.isRootProject()) process.stderr.write(`${SKIP_NOTICE}\n`);
 }

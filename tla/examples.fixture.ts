@@ -53,7 +53,7 @@ const HANOI_STATES = 8;
 
 /** Empty without the public data. */
 export function publishedModels(speed: "quick" | "medium" | "all"): readonly ModelEntry[] {
-  if (!hasPublicData) return [];
+  if (!hasPublicData("tla-examples", "tla-examples.json")) return [];
   const { small, expectedFailures } = JSON.parse(readFileSync(publicData("tla-examples.json"), "utf8")) as Manifest;
   // Depths were published from runs with several workers, which overestimate them; `tlcHere` is TLC with one worker.
   const entries = [...small, ...expectedFailures].map((entry) => ({

@@ -5,7 +5,7 @@ import { agree, publishedModels, publishedSource } from "./examples.fixture.ts";
 import { checkSpecification } from "./index.ts";
 import { checkEntry, expectations } from "./specs/specs.fixture.ts";
 
-describe.runIf(hasPublicData)("published models", () => {
+describe.runIf(hasPublicData("tla-examples", "tla-examples.json"))("published models", () => {
   let microseconds = 0;
 
   it.each(publishedModels("all"))("$cfg gives the published counts and verdict", { timeout: 600_000 }, (entry) => {

@@ -16,7 +16,7 @@ import { SAMPLES } from "./samples.fixture.ts";
 
 const ETCD = SAMPLES.find(({ model }) => model === "cas-register")!.text(2);
 const KV = SAMPLES.find(({ model }) => model === "kv-append")!.text(2);
-const PUBLIC = hasPublicData
+const PUBLIC = hasPublicData("histories/porcupine")
   ? ["jepsen/etcd_000.log", "kv/c01-ok.txt"].map((file) => publicText(`porcupine/${file}`))
   : [];
 

@@ -7,7 +7,9 @@ import { caseEvents, type ElleCase } from "./shorthand.fixture.ts";
 import { analyseListAppend } from "./list-append.ts";
 import { analyseRwRegister, readRegisterOptions } from "./rw-register.ts";
 
-const cases: readonly ElleCase[] = hasPublicData ? JSON.parse(publicText("elle/elle-cases.json")).cases : [];
+const cases: readonly ElleCase[] = hasPublicData("histories/elle/elle-cases.json")
+  ? JSON.parse(publicText("elle/elle-cases.json")).cases
+  : [];
 
 function analyseCase(example: ElleCase): Analysis {
   const wanted = {
@@ -20,20 +22,23 @@ function analyseCase(example: ElleCase): Analysis {
   return analyseRwRegister(events, { ...options, ...readRegisterOptions(example.opts ?? {}) }, DEFAULT_BUDGET);
 }
 
-describe.runIf(hasPublicData)("the cases of Elle's own tests come out as stated", () => {
-  it("has all 39 of them", () => {
-    expect(cases.length).toBe(39);
-  });
-  for (const example of cases) {
-    it(`${example.w}: ${example.name}`, () => {
-      const analysis = analyseCase(example);
-      const valid = example.valid ?? (example.types === undefined && example.types_include === undefined);
-      expect(analysis.validity).toBe(valid);
-      if (example.types !== undefined) expect(analysis.anomalyTypes).toEqual([...example.types].sort());
-      if (example.types_include !== undefined) {
-        expect(analysis.anomalyTypes).toEqual(expect.arrayContaining([...example.types_include]));
-      }
-      if (example.not !== undefined) expect([...analysis.not].sort()).toEqual([...example.not].sort());
+describe.runIf(hasPublicData("histories/elle/elle-cases.json"))(
+  "the cases of Elle's own tests come out as stated",
+  () => {
+    it("has all 39 of them", () => {
+      expect(cases.length).toBe(39);
     });
-  }
-});
+    for (const example of cases) {
+      it(`${example.w}: ${example.name}`, () => {
+        const analysis = analyseCase(example);
+        const valid = example.valid ?? (example.types === undefined && example.types_include === undefined);
+        expect(analysis.validity).toBe(valid);
+        if (example.types !== undefined) expect(analysis.anomalyTypes).toEqual([...example.types].sort());
+        if (example.types_include !== undefined) {
+          expect(analysis.anomalyTypes).toEqual(expect.arrayContaining([...example.types_include]));
+        }
+        if (example.not !== undefined) expect([...analysis.not].sort()).toEqual([...example.not].sort());
+      });
+    }
+  },
+);

@@ -77,14 +77,17 @@ function expectCase({ file, model, options, types, not }: Case): void {
   expect(details.not).toEqual(not);
 }
 
-describe.runIf(hasPublicData)("recorded histories of transactions", () => {
+describe("recorded histories of transactions", () => {
   for (const example of CASES) {
-    it(`${example.file}: ${example.types.length === 0 ? "valid" : example.types.join(", ")}`, () => {
-      expectCase(example);
-    });
+    it.runIf(hasPublicData(`histories/${example.file.split("/")[0]}`))(
+      `${example.file}: ${example.types.length === 0 ? "valid" : example.types.join(", ")}`,
+      () => {
+        expectCase(example);
+      },
+    );
   }
 
-  it("the paper's example is told in sentences", () => {
+  it.runIf(hasPublicData("histories/elle-cli"))("the paper's example is told in sentences", () => {
     const text = publicText("elle-cli/elle/paper-example.json");
     const verdict = transactionCheckers.get("list-append")!.check(readHistory([text]).events, {}, DEFAULT_BUDGET);
     if (verdict.kind !== "invalid") throw new Error("expected an invalid history");

@@ -12,7 +12,7 @@ import { transactionCheckers } from "./registry.ts";
 /** The folder of a file is the strongest level that holds. */
 const STRONGEST: Readonly<Record<string, number>> = { none: 0, "read-committed": 1, "read-atomic": 2, causal: 3 };
 
-describe.runIf(hasPublicData)("AWDIT's own histories", () => {
+describe.runIf(hasPublicData("histories/awdit"))("AWDIT's own histories", () => {
   it.each(Object.entries(STRONGEST))("in the folder %s, %i of three levels hold", (folder, strongest) => {
     const root = publicData("histories", "awdit", "tests", folder);
     const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".txt"));

@@ -27,7 +27,7 @@ const CASES: readonly Case[] = [
   ["jepsen/set_full.json", "set-full", {}, "invalid"],
 ];
 
-describe.runIf(hasPublicData)("elle-cli's histories", () => {
+describe.runIf(hasPublicData("histories/elle-cli"))("elle-cli's histories", () => {
   it.each(CASES)("%s as %s %j is %s", (file, model, options, kind) => {
     const { events } = readHistory([publicText(`elle-cli/${file}`)]);
     expect(jepsenCheckers.get(model)!.check(events, options, DEFAULT_BUDGET).kind).toBe(kind);

@@ -111,10 +111,8 @@ async function benchGenerated(): Promise<void> {
 
 /** Prints the figures. */
 export async function benchCheckers(): Promise<void> {
-  if (!hasPublicData) {
+  if (hasPublicData("histories/porcupine")) await benchPorcupine();
+  if (hasPublicData("histories/generated")) await benchGenerated();
+  if (!hasPublicData("histories/porcupine", "histories/generated"))
     process.stdout.write(`  linearizability: ${SKIP_NOTICE}\n`);
-    return;
-  }
-  await benchPorcupine();
-  await benchGenerated();
 }

@@ -8,7 +8,7 @@ import { benchText } from "./crdt/text.ts";
 
 /** Prints the figures. */
 export async function benchCrdt(): Promise<void> {
-  if (hasPublicData) await benchText();
+  if (hasPublicData("editing-traces")) await benchText();
   else process.stdout.write(`  text: ${SKIP_NOTICE}\n`);
   await benchKeyed();
 }

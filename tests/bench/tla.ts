@@ -21,7 +21,7 @@ const RECORDED_SEEDS = ["1", "2", "3", "4", "5", "6"];
 type Recording = { readonly context: ScenarioContext; readonly observations: readonly Observation[] };
 
 export async function benchTla(): Promise<void> {
-  if (hasPublicData) await benchChecker();
+  if (hasPublicData("tla-examples")) await benchChecker();
   else process.stdout.write(`  ${SKIP_NOTICE}\n`);
   await benchValidation();
 }

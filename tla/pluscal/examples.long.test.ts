@@ -9,7 +9,7 @@ import { statusOf, translated } from "./pluscal.fixture.ts";
 
 const TRANSLATION = /(?<=BEGIN TRANSLATION.*\r?\n)[\s\S]*\n(?=.*END TRANSLATION)/;
 
-describe.runIf(hasPublicData)("the algorithms of tlaplus/Examples", () => {
+describe.runIf(hasPublicData("tla-examples"))("the algorithms of tlaplus/Examples", () => {
   it("match their official translations, and those that are written for them", () => {
     const texts = readdirSync(publicData("tla-examples"), { recursive: true, encoding: "utf8" })
       .filter((file) => file.endsWith(".tla"))

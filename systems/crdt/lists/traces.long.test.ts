@@ -131,7 +131,7 @@ const SLOW = { timeout: 180_000 };
 const ROADS: readonly Road[] = ["operations", "deltas", "states"];
 
 function traceTests<S, O>(type: ListType<S, O, string>): void {
-  describe.runIf(hasPublicData)(type.name, () => {
+  describe.runIf(hasPublicData("editing-traces"))(type.name, () => {
     it.each(SEQUENTIAL)("%s ends in its content by operations, deltas and states", SLOW, (name) => {
       followSequential(type, load<Sequential>(name));
     });
