@@ -4,7 +4,7 @@
  */
 import { installGuards } from "../runtime/guards.ts";
 import { longEvents, onSettings, onSign, type Sign } from "../runtime/progress.ts";
-import { startWatchdog } from "../runtime/watchdog.ts";
+import { startWatchdog } from "../runtime/long-events.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
 import { failedOperations } from "./corpus/operations.ts";

@@ -50,7 +50,7 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
   const { ok, fail, info } = result.operations;
   const seconds = (result.virtualUs / 1e6).toFixed(2);
   const ending = [
-    `  ops: ${ok} ok, ${fail} fail (no effect), ${info} info (outcome unknown) in ${isLive ? `${seconds} s` : `${seconds} virtual s; trace digest ${result.digest}`}`,
+    `  ops: ${ok} ok, ${fail} fail (no effect), ${info} info (outcome unknown) in ${isLive ? `${seconds} s` : `${seconds} virtual s; trace digest ${result.digest ?? "none"}`}`,
     `  ${label}: ${style.bold(failure.replay)}`,
   ];
   // Episodes against real processes have no fault plan, virtual time or digest.

@@ -22,11 +22,9 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
     { ...text, next: { ...text.next, isRepro: true } },
     `  ${result.scenario}: the run no longer fails.`,
   );
-  terminal.out(
-    result.digest === recordedDigest
-      ? `digest ${result.digest} = recorded\n`
-      : `digest ${result.digest}, recorded ${recordedDigest}\n`,
-  );
+  const recorded = result.digest === recordedDigest ? " = recorded" : `, recorded ${recordedDigest ?? "none"}`;
+  // A run that was stopped in an endless loop has no digest.
+  if ((result.digest ?? recordedDigest) !== null) terminal.out(`digest ${result.digest ?? "none"}${recorded}\n`);
   // That it does not fail any more is said already.
   for (const each of [...(result.verdict === "held" ? [] : changed), ...shownWarnings(result, terminal)])
     terminal.err(`${each}\n`);

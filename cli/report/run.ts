@@ -29,7 +29,11 @@ export function printRun(
   const { result } = outcome;
   if (terminal.isVerbose) printTrace(terminal, outcome);
   if (hasStory && !terminal.isQuiet) printStory(terminal, outcome, text.scenario);
-  printVerdict(terminal, text, `  ${result.scenario}  seed ${JSON.stringify(result.seed)}  digest ${result.digest}`);
+  printVerdict(
+    terminal,
+    text,
+    `  ${result.scenario}  seed ${JSON.stringify(result.seed)}  digest ${result.digest ?? "none"}`,
+  );
   if (result.specification !== undefined) {
     const { steps, module, verdict } = result.specification;
     terminal.err(`${counted(steps, "protocol step")} validated against ${module}: ${verdict}\n`);
