@@ -70,7 +70,7 @@ test("a patch that has changed since is told of", async () => {
   expect(document.warnings).toContain("the patch of the bug RAFT-1 has changed since the failure was recorded");
 });
 
-test("a bug that the museum does not have, and a setting that the scenario does not have, are refused", async () => {
+test("a bug that the catalogue does not have, and a setting that the scenario does not have, are refused", async () => {
   await expect(replayed({ bug: { id: "RAFT-99", patch: "x" } })).rejects.toThrow(
     /bug\.id: the bug catalogue has no bug/,
   );

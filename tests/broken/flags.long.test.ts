@@ -87,7 +87,7 @@ const VALUES = [
   "__proto__=1",
   "x".repeat(5_000),
 ];
-/** None starts more than one run: a campaign finds no scenario, the museum no bug, TLC no specification. */
+/** None starts more than one run: a campaign finds no scenario, the catalogue no bug, TLC no specification. */
 const COMMANDS: readonly (readonly string[])[] = [
   ["run", "own.scenario.mjs"],
   ["run", "own.scenario.mjs"],

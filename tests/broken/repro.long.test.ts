@@ -207,7 +207,7 @@ test.each<[what: string, fields: () => Fields, warning: RegExp]>([
   expect((JSON.parse(out) as Document).warnings.join("\n")).toMatch(warning);
 });
 
-test("a bug of the museum is not built into a scenario of the user", async () => {
+test("a bug of the catalogue is not built into a scenario of the user", async () => {
   fs.writeFileSync(FILE, JSON.stringify({ ...sound, bug: { id: "RAFT-1", patch: "x" } }));
   expectRefusal(await replay(), "bug: catalogued bugs apply only to built-in scenarios");
 });

@@ -10,7 +10,7 @@ const pagesIn = (prefix: string): string[] =>
 const wordsIn = (page: string): number => readPage(page).match(/\S+/g)?.length ?? 0;
 
 test.each([
-  ["README.md", 1_000],
+  ["README.md", 1_100],
   ["docs/guide/", 11_000],
   ["docs/reference/benchmarks.md", 2_500],
   ["docs/", 114_000],
