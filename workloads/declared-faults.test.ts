@@ -145,6 +145,13 @@ test("a composition keeps the conditions, client targets and gaps of its parts",
   expect(leftOut.filter(({ what }) => what.includes("silent"))).toHaveLength(1);
 });
 
+test("a composition names the storms that a part lacks, unless it decides on them itself", () => {
+  const parts = { a: ready(["kill"]), b: plain({ kinds: ["kill"] }) };
+  const gap = { what: "storms (faults.storms)" };
+  expect(compose({ name: "c", title: "c", parts }).leftOut).toContainEqual(gap);
+  expect(compose({ name: "c", title: "c", parts, faults: { storms: true } }).leftOut).not.toContainEqual(gap);
+});
+
 test("a composed workload asks its participants after healing", async () => {
   const leaking = (host) => ({ ...participant(host), atRest: () => "a connection is checked out" });
   const part = ready([], { server: serve, participant: leaking, withinUs: 2_000_000, limits: { overtimeUs: 0 } });

@@ -2,7 +2,7 @@
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { FaultPolicy, FaultsDefinition, FaultVariant } from "../definition/fault-policy.ts";
-import { isGiven } from "../definition/optional-parts.ts";
+import { isGiven, lacksOf } from "../definition/optional-parts.ts";
 import { LIMITS } from "../run.ts";
 import {
   type Check,
@@ -98,7 +98,7 @@ export function compose(composition: Definition): Scenario {
     sentences: scenarios.some(({ sentences }) => sentences !== undefined)
       ? async () => Object.assign({}, ...(await Promise.all(scenarios.map((it) => it.sentences?.()))))
       : undefined,
-    leftOut: leftOutOf(parts),
+    leftOut: leftOutOf(parts, composition),
     optionalMonitors: optionalMonitorsOf(parts),
     acceptedGaps: parts.flatMap(({ name, prefix, scenario: { acceptedGaps = [] } }) =>
       acceptedGaps.flatMap((gap) =>
@@ -125,10 +125,11 @@ export function compose(composition: Definition): Scenario {
 }
 
 /** A gap that a part's own setting or property closes stays that part's. The others are listed once. */
-function leftOutOf(parts: readonly Part[]): Scenario["leftOut"] {
+function leftOutOf(parts: readonly Part[], { faults, plan }: Definition): Scenario["leftOut"] {
   const nameOf = createNamer();
   const all = parts.flatMap((part) => {
-    const { leftOut = [], settings = {}, nodesAreClients } = part.scenario;
+    const inWhole = { ...part.scenario, ...(plan && { plan }), faults: { ...part.scenario.faults, ...faults } };
+    const { leftOut = lacksOf(inWhole as Scenario), settings = {}, nodesAreClients } = part.scenario;
     const own = leftOut.map((gap) => {
       if (gap.unless === undefined || gap.unless === HALF_OPEN || gap.unless in COMMON_SETTINGS) return gap;
       const unless = gap.unless in settings ? `${part.name}.${gap.unless}` : nameOf(part, gap.unless);
@@ -138,7 +139,7 @@ function leftOutOf(parts: readonly Part[]): Scenario["leftOut"] {
       ? [...own, { what: `crashes of the clients of ${part.name} together with their nodes` }]
       : own;
   });
-  return all.length === 0 ? undefined : [...new Map(all.map((gap) => [gap.what, gap])).values()];
+  return [...new Map(all.map((gap) => [gap.what, gap])).values()];
 }
 
 /** A part without a client leaves its share of the client hosts idle. */
