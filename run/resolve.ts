@@ -68,9 +68,10 @@ function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !=
       `scenario ${scenario.name} has timing: "auto". Pass the result of await learnTiming(scenario) instead.`,
     );
   const isStored = plan !== undefined && workload !== undefined && ALWAYS_STORED.every((name) => name in settings);
+  const { longUs, extendedUs: chaosUs = longUs } = longerChaos(scenario, seed);
   const implied = isStored
     ? olderSettings(scenario)
-    : { ...longerChaos(scenario, seed), ...affordableLoads(scenario, input) };
+    : { ...(chaosUs && { chaosUs }), ...affordableLoads(scenario, input) };
   const held = { ...implied, ...settings };
   return resolveSettings(scenario, seed, held, isStored ? "stored input" : hasPlan ? "plan" : "nothing");
 }
@@ -200,7 +201,8 @@ function seedOptions(scenario: Scenario, { seed, aim }: RunInput, context: Scena
   const intensityPerMille = Math.ceil(options.intensityPerMille / (aim === undefined ? 1 : 2));
   const fitting = fittingOf(scenario, seed, context, () => workloadOf(scenario, { seed }, context));
   const storm = scenario.faults.storms === true && stormOf(context.settings);
-  return { ...options, intensityPerMille, ...fitting, ...storm };
+  const isLong = longerChaos(scenario, seed).longUs === context.settings.chaosUs;
+  return { ...options, intensityPerMille, isLong, ...fitting, ...storm };
 }
 
 /** What the faults of a run are drawn from. */

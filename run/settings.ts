@@ -19,7 +19,7 @@ export type Setting =
       readonly min: number;
       readonly max: number;
       readonly isLogarithmic?: boolean;
-      /** For `chaosUs`: `faults.conditions` may draw a value above `max`. */
+      /** For `chaosUs`: `faults.conditions` and `faults.storms` may draw a value above `max`. */
       readonly isExtensible?: boolean;
       readonly about: string;
     }

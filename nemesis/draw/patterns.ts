@@ -18,12 +18,12 @@ import {
 import { onClients } from "./client-faults.ts";
 import { drawLongCut } from "./cut-patterns.ts";
 import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./fitted/conditions.ts";
-import { drawFitted, drawLastingHarm } from "./fitted/fitted.ts";
+import { drawFitted, drawLastingHarm, longAbsence } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
 import { drawRollout } from "./rollout.ts";
 import { type Stage, whileBusy } from "./stage.ts";
 import type { Layer } from "./storms/rounds.ts";
-import { lostReplies, noise } from "./storms/silences.ts";
+import { lateRequests, lostReplies, noise } from "./storms/silences.ts";
 import { drawLayer, isReplacedByStorm, isStorageTested, THEMES, type Theme } from "./storms/storm.ts";
 import { drawSwarm } from "./swarm.ts";
 import { interruptedWork, longOutage } from "./timing.ts";
@@ -91,6 +91,8 @@ export const PATTERNS: readonly Pattern[] = [
   layer("noise", "hasNoise", noise),
   layer("lost-replies", "hasLostReplies", lostReplies),
   { name: "callback-pauses", needs: (it) => it.isLearned, draw: drawLayer("callback-pauses", callbackPauses) },
+  { name: "late-requests", needs: (it) => it.storm !== undefined, draw: drawLayer("late-requests", lateRequests) },
+  { name: "long-absence", needs: (it) => it.isLong, draw: longAbsence, displaces: startsMeanwhile },
   // A storm displaces the crashes that show what a disk has suffered, so some plans get the damage again.
   { name: "permanent-damage", needs: (it) => it.mayHarm, draw: drawLastingHarm, stream: "fitted" },
 
@@ -131,6 +133,11 @@ function chain(name: string, drawChain: DrawChain): Pattern {
 /** A triggered fault may fire at any later time. */
 function breaksCalm({ atUs, forUs }: Fault, { calmFromUs }: Chain): boolean {
   return calmFromUs !== null && (atUs === undefined || atUs + forUs > calmFromUs);
+}
+
+/** A crash of another host would start its grace period again. */
+function startsMeanwhile({ when, atUs = when?.afterUs ?? 0 }: Fault, { faults }: Chain): boolean {
+  return faults.some((absence) => atUs >= absence.atUs! && atUs < absence.atUs! + absence.forUs);
 }
 
 function theme(name: Theme): Pattern {

@@ -51,6 +51,8 @@ export type GenerateOptions = {
   readonly hasActions?: boolean;
   /** Takes the place of most other faults. Default: none. */
   readonly storm?: Storm;
+  /** Whether the chaos phase has the length that `drawLongRun` has drawn. */
+  readonly isLong?: boolean;
 };
 
 /** The options with their defaults. It always has a `profile`, so `canAffect` works for every scenario. */

@@ -73,6 +73,8 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       const heal = start?.(active) ?? strikeFault(fault.kind, fault, where, active, field);
       return () => {
         injected.endUs = fault.kind === "pause" && fault.when?.on === "code" ? time.startUs + fault.forUs : world.nowUs;
+        // The delay is longer than the fault, whose messages are still under way.
+        if (fault.kind === "delay" && fault.layer === "late-requests") injected.endUs += fault.meanUs;
         heal();
       };
     },

@@ -1,10 +1,10 @@
 /** What a scenario's profile adds to the settings and the plan that resolve.ts draws. */
-import { drawExtension } from "../../nemesis/draw/fitted/conditions.ts";
+import { drawExtension, drawLongRun } from "../../nemesis/draw/fitted/conditions.ts";
 import type { GenerateOptions } from "../../nemesis/index.ts";
 import { Random } from "../../sim/random.ts";
 import type { RunInput } from "../result.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
-import { resolveSettings } from "../settings.ts";
+import { COMMON_SETTINGS, resolveSettings, type Setting } from "../settings.ts";
 import { chaosEndUs, WORKLOAD_START_US, workloadEndUs } from "../timeline.ts";
 import { bulksUs, quietPeriodOf } from "./workload-shape.ts";
 
@@ -18,12 +18,14 @@ export function drawsFromProfile({ settings, plan, aim }: RunInput): boolean {
   return plan === undefined || settings?.["chaosUs"] === undefined || aim !== undefined;
 }
 
-/** The seed's chaos phase, if it is longer than usual. */
-export function longerChaos({ settings, faults }: Scenario, seed: string): { readonly chaosUs?: number } {
-  const [usual, { profile, conditions = [] }] = [settings?.["chaosUs"], faults];
-  if (profile === undefined || usual?.kind !== "integer" || usual.isExtensible !== true) return {};
-  const chaosUs = drawExtension(new Random(seed, "extension"), { profile, conditions, usualUs: usual.max });
-  return chaosUs === null ? {} : { chaosUs };
+/** The seed's chaos phase, if a condition extends it or else if it has a long run. */
+export function longerChaos(scenario: Scenario, seed: string): { extendedUs?: number; longUs?: number } {
+  const { settings, faults, plan } = scenario;
+  const usual: Setting = settings?.["chaosUs"] ?? COMMON_SETTINGS.chaosUs;
+  if (usual.kind !== "integer" || !(usual.isExtensible || usual === COMMON_SETTINGS.chaosUs)) return {};
+  const extendedUs = usual.isExtensible && drawExtension(new Random(seed, "extension"), usual.max, faults);
+  const longUs = faults.storms && plan === undefined && drawLongRun(new Random(seed, "long-run"), usual.max, faults);
+  return extendedUs ? { extendedUs } : longUs ? { longUs } : {};
 }
 
 /** The settings with `isLoad`, each at the value that `choose` returns for its name and its highest value. */
@@ -65,7 +67,7 @@ export function fittingOf(
     : Math.max(sharedEndUs, workloadEndUs(workload, profile.operationUs));
   const harmedMax = lastingHarmMax?.(settings) ?? 0;
   const harm = { mayHarm: harmedMax > 0, ...(storms === true && { harmedMax }) };
-  const isExtended = longerChaos(scenario, seed).chaosUs === settings.chaosUs;
+  const isExtended = longerChaos(scenario, seed).extendedUs === settings.chaosUs;
   const ofWorkload = {
     bulksUs: bulksUs(workload, WORKLOAD_START_US),
     quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),

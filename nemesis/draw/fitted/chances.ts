@@ -30,6 +30,10 @@ export const CHANCES = {
   lastingHarm: 400_000,
   /** With conditions: the chaos phase is extended for a rare timer or a long outage. Such a run costs several others. */
   extendedRun: 100_000,
+  /** With storms: a run that is not extended lasts several times as long. */
+  longRun: 80_000,
+  /** A seed that has drawn a theme also gets late requests. */
+  lateRequests: 200_000,
   /** A storm may get conditions too, although they can mask its theme. */
   conditionsInStorm: 400_000,
   /** A plan gets this condition. Each lasts long or masks other faults, so most plans do without. */

@@ -7,7 +7,7 @@ import { CHANCES } from "./chances.ts";
 import { canAffect, isAllowed, offline, profileOf } from "./hosts.ts";
 import type { FaultKind } from "../../kinds/registry.ts";
 import type { Fault } from "../../plan.ts";
-import { type Period, type Profile, timeoutsOf } from "./profile.ts";
+import { type Profile, timeoutsOf } from "./profile.ts";
 import type { Draw, Stage } from "../stage.ts";
 
 export const CONDITIONS = [
@@ -33,7 +33,9 @@ export type Conditioning = {
   /** A long time in which the workload invokes nothing. */
   readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };
+type Learned = Conditioning & { readonly profile?: Profile };
 
+const LONG_RUN_US_MAX = 600_000_000;
 /** From a local disk under load to a network volume that is failing. */
 const STORAGE_US = { min: 2_000, max: 500_000 };
 /** Shares of the chaos phase. */
@@ -85,32 +87,29 @@ export function drawExtended(random: Random, stage: Stage): Fault[] {
   return refusals.length === 0 ? aimed : [...refusals, ...draw("silent-connections")];
 }
 
-/**
- * For a few seeds, returns a chaos phase longer than `usualUs`: one that includes the first run of a rare timer, or
- * a long outage. Null for the others, and if the programs are too busy for it.
- */
-export function drawExtension(
-  random: Random,
-  { profile, conditions = [], usualUs }: Conditioning & { readonly profile: Profile; readonly usualUs: number },
-): number | null {
-  const periods = conditions.includes("periodic-work") ? Object.values(profile.hosts).flatMap(periodsOf) : [];
-  const hasConnections = Object.values(profile.hosts).some((host) => host.hasConnections);
+/** For a few seeds, a chaos phase that includes the first run of a rare timer, or a long outage, if it is affordable. */
+export function drawExtension(random: Random, usualUs: number, { profile, conditions = [] }: Learned): number | null {
+  const hosts = Object.values(profile?.hosts ?? {});
+  const periods = conditions.includes("periodic-work") ? hosts.flatMap((host) => host.periods ?? []) : [];
+  const hasConnections = hosts.some((host) => host.hasConnections);
   const lengthsUs = [
     ...new Set(periods.map(({ firstUs }) => firstUs + TAIL_US.max)),
     ...(conditions.includes("refused-connections") && hasConnections ? [OUTAGE_US_MAX + TAIL_US.max] : []),
-  ].filter((us) => us > usualUs + TAIL_US.max && us <= (profile.chaosUsMax ?? 0));
+  ].filter((us) => us > usualUs + TAIL_US.max && us <= (profile?.chaosUsMax ?? 0));
   return lengthsUs.length > 0 && random.chance(CHANCES.extendedRun) ? random.pick(lengthsUs) : null;
 }
 
-function periodsOf(host: Profile["hosts"][string]): readonly Period[] {
-  return host.periods ?? [];
+/** The same for a grace period that a program only compares with its clock. No profile shows it, so this is a guess. */
+export function drawLongRun(random: Random, usualUs: number, { profile }: Learned): number | null {
+  const chaosUs = Math.min(usualUs * random.between(3, 6), profile?.chaosUsMax ?? LONG_RUN_US_MAX, LONG_RUN_US_MAX);
+  return chaosUs >= 2 * usualUs && random.chance(CHANCES.longRun) ? chaosUs : null;
 }
 
 function hostsWhere({ nodes, clients }: Stage, isFit: (host: string) => boolean): string[] {
   return [...nodes, ...clients].filter(isFit);
 }
 
-function lasting(random: Random, { startUs, endUs }: Stage): { readonly atUs: number; readonly forUs: number } {
+export function lasting(random: Random, { startUs, endUs }: Stage): { readonly atUs: number; readonly forUs: number } {
   const shareUs = Math.ceil(((endUs - startUs) * random.between(LASTING_PER_MILLE.min, LASTING_PER_MILLE.max)) / 1_000);
   const forUs = Math.min(shareUs, OUTAGE_US_MAX);
   return { atUs: startUs + random.below(endUs - startUs - forUs + 1), forUs };
@@ -193,7 +192,7 @@ function inSlots(random: Random, { atUs, forUs }: ReturnType<typeof lasting>, co
 /** Outages, each of which begins just before a timer is due, if that timer is first due after `fromUs`. */
 function aimAtPeriods(random: Random, stage: Stage, fromUs: number): Fault[] {
   const due = hostsWhere(stage, () => true).flatMap((host) =>
-    periodsOf(profileOf(stage, host)).flatMap(({ firstUs, periodUs }) => {
+    (profileOf(stage, host).periods ?? []).flatMap(({ firstUs, periodUs }) => {
       const first = Math.max(0, Math.ceil((stage.startUs - firstUs) / periodUs));
       const last = Math.floor((stage.endUs - TAIL_US.min - firstUs) / periodUs);
       return first > last || firstUs < fromUs

@@ -6,7 +6,7 @@
  * the pairs of each kind. See docs/simulation/nemesis.md.
  */
 import type { Random } from "../../../sim/random.ts";
-import type { Conditioning } from "./conditions.ts";
+import { type Conditioning, lasting } from "./conditions.ts";
 import { CHANCES } from "./chances.ts";
 import {
   type Candidate,
@@ -84,10 +84,8 @@ export function drawLastingHarm(random: Random, given: Stage): Fault[] {
   if (!draws.chance(CHANCES.lastingHarm)) return [];
   const sequences = drawHarmed(random, given).flatMap((harmed) => {
     const stage = { ...given, harmed, isMesh: false, intensityPerMille: HARM_INTENSITY_PER_MILLE };
-    const lasting = candidatesOf(stage).filter(({ kind }) => isLasting(kind));
-    return lasting.length === 0
-      ? []
-      : [drawSequence(draws.fork(harmed), stage, [draws.pick(lasting)], stage.busyUntilUs)];
+    const harms = candidatesOf(stage).filter(({ kind }) => isLasting(kind));
+    return harms.length === 0 ? [] : [drawSequence(draws.fork(harmed), stage, [draws.pick(harms)], stage.busyUntilUs)];
   });
   return sequences.slice(0, given.harmedMax ?? 0).flat();
 }
@@ -128,6 +126,15 @@ function drawOutage(
   const atUs = random.between(startUs, Math.min(busyUntilUs, endUs - forUs) - 1);
   const { kind, hosts } = random.pick(silencing);
   return placed(random, stage, { kind, host: random.pick(hosts), forUs }, { atUs });
+}
+
+/** One host is absent for much of a long run, from a time at which there is still work. */
+export function longAbsence(random: Random, stage: Stage): Fault[] {
+  const candidates = candidatesOf(stage).filter(({ kind }) => ["partition", "pause", "kill"].includes(kind));
+  if (candidates.length === 0) return [];
+  const [{ kind, hosts }, { atUs, forUs }] = [random.pick(candidates), lasting(random, stage)];
+  const [host, time] = [random.pick(hosts), { atUs: Math.min(atUs, (stage.startUs + stage.busyUntilUs) >> 1), forUs }];
+  return [kind === "partition" ? offline(host, time)[0]! : ({ kind, hosts: [host], ...time } as Fault)];
 }
 
 function drawSequence(random: Random, stage: FittedStage, enabled: readonly Candidate[], untilUs: number): Fault[] {

@@ -1,6 +1,7 @@
 /** The layers of a storm in which hosts keep their memory, but do not hear each other in time. */
 import type { Random } from "../../../sim/random.ts";
 import { BUSIEST } from "../../execute/busiest.ts";
+import { CHANCES } from "../fitted/chances.ts";
 import { OUTAGE_US_MAX } from "../fitted/conditions.ts";
 import { canAffect, offline, profileOf } from "../fitted/hosts.ts";
 import type { Fault } from "../../plan.ts";
@@ -70,13 +71,8 @@ const split: Move = (random, stage, time) => {
   const { nodes, clients } = stage;
   const few = random.shuffle(hostsFor(stage, "partition", nodes)).slice(0, random.between(1, minorityOf(nodes.length)));
   const side = [...few, ...hostsFor(stage, "partition", clients).filter(() => random.chance(400_000))];
-  return cut(
-    between(
-      side,
-      [...nodes, ...clients].filter((host) => !side.includes(host)),
-    ),
-    time,
-  );
+  const others = [...nodes, ...clients].filter((host) => !side.includes(host));
+  return cut(between(side, others), time);
 };
 
 /** Each direction of a link is held or not, so hosts disagree on who is alive, and old messages arrive after new ones. */
@@ -124,14 +120,8 @@ const freezes: Layer = (random, stage) =>
       (round) => {
         const point = pickPoint(random, points);
         const start = point === null ? { atUs: round.atUs } : { when: { ...triggerIn(random, point, round), target } };
-        return [
-          {
-            kind: "pause",
-            hosts: [target],
-            ...start,
-            forUs: Math.min(beats(random, stage, 1, 3.5), (round.forUs >> 1) + 1),
-          },
-        ];
+        const forUs = Math.min(beats(random, stage, 1, 3.5), (round.forUs >> 1) + 1);
+        return [{ kind: "pause", hosts: [target], ...start, forUs }];
       },
     );
   });
@@ -191,7 +181,7 @@ export const noise: Layer = (random, stage) => {
 
 /** One client at a time gets its replies late or never. It repeats a request that has taken effect, while the others go on. */
 export const lostReplies: Layer = (random, stage) => {
-  const { nodes, clients } = stage;
+  const { clients } = stage;
   if (clients.length === 0) return [];
   return rounds(
     stage,
@@ -199,7 +189,7 @@ export const lostReplies: Layer = (random, stage) => {
     (round) => {
       const client = random.pick(clients);
       const linksFor = (kind: Fault["kind"]): string[] =>
-        (canAffect(stage, kind, client) ? nodes : hostsFor(stage, kind, nodes)).map((node) => `${node}>${client}`);
+        peersFor(stage, kind, client).map((node) => `${node}>${client}`);
       const time = clients.length === 1 ? partOf(random, round, 10, 50) : round;
       const choices = [
         { kind: "reset", loses: "reply", links: linksFor("reset"), ...time },
@@ -210,3 +200,29 @@ export const lostReplies: Layer = (random, stage) => {
     },
   );
 };
+
+/**
+ * What a host sends within one of its timeouts arrives several timeouts later. Its retry is sent after that window, and
+ * so overtakes the request, if it is a datagram or has another connection.
+ */
+export const lateRequests: Layer = (random, stage) => {
+  const { nodes, clients, startUs, endUs } = stage;
+  const senders = clients.length > 0 && (nodes.length < 2 || random.chance(2 * THIRD)) ? clients : nodes;
+  return (random.chance(CHANCES.lateRequests) ? senders : []).flatMap((sender) => {
+    const fitting = profileOf(stage, sender).timeoutsUs.filter((us) => 3 * us <= endUs - startUs);
+    const links = peersFor(stage, "delay", sender).map((node) => `${sender}>${node}`);
+    const forUs = random.pick([stage.beatUs, ...fitting, ...fitting]);
+    const lengthUs = (): number => Math.max(2 * stage.beatUs, random.between(2 * forUs, 6 * forUs));
+    return rounds(stage, lengthUs, (round) => {
+      const atUs = round.atUs + random.below(1 + (round.forUs >> 1));
+      const meanUs = Math.min(random.between(forUs + (forUs >> 2), 4 * forUs), endUs - atUs - forUs, OUTAGE_US_MAX);
+      if (links.length === 0 || meanUs <= forUs) return [];
+      return [{ kind: "delay", shape: "constant", meanUs, links, atUs, forUs }];
+    });
+  });
+};
+
+/** The other nodes whose link with this host may have the fault. */
+function peersFor(stage: StormStage, kind: Fault["kind"], host: string): string[] {
+  return stage.nodes.filter((node) => node !== host && hostsFor(stage, kind, [host, node]).length > 0);
+}
