@@ -1,5 +1,6 @@
 /** How the main scenario of a core system reaches all that its narrow scenarios do. */
 import { Part } from "../run/compose/part.ts";
+import { CORE_STORMS } from "../run/definition/storm-settings.ts";
 import { linkOf } from "../run/environment.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { COMMON_SETTINGS, type Setting, type Settings } from "../run/settings.ts";
@@ -9,6 +10,12 @@ export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
 /** A setting that is on in this share of the runs that allow it (run/definition/features.ts). */
 export function feature(truePerMillion: number, about: string, requires: Feature["requires"] = {}): Feature {
   return { kind: "boolean", truePerMillion, inOlderRepros: false, requires, about };
+}
+
+/** Adds storms to a share of the seeds. Declaring `chaosUs` avoids long runs, which short timeouts make needless. */
+export function withStorms(main: Scenario): Scenario {
+  const settings = { chaosUs: { ...COMMON_SETTINGS.chaosUs }, ...main.settings, storm: CORE_STORMS };
+  return scenario({ ...main, settings, faults: { ...main.faults, storms: true } });
 }
 
 /**

@@ -2,6 +2,7 @@
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { guarded } from "../definition/checked-scenario.ts";
 import type { Client, PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
+import { CORE_STORMS } from "../definition/storm-settings.ts";
 import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../settings.ts";
 
 export class Part {
@@ -23,7 +24,8 @@ export class Part {
     this.prefix = `${name}/`;
     this.#index = place.index;
     this.#count = place.count;
-    this.#ownSettings = Object.keys(scenario.settings ?? {}).filter((key) => !Object.hasOwn(COMMON_SETTINGS, key));
+    const own = Object.keys(scenario.settings ?? {}).filter((key) => !Object.hasOwn(COMMON_SETTINGS, key));
+    this.#ownSettings = own.filter((key) => scenario.settings![key] !== CORE_STORMS);
   }
 
   /** Its own settings, as the composition names them. */

@@ -24,6 +24,8 @@ function themeSetting(weights: typeof WEIGHTS): Setting {
 
 /** The setting `storm` with a theme for only one seed in three. */
 export const FEW_STORMS: Setting = themeSetting({ ...WEIGHTS, none: 38 });
+/** That of the core's scenarios, with a theme for one seed in four. A composition does not inherit it. */
+export const CORE_STORMS: Setting = themeSetting({ ...WEIGHTS, none: 57 });
 
 export const STORM_SETTINGS: SettingsSpec = {
   storm: themeSetting(WEIGHTS),

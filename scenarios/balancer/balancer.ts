@@ -12,7 +12,7 @@ import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { balancerTcp } from "./tcp.ts";
-import { feature, withOtherProgram } from "../features.ts";
+import { feature, withOtherProgram, withStorms } from "../features.ts";
 import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
@@ -38,7 +38,7 @@ const withAllFeatures = withOtherProgram(
   },
 );
 
-export const balancer: Scenario = withOldClocks(withAllFeatures);
+export const balancer: Scenario = withStorms(withOldClocks(withAllFeatures));
 
 export const balancerGrey: Scenario = balancerScenario({ ...listed("balancer-grey"), kinds: GREY_KINDS, isGrey: true });
 

@@ -1,4 +1,5 @@
 /** The TCP proxy. Every node runs a proxy and a backend, and an operator who changes the proxy's list of backends. */
+import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
@@ -39,7 +40,7 @@ export const balancerTcp: Scenario = scenario({
   ...listed("balancer-tcp"),
   checksLeaks: { files: 0, sockets: 2, timers: 2 },
   sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).balancerSentences(),
-  settings: SETTINGS,
+  settings: { ...SETTINGS, storm: CORE_STORMS },
   node: (_name, context) => (host) => startNode(host, context),
   client: (host, { nodes }) => ({
     invoke: ({ value }) => exchangeWith(host, { host: host.random.pick(nodes), port: PROXY_PORT }, value as Exchange),
@@ -63,6 +64,7 @@ export const balancerTcp: Scenario = scenario({
       ...(["kill", "power-loss", "group-crash", "pause", "stop", "reader-stall", "clock-drift"] as const),
     ],
     killsClients: true,
+    storms: true,
     points: { disk: [], message: ["stream"], mark: ["proxy.back-pressure", "proxy.connect-failed"] },
     episodes: ({ idleUs }) => ({
       recovery: { message: ["stream"], mark: ["proxy.connect-failed"] },

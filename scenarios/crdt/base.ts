@@ -2,6 +2,7 @@
  * Groups of CRDT stores as a scenario: what crdt-counters, crdt-sets, … share. docs/guide/crdts.md says what they
  * demand.
  */
+import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { HistoryError, type PlainJson } from "../../checkers/history.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
@@ -109,7 +110,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     title: family.title,
     ...BUILT_IN,
     checksLeaks: { files: 2, sockets: 3, timers: 3 },
-    settings: { ...crdtSettings(names), ...family.settings },
+    settings: { ...crdtSettings(names), ...family.settings, storm: CORE_STORMS },
     node: (name, context) => async (host) => {
       const tap = new Tap(host, REPLICA_PORT);
       const options = { ...storeOptions(name, context), trimming: trimmingOf(context.settings) };
@@ -149,6 +150,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       // A replica whose disk has forgotten something writes under a new actor name and takes everything from its peers.
       selfQuarantined: UNDETECTABLE_KINDS,
       killsClients: true,
+      storms: true,
       intensityPerMille: 2000,
       points: {
         message: ["delta", "operations", "digest", "have", "want", "part"],

@@ -1,4 +1,5 @@
 /** Each node edits a document, journals its events and relays them. One field lists the updates, to check the rest. */
+import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { listenTo } from "../../run/monitors.ts";
 import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
 import { hasFixes07 } from "../../run/settings.ts";
@@ -27,6 +28,7 @@ export const crdtDocument: Scenario = scenario({
   // These edits are invalid on purpose, and must be refused.
   acceptedGaps: ["operations: edit-badly", "errors: edit-badly"],
   settings: {
+    storm: CORE_STORMS,
     healing: { kind: "choice", of: ["all"], about: "all nodes are healed, because all must converge" },
     logBytesMax: { kind: "choice", of: [0, 500, 65_536], about: "bytes of recent updates that are kept" },
   },
@@ -43,7 +45,10 @@ export const crdtDocument: Scenario = scenario({
       f: random.pick(["edit", "edit", "edit", "edit-badly"]),
       value: id,
     })),
-  faults: { kinds: ["partition", "loss", "duplicate", "reorder", "corrupt", "pause", "kill", "power-loss"] },
+  faults: {
+    kinds: ["partition", "loss", "duplicate", "reorder", "corrupt", "pause", "kill", "power-loss"],
+    storms: true,
+  },
   watch: (control, { nodes }) => {
     const [views, stored] = [new Map<string, () => string>(), new Set<number>()];
     listenTo<Records>(control, {

@@ -1,5 +1,6 @@
 /** The KV store on Raft under every kind of fault, and under each family alone. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
+import { withStorms } from "../features.ts";
 import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
 import { DATA_FEATURES, KV_FEATURES } from "./features.ts";
@@ -20,13 +21,11 @@ const underAllFaults = kvScenario({
   intensityPerMille: 1700,
 });
 
-export const kv: Scenario = withOldClocks(underAllFaults);
+export const kv: Scenario = withStorms(withOldClocks(underAllFaults));
 
-export const kvPartitions: Scenario = kvScenario({
-  ...listed("kv-partitions"),
-  kinds: kindsOfFamily("network"),
-  intensityPerMille: 1600,
-});
+export const kvPartitions: Scenario = withStorms(
+  kvScenario({ ...listed("kv-partitions"), kinds: kindsOfFamily("network"), intensityPerMille: 1600 }),
+);
 
 export const kvCrashes: Scenario = kvScenario({
   ...listed("kv-crashes"),

@@ -1,7 +1,7 @@
 /** The scenarios of membership; see membership-base.ts. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
-import { feature, withOtherProgram } from "../features.ts";
+import { feature, withOtherProgram, withStorms } from "../features.ts";
 import { withOldClocks } from "../untidy.ts";
 import { membershipScenario } from "./base.ts";
 import { membershipServed } from "./served.ts";
@@ -41,7 +41,7 @@ const withAllFeatures = withOtherProgram(
   },
 );
 
-export const membership: Scenario = withOldClocks(withAllFeatures);
+export const membership: Scenario = withStorms(withOldClocks(withAllFeatures));
 
 /** Halves that are apart for long enough to forget each other as neighbours must find each other again. */
 export const membershipPartitions: Scenario = membershipScenario({

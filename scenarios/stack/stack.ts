@@ -1,6 +1,7 @@
 /** The KV store behind the balancer, the membership layer and the CRDT store, on the same machines. */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
+import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { compose } from "../../run/compose/compose.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -76,6 +77,7 @@ export const stack: Scenario = compose({
     nodes: { kind: "choice", of: [3, 3, 3, 3, 3, 3, 3, 5], about: "machines, each of which runs all systems" },
     clients: { kind: "choice", of: [7], about: "clients, dealt in turn to kv, crdt and membership" },
     chaosUs: { kind: "integer", min: 2_000_000, max: 3_500_000, about: "length of the chaos phase, in microseconds" },
+    storm: CORE_STORMS,
     "kv.thinkUsMax": { kind: "integer", min: 40_000, max: 200_000, about: "maximum think time of a client" },
     "kv.electionTimeoutUsMin": { kind: "integer", min: 120_000, max: 200_000, about: "minimum election timeout" },
     "crdt.roundUs": {
@@ -89,6 +91,7 @@ export const stack: Scenario = compose({
   },
   faults: {
     intensityPerMille: 1500,
+    storms: true,
     // Long enough for SWIM to declare a node dead.
     timing: () => ({ timeoutsUs: [1_200_000] }),
   },
