@@ -13,6 +13,13 @@ export type GuestScript = {
   readonly map: () => SourceMapText | null;
 };
 
+/** A package that a guest's own code imports. `exports` are those of the latest boot. */
+export type ImportedPackage = { readonly name: string; readonly file: string; exports?: unknown };
+
+/** Both are by the path of a file in the guest. */
+export const importedPackages: Map<string, ImportedPackage> = new Map();
+export const guestScriptsByName: Map<string, GuestScript> = new Map();
+
 const scripts = new Map<string, GuestScript>();
 let mapUrlOf: ((script: GuestScript) => string) | null = null;
 
@@ -26,7 +33,8 @@ export function hasLinkedMaps(): boolean {
 }
 
 /** Returns what the script must name as its `sourceMappingURL`, which only the inspector reads. */
-export function registerGuestScript(script: GuestScript): string {
+export function registerGuestScript(script: GuestScript, name: string): string {
+  guestScriptsByName.set(name, script);
   const url = mapUrlOf?.(script) ?? `seedbed-guest:${scripts.size}`;
   scripts.set(url, script);
   return url;

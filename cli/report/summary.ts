@@ -22,6 +22,7 @@ import { gapRemarks } from "./untested.ts";
 import { verdictLines } from "./verdict.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
+import { uncalledLine } from "./uncalled.ts";
 
 export type SummaryWish = {
   readonly isVerbose: boolean;
@@ -63,6 +64,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
     ...lines,
     ...(isRealTime(report) ? [] : scenarios.map(testedLine)),
     ...(report.verdict === "failed" ? [] : [...faultsLine(scenarios), ...checkedLine(report, wish)]),
+    ...(report.verdict === "held" ? uncalledLine(scenarios, isVerbose) : []),
     ...codeCoverageLines(report.codeCoverage, isVerbose),
     ...together([...(hasCorpus ? corpusLine(report) : []), ...corpusConcerns(report, wish.command)]),
     ...together(knownLines(report)),
