@@ -16,7 +16,9 @@ export async function toy(workload: string, [from, to]: Edit = ["", ""]): Promis
   const folder = fs.mkdtempSync(path.join(root, workload));
   const { files, scenario } = starterOf(workload);
   expect(Object.values(files).join()).toContain(from);
-  for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(folder, name), text.replace(from, to));
+  // A faulty copy ends before its actions and further checks, because it is to fail one of the workload's own.
+  const edited = (text: string): string => (from ? text.replace(from, to).split("\n// Seedbed calls these")[0]! : text);
+  for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(folder, name), edited(text));
   return (await loadUserFile(path.join(folder, scenario)))["toy"] as Scenario;
 }
 

@@ -117,10 +117,14 @@ export function printStory(terminal: Terminal, outcome: RunOutcome, scenario: Sc
   const settings = Object.entries(shown).map(([name, value]) => `${name}=${value}`);
   terminal.out(`settings ${settings.join(" ")}\n`);
   type Line = { timeUs: number; text: string };
-  const lines: Line[] = faultWindows.flatMap(({ kind, startUs, endUs }) => [
-    { timeUs: startUs, text: terminal.style.yellow(`fault ${kind}`) },
-    { timeUs: endUs, text: terminal.style.yellow(`heal ${kind}`) },
-  ]);
+  const lines: Line[] = faultWindows.flatMap(({ kind, name, hosts, startUs, endUs }) =>
+    name !== undefined
+      ? [{ timeUs: startUs, text: terminal.style.yellow(`action ${name} on ${hosts?.join(", ")}`) }]
+      : [
+          { timeUs: startUs, text: terminal.style.yellow(`fault ${kind}`) },
+          { timeUs: endUs, text: terminal.style.yellow(`heal ${kind}`) },
+        ],
+  );
   for (const { timeUs, host, stream, text } of prints)
     lines.push({
       timeUs,

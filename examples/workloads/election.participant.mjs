@@ -28,3 +28,6 @@ function campaign() {
   setTimeout(campaign, 200 + Math.random() * 600);
 }
 campaign();
+
+// Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
+export const actions = { stepDown: () => void (leadsUntilMs = 0) };

@@ -16,3 +16,6 @@ export function release({ token, timer }) {
 }
 
 export const token = (grant) => grant.token;
+
+// Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
+export const actions = { releaseStaleToken: () => call("n1", "release", -1) };

@@ -15,3 +15,6 @@ async function watch(peer) {
   }
 }
 for (const peer of process.env.PEERS.split(",")) watch(peer);
+
+// Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
+export const actions = { forgetMembers: () => heardMs.clear() };

@@ -15,3 +15,6 @@ export async function subscribe(hear) {
     await sleep(2000);
   }
 }
+
+// Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
+export const actions = { subscribeAgain: () => call("n1", "subscribe", process.env.HOSTNAME) };

@@ -13,3 +13,6 @@ export async function work(handle) {
     else await Promise.race([handle(job).then(() => call("n1", "acknowledge", job)), sleep(JOB_TIMEOUT_MS)]);
   }
 }
+
+// Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
+export const actions = { abandonJob: () => call("n1", "take") };

@@ -17,3 +17,6 @@ async function sync() {
   }
 }
 sync();
+
+// Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
+export const actions = { pushNow: () => call("n1", "merge", [...added], []) };

@@ -2,3 +2,6 @@
 import { call } from "./rpc.mjs";
 
 export const generate = () => call("n1", "next");
+
+// Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
+export const actions = { skipId: () => generate() };

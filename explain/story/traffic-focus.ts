@@ -116,8 +116,10 @@ export function faultLinesOf(
       const find = (action: string): number =>
         trace.findIndex((each) => each.action === action && each.data!["fault"] === fault);
       const [effect, heal] = [find("nemesis.effect"), find("nemesis.heal")];
-      const { remarks, lasts } = variantOf(result.input.plan!.faults[Number(fault)]!);
+      const planned = result.input.plan!.faults[Number(fault)]!;
+      const { remarks, lasts } = variantOf(planned);
       const where = listed([hosts ?? [], links ?? []].flat().map(String), 6);
+      if (planned.kind === "action") return { places: [at], text: `the action ${planned.name} begins on ${where}` };
       const text = `${kind}${where === "" ? "" : ` of ${where}`}`;
       if (lasts === "span" && heal >= 0)
         return { places: [at, heal], text: `${text} until ${ms(trace[heal]!.timeUs)}${remarks}` };

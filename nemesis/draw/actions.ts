@@ -5,7 +5,9 @@ import type { Fault } from "../plan.ts";
 import { isMesh, profileOf } from "./fitted/hosts.ts";
 import type { Stage } from "./stage.ts";
 
-const ENABLED_PER_MILLION = 750_000;
+const ENABLED_PER_MILLION = 800_000;
+/** An action may also repair what a fault has broken. */
+const NONE_PER_MILLION = 100_000;
 const COUNT_MAX = { alone: 24, atFaults: 12 };
 /** From less than a message's latency to a usual timeout. */
 const GAP_US = { min: 100, max: 300_000 };
@@ -14,7 +16,7 @@ export function drawActions(random: Random, stage: Stage, faults: readonly Fault
   const { nodes, clients, startUs, busyUntilUs, endUs } = stage;
   const namesOf = (host: string): readonly string[] => profileOf(stage, host).actions ?? [];
   const names = [...new Set([...nodes, ...clients].flatMap(namesOf))].filter(() => random.chance(ENABLED_PER_MILLION));
-  if (names.length === 0) return [];
+  if (names.length === 0 || random.chance(NONE_PER_MILLION)) return [];
   const near = ({ atUs = 0, when, forUs }: Fault): Pick<Fault, "atUs" | "when"> => {
     const gapUs = random.logarithmic(GAP_US.min, GAP_US.max);
     const shiftUs = random.pick([-gapUs, -gapUs, gapUs, forUs + gapUs]);

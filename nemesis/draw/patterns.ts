@@ -106,11 +106,11 @@ export const PATTERNS: readonly Pattern[] = [
   condition("slow-resets"),
   // A run whose length or workload was drawn for one purpose gets only the faults for that purpose.
   { name: "extended", needs: (it) => it.isExtended, draw: drawExtended, displaces: () => true, stream: "conditions" },
+  { name: "actions", needs: (it) => it.hasActions, draw: drawActions },
   soleCondition("quiet-period"),
   soleCondition("missed-bulk"),
 
   ROLLOUT,
-  { name: "actions", needs: (it) => it.hasActions, draw: drawActions },
 ];
 
 function isLearnedMesh(stage: Stage): boolean {

@@ -26,7 +26,10 @@ export type Script<Handles = Record<string, unknown>> = {
   sleep(delayUs: number): Promise<void>;
   /** Calls `probe` every 10 ms, and resolves to its first truthy result. `what` names that result in a failure. */
   until<R>(what: string, probe: () => R, withinUs?: number): Promise<Exclude<Awaited<R>, false | null | undefined>>;
-  /** Runs `task` on a host, once its handle is ready. Rejects if the task does, or if the host goes down meanwhile. */
+  /**
+   * Runs `task` on a host, once its handle is ready. That of a guest or participant is its exports, or undefined if it
+   * has not started after 10 s. Rejects if the task does, or if the host goes down meanwhile.
+   */
   on<N extends keyof Handles & string, R>(node: N, task: (handle: Handles[N], host: Host) => R): Promise<Awaited<R>>;
   /** A node's handle, or undefined while the node is down or starting. Whatever uses the node's `Host` needs `on`. */
   peek<N extends keyof Handles & string>(node: N): Handles[N] | undefined;

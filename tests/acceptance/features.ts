@@ -141,6 +141,12 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
       await project.expect(`seedbed init ${name} --workload ${name}`);
       await project.expect(`seedbed run ${name}/${name}.scenario.mjs --seed 1 --set hasBursts=true`);
     }
+    const faults = [
+      { kind: "action", name: "releaseStaleToken", hosts: ["c1"], atUs: 2_000_000, forUs: 1 },
+      { kind: "pause", hosts: ["c2"], atUs: 2_000_000, forUs: 1_000 },
+    ];
+    project.write({ "action.json": JSON.stringify({ format: 1, faults }) });
+    expect(await project.expect(`${campaign} --plan action.json`)).toContain("1 action, 1 fault with an effect");
     project.write({ "locked/lock.participant.mjs": "export function aquire() {}" });
     await project.expect(campaign, 64);
   },
