@@ -35,6 +35,8 @@ export type HistoryEvent = {
   readonly result?: PlainJson;
   /** Why it ended in `fail` or `info`. */
   readonly error?: PlainJson;
+  /** Another client had refused this work, or its own client did not wait for it. Checkers ignore that. */
+  readonly arrival?: "forwarded" | "open-loop";
 };
 
 /** An invocation and its completion. A call that ended in `fail` had no effect and is not an Operation. */

@@ -4,17 +4,20 @@ import { scale } from "../sim/hash.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import { policyOf } from "./definition/fault-policy.ts";
 import type { Run } from "./run.ts";
+import type { PlannedOperation } from "./scenario.ts";
 
+/** As the `unless` of a scenario's `leftOut`, it stands for the runs in which nodes stayed down. */
+export const OUTSIDERS = "a minority stays down";
 const CRASHES: readonly string[] = ["kill", "power-loss"];
 
 /** The nodes that stay down after healing. The scenario must let each of them crash. */
 export function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
-  const { nodes, settings } = context;
+  const [{ settings }, nodes] = [context, watch.replicas ?? context.nodes];
   const { plan, upgrade, faults } = scenario;
   if (settings.healing !== "core" || plan !== undefined || upgrade !== undefined) return [];
   const crashes = policyOf(faults, settings).kinds.filter((kind) => CRASHES.includes(kind));
   const mayCrash = (node: string): boolean =>
-    !world.hasFixes07 || crashes.some((kind) => !isSpared(faults.spared, kind, node));
+    !world.hasFixes07 || watch.replicas !== undefined || crashes.some((kind) => !isSpared(faults.spared, kind, node));
   const consumer = world.consumer("healing");
   const harmed = new Set(nemesis.harmedNodes());
   const ranked = nodes
@@ -25,5 +28,11 @@ export function chooseOutsiders({ scenario, context, control: { world }, nemesis
         Number(harmed.has(y.node)) - Number(harmed.has(x.node)) || x.rank - y.rank || (x.node < y.node ? -1 : 1),
     );
   const outsiders = ranked.slice(0, nodes.length - (Math.floor(nodes.length / 2) + 1)).map(({ node }) => node);
-  return watch.canRecover?.(nodes.filter((node) => !outsiders.includes(node))) === false ? [] : outsiders;
+  return watch.canRecover?.(context.nodes.filter((node) => !outsiders.includes(node))) === false ? [] : outsiders;
+}
+
+/** Where nodes are clients, the first one that runs takes over the operations of those that stay down. */
+export function withoutOutsiders(run: Run, operations: readonly PlannedOperation[]): readonly PlannedOperation[] {
+  const isDown = run.context.clients.map((host) => run.control.world.hasFixes07 && run.keptDown?.hosts?.includes(host));
+  return operations.map((each) => (isDown[each.process] ? { ...each, process: isDown.indexOf(false) } : each));
 }

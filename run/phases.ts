@@ -7,7 +7,7 @@ import { remainingOperations, shortfallsOf } from "./clients/catch-up.ts";
 import { type Bound, completeAll, FINAL_US_MAX } from "./clients/completion.ts";
 import { around, type Wait } from "./extension.ts";
 import { noLeak, resourceBounds } from "./leaks.ts";
-import { chooseOutsiders } from "./outsiders.ts";
+import { chooseOutsiders, withoutOutsiders } from "./outsiders.ts";
 import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "./timeline.ts";
 import type { Run } from "./run.ts";
 import type { Eventually, PlannedOperation } from "./scenario.ts";
@@ -61,7 +61,8 @@ async function chaos(run: Run): Promise<readonly PlannedOperation[]> {
   const wait = async (): Promise<void> => void (await run.runUntil(chaosEndUs(settings)));
   await around(run, (extension) => extension.chaos, wait);
   if (scenario.floors?.catchUpUsMax === undefined) return [];
-  return remainingOperations(input.workload, workload.history.slice(earlier), context.clients.length);
+  const planned = remainingOperations(input.workload, workload.history.slice(earlier), context.clients.length);
+  return [...workload.backlog, ...planned];
 }
 
 /** A scenario's final reads know only the keys of its workload, and a script may have used others. */
@@ -77,6 +78,8 @@ async function heal(run: Run): Promise<void> {
     const hosts = chooseOutsiders(run);
     if (hosts.length > 0) run.keptDown = { kind: "kill", hosts, startUs: run.control.nowUs, isKeptDown: true };
     run.nemesis.healAll({ keepDown: hosts });
+    for (const [place, host] of run.context.clients.entries())
+      if (hosts.includes(host) && run.control.world.hasFixes07) run.workload.setClient(place, null);
     run.stuck.healed();
   };
   await around(run, (extension) => extension.heal, endFaults);
@@ -178,7 +181,7 @@ async function catchUp(
     while (run.goesOn && !workload.isIdle && control.nowUs < endUs && isNeeded())
       await run.runUntil(Math.min(endUs, control.nowUs + CATCH_UP_STEP_US));
   };
-  workload.assign(remaining, { mustSucceed: false });
+  workload.assign(withoutOutsiders(run, remaining), { mustSucceed: false });
   await runWhile(() => missing() > 0);
   // The final reads expect a quiet system: outstanding operations end, and what they changed settles.
   workload.assign([], { mustSucceed: false });
@@ -198,9 +201,10 @@ async function finalReads(run: Run, reads: readonly PlannedOperation[]): Promise
 }
 
 /** Repeats each operation until it succeeds, or until the deadline. */
-async function complete(run: Run, operations: readonly PlannedOperation[], bound: Bound): Promise<void> {
+async function complete(run: Run, planned: readonly PlannedOperation[], bound: Bound): Promise<void> {
   const { control, workload, context, runUntil } = run;
   assertInvariant(run.nemesis.isOver, "an operation must succeed only after the faults have ended");
+  const operations = withoutOutsiders(run, planned);
   const isLiveness = bound.name === "liveness";
   const startUs = control.nowUs - (bound.silentUs ?? 0);
   const backsOff = context.settings["backsOffRetries"] === true;

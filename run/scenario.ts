@@ -75,6 +75,8 @@ export type Client = {
   invoke(operation: PlannedOperation): Promise<Outcome>;
   /** Set by `workload`, and called right before `invoke`. The history has its result in place of the planned `value`. */
   argumentOf?(operation: PlannedOperation): PlainJson;
+  /** Set by workloads: who gets refused work, with which new `value`, and how many calls may be open at once. */
+  readonly load?: { peers: readonly string[]; renew: ((value: PlainJson) => PlainJson) | undefined; callsMax: number };
 };
 
 /** The settings and host names of a run. `S` is the scenario's declaration of its settings. */
@@ -163,6 +165,8 @@ export type Watch = {
    * never heard of each other. All nodes are then healed. By default, any majority can recover.
    */
   readonly canRecover?: (core: readonly string[]) => boolean;
+  /** With `healing: core`, a minority of these nodes stays down, even if the scenario has no crashes. */
+  readonly replicas?: readonly string[] | undefined;
   /** Named statistics for the campaign's summary, such as `leaderChanges`. */
   readonly counts?: () => { readonly [name: string]: number };
   /**

@@ -6,7 +6,7 @@ import { linkOf } from "../run/environment.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
 import { FEW_STORMS } from "../run/definition/storm-settings.ts";
-import type { Setting } from "../run/settings.ts";
+import { COMMON_SETTINGS, type Setting } from "../run/settings.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
 import { atRest } from "./at-rest.ts";
 import {
@@ -23,7 +23,8 @@ import { allowingBacklog, type Loaded, loadSettings } from "./load.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
-import { type Step, type Stressed, stressed, stressSettings, unstressed } from "./stress.ts";
+import { statesConverge, unreplicated } from "./replication.ts";
+import { callsMaxOf, type Step, type Stressed, stressed, stressSettings, unstressed } from "./stress.ts";
 
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
@@ -68,7 +69,9 @@ export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signature
 export function assemble<Functions>(definition: Definition<Functions>, parts: Parts<Functions>): Scenario {
   requireDefinition(parts.workload, definition as Definition<never>, parts.fields);
   const { server, servers = 1, participants = 3, latency, timeoutUs = TIMEOUT_US, withinUs = WITHIN_US } = definition;
-  const { stress = false, hasSilentConnections } = definition;
+  const { stress = false, hasSilentConnections, survivesMinorityDown: claim } = definition;
+  const untyped = definition as Definition<never>;
+  const usesState = "state" in parts.signatures || "state?" in parts.signatures;
   const isCluster = !hasServers(definition);
   const isLibrary = testsOnlyClients(definition);
   const named = typeof servers === "object" && !isCluster ? Object.entries(servers) : null;
@@ -93,7 +96,9 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     });
     register(context, participant);
     const invoke = parts.invoker(participant, context);
-    return typeof invoke === "function" ? { invoke } : invoke;
+    const peers = context.settings["hasFixes07"] === true ? neighbors.peers : [];
+    const load = { peers, renew: parts.renew, callsMax: callsMaxOf(parts, context) };
+    return { ...(typeof invoke === "function" ? { invoke } : invoke), load };
   };
   return scenario({
     name: parts.workload.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
@@ -118,13 +123,16 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     ...parts.scenario,
     floors: { operationsMin: 1, ...parts.scenario.floors, writes: parts.writes },
     watch: (control, context, options) => {
-      const watch = parts.scenario.watch?.(control, context, options) ?? {};
-      const { silently = [], eventually = [] } = watch;
-      const all = [...eventually, atRest({ control, context, definition }, eventually)];
+      const replicas = claim === true ? context.nodes : claim || undefined;
+      const watch = { ...parts.scenario.watch?.(control, context, options), replicas };
+      const [{ silently = [] }, stage] = [watch, { control, context, definition: untyped }];
+      const eventually = [...(watch.eventually ?? []), ...statesConverge(stage, usesState)];
+      const all = [...eventually, atRest(stage, eventually)];
       return { ...watch, silently: allowingBacklog(context, silently), eventually: allowingBacklog(context, all) };
     },
     ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
     leftOut: [
+      ...unreplicated(untyped, parts.writes.length > 0 && !(usesState && isCluster)),
       ...unstressed(stress, parts, [server, ...Object.values(servers)].some(keepsData)),
       ...(hasSilentConnections ? [] : [SILENT]),
       ...(parts.scenario.leftOut ?? []),
@@ -136,7 +144,10 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     settings: {
       nodes: only(isCluster ? participants : typeof servers === "number" ? servers : programs.size, "number of nodes"),
       clients: only(participants, "number of participants"),
-      healing: { kind: "choice", of: ["all"], about: "all hosts run after the chaos phase" },
+      healing: {
+        ...COMMON_SETTINGS.healing,
+        ...(!claim && { of: ["all"], about: "all hosts run after the chaos phase" }),
+      },
       acceptsInOrder: ACCEPTS_IN_ORDER,
       // The other workloads observe each call to its end, however late that is.
       ...(parts.scenario.checks && { checksLateAnswers: CHECKS_LATE_ANSWERS }),

@@ -9,20 +9,13 @@ const TEXT_MAX = 200;
 
 /** It waits for the `others`, since their questions are work for the participants. */
 export function atRest(stage: Stage, others: readonly Eventually[]): Eventually {
-  const isHeldDown = (name: string): boolean => stage.control.host(name).isHeldDown;
-  const condition = polled<Startable>(stage, {
-    name: "at-rest",
-    ask: (participant) => participant.read(ask),
-    problemWith,
-    // A workload may have stopped a participant for good.
-    begin: () => stage.context.clients.filter((name) => !isHeldDown(name)),
-  });
+  const condition = polled<Startable>(stage, { name: "at-rest", ask: (each) => each.read(ask), problemWith });
   let isQuiet = false;
   return {
     ...condition,
     applies: () => participantsOf(stage.context).some((participant) => participant.has("atRest")),
     pending: () => {
-      isQuiet ||= others.every((other) => other.pending() === null);
+      isQuiet ||= others.every((other) => other.applies?.() === false || other.pending() === null);
       return isQuiet ? condition.pending() : null;
     },
   };

@@ -119,6 +119,10 @@ function divergence({ add, remove, updated }: Ledger, reports: readonly Named[])
       differences: unequal(reports, "read()", ({ items }) => items.toSorted()),
     };
   }
+  return stateProblem(reports);
+}
+
+export function stateProblem(reports: readonly Pick<Named, "host" | "state">[]): Problem | null {
   const differences = unequal(reports, "state()", ({ state }) => state);
   return differences.length === 0 ? null : { text: "the replicas differ.", differences, kinds: ["the states differ"] };
 }
@@ -137,7 +141,11 @@ function reachOf(
 }
 
 /** Between the first replica and the first other one with another value. */
-function unequal(reports: readonly Named[], about: string, of: (report: Report) => PlainJson): Difference[] {
+function unequal<T extends { host: string }>(
+  reports: readonly T[],
+  about: string,
+  of: (it: T) => PlainJson,
+): Difference[] {
   const one = reports[0]!; // there is at least one participant
   const other = reports.find((each) => canonicalText(of(each)) !== canonicalText(of(one)));
   return other === undefined

@@ -100,6 +100,11 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   /** What the system claims to survive. docs/simulation/workloads.md#faults has the defaults. */
   readonly faults?: Survived;
   /**
+   * The system keeps working while a minority of its servers stays down, which half of the runs then require. Without
+   * servers, this is about the participants. A list names the replicas among the servers. Default: not tested.
+   */
+  readonly survivesMinorityDown?: boolean | readonly string[];
+  /**
    * The latency of the network (docs/simulation/nemesis.md#latency). Default: 0.2 to 4 ms from the setting `latencyUs`,
    * or "internet" for `replicas`.
    */
@@ -154,6 +159,7 @@ const COMMON = {
   participant: program,
   participants: count.optional(),
   faults: z.strictObject(NESTED["faults"]!).optional(),
+  survivesMinorityDown: z.union([z.boolean(), z.array(z.string())], "expected true, false or host names").optional(),
   latency: z.enum(Object.keys(LATENCIES)).optional(),
   timeoutUs: z.int().min(1).optional(),
   withinUs: z.int().min(1).optional(),
@@ -183,6 +189,17 @@ export function requireDefinition(workload: string, definition: Definition<never
     complain("faults", "names faults of servers, but there is no server.");
   if (faults?.lastingHarmMax !== undefined && !namesDamage(faults))
     complain("faults.lastingHarmMax", 'needs a kind that causes permanent damage, such as "wipe" or "disk-rot".');
+  const [nodes, claim] = [nodesOf(definition), definition.survivesMinorityDown];
+  const named = claim === true ? nodes : claim || [];
+  if (claim && nodes.filter((node) => named.includes(node)).length < Math.max(3, named.length))
+    complain("survivesMinorityDown", `needs at least three of the nodes, which are ${nodes.join(", ")}.`);
+}
+
+/** The servers, or without any the participants. */
+export function nodesOf(definition: Pick<Definition<never>, "server" | "servers" | "participants">): string[] {
+  const { servers = 1, participants = 3 } = definition;
+  const length = hasServers(definition) ? servers : participants;
+  return typeof length === "object" ? Object.keys(length) : Array.from({ length }, (_, i) => `n${i + 1}`);
 }
 
 export function hasServers({ server, servers = {} }: Pick<Definition<never>, "server" | "servers">): boolean {

@@ -18,7 +18,7 @@ import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch, WatchOptions } from "../run/scenario.ts";
 import type { Sentences } from "../run/definition/sentences.ts";
 import type { Control } from "../sim/control.ts";
-import { onLateToken } from "./lost-grants.ts";
+import { hostOf, onLateToken } from "./lost-grants.ts";
 import { type Name, naming } from "./names.ts";
 import type { Participant } from "./participant.ts";
 
@@ -38,7 +38,11 @@ export const HOLDER_FIELDS: z.ZodRawShape = {
 };
 
 export type Change = { readonly state: "asks" | "holds" | "lost" | "released"; readonly token?: string } & OfLock;
-export type OfLock = { readonly lock?: Name };
+export type OfLock = { readonly lock?: Name } & OfCaller;
+/** If one process has several callers, they are the holders "n1#1", "n1#2" and so on. */
+export type OfCaller = { readonly caller?: number | undefined };
+
+export const holderOf = (host: string, { caller }: OfCaller): string => (caller ? `${host}#${caller}` : host);
 
 const WORDS = {
   asks: null,
@@ -48,9 +52,9 @@ const WORDS = {
 };
 
 export const HOLDER_SENTENCES: Sentences = {
-  holder: ({ state, token, lock }: Change, host) =>
+  holder: ({ state, token, lock, caller }: Change, host) =>
     WORDS[state] && {
-      text: `${WORDS[state]}${naming("the lock", lock)}${token === undefined ? "" : `, with token ${token}`}`,
+      text: `${caller ? `#${caller} ` : ""}${WORDS[state]}${naming("the lock", lock)}${token === undefined ? "" : `, with token ${token}`}`,
       about: [host],
     },
 };
@@ -86,8 +90,8 @@ export function watchHolders(
     if (open.has(host)) open.get(host)!.endUs = timeUs;
     open.delete(host);
   };
-  const holder = ({ state, token, lock }: Change, moment: Moment): void => {
-    const { host, timeUs } = moment;
+  const holder = ({ state, token, lock, caller }: Change, moment: Moment): void => {
+    const [host, { timeUs }] = [holderOf(moment.host, { caller }), moment];
     end(host, moment);
     if (state === "asks") asked.set(host, { askedUs: timeUs, lock });
     if (state !== "holds") return;
@@ -97,7 +101,10 @@ export function watchHolders(
     grants.push(tenure);
     open.set(host, tenure);
   };
-  listenTo(control, { holder, "host.down": end }, context.clients);
+  const endAll = (host: string, moment: Moment): void => {
+    for (const each of open.keys()) if (hostOf(each) === host) end(each, moment);
+  };
+  listenTo(control, { holder, "host.down": endAll }, context.clients);
   if (context.settings["checksLateAnswers"] === true)
     onLateToken(context, (host, token) => {
       const { nowUs } = control;
@@ -113,12 +120,12 @@ export function watchHolders(
       return found === null ? validVerdict(name, judged) : violated(name, judged, found);
     },
   });
-  const blindTimesOf = (host: string): Interval[] => blindTimes(control, context, host, rules);
+  const blindTimesOf = (holder: string): Interval[] => blindTimes(control, context, hostOf(holder), rules);
   const all = [
     monitor(rules.name, () => inEachLock(tenures, (own) => firstOverlap(own, { ...rules, blindTimesOf }))),
     monitor("fencing-tokens", () => inEachLock(grants, (own) => firstBadToken(own, rules.name === "one-leader"))),
   ];
-  const holders = (): string[] => [...open.keys()].sort();
+  const holders = (): string[] => [...new Set([...open.keys()].map(hostOf))].sort();
   const monitors = rules.hasMonitors ? all : [];
   return { monitors, targets: { holder: holders }, counts: () => ({ grants: tenures.length }) };
 }
@@ -140,7 +147,7 @@ export function violated(
   operations: number,
   { sentence, timeUs, tenures, kinds }: HolderViolation,
 ): Verdict {
-  const about = tenures.map(({ holder }) => holder);
+  const about = tenures.map(({ holder }) => hostOf(holder));
   const evidence = withMismatch({ property, sentence, lines: [sentence], proof: [], timeUs }, { about, kinds });
   return { kind: "invalid", checker: property, operations, evidence };
 }

@@ -12,6 +12,8 @@ export type Loaded = {
   readonly loadMax?: number;
   /** Whether the operations have a schedule of their own instead of `spread`. */
   readonly hasOwnSchedule?: boolean;
+  /** The value with which refused work goes on. With the old one, a refused write could take effect unnoticed. */
+  readonly renew?: (value: Step["value"]) => Step["value"];
 };
 
 type Draw = (random: Random, id: number) => Step;

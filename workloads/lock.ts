@@ -9,6 +9,8 @@ import {
   HOLDER_FIELDS,
   HOLDER_SENTENCES,
   type HolderGuarantee,
+  holderOf,
+  type OfCaller,
   report,
   tickUsOf,
   tokenOf,
@@ -63,8 +65,9 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
   };
   if (holdUs <= overlapUs)
     refuse(`holdUs (${holdUs}) must be greater than overlapUs (${overlapUs})`, "every overlap is tolerated");
-  if (participants <= permits)
-    refuse(`participants (${participants}) must be greater than permits (${permits})`, "all may hold at once");
+  const callers = participants === 1 ? permits + 2 : 1;
+  if (participants * callers <= permits)
+    refuse(`participants (${participants}) must be 1, or greater than permits (${permits})`, "all may hold at once");
   const pace = { tickUs: tickUsOf(overlapUs), patienceUs: 2 * holdUs, hasBounds };
   return assemble(
     { ...definition, participants },
@@ -85,11 +88,17 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       isSerial: true,
       loadMax: 8,
       hasOwnSchedule: true,
-      invoker: (participant, context) => turnTaker(participant, context, namesIn(definition, context), pace),
+      callsMax: callers,
+      invoker: (participant, context) => {
+        const takerOf = (own: OfCaller) => turnTaker(participant, context, namesIn(definition, context), pace, own);
+        return callers === 1
+          ? takerOf({})
+          : inTurns(Array.from({ length: callers }, (_, i) => takerOf({ caller: i + 1 })));
+      },
       scenario: withNames("lock", definition, {
         title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
         settings: { ...chaosFor(holdUs / 3), checksLateAnswers: CHECKS_LATE_ANSWERS },
-        limits: { livenessUsMax: withinUs + holdUs * participants },
+        limits: { livenessUsMax: withinUs + holdUs * participants * callers },
         operations: (random, { clients, settings }) => {
           // More turns fit only if more of them are brief.
           const load = loadOf({ settings });
@@ -102,13 +111,9 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
           });
         },
         livenessOperations: (process, context) =>
-          namesIn(definition, context).map((name) => ({
-            process,
-            afterUs: 100_000,
-            f: "hold",
-            ...keyOf(name),
-            value: 10_000,
-          })),
+          namesIn(definition, context).flatMap((name) =>
+            Array(callers).fill({ process, afterUs: 100_000, f: "hold", ...keyOf(name), value: 10_000 }),
+          ),
         targets: ["holder"],
         optionalMonitors: ["fencing-tokens"],
         leftOut: [{ what: "fencing tokens (export token)", unless: "fencing-tokens" }],
@@ -128,26 +133,39 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
   );
 }
 
+/** A caller whose turn has failed is also the next one, so that the others cannot hide that it is stuck. */
+function inTurns(idle: Client["invoke"][]): Client["invoke"] {
+  return async (operation) => {
+    const caller = idle.shift();
+    if (caller === undefined) return { type: "fail", error: "all callers are busy" };
+    const outcome = await caller(operation);
+    idle.splice(outcome.type === "ok" ? idle.length : 0, 0, caller);
+    return outcome;
+  };
+}
+
 type Pace = { readonly tickUs: number; readonly patienceUs: number; readonly hasBounds: boolean };
 
-/** An operation is one turn. A participant has one turn at a time: after a timeout, its next operation waits for it. */
+/** An operation is one turn. A caller has one turn at a time: after a timeout, its next operation waits for it. */
 function turnTaker<Grant>(
   participant: Participant<LockFunctions<Grant>>,
   context: ScenarioContext,
   names: readonly Name[],
   { tickUs, patienceUs, hasBounds }: Pace,
+  own: OfCaller,
 ): Client["invoke"] {
+  const holder = holderOf(participant.host.name, own);
   let turn: Promise<boolean> | null = null;
   let lock: Name;
   let step = "acquire";
   const note = (what: TurnStep): void => {
-    if (hasBounds) participant.host.observe("turn", () => what);
+    if (hasBounds) participant.host.observe("turn", () => ({ step: what, ...own }));
   };
   const take = async (functions: LockFunctions<Grant>, forUs: number): Promise<boolean> => {
     let state: "asks" | "holds" | "over" = "asks";
     const end = (how: "lost" | "released"): void => {
-      if (state === "holds") report(participant, { state: how });
-      if (state === "holds" && how === "lost") noteGrant(context, participant.host.name, how);
+      if (state === "holds") report(participant, { ...own, state: how });
+      if (state === "holds" && how === "lost") noteGrant(context, holder, how);
       state = "over";
     };
     const holds = (grant: Grant): boolean => {
@@ -157,7 +175,7 @@ function turnTaker<Grant>(
       return state !== "over";
     };
     step = "acquire";
-    report(participant, { state, ...(lock && { lock }) });
+    report(participant, { ...own, state, ...(lock && { lock }) });
     const grant = await functions.acquire(() => end("lost"), ...argumentOf(lock));
     if (grant === false || grant === null || grant === "refused") {
       note("rejected");
@@ -165,15 +183,15 @@ function turnTaker<Grant>(
     }
     try {
       const token = functions.token && tokenOf(participant, await functions.token(grant));
-      noteGrant(context, participant.host.name, "granted");
+      noteGrant(context, holder, "granted");
       if (!holds(grant)) {
         note("expired");
-        if (token) noteLateToken(context, participant.host.name, token.token);
-        noteGrant(context, participant.host.name, "lost");
+        if (token) noteLateToken(context, holder, token.token);
+        noteGrant(context, holder, "lost");
         return false;
       }
       state = "holds";
-      report(participant, { state, ...token, ...(lock && { lock }) });
+      report(participant, { ...own, state, ...token, ...(lock && { lock }) });
       // Counted in ticks, so that a holder continues its work after a pause.
       for (let leftUs = forUs; leftUs > 0 && holds(grant); leftUs -= tickUs)
         await participant.host.timers.sleep(Math.min(leftUs, tickUs));

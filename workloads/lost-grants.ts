@@ -7,6 +7,8 @@ import { injectedFaults } from "../nemesis/execute/injected.ts";
 import type { Floors, ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 
+export const hostOf = (holder: string): string => holder.split("#")[0]!;
+
 type Step = "granted" | "lost";
 
 /** Not an observation, because the triggers of stored plans count those. */
@@ -34,7 +36,7 @@ export function watchLostGrants(control: Control, context: ScenarioContext, noti
   listeners.set(context, (host, step) => {
     if (step === "granted") grantedUs.set(host, control.nowUs);
     const [startUs, endUs] = [grantedUs.get(host)!, control.nowUs];
-    if (step === "lost" && endUs - startUs <= noticeUs) losses.push({ host, startUs, endUs });
+    if (step === "lost" && endUs - startUs <= noticeUs) losses.push({ host: hostOf(host), startUs, endUs });
   });
   const isProvoked = (loss: (typeof losses)[number]): boolean =>
     injectedFaults(control).some(

@@ -7,7 +7,7 @@ import type { Awaitable, Definition } from "./definition.ts";
 import { spread } from "./load.ts";
 import { participantKindsOf } from "./faults.ts";
 import type { Participant } from "./participant.ts";
-import { type Problem, polled } from "./polling.ts";
+import { type Problem, polled, running } from "./polling.ts";
 
 export type MembershipFunctions = {
   /** The host names of the participants that this one considers alive, with or without its own. */
@@ -49,6 +49,8 @@ export function membership(definition: MembershipDefinition): Scenario {
         const mortals = clients.filter((host) => !isSpared(definition.faults?.spared, "kill", host));
         if (!participantKindsOf(definition, true).includes("kill") || mortals.length === 0) return { silently };
         const begin = (): readonly string[] => {
+          // One more would break the majority.
+          if (running(control, clients).length < clients.length) return running(control, clients);
           const victim = control.random("victim").pick(mortals);
           control.host(victim).isHeldDown = true;
           control.kill(victim, "it must leave every view");

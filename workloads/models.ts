@@ -27,6 +27,8 @@ const ONE_WRITER = {
   about: "without volleys, only the first participant writes",
 } as const;
 
+const renewed = (value: PlainJson): PlainJson => (typeof value === "string" ? `${value}r` : value);
+
 /** A run that faults kept from completing this many of its writes continues after healing. */
 export const floorsOf = (f: string): NonNullable<Scenario["floors"]> => ({
   operationsMin: 10,
@@ -74,6 +76,8 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
     loadMax: LOAD_MAX,
+    // A compare-and-set expects a planned value, so half of them stay.
+    renew: (value) => (hasCas && /[02468]$/.test(`${value}`) ? value : renewed(value)),
     ...(!isCache && { bulks: [(item) => ({ f: "write", key: `b${item}`, value: `b${item}` })] }),
     invoker:
       (participant) =>
@@ -133,6 +137,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
     operationNames: ["add", "read"],
     writes: ["add"],
     signatures: { add: "element", read: "" },
+    renew: renewed,
     bulks: [(item) => ({ f: "add", value: `b${item}` })],
     killsParticipants: false,
     loadMax: LOAD_MAX,

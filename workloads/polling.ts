@@ -33,7 +33,7 @@ export type Poll<Functions> = {
   readonly ask: (participant: Participant<Functions>) => Promise<Answer<PlainJson>>;
   /** Returns what is wrong with the answers of one round, or null. */
   readonly problemWith: (answers: ReadonlyMap<string, PlainJson>) => Problem | null;
-  /** Called before the first round. Returns the participants to ask. Default: all. */
+  /** Called before the first round. Returns the participants to ask. Default: all that run. */
   readonly begin?: () => readonly string[];
 };
 
@@ -43,7 +43,14 @@ export type Stage = {
   readonly definition: Pick<Definition<never>, "timeoutUs" | "withinUs">;
 };
 
-export function polled<Functions>({ control, context, definition }: Stage, poll: Poll<Functions>): Eventually {
+/** Also reaches servers. */
+type HostPoll = Omit<Poll<never>, "ask"> & { readonly askHost: (host: string) => Promise<Answer<PlainJson>> };
+
+/** Healing or a workload may keep some hosts down. */
+export const running = (control: Control, hosts: readonly string[]): string[] =>
+  hosts.filter((host) => !control.host(host).isHeldDown);
+
+export function polled<F>({ control, context, definition }: Stage, poll: Poll<F> | HostPoll): Eventually {
   const { withinUs = WITHIN_US, timeoutUs = TIMEOUT_US } = definition;
   const clients = simulatedClients(control);
   let hosts: readonly string[] | null = null;
@@ -56,14 +63,15 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
     [round, dueUs] = [answers, control.nowUs + 2 * timeoutUs];
     for (const host of asked)
       clients.schedule(host, 0, () => {
-        const participant = booted.get(context)?.get(host) as Participant<Functions> | undefined;
-        if (participant !== undefined) void poll.ask(participant).then((answer) => answers.set(host, answer));
+        const participant = booted.get(context)?.get(host) as Participant<F> | undefined;
+        const asking = "askHost" in poll ? poll.askHost(host) : participant && poll.ask(participant);
+        void asking?.then((answer) => answers.set(host, answer));
       });
   };
   const problemIn = (asked: readonly string[], answers: Map<string, Answer<PlainJson>>): Problem | null => {
     const values = new Map<string, PlainJson>();
     for (const host of asked) {
-      const answer = answers.get(host) ?? { type: "fail", error: "it is not running" };
+      const answer = answers.get(host) ?? { type: "fail", error: "it is down, or does not answer" };
       if (answer.type !== "ok")
         return { text: `${host} cannot be read: ${answer.error}`, about: [host], kinds: [UNREADABLE] };
       values.set(host, answer.value);
@@ -72,7 +80,7 @@ export function polled<Functions>({ control, context, definition }: Stage, poll:
   };
   const pending = (): string | null => {
     const { nowUs } = control;
-    if (hosts === null) [hosts, firstUs] = [poll.begin?.() ?? context.clients, nowUs];
+    if (hosts === null) [hosts, firstUs] = [poll.begin?.() ?? running(control, context.clients), nowUs];
     if (round !== null && (round.size === hosts.length || nowUs >= dueUs)) {
       const wasTrue = problem === null;
       problem = problemIn(hosts, round);

@@ -8,7 +8,7 @@ import { type Definition, WITHIN_US } from "./definition.ts";
 import { spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson } from "./participant.ts";
-import { type Poll, type Problem, polled } from "./polling.ts";
+import { type Poll, type Problem, polled, running } from "./polling.ts";
 
 export type PubSubFunctions = {
   /** Publishes a new message, such as "m7". It is acknowledged when the function returns. `name` needs `names`. */
@@ -108,7 +108,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
           return publish(participant, PROBE, names[round % names.length]).then(() => ({ type: "ok", value: null }));
         };
         const problemWith = (): Problem | null =>
-          names.flatMap((name) => topics.deafness(context.clients, name) ?? [])[0] ?? null;
+          names.flatMap((name) => topics.deafness(running(control, context.clients), name) ?? [])[0] ?? null;
         const poll = { name: "subscribers-hear", ask, problemWith };
         const eventually = [polled({ control, context, definition }, poll)];
         const allArrive = {

@@ -146,7 +146,7 @@ function invoker(
     const json = toJson(given);
     const job = typeof json === "string" ? json : JSON.stringify(json).slice(0, 80);
     report(job, "started", queue);
-    if (job === HANGING && !hung.has(context)) {
+    if (job.split("-")[0] === HANGING && !hung.has(context)) {
       hung.add(context);
       report(job, "hangs", queue);
       await new Promise(() => {});

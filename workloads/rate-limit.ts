@@ -143,7 +143,8 @@ function admittedAgain(stage: Stage, quietUs: number): Eventually {
     }
     return { type: "ok", value: null };
   };
-  const problemWith: Poll<RateLimitFunctions>["problemWith"] = () => {
+  const problemWith: Poll<RateLimitFunctions>["problemWith"] = (answers) => {
+    for (const host of waiting) if (!answers.has(host)) waiting.delete(host);
     const [host] = waiting;
     if (host === undefined) return null;
     return { text: `${host} is not admitted again: ${outcome}.`, about: [host], kinds: ["no call is admitted again"] };

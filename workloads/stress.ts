@@ -1,5 +1,5 @@
 /** `stress: true`: what some runs of a workload get, because a participant may rely on never meeting it. */
-import type { PlannedOperation, Scenario } from "../run/scenario.ts";
+import type { PlannedOperation, Scenario, ScenarioContext } from "../run/scenario.ts";
 import type { SettingsSpec } from "../run/settings.ts";
 import type { Random } from "../sim/random.ts";
 
@@ -8,12 +8,15 @@ export type Step = Omit<PlannedOperation, "process" | "afterUs">;
 export type Stressed = {
   /** Whether concurrent calls of one participant would test nothing, or break the workload's own rules. */
   readonly isSerial?: boolean;
+  /** How many calls a participant may have open: with `isSerial` in every run, and otherwise with `isOpenLoop`. */
+  readonly callsMax?: number;
   /** For each bulk, in order, the operation on its item with this number. */
   readonly bulks?: readonly ((item: number) => Step)[];
 };
 type LeftOut = NonNullable<Scenario["leftOut"]>;
 
 const BURSTS = { runsPerMillion: 400_000, beginsPerMillion: 400_000, lengthMax: 8 };
+const OPEN_CALLS_MAX = 32;
 const BULK_RUNS_PER_MILLION = 50_000;
 /**
  * Pages, batches and compaction thresholds are mostly round numbers up to a few thousand. Many libraries need quadratic
@@ -26,11 +29,17 @@ export function stressSettings({ isSerial, bulks }: Stressed): SettingsSpec {
     ({ kind: "boolean", truePerMillion, inOlderRepros: false, about }) as const;
   return {
     ...(!isSerial && { hasBursts: setting(BURSTS.runsPerMillion, "a participant gets several calls at once") }),
+    ...(!isSerial && { isOpenLoop: { ...setting(300_000, "calls arrive while earlier ones wait"), inProfile: false } }),
     ...(bulks && {
       hasBulk: setting(BULK_RUNS_PER_MILLION, "a participant gets thousands of calls at once"),
       bulkItems: BULK_ITEMS,
     }),
   };
+}
+
+export function callsMaxOf({ isSerial, callsMax }: Stressed, { settings }: ScenarioContext): number {
+  if (isSerial) return callsMax ?? 1;
+  return settings["isOpenLoop"] === true && settings["hasBulk"] !== true ? (callsMax ?? OPEN_CALLS_MAX) : 1;
 }
 
 /** What a campaign reports as untested: `stress` itself, or the parts of it that none of its seeds drew. */

@@ -55,6 +55,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     signatures: { transact: "steps" },
     killsParticipants: false,
     loadMax: LOAD_MAX,
+    renew: (micros) => (micros as Micro[]).map(([f, key, element]) => [f, key, element && Number(element) + 1_000_000]),
     invoker:
       (participant) =>
       ({ value }): Promise<Outcome> => {

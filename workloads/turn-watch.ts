@@ -6,7 +6,8 @@ import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch } from "../run/scenario.ts";
 import type { Sentences } from "../run/definition/sentences.ts";
 import type { Control } from "../sim/control.ts";
-import { type Change, faultTimes, inEachLock, type OfLock, violated } from "./holder-watch.ts";
+import { type Change, faultTimes, holderOf, inEachLock, type OfLock, violated } from "./holder-watch.ts";
+import { hostOf } from "./lost-grants.ts";
 
 export type TurnBounds = {
   /**
@@ -24,6 +25,7 @@ export type TurnBounds = {
 
 /** The steps of a turn that a `Change` does not show. They are observed only if there is a bound. */
 export type TurnStep = "rejected" | "expired" | "freed" | "threw";
+type Noted = OfLock & { readonly step: TurnStep };
 
 const WORDS = {
   rejected: "does not get the lock",
@@ -32,7 +34,7 @@ const WORDS = {
   threw: "gets an error from the lock",
 };
 
-export const TURN_SENTENCES: Sentences = { turn: (step: TurnStep, host) => ({ text: WORDS[step], about: [host] }) };
+export const TURN_SENTENCES: Sentences = { turn: ({ step }: Noted, host) => ({ text: WORDS[step], about: [host] }) };
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -43,7 +45,7 @@ export function watchTurns(
 ): NonNullable<Watch["monitors"]> {
   const turns: (Turn & OfLock)[] = [];
   const open = new Map<string, Turn>();
-  const note = (step: TurnStep | Change["state"], { host, timeUs }: Moment, lock?: string): void => {
+  const note = (step: TurnStep | Change["state"], { timeUs }: Moment, host: string, lock?: string): void => {
     if (step === "asks") {
       const times = { askedUs: timeUs, answeredUs: NEVER, endUs: NEVER, freedUs: NEVER };
       turns.push({ holder: host, lock, ...times, isGranted: false, isLost: false, isInDoubt: false });
@@ -61,9 +63,11 @@ export function watchTurns(
     open.delete(host);
   };
   const listeners = {
-    holder: ({ state, lock }: Change, moment: Moment): void => note(state, moment, lock),
-    turn: (step: TurnStep, moment: Moment): void => note(step, moment),
-    "host.down": (_: string, moment: Moment): void => note("threw", moment),
+    holder: (it: Change, moment: Moment): void => note(it.state, moment, holderOf(moment.host, it), it.lock),
+    turn: (it: Noted, moment: Moment): void => note(it.step, moment, holderOf(moment.host, it)),
+    "host.down": (host: string, moment: Moment): void => {
+      for (const holder of open.keys()) if (hostOf(holder) === host) note("threw", moment, holder);
+    },
   };
   listenTo(control, listeners, clients);
   const monitor = (name: string, boundUs: number | undefined, find: (own: readonly Turn[], us: number) => Finding) => {
@@ -78,7 +82,7 @@ export function watchTurns(
     };
     return boundUs === undefined ? [] : [{ name, verdict }];
   };
-  const faultTimesOf = (host: string) => faultTimes(control, [host, ...nodes]);
+  const faultTimesOf = (holder: string) => faultTimes(control, [hostOf(holder), ...nodes]);
   return [
     ...monitor("lock-kept", keptUs, (own, keptUs) => earlyLoss(own, { keptUs, permits, faultTimesOf })),
     ...monitor("lock-granted", grantedWithinUs, (own, withinUs) =>

@@ -61,7 +61,8 @@ export function calledIn({ input, details }: Failing): readonly CalledOperation[
     (isShared ? shared : queues[planned.process % clients]!).push(planned);
   const latest: (CalledOperation | undefined)[] = [];
   const called: CalledOperation[] = [];
-  for (const { type, process, timeUs } of details.history) {
+  for (const { type, process, timeUs, arrival } of details.history) {
+    if (arrival === "forwarded" || (arrival === "open-loop" && type !== "invoke")) continue;
     const client = process % clients;
     const before = latest[client];
     if (type !== "invoke") {
@@ -73,7 +74,7 @@ export function calledIn({ input, details }: Failing): readonly CalledOperation[
     // Its client host crashed while the one before was outstanding: no answer was written down.
     if (before?.freeUs === Number.POSITIVE_INFINITY) before.freeUs = timeUs - planned.afterUs;
     // A shared operation stays with the client that took it.
-    const now = { planned: { ...planned, process: client }, calledUs: timeUs, freeUs: Number.POSITIVE_INFINITY };
+    const now = { planned: { ...planned, process: client }, calledUs: timeUs, freeUs: arrival ? timeUs : Infinity };
     latest[client] = now;
     called.push(now);
   }

@@ -28,7 +28,8 @@ export function remainingOperations(
 ): PlannedOperation[] {
   const invoked = new Array<number>(processes).fill(0);
   // After an `info`, a process continues under a number that is larger by the number of processes.
-  for (const { type, process } of history) if (type === "invoke") invoked[process % processes]! += 1;
+  for (const { type, process, arrival } of history)
+    if (type === "invoke" && arrival !== "forwarded") invoked[process % processes]! += 1;
   const own = workload.filter(({ process, isShared }) => !isShared && invoked[process % processes]!-- <= 0);
   const sharedInvoked = invoked.reduce((sum, beyondOwn) => sum + Math.max(0, beyondOwn), 0);
   return [...own, ...workload.filter(({ isShared }) => isShared).slice(sharedInvoked)];

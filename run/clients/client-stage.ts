@@ -5,6 +5,15 @@ import { hashWords } from "../../sim/hash.ts";
 import type { EventKind } from "../../sim/kernel.ts";
 import type { CallOrder } from "./call-order.ts";
 
+export type Assignment = {
+  /** An operation is tried again until it is `ok`. */
+  readonly mustSucceed: boolean;
+  /** For the final operations, whose pauses are kept in full, and shortened only for a retry. */
+  readonly deadlineUs?: number | undefined;
+  /** The deadline for retries that back off. */
+  readonly backOffUntilUs?: number | undefined;
+};
+
 export type ClientStage = {
   /** The one clock of the history. */
   nowUs(): number;
@@ -16,6 +25,7 @@ export type ClientStage = {
   interruptionOf?(host: string): () => boolean;
   /** If a pause has begun inside the running callback, returns true, and calls `again` after that pause. */
   defers?(host: string, again: () => void): boolean;
+  isDown?(host: string): boolean;
   /** Lengthens the pause before an operation is tried again. */
   retryUsMin?(): number;
   /** Called for each event of the history. `result` is what the client reported. */
@@ -46,6 +56,7 @@ export function simulatedClients(control: Control, order: CallOrder | null = nul
       // The next call is no effect of the one before it.
       order?.dropped(id);
     },
+    isDown: (host) => control.stateOf(host) === "down",
     uncaughtOf: (host) => {
       const { incarnation } = control.host(host);
       return (error) => {

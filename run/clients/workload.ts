@@ -5,24 +5,26 @@
  * `info` the process goes on under a new number, as Jepsen's do. A concurrent operation has a new number too. All
  * numbers of one client are equal modulo the number of clients.
  */
-import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
-import { resemblesResult } from "../../checkers/results.ts";
+import type { HistoryEvent } from "../../checkers/history.ts";
 import { requireOutcome } from "../definition/return-checks.ts";
 import type { Client, GivenOutcome, Outcome, PlannedOperation } from "../scenario.ts";
 import { type CallFate, settle } from "./call-fates.ts";
-import { type ClientStage, retryPauseUs } from "./client-stage.ts";
+import { type Assignment, type ClientStage, retryPauseUs } from "./client-stage.ts";
+import { entryOf, type Said } from "./entry.ts";
+import { forward, resume } from "./forwarding.ts";
 import { LateAnswers } from "./late-answers.ts";
-import { type Call, describeWait, isIdle, type Slot } from "./slot.ts";
+import {
+  type Call,
+  describeWait,
+  hasRoom,
+  isIdle,
+  isQuiet,
+  newProcess,
+  newSlot,
+  processOf,
+  type Slot,
+} from "./slot.ts";
 import { ThrownErrors } from "./thrown.ts";
-
-type Assignment = {
-  /** An operation is tried again until it is `ok`. */
-  readonly mustSucceed: boolean;
-  /** For the final operations, whose pauses are kept in full, and shortened only for a retry. */
-  readonly deadlineUs?: number | undefined;
-  /** The deadline for retries that back off. */
-  readonly backOffUntilUs?: number | undefined;
-};
 
 /**
  * The error of an operation that this client declines, as a follower does. Such a liveness or final operation is not
@@ -53,33 +55,22 @@ export class Workload {
 
   constructor(stage: ClientStage, hosts: readonly string[]) {
     this.#stage = stage;
-    this.#slots = hosts.map((host, place) => ({
-      host,
-      place,
-      client: null,
-      process: place,
-      processMax: place,
-      queue: [],
-      next: 0,
-      mustSucceed: false,
-      outstanding: new Set(),
-      invokedUs: 0,
-      lastError: null,
-      retries: 0,
-      dueUs: 0,
-    }));
+    this.#slots = hosts.map(newSlot);
   }
 
   get history(): readonly HistoryEvent[] {
     return this.late.amended(this.#events);
   }
 
-  /** The client host of a process has booted. What an earlier boot had outstanding stays pending forever. */
-  setClient(place: number, client: Client): void {
+  /** A client's host has booted, or with null stays down. What an earlier boot had outstanding stays pending forever. */
+  setClient(place: number, client: Client | null): void {
     const slot = this.#slots[place]!;
     slot.client = client;
-    if (slot.outstanding.size > 0) slot.process = this.#newProcess(slot);
+    if (slot.outstanding.size + slot.detached.size > 0) slot.process = newProcess(slot);
     slot.outstanding.clear();
+    slot.detached.clear();
+    slot.waiting = [];
+    slot.isRetired = client === null;
     this.late.forget(slot.host);
     this.#scheduleNext(slot);
     this.#offerShared();
@@ -99,6 +90,7 @@ export class Workload {
       const wasIdle = isIdle(slot);
       slot.queue = queues[i]!;
       slot.next = 0;
+      slot.phase++;
       slot.mustSucceed = options.mustSucceed;
       if (wasIdle) this.#scheduleNext(slot);
     });
@@ -108,8 +100,8 @@ export class Workload {
   #offerShared(): void {
     const operation = this.#shared.at(-1);
     if (operation === undefined || this.#taker !== null) return;
-    const slots = this.#slots;
-    const slot = slots.find((each) => each.place >= operation.process && isIdle(each)) ?? slots.find(isIdle);
+    const free = this.#slots.filter((each) => isIdle(each) && hasRoom(each) && !each.isRetired);
+    const slot = free.find(({ place }) => place >= operation.process) ?? free[0];
     if (slot === undefined) return;
     this.#shared.pop();
     this.#taker = slot;
@@ -120,14 +112,18 @@ export class Workload {
     this.#scheduleNext(slot);
   }
 
+  get backlog(): PlannedOperation[] {
+    return this.#slots.flatMap(({ inbox }) => [...inbox]);
+  }
+
   /** True when no process has an operation outstanding or waiting. */
   get isIdle(): boolean {
-    return this.#shared.length === 0 && this.#slots.every(isIdle);
+    return this.#shared.length === 0 && this.#slots.every(isQuiet);
   }
 
   /** Who waits for what, for a run that is stuck. */
   waiting(): string[] {
-    return this.#slots.filter((slot) => !isIdle(slot)).map(describeWait);
+    return this.#slots.filter((slot) => !isQuiet(slot)).map(describeWait);
   }
 
   /** The errors with which operations keep failing. An error from an earlier phase says nothing about a call that hangs. */
@@ -160,36 +156,38 @@ export class Workload {
     const operation = slot.queue[slot.next];
     // The queue may have been replaced since this was scheduled, or the client host may still be booting.
     if (operation === undefined || slot.outstanding.size > 0 || slot.client === null) return;
-    slot.invokedUs = this.#stage.nowUs();
+    if (!hasRoom(slot)) return void slot.waiting.push(() => this.#invoke(slot));
     const isInterrupted = this.#stage.interruptionOf?.(slot.host) ?? (() => false);
-    this.#call(slot, { operation, process: slot.process }, isInterrupted);
+    const arrival = !slot.mustSucceed && (slot.client.load?.callsMax ?? 1) > 1 ? "open-loop" : undefined;
+    this.#call(slot, { operation, process: processOf(slot), arrival }, isInterrupted);
     // Operations that must succeed are repeated one by one.
     while (slot.queue[slot.next]?.isConcurrent && !slot.mustSucceed && !isInterrupted())
-      this.#call(slot, { operation: slot.queue[slot.next]!, process: this.#newProcess(slot) }, isInterrupted);
+      this.#call(slot, { operation: slot.queue[slot.next]!, process: newProcess(slot), arrival }, isInterrupted);
+    if (arrival === undefined) return;
+    for (const call of slot.outstanding) slot.detached.add(call);
+    slot.outstanding.clear();
+    this.#scheduleNext(slot);
+    this.#offerShared();
   }
 
   /** Invokes a script's operation in this event of its client's host, and resolves to its completion. */
   invokeNow(operation: PlannedOperation): Promise<HistoryEvent> {
     const slot = this.#slots[operation.process]!;
-    const process = slot.outstanding.size > 0 ? this.#newProcess(slot) : slot.process;
-    slot.invokedUs = this.#stage.nowUs();
+    const process = slot.outstanding.size > 0 ? newProcess(slot) : slot.process;
     return new Promise((onEnd) => this.#call(slot, { operation, process, onEnd }, () => false));
   }
 
-  #newProcess(slot: Slot): number {
-    slot.processMax += this.#slots.length;
-    return slot.processMax;
-  }
-
-  #call(slot: Slot, { operation, process, onEnd }: Omit<Call, "fate">, isInterrupted: () => boolean): void {
+  #call(slot: Slot, given: Omit<Call, "fate" | "phase">, isInterrupted: () => boolean): void {
+    const { operation, refusers } = given;
+    slot.invokedUs = this.#stage.nowUs();
     const sent = slot.client!.argumentOf ? { ...operation, value: slot.client!.argumentOf(operation) } : operation;
     const fate = { operation: sent, isOfWorkload: !slot.mustSucceed, startUs: slot.invokedUs, endUs: slot.invokedUs };
-    const call: Call = { operation, process, fate, onEnd };
+    const call: Call = { ...given, fate, phase: slot.phase };
     this.fates.push(fate);
-    slot.next++;
-    slot.outstanding.add(call);
-    this.#record(slot, call, "invoke", sent.value);
-    if (slot === this.#taker) {
+    if (!refusers) slot.next++;
+    (refusers ? slot.detached : slot.outstanding).add(call);
+    this.#record(slot, call, { type: "invoke" });
+    if (slot === this.#taker && !refusers) {
       this.#taker = null;
       this.#sharedUs = slot.invokedUs;
       this.#offerShared();
@@ -236,7 +234,7 @@ export class Workload {
       if (isInterrupted?.() || outcome.type === "info" || outcome.type === said) return;
       if (this.#stage.defers?.(slot.host, () => take(answer))) return;
       // After a `fail`, the client has gone on under the same number.
-      const process = said === "fail" ? this.#newProcess(slot) : call.process;
+      const process = said === "fail" ? newProcess(slot) : call.process;
       this.counts[said]--;
       this.#recordOutcome(slot, { ...call, process }, outcome);
       this.late.settle(timedOut, process);
@@ -252,8 +250,14 @@ export class Workload {
     this.#recordOutcome(slot, call, outcome);
     call.onEnd?.(this.#events.at(-1)!);
     if ("late" in outcome && outcome.late !== undefined) this.#expectLate(slot, call, outcome.type, outcome.late);
-    if (outcome.type === "info" && call.process === slot.process) slot.process = this.#newProcess(slot);
-    if (slot.outstanding.size > 0) return;
+    if (outcome.type === "info" && call.process === slot.process) slot.process = newProcess(slot);
+    const isDetached = slot.detached.delete(call);
+    if (outcome.type === "fail" && outcome.error === REFUSED)
+      forward(this.#stage, this.#slots, call, (...given) => this.#call(...given));
+    resume(this.#stage, slot);
+    if (isDetached) this.#offerShared();
+    if (isDetached) this.onIdle?.();
+    if (isDetached || slot.outstanding.size > 0) return;
     const isAgain =
       slot.mustSucceed && slot.queue[slot.next - 1] === operation && !this.#isDone(slot, operation, outcome.type);
     if (isAgain) slot.next--;
@@ -265,8 +269,7 @@ export class Workload {
   #recordOutcome(slot: Slot, call: Call, outcome: GivenOutcome): void {
     this.counts[outcome.type]++;
     settle(call.fate, outcome, this.#stage.nowUs());
-    if (outcome.type === "ok") this.#record(slot, call, "ok", outcome.value, outcome.result);
-    else this.#record(slot, call, outcome.type, call.fate.operation.value, undefined, outcome.error);
+    this.#record(slot, call, outcome);
   }
 
   #isDone({ lastError }: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
@@ -274,25 +277,9 @@ export class Workload {
     return type === "ok" || (lastError === REFUSED && this.#succeeded.has(`${f} ${key}`));
   }
 
-  #record(
-    slot: Slot,
-    { fate: { operation }, process }: Call,
-    type: HistoryEvent["type"],
-    reported: PlainJson | undefined,
-    result?: PlainJson,
-    error?: string,
-  ): void {
-    const index = this.#events.length;
-    const timeUs = this.#stage.nowUs();
-    const { f, key } = operation;
-    const value = reported === undefined ? operation.value : reported;
-    const event: { -readonly [Name in keyof HistoryEvent]: HistoryEvent[Name] } =
-      key === undefined ? { index, timeUs, process, type, f, value } : { index, timeUs, process, type, f, key, value };
-    if (result !== undefined) event.result = result;
-    // The digest hashes only what the client reported, so this null does not change it.
-    else if (reported === undefined && resemblesResult(f, value)) event.result = null;
-    if (error !== undefined) event.error = error;
+  #record(slot: Slot, call: Call, said: Said): void {
+    const event = entryOf(call, said, { index: this.#events.length, timeUs: this.#stage.nowUs() });
     this.#events.push(event);
-    this.#stage.record(slot.host, event, result);
+    this.#stage.record(slot.host, event, said.type === "ok" ? said.result : undefined);
   }
 }

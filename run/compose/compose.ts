@@ -22,6 +22,7 @@ import { composePrograms } from "./program.ts";
 import { composeSettings } from "./settings.ts";
 import { composeWatches } from "./watch.ts";
 import type { ReleasedFields } from "../service.ts";
+import { OUTSIDERS } from "../outsiders.ts";
 import { HALF_OPEN } from "../verdict/connections.ts";
 
 /** A run has only one of each. */
@@ -131,7 +132,8 @@ function leftOutOf(parts: readonly Part[], { faults, plan }: Definition): Scenar
     const inWhole = { ...part.scenario, ...(plan && { plan }), faults: { ...part.scenario.faults, ...faults } };
     const { leftOut = lacksOf(inWhole as Scenario), settings = {}, nodesAreClients } = part.scenario;
     const own = leftOut.map((gap) => {
-      if (gap.unless === undefined || gap.unless === HALF_OPEN || gap.unless in COMMON_SETTINGS) return gap;
+      if (gap.unless === undefined || [HALF_OPEN, OUTSIDERS].includes(gap.unless) || gap.unless in COMMON_SETTINGS)
+        return gap;
       const unless = gap.unless in settings ? `${part.name}.${gap.unless}` : nameOf(part, gap.unless);
       return { what: `${gap.what} in ${part.name}`, unless };
     });

@@ -85,6 +85,7 @@ export class Part {
         argumentOf: ({ f, ...rest }) =>
           f.startsWith(this.prefix) ? own.argumentOf!({ ...rest, f: f.slice(this.prefix.length) }) : rest.value,
       }),
+      ...(own.load && { load: own.load }),
       invoke: ({ process, f, ...rest }) =>
         // Shrinking moves operations between clients.
         f.startsWith(this.prefix)

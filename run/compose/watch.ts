@@ -29,6 +29,7 @@ export function composeWatches(parts: readonly Part[], watches: readonly Watch[]
     ),
     silently: conditions("silently"),
     eventually: conditions("eventually"),
+    replicas: watches.find(({ replicas }) => replicas)?.replicas,
     canRecover: (core) => watches.every(({ canRecover }) => canRecover?.(core) !== false),
     counts: () => table(({ counts }) => counts?.()),
     sometimes: (run) => table(({ sometimes }, part) => sometimes?.(endOf(part, run))),

@@ -210,6 +210,7 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
     })),
     eventually: guardedConditions("eventually", watch.eventually ?? []),
     silently: guardedConditions("silently", watch.silently ?? []),
+    replicas: watch.replicas && checks.requireHosts(watch.replicas, "watch().replicas", new Set(nodes)),
     canRecover: guard(
       "watch().canRecover()",
       (core: readonly string[]) => watch.canRecover === undefined || watch.canRecover(core),

@@ -102,9 +102,8 @@ export function requireHosts(value: unknown, part: string, hosts: ReadonlySet<st
   return value as readonly string[];
 }
 
-const WATCH_FIELDS = "targets monitors eventually silently canRecover counts witness states sometimes episodes".split(
-  " ",
-);
+const WATCH_FIELDS =
+  "targets monitors eventually silently canRecover replicas counts witness states sometimes episodes".split(" ");
 
 function requireConditions(value: unknown, part: string): void {
   requireList(value, part, "a list").forEach((claim, i) => {

@@ -6,6 +6,7 @@ import type { CallFate } from "../clients/call-fates.ts";
 import { lacksOf, isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResult, Tested } from "../result.ts";
+import { OUTSIDERS } from "../outsiders.ts";
 import type { Run } from "../run.ts";
 import type { Judgement } from "./judge.ts";
 import { readData } from "./read-data.ts";
@@ -208,13 +209,14 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
 }
 
-function omitted({ scenario, control, context }: Run, { verdicts }: Facts): Happened {
+function omitted({ scenario, control, context, keptDown, eventually }: Run, { verdicts }: Facts): Happened {
   const leftOut = scenario.leftOut ?? lacksOf(scenario);
   if (leftOut.length === 0) return {};
   const isTested = (unless: string): boolean =>
     unless === HALF_OPEN
       ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
       : context.settings[unless] === true ||
+        (unless === OUTSIDERS ? keptDown !== null : eventually.has(unless)) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
   const untested = leftOut.filter(({ unless = "" }) => !isTested(unless));
   const moot = untested.filter(({ unless }) => unless === HALF_OPEN && control.network.connectionsOpened === 0);

@@ -3,6 +3,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { copyOf, jsonOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
 import { canonicalText } from "../../checkers/values.ts";
+import { REFUSED } from "../../run/clients/workload.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { outcomeOf, type Participant } from "../participant.ts";
 import type { Step } from "../stress.ts";
@@ -13,6 +14,12 @@ import type { Generators, WorkloadDefinition } from "./definition.ts";
 const FINAL = { draws: 200, readsMax: 32 };
 /** Above the numbers of all planned calls. */
 const UNPLANNED_FROM = 1_000_000;
+
+/** Refused work draws new arguments, under a number that no planned call has. */
+export function renew(given: PlainJson): PlainJson {
+  const { $call, unique, seed = unique } = Object(given);
+  return $call === 1 && unique !== undefined ? { $call, unique: unique + UNPLANNED_FROM / 20, seed } : given;
+}
 
 export class Calls {
   /** Set before the first call. */
@@ -42,8 +49,9 @@ export class Calls {
       prepared = undefined;
       if (value === undefined) return { type: "fail", error: "skipped, because it needs an earlier result" };
       const [task, isWrite] = [taskOf(f, value), Object.hasOwn(writes, f)];
-      if (probes && isWrite && probe && unique < UNPLANNED_FROM && (await participant.call(probe)).type !== "ok")
-        return { type: "fail", error: "skipped, because the read before it failed" };
+      const read = probes && isWrite && probe && unique < UNPLANNED_FROM && (await participant.call(probe));
+      if (read && read.type !== "ok")
+        return { type: "fail", error: read.error === REFUSED ? REFUSED : "skipped, because the read before it failed" };
       const answer = await participant.call(async (functions) => {
         const returned = task(functions);
         // The system may change an object that it has returned, so the copy must not wait.

@@ -10,7 +10,7 @@ import type { Setting } from "../../run/settings.ts";
 import { assemble, stepsOf } from "../assemble.ts";
 import { spreadWithReserve } from "../load.ts";
 import { drawValue } from "./arguments.ts";
-import { Calls } from "./calls.ts";
+import { Calls, renew } from "./calls.ts";
 import { FIELDS, type Generators, type RecordedCall, requireWorkload, type WorkloadDefinition } from "./definition.ts";
 
 const WEIGHTS = [1, 1, 2, 4];
@@ -52,6 +52,9 @@ export function workload(definition: WorkloadDefinition): Scenario {
     signatures: Object.fromEntries(names.map((name) => [name, "…"])),
     killsParticipants: false,
     loadMax: LOAD_MAX,
+    renew,
+    // Each unanswered write multiplies the work of the checker.
+    ...(model && { callsMax: 3 }),
     invoker: (participant, context) => callsOf(context).clientOf(participant, context.settings["probes"] === true),
     scenario: {
       title: `${names.join(", ")}: the results ${model ? "agree with the model" : "pass the checks"}`,

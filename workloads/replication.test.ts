@@ -1,0 +1,176 @@
+/** Load that follows the leader, `state()`, a minority that stays down, and a lock within one process. */
+import { expect, test } from "vitest";
+import { execute } from "../run/execute.ts";
+import type { Scenario } from "../run/scenario.ts";
+import type { Host } from "../sim/host.ts";
+import { rpc } from "../systems/kit/rpc.ts";
+import { election, keyValue, lock, set, transactions, uniqueIds, workload } from "./index.ts";
+
+const SECOND = 1_000_000;
+const CALM = { chaosUs: 3 * SECOND, storm: "none" };
+const NO_BURSTS = { hasBursts: false, hasBulk: false };
+
+async function outcomeOf(scenario: Scenario, settings = {}, seed = "1") {
+  const outcome = await execute(scenario, {
+    seed,
+    settings: { ...CALM, ...settings },
+    plan: { format: 1, faults: [] },
+  });
+  const [wrong] = ["invalid", "unknown"].flatMap((it) => outcome.result.properties.filter((p) => p.verdict === it));
+  return { ...outcome, said: wrong ? `${wrong.name}: ${wrong.reason}` : "held" };
+}
+
+/** Only n3 accepts. It asserts how many calls it has at once. */
+function led({ delayUs = 1_000, callsMax = 1, decline = (): unknown => "refused", stress = false } = {}): Scenario {
+  const participant = (host: Host) => {
+    const values = new Map<string, string>();
+    let open = 0;
+    const serve = async (task: () => unknown): Promise<never> => {
+      if (host.name !== "n3") return decline() as never;
+      host.always(++open <= callsMax, "few-calls");
+      const result = task();
+      await host.timers.sleep(delayUs);
+      open--;
+      return result as never;
+    };
+    return {
+      read: (key: string) => serve(() => values.get(key)),
+      write: (key: string, value: string) => serve(() => values.set(key, value)),
+    };
+  };
+  return keyValue({ participant, stress, withinUs: 8 * SECOND, limits: { overtimeUs: SECOND } });
+}
+
+test.each([false, true])("refused work reaches the leader one call at a time (volleys: %s)", async (hasVolleys) => {
+  const { said, history } = await outcomeOf(led(), { hasOneWriter: true, hasVolleys, loadFactor: 1 });
+  const writes = (type: string) => history.filter((it) => it.type === type && /^write v/.test(`${it.f} ${it.value}`));
+  const values = writes("invoke").map(({ value }) => value);
+  expect(said).toBe("held");
+  expect(new Set(values).size).toBe(values.length);
+  expect(writes("ok").length).toBe(writes("invoke").filter(({ arrival }) => !arrival).length);
+  expect(writes("ok").length).toBeGreaterThan(10);
+});
+
+test("neither an error, nor work in an older repro, is forwarded", async () => {
+  const throwing = led({ decline: () => Promise.reject(new Error("no")) });
+  for (const { history } of [await outcomeOf(throwing), await outcomeOf(led(), { hasFixes07: false })])
+    expect(history.filter(({ arrival }) => arrival)).toEqual([]);
+});
+
+test("forwarded additions, transactions and general calls have new values", async () => {
+  const onLeader = (host: Host) => {
+    const lists: { [key: string]: unknown[] } = { all: [], k0: [], k1: [], k2: [] };
+    const or = (task: (given: never) => unknown) => (given: never) => (host.name === "n2" ? task(given) : "refused");
+    const step = ({ f, key, value }: never) => (f === "read" ? [...lists[key]!] : lists[key]!.push(value));
+    return {
+      add: or((element) => void lists["all"]!.push(element)),
+      read: or(() => [...lists["all"]!]),
+      transact: or((steps: never[]) => steps.map(step)),
+    } as never;
+  };
+  const general = workload({ participant: onLeader, writes: { add: (_, { unique }) => [unique] }, assert: () => true });
+  for (const each of [set({ participant: onLeader }), transactions({ participant: onLeader }), general]) {
+    const { said, history } = await outcomeOf(each, { loadFactor: 1 });
+    const calls = history.filter(
+      ({ type, f, value }) => type === "invoke" && /add (?!last)|append/.test(`${f} ${value}`),
+    );
+    expect([said, calls.some(({ arrival }) => arrival)]).toEqual(["held", true]);
+    expect(new Set(calls.map(({ value }) => `${value}`)).size).toBe(calls.length);
+  }
+});
+
+test("in an open loop, up to 32 calls arrive while earlier ones wait", async () => {
+  const saidWith = async (callsMax: number, isOpenLoop: boolean) =>
+    (await outcomeOf(led({ delayUs: SECOND, callsMax, stress: true }), { ...NO_BURSTS, isOpenLoop })).said;
+  expect(await saidWith(1, false)).toBe("held");
+  expect(await saidWith(31, true)).toMatch(/^few-calls/);
+  expect(await saidWith(32, true)).toBe("held");
+});
+
+const ids = (host: Host, count = 0) => ({ generate: () => `${host.name} ${count++}` });
+const BRIEF = { withinUs: 5 * SECOND, limits: { overtimeUs: SECOND } };
+
+test.each<[RegExp, (host: Host) => unknown]>([
+  [/^held/, ({ name, clock }) => (clock.monotonicUs() < 5 * SECOND ? name : 1)],
+  [/^held/, ({ name }) => (name === "n1" ? null : 1)],
+  [/^states-converge: .*k is true on n1, but false on n3/s, ({ name }) => new Map([["k", name !== "n3"]])],
+  [/returns nothing on any replica/, () => undefined],
+  [/n1 cannot be read: state\(\) threw Error: no/, () => Promise.reject(new Error("no"))],
+  [/n1 cannot be read: .* does not answer/, () => new Promise(() => {})],
+])("the states of participants or servers give %s", async (expected, stateOf) => {
+  const replica = (host: Host) => ({ ...ids(host), state: () => stateOf(host) });
+  for (const hosts of [
+    { participant: replica },
+    { participant: (host: Host) => ids(host), server: replica, servers: 3 },
+  ])
+    expect((await outcomeOf(uniqueIds({ ...BRIEF, ...hosts }), { loadFactor: 1 })).said).toMatch(expected);
+});
+
+test("a replica that never starts has not recovered", async () => {
+  const server = ({ name }: Host) => (name === "n2" ? new Promise(() => {}) : { state: () => 1 });
+  const stuck = uniqueIds({ ...BRIEF, participant: (host) => ids(host), server, servers: 3 });
+  expect((await outcomeOf(stuck)).said).toContain("n2 cannot be read: it is still starting");
+});
+
+test("without failover, the claim fails if the one server in use stays down", async () => {
+  const protocol = rpc(1, ["generate"]);
+  const server = (host: Host) => void protocol.serve(host, ids(host));
+  const claimed = uniqueIds({
+    ...BRIEF,
+    servers: { a: server, b: server, c: server, other: () => {}, more: () => {} },
+    participant: (host) => protocol.client(host, "a") as never,
+    survivesMinorityDown: ["a", "b", "c"],
+  });
+  const found = new Set<string>();
+  for (const seed of "123456") {
+    const { result, faultWindows } = await outcomeOf(claimed, { healing: "core", loadFactor: 1 }, seed);
+    found.add(`${result.verdict} ${faultWindows.flatMap(({ hosts }) => hosts)}`);
+  }
+  expect(found).toEqual(new Set(["held ", "failed a"]));
+});
+
+test("participants that stay down owe nothing, and what a cluster does not test is named", async () => {
+  const gapsOf = async (scenario: Scenario, healing: string) => {
+    const { said, result } = await outcomeOf(scenario, { healing });
+    return [said, ...result.happened!.leftOut!.filter((what) => /replicas|minority/.test(what))];
+  };
+  const participant = (host: Host) => ({ ...ids(host), state: () => 1, atRest: () => null });
+  expect(await gapsOf(uniqueIds({ participant, survivesMinorityDown: true }), "core")).toEqual(["held"]);
+  expect(await gapsOf(uniqueIds({ participant: (host) => ids(host) }), "all")).toEqual([
+    "held",
+    "equal replicas (export state)",
+    "a minority that stays down (survivesMinorityDown: true)",
+  ]);
+  const fixed = election({
+    ...BRIEF,
+    participant: ({ name }) => ({ isLeader: () => name === "n1" }),
+    overlapUs: SECOND,
+    survivesMinorityDown: true,
+    faults: { spared: ["n2", "n3"] },
+  });
+  expect((await gapsOf(fixed, "core"))[0]).toContain("no participant leads");
+  expect(() => uniqueIds({ participant, participants: 2, survivesMinorityDown: true })).toThrow("at least three");
+  expect(() => uniqueIds({ participant, survivesMinorityDown: ["n1", "n2", "n3", "n4"] })).toThrow("are n1, n2, n3");
+});
+
+test.each([
+  ["the next waiter", /^held/],
+  ["all waiters", /^one-holder: n1#\d and n1#\d held at the same time/],
+  ["no waiter", /^liveness/],
+])("a lock within one process that wakes %s gives %s", async (wakes, expected) => {
+  const participant = () => {
+    const waiters: ((grant: true) => void)[] = [];
+    let isHeld = false;
+    return {
+      acquire: () => (isHeld ? new Promise((resolve) => waiters.push(resolve)) : (isHeld = true)),
+      release: () => {
+        const woken = wakes === "no waiter" ? [] : waiters.splice(0, wakes === "all waiters" ? 9 : 1);
+        isHeld = woken.length > 0;
+        for (const wake of woken) wake(true);
+      },
+    };
+  };
+  const bounds = wakes === "the next waiter" && { keptUs: SECOND, grantedWithinUs: 1_000 };
+  const { said } = await outcomeOf(lock({ ...BRIEF, ...bounds, participant, participants: 1, overlapUs: 0 }));
+  expect(said).toMatch(expected);
+});

@@ -1,0 +1,65 @@
+/** What any workload requires of a replicated system: equal `state()`, and progress while a minority stays down. */
+import type { PlainJson } from "../checkers/history.ts";
+import { jsonOf } from "../checkers/linearizability/plain/data.ts";
+import { OUTSIDERS } from "../run/outsiders.ts";
+import type { Eventually, Scenario } from "../run/scenario.ts";
+import { stateProblem } from "./convergence.ts";
+import { type Definition, hasServers, nodesOf } from "./definition.ts";
+import { providedHosts } from "./faults.ts";
+import { type Answer, describe } from "./participant.ts";
+import { type Problem, polled, running, type Stage } from "./polling.ts";
+
+const NAME = "states-converge";
+
+/** Servers are compared with servers, and participants with participants unless the workload uses their `state`. */
+export function statesConverge(stage: Stage & { definition: Definition<never> }, isTaken: boolean): Eventually[] {
+  const { control, context, definition } = stage;
+  // In a composition, one host has several.
+  const handlesAt = (host: string) => control.host(host).offers.filter(({ state }) => typeof state === "function");
+  const offers = (host: string): boolean => handlesAt(host).length > 0;
+  // A replica that never finishes its start offers nothing, but it runs the same program as one that does.
+  const membersOf = (side: readonly string[]): string[] =>
+    running(control, side).filter((host) =>
+      control.host(host).handle
+        ? offers(host)
+        : !control.host(host).disk.hasLastingHarm && alike(definition, side, host).some(offers),
+    );
+  const sides = [hasServers(definition) ? context.nodes : [], isTaken ? [] : context.clients];
+  const groups = (): string[][] => sides.map(membersOf).filter(({ length }) => length > 1);
+  const askHost = async (host: string): Promise<Answer<PlainJson>> => {
+    try {
+      const all = await Promise.all(handlesAt(host).map((handle) => (handle["state"] as () => unknown)()));
+      const value = all.length === 0 ? "refused" : jsonOf(all.length === 1 ? all[0] : all);
+      return value === "refused" ? { type: "fail", error: "it is still starting, or refuses" } : { type: "ok", value };
+    } catch (error) {
+      return { type: "fail", error: `state() threw ${describe(error)}` };
+    }
+  };
+  const problemWith = (answers: ReadonlyMap<string, PlainJson>): Problem | null =>
+    sides.flatMap((side) => {
+      const asked = [...answers].flatMap(([host, state]) => (side.includes(host) ? { host, state } : []));
+      const members = asked.filter(({ state }) => state !== null);
+      if (members.length > 0) return stateProblem(members) ?? [];
+      return asked.length === 0 ? [] : { text: "state() returns nothing on any replica.", kinds: ["no state"] };
+    })[0] ?? null;
+  const condition = polled(stage, { name: NAME, askHost, problemWith, begin: () => groups().flat() });
+  return context.settings["hasFixes07"] === true ? [{ ...condition, applies: () => groups().length > 0 }] : [];
+}
+
+/** A system counts as replicated if several nodes run the same program. */
+export function unreplicated(definition: Definition<never>, lacksState: boolean): NonNullable<Scenario["leftOut"]> {
+  const { survivesMinorityDown: claim } = definition;
+  const nodes = nodesOf(definition);
+  const mostOf = (hosts: string[]): number => Math.max(...hosts.map((host) => alike(definition, hosts, host).length));
+  const hasCopies = mostOf(nodes.filter((host) => !providedHosts(definition).includes(host))) > 1;
+  const how = claim ? "more seeds, or --set healing=core" : "survivesMinorityDown: true";
+  return [
+    ...(lacksState && hasCopies ? [{ what: "equal replicas (export state)", unless: NAME }] : []),
+    ...((claim ?? mostOf(nodes) > 2) ? [{ what: `a minority that stays down (${how})`, unless: OUTSIDERS }] : []),
+  ];
+}
+
+function alike({ servers }: Definition<never>, hosts: readonly string[], host: string): string[] {
+  const programOf = (name: string): unknown => Object(servers)[name]?.file ?? Object(servers)[name];
+  return hosts.filter((other) => programOf(other) === programOf(host));
+}
