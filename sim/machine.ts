@@ -52,10 +52,7 @@ const BOOT: EventKind = { name: "host.boot", sync: false, run: (boot: () => void
 
 const STOP: EventKind = { name: "host.stop", sync: false, run: (ask: () => void) => ask() };
 
-/**
- * What waits for a paused host is bounded: beyond this the oldest go on waiting and new ones are lost, as in a full
- * socket.
- */
+/** Beyond this many events for a paused host, the oldest go on waiting and new ones are lost, as in a full socket. */
 const PARKED_MAX = 100_000;
 
 export class Machine {

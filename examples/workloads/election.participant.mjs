@@ -31,3 +31,7 @@ campaign();
 
 // Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
 export const actions = { stepDown: () => void (leadsUntilMs = 0) };
+
+// After healing, this must become equal on all running participants.
+export const state = leader;
+// If your system has terms, let each new leader call globalThis.seedbed?.agree("leader " + term, me).

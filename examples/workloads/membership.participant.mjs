@@ -18,3 +18,6 @@ for (const peer of process.env.PEERS.split(",")) watch(peer);
 
 // Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
 export const actions = { forgetMembers: () => heardMs.clear() };
+
+// After healing, this must become equal on all running participants.
+export const state = () => [process.env.HOSTNAME, ...view()].sort();

@@ -3,5 +3,6 @@ import { membership } from "seedbed/workloads";
 export const toy = membership({
   participant: "./membership.participant.mjs",
   stress: true,
+  survivesMinorityDown: true, // in some runs, one participant stays down after healing
   withinUs: 5_000_000, // a member is dropped after 2 s of silence
 });

@@ -4,4 +4,4 @@ import { call } from "./rpc.mjs";
 export const admit = async () => (await call("n1", "count")) <= 5;
 
 // Seedbed calls these during the faults. Add all that must keep the guarantee: pause and resume, reconnect, compact.
-export const actions = { wasteSlot: () => call("n1", "count") };
+export const actions = { readUsage: () => call("n1", "usage") };

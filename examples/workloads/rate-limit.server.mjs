@@ -9,4 +9,5 @@ serve({
     if (performance.now() >= endMs) [count, endMs] = [0, performance.now() + WINDOW_MS];
     return ++count;
   },
+  usage: () => count,
 });
