@@ -17,6 +17,7 @@ import { shrinkRepro } from "../../cli/library/shrink.ts";
 import { shrunkLines } from "../../cli/report/shrunk.ts";
 import type { Bug } from "../../scenarios/bug.ts";
 import { BUGS } from "../../scenarios/bugs.ts";
+import { scoreExplanations } from "./explanations/score.ts";
 
 /** The explanation was developed on these, so they are never drawn. */
 const DEVELOPED_ON: readonly string[] =
@@ -28,6 +29,7 @@ const SEARCH = { seedsMax: 2000, starts: 1, clientSeedsMax: 0, workers: 1, cpuMs
 const SHRINK_ATTEMPTS_MAX = 200;
 
 export async function benchExplanations(args: string[]): Promise<void> {
+  if (args[0] === "score") return scoreExplanations(args.slice(1));
   const { values, positionals: named } = parseArgs({
     args,
     options: {

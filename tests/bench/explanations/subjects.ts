@@ -1,0 +1,76 @@
+/** The bugs of `bench -- explanations`, each with probes that tell when its faulty code has an effect (model-labelled). */
+
+/**
+ * `code` is put in front of `anchor`, and runs only while an explanation is scored. It calls `effect(condition, …words)`,
+ * whose words are the event's content and whose result withdraws the effect. `memo` is an object that all hosts share.
+ */
+export type Probe = readonly [file: string, anchor: string, code: string];
+
+export type System = {
+  readonly half: "tuning" | "other";
+  /** Its file, absolute or relative to the sources. The variable BUG selects a bug. Absent for catalogued bugs. */
+  readonly scenario?: string;
+  readonly bugs: { readonly [id: string]: readonly Probe[] };
+};
+
+const [RAFT, LEASE, BACKUP] = ["raft.mjs", "lease.mjs", "primary-backup.mjs"];
+// biome-ignore format: a table
+const staleRead = (file: string): Probe[] => [
+  ["store.mjs", 'return { type: "result"', "if (value !== undefined && !memo[[session, seq]]) [memo[[session, seq]], memo[key]] = [true, value]"],
+  [file, 'if (BUG === "read-', `effect(command.value === undefined && ${file === RAFT ? "termAt(applied) === term" : "round === null"} && state.data[command.key] !== memo[command.key], "result", command.session, command.seq)`],
+];
+// biome-ignore format: a table
+const TOMBSTONE: Probe = ["systems/etcd/key-index.ts", "if (oldest.version === 0) keep", "effect(oldest.version === 0 && oldest.main >= main)"];
+
+// biome-ignore format: a table
+export const SYSTEMS: readonly System[] = [
+  { half: "tuning", scenario: "tests/bench/protocols/raft.scenario.mjs", bugs: {
+    "vote-not-persisted": [
+      [RAFT, 'for (const peer of peers) send(peer, { type: "vote"', "memo[[host.name, term]] = vote"],
+      [RAFT, "vote = from;", 'effect((memo[[host.name, term]] ??= from) !== from, "voted", from, term)'],
+    ],
+    "stale-reply-counted": [[RAFT, "if (!isStale ||", 'effect(isStale && m.ok && role === (m.type === "voted" ? "candidate" : "leader"), m.type, from.host, m.term)']],
+    "truncate-on-duplicate": [[RAFT, "if (first >= 0)", 'effect(first < 0 && end < last(), "append", from, m.after)']],
+    "read-without-quorum": staleRead(RAFT),
+    "snapshot-drops-sessions": [
+      [RAFT, "let votes,", "effect(snapshot.index > 0)"],
+      [RAFT, "install(m.snapshot);", 'effect(true, "snapshot", from)'],
+    ],
+  } },
+  { half: "tuning", scenario: "tests/bench/protocols/lease.scenario.mjs", bugs: {
+    "lease-from-reply": [[LEASE, "resolve(ok ?", 'effect(ok && now() - askedUs > 120_000, "granted", id)']],
+    "no-wait-after-boot": [
+      [LEASE, "function onMessage({ type", "memo[host.name] = now() + LEASE_US"],
+      [LEASE, "disk.append(token);", "effect(host.boot.incarnation > 1 && now() < memo[host.name], id)"],
+    ],
+    "grant-before-sync": [[LEASE, 'if (BUG === "grant-before', 'disk.whenDurable(effect(ok, "granted", id))']],
+    "stale-release": [[LEASE, 'if (BUG === "stale-release"', "effect(lease.client === from.host && lease.owner !== owner, type, owner)"]],
+    "reply-counted-twice": [[LEASE, "round.heard.add(", 'effect(round.heard.has(from.host) && reply.type === "granted", reply.type, reply.id, from.host)']],
+    "late-grant-counted": [[LEASE, "round.heard.add(", 'effect(reply.id !== round.id && reply.type === "granted", reply.type, reply.id, from.host)']],
+  } },
+  { half: "tuning", bugs: {
+    "ETCD-3": [["systems/etcd/lessor.ts", "const lease = this.#leases.get(id);\n    if (lease === undefined) return;\n    const kept", "effect((this.#leaseOf.get(key) ?? id) !== id)"]],
+    "PUB-14": [TOMBSTONE],
+    "ETCD-23": [["systems/etcd/store.ts", "const isDifferent =", "effect(isComparable && compact_revision !== this.mvcc.compacted)"]],
+    "KV-2": [["systems/kv/store.ts", "if (this.#sessions.touch(command.session) ===", "effect(this.#sessions.touch(command.session) === undefined)"]],
+    "PUB-17": [TOMBSTONE],
+  } },
+  { half: "other", scenario: "tests/bench/protocols/primary-backup.scenario.mjs", bugs: {
+    "read-not-forwarded": staleRead(BACKUP),
+    "promoted-before-ack": [[BACKUP, "view = { number: view.number + 1", 'effect(primary !== view.primary && acknowledged !== view.number, "view", view.number + 1)']],
+    "transfer-drops-sessions": [[BACKUP, "[number, seq, state] = [m.number", 'effect(Object.keys(m.state.data).length > 0, "transfer", from)']],
+    "old-transfer-installed": [[BACKUP, "[number, seq, state] = [m.number", 'effect(m.number === number && m.seq < seq, "transfer", from)']],
+    "ack-before-sync": [[BACKUP, 'BUG === "ack-before-sync" ?', 'disk.whenDurable(effect(["result", "stored"].includes(message.type), message.type, to, message.seq))']],
+    "compaction-not-durable": [
+      ["log.mjs", "const batches =", 'effect(!Buffer.from(bytes).toString().startsWith(memo[arguments[0].name] ?? ""), "/log"); memo.names = (memo.names ?? new Map()).set(disk, arguments[0].name)'],
+      ["log.mjs", "file = next;", "memo[memo.names.get(disk)] = text"],
+    ],
+  } },
+  { half: "other", bugs: {
+    "CTX-1": [["systems/crdt/types/dvv-set.ts", "delta.set(op.dot.actor,", "effect(state.get(op.dot.actor)?.live.length > 0 && op.dot.counter - 1 > op.context.get(op.dot.actor))"]],
+    "CTX-3": [["systems/crdt/types/registers.ts", "return putOver(state.store, state.seen, actor, value);", "clockOf(state.store).forEach((who, count) => effect(count > deriveRemove(context, WHOLE).get(who)))"]],
+    "LASHUP-14": [["systems/membership/gm/table.ts", 'return { kind: "older", known: trimmed.version };', "effect(true)"]],
+    "HPV-1": [["systems/membership/overlay/core.ts", "this.#letGo(this.#random.pick(this.views.active), nowUs);\n      return;", "effect(true)"]],
+    "L4LB-14": [["systems/balancer/relay.ts", 'this.#parts.host.mark("proxy.back-pressure");', "effect(true)"]],
+  } },
+];
