@@ -147,3 +147,12 @@ test("results that cannot be copied and reordered members are explained", () =>
     const moved = await startReplica({ ...host, boot: { incarnation: 2 } }, { ...ALONE, members: ["n2", "n1"] });
     expect(await moved.submit(1).catch(String)).toMatch(/belongs to node 1.*reordered/);
   }));
+
+test("only the leader transfers its leadership, and only to another member", () =>
+  withGroup({}, async ({ on }) => {
+    const leader = (await on("n1", (log) => log.leader())) as string;
+    const other = MEMBERS.find((name) => name !== leader)!;
+    expect(await on(other, (log) => log.transferLeadership(leader))).toBe(false);
+    expect(await on(leader, (log) => ["n9", leader, other].map(log.transferLeadership))).toEqual([false, false, true]);
+    expect(await on(leader, (log) => log.submit("a").then(log.leader))).toBe(other);
+  }));

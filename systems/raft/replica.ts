@@ -56,6 +56,8 @@ export type Replica<State, Command, Result> = {
   read<T>(query: (state: State) => T): Promise<T>;
   /** The name of the leader, as far as this member knows. */
   leader(): string | null;
+  /** Begins to hand the leadership over. False unless this member leads, `to` is another, and no transfer is under way. */
+  transferLeadership(to: string): boolean;
 };
 
 /** After "indeterminate" the command may or may not take effect. After the others it certainly does not. */
@@ -265,6 +267,7 @@ export async function startReplica<State, Command, Result>(
         () => query(state),
       ),
     leader: () => members[(node?.leader ?? 0) - 1] ?? null,
+    transferLeadership: (to) => members.includes(to) && (node?.transferLeadership(members.indexOf(to) + 1) ?? false),
   };
 }
 
