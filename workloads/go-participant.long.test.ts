@@ -76,6 +76,48 @@ describe.runIf(has("go"))("a participant in Go", () => {
     ]);
   });
 
+  test.each(["participant", "server"])("offers actions, a state and assertions as a %s", async (role) => {
+    const plan = { format: 1, faults: [{ kind: "action", name: "check", hosts: ["all"], atUs: 500_000, forUs: 1 }] };
+    const input = { seed: "go", plan, settings: { chaosUs: 1_000_000 } };
+    const generator = ({ random }) => ({ generate: () => random.uint32() });
+    const scenarioOf = (...bug) => {
+      const servers = role === "server" && {
+        server: participant("server", ...bug),
+        servers: 2,
+        participant: generator,
+      };
+      return all.uniqueIds({ participants: 2, withinUs: 2e6, participant: participant("offers", ...bug), ...servers });
+    };
+    const [scenario, steps] = [scenarioOf(), []];
+    const watch = (control, ...rest) => {
+      control.world.onObservation("step", (_host, _boot, step) => steps.push(step));
+      return scenario.watch(control, ...rest);
+    };
+    const held = await run({ ...scenario, watch }, input);
+    const named = ({ properties }, wanted) =>
+      properties.flatMap(({ name, verdict }) => (verdict === wanted ? name : []));
+    expect(named(held, "valid")).toEqual(expect.arrayContaining(["agree", "states-converge"]));
+    expect(JSON.stringify(held)).toContain('"acted"');
+    expect(steps).toEqual([{ term: 7 }, { term: 7 }]);
+    for (const bug of ["agree", "even", "states-converge", "no-uncaught-error"])
+      expect(named(await run(scenarioOf(bug), input), "invalid")).toContain(bug);
+  });
+
+  test("keeps the text of a wrapped refusal", async () => {
+    const { properties } = await resultOf("counter", {}, "refusing");
+    expect(properties.map(({ reason }) => reason).join()).toContain("refused by the participant: no leader");
+  });
+
+  test("has one goroutine paused, while the others go on", async () => {
+    const scenario = all.uniqueIds({ participants: 1, timeoutUs: 100_000, participant: participant("offers") });
+    const when = { on: "code", name: "main.next", count: 1 };
+    const plan = { format: 1, faults: [{ kind: "pause", hosts: ["n1"], when, forUs: 900_000 }] };
+    const workload = Array(400).fill({ process: 0, afterUs: 10_000, f: "generate", value: null });
+    const { trace } = await execute(scenario, { seed: "go", plan, workload }, { isTracing: true });
+    const { timeUs } = trace.find(({ data }) => data?.message?.includes("stalls for 900 ms at a lock in main.next"));
+    expect(trace.find((it) => it.action === "client.ok" && it.timeUs > timeUs).timeUs).toBeLessThan(timeUs + 900_000);
+  });
+
   test("must use the package seedbed/workload", () => {
     const plain = go(new URL("../runtime/guests/go/fixtures/linux", import.meta.url));
     expect(() => workloads.queue({ participant: plain })).toThrow("Its main must call workload.ServeQueue");

@@ -11,7 +11,7 @@ type Greeting = {
   readonly functions: { readonly [name: string]: true };
   readonly mistakes: readonly string[];
 };
-type Reply = { readonly id: number; readonly value?: unknown; readonly error?: string };
+type Reply = { readonly id: number; readonly value?: unknown; readonly error?: string; readonly reason?: string };
 /** With `waiter`, the goroutine waits until the callback has finished. */
 type Callback = { readonly callback: number; readonly text: string; readonly waiter?: number };
 type Send = (name: string, args: readonly unknown[], onReply: (reply: Reply) => void) => void;
@@ -43,7 +43,9 @@ function load(
 ): Promise<Loaded> {
   const replies = new Map<number, (reply: Reply) => void>();
   const callbacks = new Map<number, Call>();
+  const offers = {};
   let count = 0;
+  let reason: string | undefined;
   const send: Send = (f, given, onReply) => {
     const id = ++count;
     replies.set(id, onReply);
@@ -54,23 +56,25 @@ function load(
   let write: (message: object) => void;
   return new Promise((resolve) => {
     const hear = (message: Greeting | Reply | Callback): void => {
-      if ("version" in message) resolve(loadedOf(message, workload, send));
+      if ("version" in message) resolve({ ...loadedOf(message, workload, send, offers), refusal: () => reason });
       else if ("callback" in message) {
         const { callback, text, waiter } = message;
         const done = callbacks.get(callback)!(text); // Go calls only what it was given
         if (waiter !== undefined) host.spawn("callback", () => Promise.resolve(done).then(() => write({ id: waiter })));
       } else {
+        if (message.value === "refused" && host.hasFixes07 !== false) reason = message.reason;
         replies.get(message.id)?.(message);
         replies.delete(message.id);
       }
     };
     // Each write of the program is one message.
-    const device = start(host, neighbors, (bytes) => hear(JSON.parse(Buffer.from(bytes).toString())));
+    const device = start(host, neighbors, (bytes) => hear(JSON.parse(Buffer.from(bytes).toString())), offers);
     write = (message) => device(`${JSON.stringify(message)}\n`);
   });
 }
 
-function loadedOf({ version, workload, functions, mistakes }: Greeting, wanted: string, send: Send): Loaded {
+function loadedOf(greeting: Greeting, wanted: string, send: Send, all: { [name: string]: Call }): Loaded {
+  const { version, workload, functions, mistakes } = greeting;
   if (version > VERSION) return { functions: {}, problem: "its package seedbed/workload is newer than this Seedbed." };
   if (workload !== wanted)
     return { functions: {}, problem: `it calls ${serveOf(workload)}, and not ${serveOf(wanted)}.` };
@@ -80,7 +84,7 @@ function loadedOf({ version, workload, functions, mistakes }: Greeting, wanted: 
       new Promise((resolve, reject) =>
         send(name, args, ({ value, error }) => (error === undefined ? resolve(value) : reject(new Error(error)))),
       );
-  const all: { [name: string]: Call } = Object.fromEntries(Object.keys(functions).map((name) => [name, remote(name)]));
+  for (const name of Object.keys(functions)) all[name] = remote(name);
   if (workload === "lock" && "holds" in functions) all["holds"] = holdsOf(send);
   if (workload === "election" && "isLeader" in functions) addTerms(all, remote("isLeader"));
   return { functions: all, ...(mistakes.length > 0 && { problem: mistakes.join(" ") }) };

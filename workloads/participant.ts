@@ -8,7 +8,7 @@ import { DefinitionError } from "../runtime/errors.ts";
 import { handleOf, offerHandle } from "../sim/handles.ts";
 import type { Host } from "../sim/host.ts";
 import type { Neighbors, Startable } from "./definition.ts";
-import type { Loader } from "./programs.ts";
+import type { Loaded, Loader } from "./programs.ts";
 
 /**
  * The functions of a workload, each with the names of its parameters. A name that ends in "?" is optional. With "??",
@@ -45,6 +45,7 @@ export class Participant<Functions> {
   readonly #contract: Contract<Functions>;
   #notReady = "it is still starting";
   #functions: Startable = {};
+  #refusal: Loaded["refusal"];
 
   constructor(host: Host, neighbors: Neighbors, contract: Contract<Functions>) {
     this.host = host;
@@ -56,6 +57,7 @@ export class Participant<Functions> {
         if (loaded.problem !== undefined) throw this.mistake(loaded.problem);
         const functions = this.#checked(loaded.functions);
         this.#functions = functions;
+        this.#refusal = loaded.refusal;
         if (await this.orRestart("start", () => functions.start?.())) resolve(offerHandle(host, functions));
       }),
     );
@@ -105,7 +107,8 @@ export class Participant<Functions> {
         state = "running";
         try {
           const value = await task(functions);
-          resolve(value === "refused" ? { type: "fail", error: REFUSED } : { type: "ok", value: value as never });
+          const error = this.#refusal?.() ? `${REFUSED}: ${describe(this.#refusal())}` : REFUSED;
+          resolve(value === "refused" ? { type: "fail", error } : { type: "ok", value: value as never });
         } catch (error) {
           if (error instanceof ScenarioError) this.host.spawn("mistake", () => Promise.reject(error));
           resolve({ type: "info", error: describe(error), isThrown: true });

@@ -30,8 +30,8 @@ function offered(host: Host, result: unknown): unknown {
   return result instanceof Promise ? result.then((handle) => offerHandle(host, handle)) : offerHandle(host, result);
 }
 
-/** `functions` is the object that has them. `problem` says why they cannot be used. */
-export type Loaded = { readonly functions: unknown; readonly problem?: string };
+/** `problem` says why the functions cannot be used, and `refusal` why the latest refused call was refused. */
+export type Loaded = { readonly functions: unknown; readonly problem?: string; refusal?(): string | undefined };
 
 export type Loader = {
   /** How messages call the participant. */

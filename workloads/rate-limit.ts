@@ -5,7 +5,7 @@ import type { HostRecords, Listeners, Monitor, Violation } from "../checkers/mon
 import { ALGORITHMS, firstExcess, QUIET_WINDOWS, type RateRules } from "../checkers/rates.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Eventually, PlannedOperation, Scenario } from "../run/scenario.ts";
-import { REFUSED } from "../run/clients/workload.ts";
+import { isRefusal } from "../run/clients/workload.ts";
 import type { Control } from "../sim/control.ts";
 import { assemble, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, hasServers, TIMEOUT_US, WITHIN_US } from "./definition.ts";
@@ -137,7 +137,7 @@ function admittedAgain(stage: Stage, quietUs: number): Eventually {
       dueUs = control.nowUs + quietUs;
       const answer = await admit(participant);
       const isAdmitted = answer.type === "ok" && answer.value;
-      if (isAdmitted || (answer.type === "fail" && answer.error === REFUSED)) waiting.delete(name);
+      if (isAdmitted || (answer.type === "fail" && isRefusal(answer.error))) waiting.delete(name);
       dueUs = control.nowUs + (waiting.has(name) ? quietUs : 0);
       outcome = answer.type === "ok" ? `its call was rejected after ${ms(quietUs)} without any call` : answer.error;
     }

@@ -96,8 +96,10 @@ func (s *server) answer(asked request) {
 	defer cancel()
 	value, err := s.functions[asked.F](call{ctx, asked, s})
 	switch {
-	case errors.Is(err, ErrRefused):
+	case err == ErrRefused:
 		s.send(map[string]any{"id": asked.ID, "value": "refused"})
+	case errors.Is(err, ErrRefused):
+		s.send(map[string]any{"id": asked.ID, "value": "refused", "reason": err.Error()})
 	case err != nil:
 		s.send(map[string]any{"id": asked.ID, "error": err.Error()})
 	default:

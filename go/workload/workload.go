@@ -5,6 +5,8 @@
 //
 // A method that returns nil has taken effect. One that returns ErrRefused has certainly had none. After any other
 // error the outcome is unknown. A context ends after the scenario's timeoutUs, unless the method says otherwise.
+//
+// Servers too can call Action, State, Agree, Always, Sometimes and Observe. These do nothing outside of a simulation.
 package workload
 
 import (
@@ -14,7 +16,7 @@ import (
 	"strconv"
 )
 
-// ErrRefused says that a call certainly had no effect, as on a follower. It may be wrapped.
+// ErrRefused says that a call certainly had no effect, as on a follower. It may be wrapped, to give a reason.
 var ErrRefused = errors.New("refused")
 
 // A Rester is any participant that can say what is still wrong once all is quiet, such as a leaked connection.

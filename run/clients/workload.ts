@@ -31,6 +31,7 @@ import { ThrownErrors } from "./thrown.ts";
  * repeated once another client has completed one with the same function and key.
  */
 export const REFUSED = "refused by the participant";
+export const isRefusal = (error?: string | null): boolean => error?.startsWith(REFUSED) === true;
 
 export class Workload {
   readonly late: LateAnswers = new LateAnswers();
@@ -129,7 +130,7 @@ export class Workload {
   /** The errors with which operations keep failing. An error from an earlier phase says nothing about a call that hangs. */
   lastErrors(): string[] {
     const errors = this.#slots.flatMap(({ retries, lastError }) => (retries > 0 && lastError) || []);
-    return errors.every((error) => error === REFUSED) ? errors : errors.filter((error) => error !== REFUSED);
+    return errors.every(isRefusal) ? errors : errors.filter((error) => !isRefusal(error));
   }
 
   #scheduleNext(slot: Slot, isRetry = false): void {
@@ -252,7 +253,7 @@ export class Workload {
     if ("late" in outcome && outcome.late !== undefined) this.#expectLate(slot, call, outcome.type, outcome.late);
     if (outcome.type === "info" && call.process === slot.process) slot.process = newProcess(slot);
     const isDetached = slot.detached.delete(call);
-    if (outcome.type === "fail" && outcome.error === REFUSED)
+    if (outcome.type === "fail" && isRefusal(outcome.error))
       forward(this.#stage, this.#slots, call, (...given) => this.#call(...given));
     resume(this.#stage, slot);
     if (isDetached) this.#offerShared();
@@ -274,7 +275,7 @@ export class Workload {
 
   #isDone({ lastError }: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
     if (type === "ok") this.#succeeded.add(`${f} ${key}`);
-    return type === "ok" || (lastError === REFUSED && this.#succeeded.has(`${f} ${key}`));
+    return type === "ok" || (isRefusal(lastError) && this.#succeeded.has(`${f} ${key}`));
   }
 
   #record(slot: Slot, call: Call, said: Said): void {

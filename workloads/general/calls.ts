@@ -3,7 +3,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { copyOf, jsonOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
 import { canonicalText } from "../../checkers/values.ts";
-import { REFUSED } from "../../run/clients/workload.ts";
+import { isRefusal } from "../../run/clients/workload.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { outcomeOf, type Participant } from "../participant.ts";
 import type { Step } from "../stress.ts";
@@ -51,7 +51,10 @@ export class Calls {
       const [task, isWrite] = [taskOf(f, value), Object.hasOwn(writes, f)];
       const read = probes && isWrite && probe && unique < UNPLANNED_FROM && (await participant.call(probe));
       if (read && read.type !== "ok")
-        return { type: "fail", error: read.error === REFUSED ? REFUSED : "skipped, because the read before it failed" };
+        return {
+          type: "fail",
+          error: isRefusal(read.error) ? read.error : "skipped, because the read before it failed",
+        };
       const answer = await participant.call(async (functions) => {
         const returned = task(functions);
         // The system may change an object that it has returned, so the copy must not wait.

@@ -7,8 +7,7 @@ import { quoted, UsageError } from "../../errors.ts";
 import { requireKnown } from "../options.ts";
 import { loadGo } from "./module.ts";
 import { startGo } from "./process.ts";
-import { type GoParticipant, withStarter } from "./starter.ts";
-import type { Sink } from "./streams.ts";
+import { type GoParticipant, type GoStarter, withStarter } from "./starter.ts";
 
 /** The host that a program is about to start on. The lists are empty outside of a workload. */
 export type GoHost = { readonly name: string; readonly peers: readonly string[]; readonly servers: readonly string[] };
@@ -72,7 +71,7 @@ export function go(source: string | URL, options: GoHostOptions = {}): GoPartici
   const { argv = [], env = {}, tags = [], preempt = false, mustRun = false, isScript = false } = options;
   if (mustRun && isScript) throw new UsageError("go(): a program cannot have both mustRun and isScript.");
   const module = loadGo(absolute(source), tags, { preempt });
-  const start = (host: Host, neighbors: Parameters<GoProgram>[1], onDevice?: Sink): ((text: string) => void) => {
+  const start: GoStarter["start"] = (host, neighbors, onDevice, offers) => {
     const place: GoHost = { name: host.name, peers: neighbors?.peers ?? [], servers: neighbors?.servers ?? [] };
     let isStarting = true;
     const { toDevice } = startGo(host, module, {
@@ -82,7 +81,7 @@ export function go(source: string | URL, options: GoHostOptions = {}): GoPartici
         ...(typeof env === "function" ? checked("env", env(place), "return") : env),
       },
       isScript,
-      ...(onDevice && { onDevice }),
+      ...(onDevice && { onDevice, offers }),
       onExit: (code, lastWords) => {
         const mayEnd = isScript || !(mustRun || (isStarting && host.boot.incarnation === 1));
         const when = isStarting ? "as soon as it had started" : "while it was running";

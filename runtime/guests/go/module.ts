@@ -9,6 +9,7 @@ import { engine } from "../wasm.ts";
 import { type BuildOptions, build } from "./build/build.ts";
 import { GO_PAGE, GO_VARIABLE } from "./build/failures.ts";
 import { compileGlue, type Glue } from "./glue.ts";
+import { HOST_DEVICE } from "./host-device.ts";
 import { importingMemory } from "./memories.ts";
 import { type Toolchain, toolchainFor } from "./toolchain.ts";
 
@@ -58,6 +59,8 @@ function load(file: string, options: BuildOptions): GoModule {
   const { bytes, compiled, memoryPages } = given ?? compile(file, build(toolchain, file, options));
   requireVersion(file, compiled, toolchain);
   const isLinux = engine.Module.imports(compiled).some(({ name }) => name === "runtime.simKernel");
+  if (!isLinux && bytes.includes(HOST_DEVICE))
+    throw new UsageError(`${file} is built for GOOS=js, where seedbed/workload would have no effect (${GO_PAGE}).`);
   const importPath = importPathOf(bytes) ?? path.basename(file);
   return {
     name: `${GO_PROGRAM}${importPath}${tags.length === 0 ? "" : ` (${tags.join()})`}`,

@@ -6,6 +6,7 @@ import { collectIfLarge } from "../../garbage.ts";
 import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
 import { instantiate } from "./glue.ts";
+import { hostDevice, type Offers } from "./host-device.ts";
 import { makeKernel } from "./linux/kernel.ts";
 import { takeMemory } from "./memories.ts";
 import type { GoModule } from "./module.ts";
@@ -27,6 +28,7 @@ export type GoProcessOptions = {
   readonly onStderr?: Sink;
   /** Gets each write to /dev/seedbed, in the same way. Without it, there is no such device. */
   readonly onDevice?: Sink;
+  readonly offers?: Offers | undefined;
   /** Called before the host exits, if `main` has returned or called `os.Exit` unasked, with its last write to stderr. */
   readonly onExit?: (code: number, lastWords: string) => void;
 };
@@ -150,8 +152,10 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     readings = 0;
   };
   const { onDevice, stallUsMax } = options;
-  const writeDevice = onDevice && ((bytes: Uint8Array): void => void output.push([onDevice, bytes]));
-  const kernel = isLinux ? makeKernel(host, { ...hooks, spinning, onTick, stallUsMax, writeDevice }) : null;
+  const queued = (sink: Sink) => (bytes: Uint8Array) => void output.push([sink, bytes]);
+  const [writeDevice, open] = [onDevice && queued(onDevice), hostDevice(host, options.offers)];
+  const connect: typeof open = (send) => queued(open(send));
+  const kernel = isLinux ? makeKernel(host, { ...hooks, spinning, onTick, stallUsMax, writeDevice, connect }) : null;
   scheduler.post(runtime.start);
   const input = kernel?.stdin ?? stdin;
   return { write: (data) => input.write(data), end: () => input.end(), toDevice: (text) => kernel?.toDevice(text) };

@@ -1,6 +1,7 @@
 /** What a workload needs of a participant in Go. It is apart from go.ts, so that other workloads do not load that. */
 import type { Host } from "../../../sim/host.ts";
 import type { GoProgram } from "./go.ts";
+import type { Offers } from "./host-device.ts";
 import type { Sink } from "./streams.ts";
 
 /** Registered, because a scenario may have its programs from another copy of this module. */
@@ -14,7 +15,7 @@ export type GoStarter = {
   /** It uses the package seedbed/workload. */
   readonly canServe: boolean;
   /** Starts it with the device /dev/seedbed, and returns the function that writes to that. */
-  start(host: Host, neighbors: Parameters<GoProgram>[1], onDevice: Sink): (text: string) => void;
+  start(host: Host, neighbors: Parameters<GoProgram>[1], onDevice?: Sink, offers?: Offers): (text: string) => void;
 };
 
 export function withStarter(program: GoProgram, starter: GoStarter): GoParticipant {

@@ -40,7 +40,7 @@ export function referencePages(): Map<string, string> {
       intro,
       [...all.values()].filter(({ page }) => page === name),
     );
-  const [about, ...entries] = goEntries("go/workload/workload.go");
+  const [about, ...entries] = [...goEntries("go/workload/workload.go"), ...goEntries("go/workload/host.go").slice(1)];
   const sections = entries.map((entry) => ({ ...entry, page: "go", heading: entry.name, isListed: true }));
   add(
     "go",

@@ -95,6 +95,8 @@ describe.runIf(has("go"))("a dependency with files for Linux", () => {
     vi.stubEnv("GOPATH", gopath);
     vi.stubEnv("GO111MODULE", "off");
     await expectLinuxFile(path.join(gopath, "src", "p"), "example.test/dep");
+    const outside = () => folderWith({ "main.go": main, "a_linux.go": "package main\nfunc init() { println() }\n" });
+    expect(loadGo(outside()).hash).toBe(loadGo(outside()).hash);
   });
 });
 

@@ -111,7 +111,18 @@ function keyOf({ toolchain, flags, packages, forJs, overlay }: Plan): string {
   return hash.digest("hex").slice(0, 32);
 }
 
-function compile({ toolchain, go, flags, target, packages, forJs, overlay }: Plan, cached: string): void {
+/** Go names a package outside of GOPATH by its absolute path, in spite of -trimpath. A list of files has no such name. */
+function targetsOf({ toolchain, target, forJs, overlay }: Plan): string[] {
+  const { ImportPath = "", Dir = "", GoFiles, SFiles } = forJs.find(({ Name }) => Name === "main") ?? {};
+  if (!ImportPath.startsWith("_/") || GoFiles === undefined || SFiles !== undefined) return [target];
+  const files = new Set([...GoFiles.map((name) => path.join(Dir, name)), ...overlay.keys()]);
+  // The build ID still depends on the path. This flag would replace that of GOFLAGS.
+  const flags = toolchain.flags.includes("-ldflags") ? [] : ["-ldflags=-buildid="];
+  return [...flags, ...[...files].filter((file) => path.dirname(file) === Dir && overlay.get(file) !== null).sort()];
+}
+
+function compile(plan: Plan, cached: string): void {
+  const { toolchain, go, flags, target, packages, forJs, overlay } = plan;
   // Other processes may be building the same module.
   const folder = fs.mkdtempSync(`${cached}.`);
   try {
@@ -119,10 +130,14 @@ function compile({ toolchain, go, flags, target, packages, forJs, overlay }: Pla
     const output = path.join(folder, "module.wasm");
     // Listing has downloaded what it could, and has selected the toolchain.
     const env = { ...go.env, ...staged?.env, GOPROXY: "off", GOTOOLCHAIN: "local" };
-    runGo({ ...go, env }, ["build", "-v", ...flags, ...(staged ? [staged.flag] : []), "-o", output, target], {
-      title: `Building ${path.basename(path.resolve(go.cwd, target))} (Go, ${packages.length} packages)`,
-      log: path.join(folder, "log"),
-    });
+    runGo(
+      { ...go, env },
+      ["build", "-v", ...flags, ...(staged ? [staged.flag] : []), "-o", output, ...targetsOf(plan)],
+      {
+        title: `Building ${path.basename(path.resolve(go.cwd, target))} (Go, ${packages.length} packages)`,
+        log: path.join(folder, "log"),
+      },
+    );
     requireBodies(fs.readFileSync(output), forJs);
     fs.renameSync(output, cached);
   } finally {

@@ -60,6 +60,7 @@ function takesLinuxFiles(name: string, linux: GoPackage, js: GoPackage): boolean
 
 /** As -trimpath names it. */
 function shownFolder({ ImportPath, Module }: GoPackage): string {
+  if (ImportPath.startsWith("_/")) return ".";
   return Module?.Version ? `${Module.Path}@${Module.Version}${ImportPath.slice(Module.Path.length)}` : ImportPath;
 }
 

@@ -4,6 +4,7 @@
  */
 import { DiskError, type Host } from "../../../../sim/host.ts";
 import { current } from "../../../guards/kit.ts";
+import { HOST_DEVICE } from "../host-device.ts";
 import { Interleaving } from "../interleaving.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Spinning } from "../spinning.ts";
@@ -18,7 +19,7 @@ import { makeDevice, openStandardStreams, type StandardInput } from "./pipes.ts"
 import { pollCalls } from "./poll-calls.ts";
 import { processCalls } from "./process-calls.ts";
 import { socketCalls } from "./socket-calls.ts";
-import { type Calls, Task } from "./task.ts";
+import { type Calls, type Resource, Task } from "./task.ts";
 
 /** What the kernel needs of the process around it. */
 export type KernelHooks = {
@@ -38,6 +39,8 @@ export type KernelHooks = {
   write(descriptor: number, bytes: Uint8Array): void;
   /** Gets the writes to /dev/seedbed, if the program has that device. */
   readonly writeDevice: ((bytes: Uint8Array) => void) | undefined;
+  /** Opens `HOST_DEVICE`, and returns what gets its writes. */
+  connect(send: (text: string) => void): (bytes: Uint8Array) => void;
   onMissing(path: string): void;
   /** A `stop` fault has sent SIGTERM. */
   onStop(): void;
@@ -64,6 +67,12 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
   const task = new Task(host, { ...hooks, memory });
   const stdin = openStandardStreams(task, hooks);
   const device = hooks.writeDevice && makeDevice(task, hooks.writeDevice);
+  const deviceAt = (path: string): Resource | undefined => {
+    if (path !== HOST_DEVICE) return path === "/dev/seedbed" ? device?.resource : undefined;
+    const onWrite = hooks.connect((text): void => opened.send(text));
+    const opened = makeDevice(task, onWrite);
+    return opened.resource;
+  };
   const volume = new Volume(task, hooks.onMissing);
   const interleaving = new Interleaving(host, current()!.spreadsStalls === true, hooks.stallUsMax);
   const stacks = new Stacks(host.name, () => task.wake(DUMP));
@@ -73,7 +82,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
     splice: () => ERRNO.EINVAL,
     ...descriptorCalls(task, volume),
     ...fileCalls(task, volume),
-    ...pathCalls(task, volume, device?.resource),
+    ...pathCalls(task, volume, deviceAt),
     ...volume.mappings.calls(volume),
     ...socketCalls(task, volume),
     ...pollCalls(task),

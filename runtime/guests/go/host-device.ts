@@ -1,0 +1,40 @@
+/** /dev/seedbed-host, the other half of go/workload/host.go. A program opens it once for each assertion or offer. */
+import { offerHandle } from "../../../sim/handles.ts";
+import type { Host, PlainData } from "../../../sim/host.ts";
+import type { Sink } from "./streams.ts";
+
+export const HOST_DEVICE = "/dev/seedbed-host";
+
+export type Offers = { actions?: { [name: string]: () => unknown }; state?: () => unknown };
+type Message = { readonly f?: string; readonly name: string; readonly value: PlainData; readonly error?: string };
+
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/g;
+
+/** Returns what opens it. Offers go to `own`, the functions of a participant, or else become the handle of the boot. */
+export function hostDevice(host: Host, own?: Offers): (send: (text: string) => void) => Sink {
+  const offers = (): Offers => (own ??= offerHandle(host, {}));
+  return (send) => {
+    const waiting: ((reply: Message) => void)[] = [];
+    const call = (): Promise<unknown> =>
+      new Promise((resolve, reject) => {
+        waiting.push(({ value, error }) => (error === undefined ? resolve(value) : reject(new Error(error))));
+        send("\n");
+      });
+    return (bytes) => {
+      const message: Message = JSON.parse(Buffer.from(bytes).toString().replace(TOKEN, exact));
+      const { f, name, value } = message;
+      if (f === undefined) waiting.shift()?.(message);
+      else if (f === "agree") host.agree?.(name, value);
+      else if (f === "always") host.always(false, name, () => value);
+      else if (f === "sometimes") host.sometimes(value === true, name);
+      else if (f === "observe") host.observe(name, () => value);
+      else if (f === "action") offers().actions = { ...offers().actions, [name]: call };
+      else if (f === "state") offers().state = call;
+      else throw new Error(`The package seedbed/workload is newer than this Seedbed, which lacks "${f}".`);
+    };
+  };
+}
+
+/** Two different integers of 64 bits can round to the same number, so large ones become strings. */
+const exact = (token: string): string =>
+  /^-?\d+$/.test(token) && !Number.isSafeInteger(+token) ? `"${token}"` : token;
