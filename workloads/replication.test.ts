@@ -1,5 +1,6 @@
 /** Load that follows the leader, `state()`, a minority that stays down, and a lock within one process. */
 import { expect, test } from "vitest";
+import { calledIn } from "../campaign/shrink/failing.ts";
 import { execute } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import type { Host } from "../sim/host.ts";
@@ -87,6 +88,27 @@ test("in an open loop, up to 32 calls arrive while earlier ones wait", async () 
   expect(await saidWith(32, true)).toBe("held");
 });
 
+test("the followers of a cache may refuse all writes", async () => {
+  const api = rpc(1, ["read", "write"]);
+  const server = (host: Host, _: unknown, values = new Map()) =>
+    void api.serve(host, { read: (key) => values.get(key), write: (key, value) => void values.set(key, value) });
+  const participant = (host: Host) =>
+    ({ ...api.client(host, "n1"), ...(host.name !== "c2" && { write: () => "refused" }) }) as never;
+  expect((await outcomeOf(keyValue({ guarantee: "eventual", server, participant }))).said).toBe("held");
+});
+
+test.each([false, true])(
+  "shrinking finds the planned calls among forwarded ones (open loop: %s)",
+  async (isOpenLoop) => {
+    const settings = { ...NO_BURSTS, isOpenLoop, hasVolleys: false, loadFactor: 1 };
+    const details = await outcomeOf(led({ callsMax: 32, stress: true }), settings);
+    const writes = calledIn({ input: details.result.input, details } as never).filter(({ planned }) => planned.value);
+    const timeOf = (written: unknown) => details.history.find(({ value }) => value === written)!.timeUs;
+    expect(writes.length).toBeGreaterThan(10);
+    expect(writes.map(({ calledUs }) => calledUs)).toEqual(writes.map(({ planned }) => timeOf(planned.value)));
+  },
+);
+
 const ids = (host: Host, count = 0) => ({ generate: () => `${host.name} ${count++}` });
 const BRIEF = { withinUs: 5 * SECOND, limits: { overtimeUs: SECOND } };
 
@@ -136,6 +158,8 @@ test("participants that stay down owe nothing, and what a cluster does not test 
   };
   const participant = (host: Host) => ({ ...ids(host), state: () => 1, atRest: () => null });
   expect(await gapsOf(uniqueIds({ participant, survivesMinorityDown: true }), "core")).toEqual(["held"]);
+  const broken = uniqueIds({ ...BRIEF, participant: () => ({ generate: () => "refused", state: () => 1 }) });
+  expect(await gapsOf(broken, "all")).not.toContain("equal replicas (export state)");
   expect(await gapsOf(uniqueIds({ participant: (host) => ids(host) }), "all")).toEqual([
     "held",
     "equal replicas (export state)",

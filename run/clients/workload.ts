@@ -273,9 +273,12 @@ export class Workload {
     this.#record(slot, call, outcome);
   }
 
-  #isDone({ lastError }: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
-    if (type === "ok") this.#succeeded.add(`${f} ${key}`);
-    return type === "ok" || (isRefusal(lastError) && this.#succeeded.has(`${f} ${key}`));
+  #isDone(slot: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
+    if (type === "ok") this.#succeeded.add(`${f} ${key}`).add(f);
+    if (!isRefusal(slot.lastError)) return type === "ok";
+    // In a workload where each participant has its own key, no other one would ever complete this key.
+    const isOwn = this.#slots.every((it) => it === slot || it.queue.every((each) => each.key !== key));
+    return this.#succeeded.has(isOwn && slot.client?.load?.peers.length ? f : `${f} ${key}`);
   }
 
   #record(slot: Slot, call: Call, said: Said): void {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../checkers/history.ts";
-import type { Properties } from "../../sim/properties.ts";
+import { Properties } from "../../sim/properties.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import { judge } from "./judge.ts";
 import { hottestConcurrency } from "./measure.ts";
@@ -72,7 +72,7 @@ function judged(checks: readonly Check[], change: Partial<Evidence> = {}): Retur
       [0, "invoke"],
     ]),
     watch: {},
-    properties: { violations: [], uncaught: [], sometimes: [], denials: new Map() } as unknown as Properties,
+    properties: new Properties(),
     liveness: null,
     eventually: [],
     bounds: [],
@@ -122,7 +122,7 @@ test("a claim that is violated many times is one property, and an error nobody c
   const violation = { property: "one-leader", host: "n1", timeUs: 1, eventIndex: 1, details: {} };
   const uncaught = { host: "n1", timeUs: 2, eventIndex: 2, error: "Error: no\n at x" };
   const properties = {
-    denials: new Map(),
+    ...new Properties(),
     violations: [violation, violation],
     uncaught: [uncaught],
     sometimes: [],

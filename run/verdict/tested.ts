@@ -209,14 +209,15 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
 }
 
-function omitted({ scenario, control, context, keptDown, eventually }: Run, { verdicts }: Facts): Happened {
+function omitted({ scenario, control, context, keptDown, watch }: Run, { verdicts }: Facts): Happened {
   const leftOut = scenario.leftOut ?? lacksOf(scenario);
   if (leftOut.length === 0) return {};
   const isTested = (unless: string): boolean =>
     unless === HALF_OPEN
       ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
       : context.settings[unless] === true ||
-        (unless === OUTSIDERS ? keptDown !== null : eventually.has(unless)) ||
+        (unless === OUTSIDERS && keptDown !== null) ||
+        watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
   const untested = leftOut.filter(({ unless = "" }) => !isTested(unless));
   const moot = untested.filter(({ unless }) => unless === HALF_OPEN && control.network.connectionsOpened === 0);
