@@ -39,7 +39,7 @@ const CALLERS_SHOWN = 3;
 /** Below the code of a guest lie its packages and the library of Node. */
 const FRAMES_MAX = 50;
 /** The tool's files that only watch a built-in system, or only carry the user's calls. */
-const BYSTANDER = /^(checkers\/|systems\/kit\/rpc\.|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
+const BYSTANDER = /^(checkers\/|systems\/kit\/(rpc|json-journal)\.|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
 
 /**
  * A function that says which code under test called the simulator: "transport.ts:40 < node.ts:212", the innermost first.

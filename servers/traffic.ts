@@ -3,7 +3,7 @@ import { messageText, plainText } from "../runtime/message-text.ts";
 import type { Address } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import { DECODERS } from "./decoders.ts";
-import { type Message, oneLine, type Parser, type Protocol, Reader, type Scripts } from "./kit/reader.ts";
+import { type Message, oneLine, type Parser, type Protocol, Reader, readable, type Scripts } from "./kit/reader.ts";
 import { isHandshake } from "./kit/tls.ts";
 import { grpc, PREFACE } from "./messages/grpc.ts";
 import { upgradable } from "./messages/websocket.ts";
@@ -47,6 +47,8 @@ export function trafficDecoder(): DescribeWrite {
     const codes = [...scripts.values()]
       .slice(known)
       .flatMap(({ label, code }) => (code === null ? [] : [[label, code]]));
+    if (all.length === 0 && protocol === "http" && client !== end && responses.isMidway)
+      return partOf(Buffer.from(bytes), hasContents === true, { protocol, connection });
     if (all.length === 0) return null;
     return {
       ...(texts.length > 0 && { protocol, connection, [client === end ? "requests" : "responses"]: texts }),
@@ -55,6 +57,13 @@ export function trafficDecoder(): DescribeWrite {
       ...(protocol === "grpc" && { streams: messages.map(({ stream = 0 }) => stream) }),
     };
   };
+}
+
+/** A write of an unfinished HTTP response: its status if it begins here, and a part of its body without chunk sizes. */
+function partOf(bytes: Buffer, hasContents: boolean, of: object): ReturnType<DescribeWrite> {
+  const [head = "", status] = /^HTTP\/1\.[01] (\d+).*?\r\n\r\n/s.exec(bytes.toString("latin1")) ?? [];
+  const part = hasContents && oneLine(readable(bytes.subarray(head.length)).replace(/^[\da-f]+\r\n/gim, ""));
+  return status || part ? { ...of, ...(status && { status }), ...(part && { part }) } : null;
 }
 
 function parsersOf(bytes: Buffer): { name: string; request: Parser<Message>; response: Parser<Message> } | null {

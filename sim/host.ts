@@ -182,6 +182,9 @@ export type Codec<M> = {
   decode(bytes: Uint8Array): M;
 };
 
+/** What `openJournal` observes. In a simulation only explanations get it, since a new trigger would change plans. */
+export const JOURNAL_STEP = "seedbed.journal";
+
 /** The largest payload of a UDP datagram. The production host drops a larger message. */
 export const DATAGRAM_BYTES_MAX = 65_507;
 

@@ -139,6 +139,8 @@ export type Kernel = {
   /** File and line of the code under test that is running, for the trace; undefined where that is not known. */
   readonly callSite: () => string | undefined;
   readonly describeWrite?: DescribeWrite;
+  /** Gets what an explanation needs and a trace lacks: a whole datagram, the port of a `connect`, a journal's step. */
+  readonly tap?: ((what: "send" | "connect" | "journal", host: string, value: unknown) => void) | undefined;
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
 
   /** Records that a fault made an observed difference. */

@@ -28,13 +28,13 @@ const BYTES_SHOWN_MAX = 64;
 const CONTENT_MAX = 400;
 
 /** What is in a message, as JSON cut at 400 characters: a snapshot in every chunk of a trace would be most of it. */
-export function contentText(message: unknown): string {
+export function contentText(message: unknown, lengthMax: number = CONTENT_MAX): string {
   const text = JSON.stringify(message, (_key, value: unknown) => {
     if (value instanceof Uint8Array) return hex(value);
     if (value instanceof Map || value instanceof Set) return [...value];
     return typeof value === "bigint" ? value.toString() : value;
   });
-  return text === undefined ? "" : text.length > CONTENT_MAX ? `${text.slice(0, CONTENT_MAX)}…` : text;
+  return text === undefined ? "" : text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text;
 }
 
 /** One line of JSON with keys in a fixed order; bytes as lower-case hexadecimal, cut at 64 bytes. */

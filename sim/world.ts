@@ -15,7 +15,7 @@ import type { Engine, HostGlobals } from "./engine.ts";
 import { EventQueue, type QueuedEvent } from "./event-queue.ts";
 import { FateLog } from "./fates.ts";
 import { avalanche, type Hash64, hashText, keyed, scale } from "./hash.ts";
-import type { PlainData } from "./host.ts";
+import { JOURNAL_STEP, type PlainData } from "./host.ts";
 import {
   type ActiveFault,
   type Choice,
@@ -154,6 +154,7 @@ export class World implements Kernel {
   } | null = null;
   /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
   hasObservationPoints = false;
+  tap: Kernel["tap"];
   hasCommandPoints = false;
   hasCodePoints = false;
   /** Set these three before the first boot. */
@@ -516,6 +517,7 @@ export class World implements Kernel {
   }
 
   observe(incarnation: Incarnation, kind: string, data: () => unknown): void {
+    if (kind === JOURNAL_STEP) return void this.tap?.("journal", incarnation.hostName, data());
     const topic = this.topic(kind);
     // A caller without types may pass the record itself, which must not fail only in the runs where someone listens.
     if (topic.isHeard) this.publish(incarnation, topic, typeof data === "function" ? data() : data);

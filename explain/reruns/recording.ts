@@ -8,6 +8,7 @@ import type { Sentence } from "../../run/definition/sentences.ts";
 import { libraryCalls } from "../../runtime/event-hooks.ts";
 import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/library-calls.ts";
 import type { Control } from "../../sim/control.ts";
+import { contentText } from "../../sim/trace.ts";
 import { type Fields, fieldsOf } from "./fields.ts";
 import { type FileChange, followFiles } from "./file-changes.ts";
 import { type Narrator, narratorOf } from "./sentences.ts";
@@ -37,6 +38,9 @@ export type Site = {
   readonly callers: readonly string[];
 };
 
+/** A step of `openJournal`. Its `fields` are `verb`, `folder` and `json`. */
+type JournalStep = Report & { readonly fields: Fields };
+
 export type Recording = {
   readonly outcome: RunOutcome;
   readonly reports: readonly Report[];
@@ -44,6 +48,9 @@ export type Recording = {
   /** For guests. A record of the trace has its index, and a report its `at` minus 0.5. */
   readonly libraryCalls?: ReadonlyMap<number, readonly LibraryCall[]>;
   readonly fileChanges?: readonly FileChange[];
+  /** By the index of its `net.send`, the JSON of a datagram, of which a trace has at most the beginning. */
+  readonly contents?: ReadonlyMap<number, string>;
+  readonly journal?: readonly JournalStep[];
   /** By host, its goroutines at the end of the run. */
   readonly waiting?: ReadonlyMap<string, readonly Waiting[]> | undefined;
 };
@@ -53,6 +60,8 @@ export type TracedExecute = (scenario: Scenario) => Promise<RunOutcome>;
 
 /** Bounds the memory. The latest reports are kept, because they are nearest to the failure. */
 const REPORTS_MAX = 100_000;
+/** A longer datagram loses its middle. */
+const CONTENT_MAX = 8000;
 const WITH_SITE = /^(net\.(send|write)|host\.(log|print)|property\.violated)$/;
 
 /** The kinds of observation that a traced run made. */
@@ -63,31 +72,32 @@ export function kindsIn({ trace }: RunOutcome): ReadonlySet<string> {
 /**
  * `kinds`: the observations to listen to. A run that turns out to make others is executed once more.
  * `sitesFrom`: the first event whose sites are collected, each of which costs a stack trace.
- * `crashing`: the hosts whose changes of files are collected.
+ * `storing`: the hosts whose file operations are collected.
  */
 export async function record(
   execute: TracedExecute,
   scenario: Scenario,
   kinds: ReadonlySet<string>,
   sitesFrom: number = Number.POSITIVE_INFINITY,
-  crashing: ReadonlySet<string | null> = new Set(),
+  storing: ReadonlySet<string | null> = new Set(),
 ): Promise<Recording> {
   const reports: Report[] = [];
   const sites: Site[] = [];
   const calls = new Map<number, readonly LibraryCall[]>();
+  const tapped = { contents: new Map<number, string>(), journal: [] };
   let waiting: Recording["waiting"];
   let fileChanges: readonly FileChange[] = [];
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
     if (Number.isFinite(sitesFrom)) waiting = followLibraries();
-    fileChanges = followFiles(control, crashing);
-    listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls));
+    fileChanges = followFiles(control, storing);
+    listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls, tapped));
     return scenario.watch?.(control, context, options) ?? {};
   };
   const outcome = await execute({ ...scenario, watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
-  if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, crashing);
-  return { outcome, reports, sites, libraryCalls: calls, fileChanges, waiting };
+  if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, storing);
+  return { outcome, reports, sites, libraryCalls: calls, fileChanges, waiting, ...tapped };
 }
 
 function listen(
@@ -117,20 +127,36 @@ function followSites(
   from: number,
   sites: Site[],
   calls: Map<number, readonly LibraryCall[]>,
+  { contents, journal }: { contents: Map<number, string>; journal: JournalStep[] },
 ): (report: Report) => void {
-  const add = (report: Report | null, label: string, known?: unknown): void => {
+  const add = (report: Report | null, label: string, known?: unknown, stack?: readonly LibraryCall[]): void => {
     if (world.eventCount < from) return;
-    const [at, found] = [world.traceRecords.length - (report === null ? 0 : 0.5), libraryCalls()];
+    const [at, found] = [world.traceRecords.length - (report === null ? 0 : 0.5), stack ?? libraryCalls()];
     if (found.length > 0 && !calls.has(at)) calls.set(at, found);
     const code = known ?? world.callSite();
     const callers = typeof code === "string" ? code.split(" < ") : [];
     if (callers.length > 0 || report !== null) sites.push({ event: world.eventCount, report, label, callers });
+  };
+  const dialers = new Map<string, readonly [code: string | undefined, stack: readonly LibraryCall[]]>();
+  world.tap = (what, host, value) => {
+    if (!Number.isFinite(from)) return;
+    const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs, host };
+    if (what === "connect") dialers.set(`${host}:${value}`, [world.callSite(), libraryCalls(true)]);
+    else if (what === "journal") {
+      journal.push({ ...place, kind: what, fields: value as Fields, sentences: [] });
+      add(journal.at(-1)!, what);
+    } else if (place.event >= from) {
+      const [text, half] = [contentText(value, Infinity), CONTENT_MAX / 2];
+      contents.set(place.at, text.length > CONTENT_MAX ? [text.slice(0, half), text.slice(-half)].join("…") : text);
+    }
   };
   const trace = world.trace.bind(world);
   world.trace = (action, host, data) => {
     // A monitor reports a sentence, and its site is that of the observation that it rejects.
     const isOfMonitor = action === "property.violated" && typeof data!["details"] === "string";
     if (WITH_SITE.test(action) && !isOfMonitor) add(null, String(data!["type"] ?? action), data!["code"]);
+    if (action === "net.refused" || (action === "net.open" && !data!["isAccepted"]))
+      add(null, "connect", ...(dialers.get(`${host}:${data!["port"]}`) ?? []));
     trace(action, host, data);
   };
   return (report) => add(report, report.fields?.["name"] ?? report.kind);

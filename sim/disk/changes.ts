@@ -14,6 +14,9 @@ export type Change<Ref = number> = { readonly path: string; readonly site?: stri
   | { readonly verb: "touch"; readonly node: Ref; readonly times: FileTimes }
 );
 
+/** `bytes` is null if the file is missing. */
+export type Read = Pick<Change, "path" | "site"> & { readonly verb: "read"; readonly bytes: Uint8Array | null };
+
 /** Numbers files and directories in the order in which they appear. */
 export class ChangeRecorder {
   readonly #numbers: Map<Node, number>;
@@ -21,6 +24,7 @@ export class ChangeRecorder {
   readonly #callSite: (() => string | undefined) | null;
   /** The source location that requested the operation in progress. */
   #site: string | undefined;
+  onRead: ((read: Read) => void) | undefined;
 
   /** `nodes` are those that exist already. */
   constructor(nodes: readonly Node[], listener: (change: Change) => void, callSite: (() => string | undefined) | null) {
@@ -34,6 +38,10 @@ export class ChangeRecorder {
     if (created !== undefined) this.#numbers.set(created, this.#numbers.size);
     const site = this.#site;
     this.#listener("node" in change ? { ...change, node: this.#numbers.get(change.node)!, site } : { ...change, site });
+  }
+
+  read(path: string, bytes: Uint8Array | null): void {
+    this.onRead?.({ verb: "read", path, bytes: bytes && new Uint8Array(bytes), site: this.#site });
   }
 
   /** Attributes the following changes to the code that is running. */

@@ -85,6 +85,7 @@ export class FileSystem {
     if (node?.isDirectory) throw diskError("EISDIR", "open", path);
     const pathHash = hashPath(path);
     if (node === undefined) {
+      if (!isCreating) this.recorder?.read(path, null);
       if (!isCreating) throw diskError("ENOENT", "open", path);
       this.#requireRoom("open", path);
       node = { isDirectory: false, data: createFileData(this.space, pathHash), openCount: 0, isLinked: true };
@@ -128,7 +129,9 @@ export class FileSystem {
     this.require(file, "read");
     requireRange("read", file.path, offset, length);
     this.readPaths?.add(file.path);
-    return readCache(file.node.data, offset, length);
+    const bytes = readCache(file.node.data, offset, length);
+    if (bytes.length > 0 || offset === 0) this.recorder?.read(file.path, bytes);
+    return bytes;
   }
 
   /** Writes all bytes, or as many whole pages of them as there is room for and throws ENOSPC. */

@@ -176,6 +176,7 @@ export class Datagrams implements Protocol {
         ...(text === undefined ? kernel.isTracingContents && { content: contentText(message) } : { messages: [text] }),
         ...(kernel.isTracingContents && { code: kernel.callSite() }),
       };
+      if (text === undefined) kernel.tap?.("send", host.name, message);
       kernel.trace("net.send", host.name, { to: to.host, ordinal, sizeBytes, ...this.describe(packet), ...content });
     }
     this.#wire.transmit(packet);

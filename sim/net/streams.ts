@@ -134,6 +134,7 @@ export class Streams implements Protocol, EndpointContext {
         return;
       }
       options?.onPort?.(localPort);
+      this.kernel.tap?.("connect", host.name, localPort);
       const connection = ++link.connectionCount;
       const flow = this.#flow(link, `tcp/${host.name}>${to.host}/${connection}`);
       const ports = { localPort, remotePort: to.port };

@@ -1,5 +1,5 @@
 /** A `Journal` for users' systems: its records are JSON, and their state changes only once a record is durable. */
-import type { Host } from "../../sim/host.ts";
+import { type Host, JOURNAL_STEP } from "../../sim/host.ts";
 import { discardPromise, mismatch, withFolders } from "./demands.ts";
 import { Journal } from "./journal.ts";
 import { FORMAT, loadSealed, sealOf } from "./sealed-journal.ts";
@@ -78,6 +78,7 @@ export async function openJournal<Entry, Result>(
   const unapplied = new Set<Uint8Array>();
   const load = async (names: readonly string[]): Promise<void> => {
     loaded = await loadSealed(host, names, { folder, skipsDamage: options.skipsDamage === true });
+    host.observe(JOURNAL_STEP, () => ({ verb: "load", folder, json: `[${loaded}]` }));
   };
   const journal = await withFolders(host, [folder], () =>
     Journal.open(host, {
@@ -104,11 +105,13 @@ export async function openJournal<Entry, Result>(
     const json = strictJson(record, `The records of ${folder}`, undefined, depthMaxOn(host));
     const bytes = encoder.encode(json);
     unapplied.add(bytes);
+    host.observe(JOURNAL_STEP, () => ({ verb: "append", folder, json }));
     const durable = journal.append(bytes);
     return new Promise((resolve) =>
       host.spawn("apply", async () => {
         await durable;
         unapplied.delete(bytes);
+        host.observe(JOURNAL_STEP, () => ({ verb: "apply", folder, json }));
         resolve(apply(JSON.parse(json)));
       }),
     );

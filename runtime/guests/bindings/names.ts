@@ -1,4 +1,5 @@
 /** Names and addresses: those of the hosts, and the names that the scenario gives. Only A records exist. */
+import { eventHooks } from "../../event-hooks.ts";
 import { current } from "../../guards/kit.ts";
 import { addressOf, hostAt, isLoopback, isNumbered, isOwnAddress } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
@@ -16,7 +17,9 @@ export function makeNames(boot: Boot): Internal {
   const { internals, errno, soon } = boot;
   const real = internals.internalBinding("cares_wrap");
   const answer = (request: Request, ...results: unknown[]): number => {
-    soon(() => request.oncomplete(...results), LOOKUP_US);
+    // The connection that follows belongs to the caller of the lookup.
+    const [caller, complete] = [eventHooks().holdStack?.(), () => request.oncomplete(...results)];
+    soon(caller === undefined ? complete : () => caller.resume(complete), LOOKUP_US);
     return 0;
   };
   return {
