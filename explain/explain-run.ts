@@ -12,7 +12,7 @@ import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { originIn } from "../runtime/event-hooks.ts";
 import { counted } from "../runtime/numbers.ts";
-import { isCrash } from "./story/file-steps.ts";
+import { storingHosts } from "./story/file-steps.ts";
 import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
 import { type Contrast, failedIn, storyOf } from "./story/story.ts";
@@ -73,14 +73,14 @@ export async function explainIn(
   const { scenario: __, ...how } = as;
   const { events, input } = outcome.result;
   // The findings of a service say what a crash lost.
-  const crashes = scenario.service === undefined ? outcome.trace.filter(isCrash) : [];
+  const storing = scenario.service === undefined ? storingHosts(outcome) : [];
   const recorded = (each: RunInput, more: RunOptions, sitesFrom?: number): Promise<Recording> =>
     record(
       (variant) => execute(variant, each, { ...how, isTracing: true, ...more }),
       scenario,
       kindsIn(outcome),
       sitesFrom,
-      new Set(sitesFrom === undefined ? [] : crashes.map(({ host }) => host)),
+      new Set(sitesFrom === undefined ? [] : storing),
     );
   onProgress?.(`explaining: recording the state changes in ${counted(events, "event")}`);
   const recording = await recorded(

@@ -42,6 +42,16 @@ test("a crash that loses state: the fault, the state before and after it, and th
       without.
     Steps that led to it:
           0.000 ms  #3   n2: counter (count 0)
+        250.004 ms  #4   n1: counter (count 1); sends copy to n2
+        251.004 ms  #5   n2 gets copy from n1: counter (count 0→1)
+        300.004 ms  #6   n1: counter (count 1→2); sends copy to n2
+        301.004 ms  #7   n2 gets copy from n1: counter (count 1→2)
+        350.005 ms  #8   n1: counter (count 2→3); sends copy to n2
+        351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)
+        400.005 ms  #10  n1: counter (count 3→4); sends copy to n2
+        401.005 ms  #11  n2 gets copy from n1: counter (count 3→4)
+        450.006 ms  #12  n1: counter (count 4→5); sends copy to n2
+        451.006 ms  #13  n2 gets copy from n1: counter (count 4→5)
         460.000 ms  #14  n2 is killed  <- fault
         470.000 ms  #15  n2 restarts (boot 2)
         470.000 ms  #16  n2 after its restart: counter (count 5→0)  <- first difference
@@ -61,11 +71,15 @@ test("a stall: the last change of state, what is repeated from then on, and wher
       n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
     First difference, at 401.005 ms: without the fault, n2 gets copy from n1: counter (count 3→4)
     Steps that led to it:
-        350.005 ms  #8   n1: counter (count 2→3); sends copy to n2
+        251.004 ms  #5   n2 gets copy from n1: counter (count 0→1)
+        301.004 ms  #7   n2 gets copy from n1: counter (count 1→2)
         351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)
+        400.005 ms  #11  n1: counter (count 3→4); sends copy to n2
         400.005 ms  #11  n1 loses its copy message to n2 (partition)  <- fault
+        450.006 ms  #13  n1: counter (count 4→5); sends copy to n2
         451.006 ms  #14  n2 gets copy from n1: copy-out-of-order
                            <- repeats from here on, only with the fault
+        500.007 ms  #15  n1: counter (count 5→6); sends copy to n2
         600.008 ms  #19  n1: counter (count 7→8); sends copy to n2  <- last change of state
     At the end of the run:
       n2: count 3; repeats copy-out-of-order (10 times)
@@ -115,16 +129,24 @@ test("a system that reports nothing is explained by its messages, with the step 
     First difference, at 1037.570 ms: without the fault, n3 gets copy from n1: sends copied to n1
     1 other fault (partition on n2) had no observable effect before the failure.
     Steps that led to it:
+       1032.796 ms  #8   c1 invokes write v70: sends write {value:v70,id:1} to n1
+                           at systems/lessons/stale-read.ts:NN
        1035.183 ms  #9   n1 gets write v70 from c1: sends copy {value:v70,version:1,id:1} to n2, n3
                            at systems/lessons/stale-read.ts:NN
+       1037.570 ms  #11  n2 gets copy from n1: sends copied {id:-1} to n1
+                           at systems/lessons/stale-read.ts:NN
        1037.570 ms  #12  n1 loses its copy message to n3 (partition)  <- fault
+       1039.957 ms  #13  n1 gets copied from n2
        1085.180 ms  #15  n1 sends written {id:-1} to c1  at systems/lessons/stale-read.ts:NN
+       1087.567 ms  #16  c1 completes write v70
+       2089.000 ms  #17  c1 invokes read: sends read {id:2} to n2  at systems/lessons/stale-read.ts:NN
        2089.000 ms  #18  c2 invokes read: sends read {id:1} to n3
                            at systems/lessons/stale-read.ts:NN  <- timing decides
        2091.387 ms  #19  n2 gets read from c1: sends value {value:v70,id:-2} to c1
                            at systems/lessons/stale-read.ts:NN
        2091.387 ms  #20  n3 gets read from c2: sends value {value:null,id:-1} to c2
                            at systems/lessons/stale-read.ts:NN
+       2093.774 ms  #21  c1 completes read v70
        2093.774 ms  #22  c2 completes read -> null  <- violation
     Timing decides at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
   `);
@@ -158,6 +180,6 @@ test("no line is wider than 100 columns, whatever is in the run", async () => {
 test("of many faults in a run that is not shrunk, the steps mark the one that lost the write", async () => {
   const { lines } = await explained(lessonStaleRead, { seed: "demo/14" });
   expect(lines.join("\n")).toMatch(
-    /^linearizable fails: lost write: .*n1 loses its copy message to n3 [^\n]*<- fault/s,
+    /^linearizable fails: lost write: .*partition of n3 [^\n]*<- fault.*"copy","value":"v35"[^#]*n3\s+\(never\s+arrives/s,
   );
 });

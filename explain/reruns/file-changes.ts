@@ -2,13 +2,13 @@
 import { libraryCalls } from "../../runtime/event-hooks.ts";
 import type { LibraryCall } from "../../runtime/library-calls.ts";
 import type { Control } from "../../sim/control.ts";
-import { type Change, ChangeRecorder } from "../../sim/disk/changes.ts";
+import { type Change, ChangeRecorder, type Read } from "../../sim/disk/changes.ts";
 
 /** `source`: the "file:line" of the user's code. */
 type Caller = { readonly source?: string | undefined; readonly stack?: readonly LibraryCall[] };
 
 /** It comes before the record at `at`. */
-export type FileChange = Change &
+export type FileChange = (Change | Read) &
   Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
 
 /** Bounds the memory. The latest changes are kept. */
@@ -25,16 +25,16 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
     if (!callers.has(site)) callers.set(site, { source: source?.replace(/^\/app\//, ""), stack });
     return site;
   };
-  const sizeOf = (change: Change): number => (change.verb === "write" ? change.bytes.length : 0);
+  const sizeOf = (change: Change | Read): number => ("bytes" in change ? (change.bytes?.length ?? 0) : 0);
   let bytes = 0;
   for (const { name: host, disk } of hosts.filter(({ name }) => names.has(name))) {
-    const add = (change: Change): void => {
+    const add = (change: Change | Read): void => {
       if (change.verb === "touch" || change.verb === "install") return;
       const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs, host };
       changes.push({ ...change, ...place, ...callers.get(change.site) });
       for (bytes += sizeOf(change); bytes > BYTES_MAX; ) bytes -= sizeOf(changes.shift()!);
     };
-    disk.recordChanges(new ChangeRecorder([], add, locate));
+    disk.recordChanges(Object.assign(new ChangeRecorder([], add, locate), { onRead: add }));
   }
   return changes;
 }

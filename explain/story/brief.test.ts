@@ -9,3 +9,9 @@ test("a long message is cut where it is unchanged", () => {
   expect(brief(message("i"), 80, [], message("none"))).toMatch(/^\{type:state.*….*\{id:i, isGone:true\}/);
   expect(brief(message("i"), 500, [], message("none"))).not.toContain("…");
 });
+
+test("a cut keeps each value, and not a longer word that begins like it", () => {
+  const text = brief(["put k10", "k1", "v7", "end"].join(" and so on ".repeat(20)), 80, ["k1", "v7"]);
+  expect(text).toMatch(/^put .* k1 .* v7 /);
+  expect(text.length).toBeLessThanOrEqual(80);
+});

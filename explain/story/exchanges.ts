@@ -6,6 +6,7 @@ import { PUSHED } from "../../servers/redis/decoder.ts";
 import { SQLITE } from "../../runtime/undecided.ts";
 import { shownOf } from "../../servers/decoders.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { STILL_OPEN } from "../trace/messages.ts";
 import { cut } from "./words.ts";
 
 export type Exchange = {
@@ -39,7 +40,7 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   const waiting = new Map<unknown, Exchange[]>();
   const transactions = new Map<unknown, Exchange[]>();
   for (const [at, record] of trace.entries()) {
-    const { protocol, connection, requests, responses } = isTraffic(record) ? record.data! : {};
+    const { protocol, connection, requests, responses, status } = isTraffic(record) ? record.data! : {};
     if (typeof protocol !== "string") continue;
     const queue = waiting.get(connection) ?? [];
     waiting.set(connection, queue);
@@ -62,6 +63,7 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
       if (isCommit || statement.role === "rollback") transactions.delete(key);
       else if (isBegin) transactions.set(key, exchange.transaction);
     }
+    if (status !== undefined && queue.length > 0) queue[0]!.response = `${status} ${STILL_OPEN}`;
     for (const response of (responses ?? []) as string[])
       if (!response.startsWith(PUSHED) && queue.length > 0)
         Object.assign(queue.shift()!, { response, respondedUs: record.timeUs });
@@ -90,7 +92,7 @@ export function idOf({ request }: Exchange): string | undefined {
   return /\bw\d+w\b/.exec(request)?.[0];
 }
 
-/** A long text is cut so that the first of `values` in it stays visible. */
+/** A long text is cut so that the `values` in it stay visible. */
 export function exchangeText({ record, request, response }: Exchange, values: readonly string[] = []): string {
   const { to, code } = record.data!;
   const from = code === undefined ? record.host : `${record.host} (${code})`;
@@ -98,11 +100,21 @@ export function exchangeText({ record, request, response }: Exchange, values: re
 }
 
 export function cutAround(text: string, length: number, values: readonly string[]): string {
-  const ends = values.flatMap((value) => (text.includes(value) ? [text.indexOf(value) + value.length] : []));
-  const end = Math.min(...ends);
-  if (ends.length === 0 || end < length) return cut(text, length);
-  const third = Math.floor(length / 3);
-  return cut(`${text.slice(0, third)}…${text.slice(end - third)}`, length);
+  if (text.length <= length) return text;
+  const places = values.flatMap((value) => {
+    const at = text.search(new RegExp(`(?<![^\\W_])${value.replace(/\W/g, "\\$&")}(?![^\\W_])`));
+    return at < 0 ? [] : { from: at, to: at + value.length };
+  });
+  if (places.every(({ to }) => to < length)) return cut(text, length);
+  // The beginning says what the text is. The margins around it and the values shrink until all fit.
+  for (let margin = length >> 1; ; margin -= 2) {
+    let [kept, end] = [text.slice(0, length >> 2), length >> 2];
+    for (const { from, to } of places.sort((x, y) => x.to - y.to)) {
+      kept += (from - margin > end ? "…" : "") + text.slice(Math.max(end, from - margin), to + margin);
+      end = Math.max(end, to + margin);
+    }
+    if (kept.length < length || margin < 2) return cut(end < text.length ? `${kept}…` : kept, length);
+  }
 }
 
 /** The request without its values. */

@@ -1,6 +1,6 @@
 /** The file operations around a crash that a failure needs, which show where a write was lost. */
 import type { FileChange } from "../reruns/file-changes.ts";
-import type { Recording } from "../reruns/recording.ts";
+import { kindsIn, type Recording } from "../reruns/recording.ts";
 import { counted } from "../../runtime/numbers.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { describeRecord } from "../trace/describe.ts";
@@ -9,36 +9,64 @@ import type { TracedLine } from "./sources.ts";
 import type { Focus } from "./traffic-focus.ts";
 import { listed } from "./words.ts";
 
+/** A system with more kinds of observation is better explained by those than by its traffic and its files. */
+export const KINDS_MAX = 3;
+const OPERATIONS_MAX = 10_000;
 const CRASHES_MAX = 2;
+const LINES_MAX = 6;
 /** Enough for a write, its sync and a rename. */
 const LATEST_MAX = 3;
 const RECOVERY_MAX = 2;
 
-export function isCrash({ action }: TraceRecord): boolean {
+/** The hosts whose file operations may become steps. Each operation costs a stack trace. */
+export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
+  const { trace } = outcome;
+  const isFollowed = (count: number): boolean => count <= OPERATIONS_MAX && kindsIn(outcome).size <= KINDS_MAX;
+  const ofDisks = trace.filter(({ action }) => action.startsWith("disk."));
+  const records = [...trace.filter(isCrash), ...(isFollowed(ofDisks.length) ? ofDisks : [])];
+  return [...new Set(records.map(({ host }) => host))].filter((host) => !isDatabaseServer(trace, host));
+}
+
+/** A journal loses no record that it has confirmed, so its records stand for its files. */
+export function isOfJournal(journal: Recording["journal"] = []): (change: FileChange) => boolean {
+  const folders = new Set(journal.map(({ host, fields }) => `${host} ${fields["folder"]}`));
+  const hosts = new Set(journal.map(({ host }) => host));
+  return ({ host, path }) => (path === "/" ? hosts.has(host) : folders.has(`${host} /${path.split("/")[1]}`));
+}
+
+function isCrash({ action }: TraceRecord): boolean {
   return action === "host.kill" || action === "host.power-loss";
 }
 
 /** Adds them to the steps of a story. `strikes`: those of the needed faults. */
 export function withFileSteps(
   story: readonly TracedLine[],
-  { outcome, fileChanges = [] }: Recording,
+  { outcome, fileChanges = [], journal }: Recording,
   strikes: readonly TraceRecord[],
   { values, until }: Focus,
 ): readonly TracedLine[] {
   const trace = outcome.trace.slice(0, until);
   const faults = (strikes.length > 0 ? strikes : lastLossIn(trace)).flatMap(({ data }) => data!["fault"] ?? []);
   const events = new Set(trace.flatMap(({ event, data }) => (faults.includes(data?.["fault"] ?? -1) ? event : [])));
+  const isJournaled = isOfJournal(journal);
+  const changes = fileChanges.filter((each) => each.verb !== "read" && !isJournaled(each));
   const added = trace
     .flatMap((record, at) => (isCrash(record) && events.has(record.event) ? at : []))
-    .flatMap((at) => linesAround(trace, at, fileChanges, values) ?? [])
+    .flatMap((at) => linesAround(trace, at, changes, values) ?? [])
     .filter(({ lines }) => lines.length > 0)
     .sort((x, y) => x.worth - y.worth)
     .slice(-CRASHES_MAX);
+  if (added.length > 1 && added.flatMap((each) => each.lines).length > LINES_MAX) added.shift();
   const lines = [...story];
   for (const line of added.flatMap((each) => each.lines)) {
     const { event } = line.step!;
     // Sentences about a folder bring some of its operations already.
     const deed = line.text.split(" ", 3).join(" ");
+    const same = lines.findIndex(({ at, text }) => at === line.at && text.split(" ")[1] === deed.split(" ")[1]);
+    if (story.includes(lines[same]!)) {
+      lines[same] = { ...lines[same]!, step: line.step };
+      continue;
+    }
     if (story.some(({ step, text }) => step?.event === event && text.startsWith(deed))) continue;
     // A step without a place in the trace sums up its event, so it comes last.
     const isLater = ({ part, step, at = Infinity }: TracedLine): boolean =>
@@ -62,7 +90,7 @@ function linesAround(
   const boots = placesOf("host.boot");
   const [boot = 0, restart] = [boots.findLast((at) => at < crash), boots.find((at) => at > crash)];
   // The files of a host that stays down cannot matter.
-  if (restart === undefined || isDatabaseServer(trace, host)) return null;
+  if (restart === undefined || !changes.some((each) => each.host === host)) return null;
   const between = (from: number, to: number): FileChange[] =>
     withPresentNames(changes.filter((each) => each.host === host && each.at > from && each.at <= to));
   const inCrash = (action: string): number[] => placesOf(action).filter((at) => at > boot && at < restart);
@@ -82,7 +110,7 @@ function linesAround(
     before.findLast(discards),
     unsynced.find(({ verb }) => verb === "write"),
     unsynced.findLast((each) => !("node" in each)),
-    ...before.slice(-LATEST_MAX),
+    ...(unsynced.length === 0 && before.at(-1)?.verb.startsWith("sync") ? [] : before.slice(-LATEST_MAX)),
   ]);
   // Recovery can lose a write too, if it discards or overwrites it.
   const recovery = between(restart, boots.find((at) => at > restart) ?? trace.length).filter(
@@ -112,13 +140,14 @@ function overwrites(later: FileChange, earlier: FileChange | undefined): boolean
 }
 
 /** The disk knows an open file by the name under which it was opened, also after a rename. */
-function withPresentNames(changes: readonly FileChange[]): FileChange[] {
+export function withPresentNames(changes: readonly FileChange[]): FileChange[] {
   const names = new Map<string, string>();
   return changes.map((change) => {
     if (change.verb === "rename")
-      for (const [file, name] of names) if (name === change.path) names.set(file, change.to);
+      for (const [file, name] of names)
+        if (name === change.path && file.startsWith(`${change.host} `)) names.set(file, change.to);
     if (!("node" in change)) return change;
-    const file = `${change.node} ${change.path}`;
+    const file = `${change.host} ${change.node} ${change.path}`;
     if (!names.has(file)) names.set(file, change.path);
     return { ...change, path: names.get(file)!, opened: change.path };
   });

@@ -15,7 +15,7 @@ export function withLibraryCalls(
   isService: boolean,
 ): TracedLine[] {
   const ofRecords = chooserFor([...(libraryCalls?.values() ?? [])]);
-  const ofFiles = chooserFor([...new Set(fileChanges.map(({ stack = [] }) => stack))]);
+  const ofFiles = chooserFor([...new Set(fileChanges.map(({ stack = [] }) => stack))], true);
   return story.map(({ at = -1, stack, ...line }) => {
     const [all, choose] = stack === undefined ? [libraryCalls?.get(at), ofRecords] : [stack, ofFiles];
     if (line.step === null || all === undefined) return line;
@@ -40,7 +40,7 @@ export function withLibraryCalls(
  * the outermost that the user's code ever calls. Without one it is the outermost in Go. In Node it is the one
  * that stacks cross on the most paths, since a transport or a helper takes the same few whatever it carries.
  */
-function chooserFor(stacks: readonly Stack[]): (stack: Stack) => Stack {
+function chooserFor(stacks: readonly Stack[], isDeep = false): (stack: Stack) => Stack {
   const distinct = [...new Map(stacks.map((stack) => [stack.map(({ key }) => key).join(), stack])).values()];
   const called = new Set(
     distinct.flatMap((stack) => stack.filter((_, i) => stack[i + 1]?.library === OWN).map(libraryOf)),
@@ -57,7 +57,8 @@ function chooserFor(stacks: readonly Stack[]): (stack: Stack) => Stack {
   return (stack) => {
     // A transport is at both ends of a stack when a message that it delivers is answered. Only the inner end counts.
     const names = stack.map(libraryOf).filter((name, i, all) => i === 0 || name !== all[0]);
-    const other = isGo(stack[0]!) ? names.at(-1)! : names.reduce((x, y) => (pathsOf(y) >= pathsOf(x) ? y : x));
+    const other =
+      isDeep || isGo(stack[0]!) ? names.at(-1)! : names.reduce((x, y) => (pathsOf(y) >= pathsOf(x) ? y : x));
     const tested = names.findLast((name) => called.has(name)) ?? other;
     const tellingOf = (name: string): Stack => {
       // A stack goes on with the one that scheduled it, which often has the same functions again.

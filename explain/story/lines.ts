@@ -16,7 +16,7 @@ export type Line = Candidate & {
   readonly timeUs: number;
   readonly report: Report | null;
   readonly sentence?: Sentence;
-  /** The other hosts that did the same. */
+  /** The hosts that did the same later. Its own host is listed once for each repetition. */
   readonly others: string[];
 };
 
@@ -32,6 +32,7 @@ export function linesOf(
   leads: ReadonlyMap<number, number>,
   rejected: Report | null,
   folders: readonly string[],
+  values: readonly string[],
 ): readonly Line[] {
   const calls = proof.map(({ process, callUs, returnUs, isPending }) => ({
     client: trace.find(({ action, data }) => action === "client.invoke" && data!["process"] === process)?.host,
@@ -57,6 +58,7 @@ export function linesOf(
       const { text, about } = sentence;
       const { at, event, timeUs, host, kind } = report;
       const isOfProof =
+        (report === rejected || about.length > 0) &&
         (report === rejected || ofCalls.has(report)) &&
         (report.sentences.length <= BATCH_MAX ||
           calls.some(({ client }) => client === host || about.includes(client!)));
@@ -67,7 +69,8 @@ export function linesOf(
           ?.slice(0, 2)
           .join(" "),
       )}`;
-      const objects = about.filter((name) => !calls.some(({ client }) => client === name));
+      const own = about.filter((name) => !calls.some(({ client }) => client === name));
+      const objects = [...own, ...values.filter((value) => isNamedIn(text, value) && !isNamedIn(`${own}`, value))];
       const place = { at: at - 0.5, event, timeUs, host, lead: leads.get(event) ?? 0 };
       return { ...sentence, ...place, about: objects, label, isOfProof, report, sentence, others: [] };
     }),
@@ -98,18 +101,28 @@ export function linesOf(
   return [...sentences, ...notices].sort((x, y) => x.at - y.at);
 }
 
-/** Replicas that report the same sentence share the line of the first. */
+/** Replicas that report the same sentence share the line of the first, and so does a host that only repeats itself. */
 export function merged(lines: readonly Line[], required: ReadonlySet<Line>): readonly Line[] {
   const firsts = new Map<string, Line>();
+  const latest = new Map<string, Line>();
   return lines.filter((line) => {
+    const before = latest.get(line.host);
+    if (before?.text === line.text && (!required.has(line) || (required.has(before) && line.about.length === 0))) {
+      before.others.push(line.host);
+      return false;
+    }
     const first = line.about.length === 0 ? undefined : firsts.get(line.text);
     const isCopy = first !== undefined && !required.has(line) && ![first.host, ...first.others].includes(line.host);
     if (isCopy) first.others.push(line.host);
     else firsts.set(line.text, line);
+    if (isCopy) latest.delete(line.host);
+    else latest.set(line.host, line);
     return !isCopy;
   });
 }
 
 export function textOf({ host, text, others }: Line): string {
-  return `${host} ${text}${others.length === 0 ? "" : ` (likewise ${listed(others)})`}`;
+  const peers = others.filter((other) => other !== host);
+  const times = peers.length === others.length ? "" : ` (${others.length - peers.length + 1} times)`;
+  return `${host} ${text}${times}${peers.length === 0 ? "" : ` (likewise ${listed(peers)})`}`;
 }

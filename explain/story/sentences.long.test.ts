@@ -60,18 +60,27 @@ async function explained(scenario: Scenario, hasAllSteps = false) {
   return { explanation, text: explanationLines(explanation, outcome).join("\n") };
 }
 
-test("keeps to the named object and those that it meets, and counts what it leaves out", async () => {
+test("keeps to the named object and those that it meets, if not all sentences fit", async () => {
+  const pages = ({ offset }) => [1, 2, 3, 4].map((i) => ({ text: `fills page ${offset + i}`, about: ["pages"] }));
+  const { text } = await explained(seats(() => ({ ...SENTENCES, "log.written": pages })));
+  expect(text.match(/seat \d+ to \w+/g)).toEqual(["seat 1 to ann", "seat 4 to ann", "seat 1 to eve"]);
+});
+
+test("shows all sentences of a small run, and counts what it leaves out", async () => {
   const { text, explanation } = await explained(seats(async () => SENTENCES));
   expect(text).toMatchInlineSnapshot(`
     "once fails: Seat 1 was sold twice.
     Fails without any injected fault. 20 of 20 reruns with other timing fail.
     Steps that led to it:
         260.004 ms  #3  n1 gives seat 1 to ann
+        261.004 ms  #4  n1 gives seat 12 to bob
+        262.004 ms  #5  n1 gives seat 3 to cy
         263.004 ms  #6  n1 gives seat 4 to ann
         264.004 ms  #7  n1 sells its last seat
+        264.004 ms  #7  n1 gives seat 5 to di
         265.004 ms  #8  n1 gives seat 1 to eve  <- violation
-    Left out: 9 observations (log 6, seats 3), 0 messages and 0 disk operations. \`explain --all\` lists
-      the steps of all layers, and \`show\` prints the trace."
+    Left out: 6 observations (log 6), 0 messages and 0 disk operations. \`explain --all\` lists the steps
+      of all layers, and \`show\` prints the trace."
   `);
   expect(explanationPart(explanation).lines.map(({ text }) => text)).toContain("n1 gives seat 1 to ann");
 });
@@ -92,12 +101,15 @@ test("shows the difference, and the last change and final value of an object tha
     Fails without any injected fault. 20 of 20 reruns with other timing fail.
     Steps that led to it:
         260.004 ms  #3  n1 gives seat 1 to ann
+        261.004 ms  #4  n1 gives seat 12 to bob
         262.004 ms  #5  n1 gives seat 3 to cy
+        263.004 ms  #6  n1 gives seat 4 to ann
+        264.004 ms  #7  n1 gives seat 5 to di
         265.004 ms  #8  n1 gives seat 1 to eve  <- violation
     At the end of the run:
       free list at n1: seats 1 4 5 (since 262.004 ms)
       seat 1 at n1: eve (since 265.004 ms)
-    Left out: 10 observations (log 6, seats 4), 0 messages and 0 disk operations. \`explain --all\` lists
+    Left out: 7 observations (log 6, seats 1), 0 messages and 0 disk operations. \`explain --all\` lists
       the steps of all layers, and \`show\` prints the trace."
   `);
 });

@@ -18,13 +18,15 @@ import { IMPLIED, type Naming, namingOf, OF_ASSERTION } from "./naming.ts";
 import { isNamedIn, MAIN_MAX, ranked, type Weights } from "./objects.ts";
 import type { TracedLine } from "./sources.ts";
 import { finalLines, type Track, tracksAbout, tracksOf } from "./values.ts";
-import { cut, DECISIVE, listed, unquoted } from "./words.ts";
+import { cut, DECISIVE, listed, STEPS_MAX, unquoted } from "./words.ts";
 import { causesOf, FIRST_WRONG, fileChanges, flawsIn, foldersOf, logsOf, rejectedLine } from "./wrong-steps.ts";
 
 export type Failure = {
   readonly evidence: Evidence;
   /** The record with which the run became wrong; null in a liveness failure. */
   readonly end: number | null;
+  /** The keys and values of the violation. A sentence that mentions one is about it. */
+  readonly values: readonly string[];
   /** The effects of the faults that it needs. */
   readonly deeds: readonly ChainLine[];
   /** The event at which the share of failing reruns rises. */
@@ -37,7 +39,7 @@ export type Failure = {
 
 /** After these, a host has only what was on its disk. */
 const LOSS = /^(host\.(boot|wipe)|disk\.(power-loss|harm))$/;
-const STEPS_MAX = 14;
+const CHOSEN_MAX = 20;
 const TEXT_MAX = 400;
 const LAYERS_MAX = 5;
 /** The weight of the host on which the violation showed, for sentences that are about it. */
@@ -74,7 +76,7 @@ export function sentenceSteps(
   if (!before.some(isWorded)) return null;
 
   const folders = foldersOf(before, evidence);
-  const all = linesOf(trace.slice(0, until), before, evidence, failure.leads, rejected, folders);
+  const all = linesOf(trace.slice(0, until), before, evidence, failure.leads, rejected, folders, failure.values);
   const naming = namingOf(evidence);
   const own = all.filter((line) => isOwn(line) && line.report !== null);
   const wrong = isOfMonitor ? rejectedLine(own, rejected, naming, evidence) : undefined;
@@ -126,11 +128,12 @@ export function sentenceSteps(
   const candidates = flaw === undefined ? merged(others, required) : others;
   const decisive = candidates.findLast((line) => line.event === decisiveEvent && line !== wrong);
   const room = Math.max(
-    STEPS_MAX - 1 - deeds.length - required.size,
+    CHOSEN_MAX - 1 - deeds.length - required.size,
     RANKED_MIN[causes.length > 0 ? "withCauses" : "without"],
   );
   const best = ranked(flaw === undefined ? candidates.filter((line) => line !== wrong) : [], named, weightOf);
   const chosen = [decisive, ...required, ...best.filter((line) => !required.has(line)).slice(0, room)];
+  if (flaw === undefined && candidates.length + deeds.length + 2 <= STEPS_MAX) chosen.push(...candidates);
   const markOf = (line: Line): string =>
     line === wrong ? "violation" : line === flaw ? FIRST_WRONG : line === decisive ? DECISIVE : "";
 

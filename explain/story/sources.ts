@@ -10,6 +10,8 @@ export type Origin = {
   readonly worded?: Report | null;
   /** The reports whose names it has. */
   readonly named?: readonly Report[];
+  /** Those of the datagram that it shows. */
+  readonly callers?: readonly string[] | undefined;
   /** It is a violation, which comes at the end of its event. */
   readonly isLast?: boolean;
 };
@@ -28,10 +30,10 @@ export function withSources(story: readonly TracedLine[], { sites = [] }: Record
   for (const { label, callers } of sites)
     for (const place of callers) labels.set(place, (labels.get(place) ?? new Set<string>()).add(label));
   // A line that sends or reports several things is in a helper, and its caller says more.
-  const isSpecific = (place: string): boolean => labels.get(place)!.size === 1;
+  const isSpecific = (place: string): boolean => labels.get(place)?.size === 1;
   return story.map(({ origin, ...line }) => {
     if (line.step === null || origin === undefined) return line;
-    const callers = siteOf(origin, byEvent.get(String(line.step.event)) ?? [])?.callers ?? [];
+    const callers = origin.callers ?? siteOf(origin, byEvent.get(String(line.step.event)) ?? [])?.callers ?? [];
     // In a run too long for contents, a guest's frames come as they are, with those of its packages.
     const places = callers.filter((place) => !place.includes("node_modules/"));
     const source = places.find(isSpecific) ?? places[0];

@@ -15,11 +15,11 @@ import type { Settings } from "../../run/settings.ts";
 import { counted } from "../../runtime/numbers.ts";
 import { causalTrace } from "../trace/chain.ts";
 import { allSteps } from "./all-steps.ts";
-import { Ranking } from "./choose.ts";
+import { rankingOf } from "./choose.ts";
 import { firstDifference } from "./difference.ts";
 import { deedsOf, hasEffect, neededSentence, neededSentences, otherFaultsSentence, strikesOf } from "./faults.ts";
 import { withFileSteps } from "./file-steps.ts";
-import { habitsOf } from "./habits.ts";
+import { habitsOf, isNumber } from "./habits.ts";
 import { callsOf, leadsTo, wrongRecord } from "./leads.ts";
 import { lastLossIn } from "./lost-data.ts";
 import { lostUpdateSteps } from "./lost-update.ts";
@@ -40,11 +40,8 @@ import { failsLike } from "../../run/script/records.ts";
 /** The same run without a fault that the failure may depend on. */
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
 
-const ADVICE_FOR_GUESTS =
-  "The programs report no state. A guest's option `channels` adds what it publishes to these steps.";
+const ADVICE = "The programs report no state. host.observe, or a guest's option `channels`, adds it to these steps.";
 const FAULTS_TOLD_MAX = 3;
-/** No operation and no fault comes earlier. */
-const SETUP_US = 250_000;
 
 /** The first property that failed. */
 export function failedIn({ verdicts }: RunOutcome): { readonly name: string; readonly evidence: Evidence } {
@@ -87,17 +84,16 @@ export function storyOf(
   const ofLostUpdate = isOfService ? lostUpdateSteps(trace, evidence) : null;
   if (ofLostUpdate !== null) return [...ofFaults, ...ofLostUpdate];
   const focus = focusOf(evidence, trace, end);
-  // A violation is often about a key, and only its text has the value that was lost.
-  const values = [...new Set([...focus.values, ...focusOf({ ...evidence, about: [] }, trace, end).values])];
   const withFiles = (story: readonly TracedLine[]): readonly TracedLine[] =>
-    withFileSteps(story, recording, strikesBefore, { ...focus, values });
+    withFileSteps(story, recording, strikesBefore, focus);
   const { clients: ownClients } = context;
   const findings =
     isOfService && serviceFindings({ trace, evidence, end, clients: ownClients, strikes: strikesBefore });
   if (findings || isOfTraffic(recording, scenario.sentences === undefined ? [] : ownClients)) {
-    const steps = trafficSteps({ recording, habits, evidence, end, suspects, ...(findings && { findings }) });
+    const reserved = withFiles([]).length;
+    const steps = trafficSteps({ recording, habits, evidence, end, suspects, reserved, ...(findings && { findings }) });
     const isGo = Object.keys(result.programs ?? {}).some((name) => name.startsWith(GO_PROGRAM));
-    const advice = recording.reports.length === 0 && !isGo ? [ADVICE_FOR_GUESTS] : [];
+    const advice = recording.reports.length === 0 && !isGo && !recording.journal?.length ? [ADVICE] : [];
     if (findings) return [...ofFaults, ...steps];
     return withFiles([...ofFaults, ...steps, ...sentences("note", [...effortNotes(explanation), ...advice])]);
   }
@@ -129,6 +125,7 @@ export function storyOf(
   const worded = sentenceSteps(recording, {
     evidence,
     end,
+    values: focus.values.filter((value) => !isNumber(value)),
     deeds,
     decisiveEvent: decisive?.event,
     leads: leads.events,
@@ -159,17 +156,8 @@ export function storyOf(
   const terms = new Terms(evidence, new Set([...context.nodes, ...context.clients]), act);
   const others = needed.map((each) => stepsOf(each.recording, habits).steps);
   const strikes = needed.map(({ suspect }) => strikesOf(suspect, trace));
-  const ranking = new Ranking(steps, {
-    terms,
-    culprit: host,
-    struck: new Set(strikes.flat().flatMap(({ data }) => [data!["hosts"], data!["to"]].flat().map(String))),
-    clients,
-    leads: leads.events,
-    usual: others[0] === undefined ? null : new Set(others[0].flatMap(({ facts }) => facts.map(({ label }) => label))),
-    workloadEndUs,
-    setupEndUs: result.virtualUs > SETUP_US ? SETUP_US : 0,
-    anchor: steps.indexOf(stall?.onsets[0] ?? stall?.last ?? steps.at(-1)!),
-  });
+  const anchor = steps.indexOf(stall?.onsets[0] ?? stall?.last ?? steps.at(-1)!);
+  const ranking = rankingOf(steps, { terms, values: focus.values, culprit: host, leads: leads.events, anchor });
   const timeline = new Timeline(steps, ranking, terms, leads.notes);
 
   // An answer rests on state that the step does not change.
@@ -194,8 +182,6 @@ export function storyOf(
     return [sentence, `First difference, at ${ms(there.timeUs)}: without the fault, ${timeline.brief(there)}`];
   });
   if (decisive !== undefined) timeline.add(decisive, DECISIVE);
-  for (const { from } of isOfOther ? focus.calls : [])
-    if (trace[from]!.timeUs === measured!.timeUs && from < focus.until) timeline.add(stepAt(from)!);
   timeline.fill();
 
   const waiting =

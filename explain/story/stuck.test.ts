@@ -19,3 +19,13 @@ test("a host waits for a reply only while its connection is open, and has given 
   ]);
   expect(told(OPEN, ASK, OWN_CLOSE, ["c1", "net.open", { port: 6, peerPort: 80, peer: "db" }])).toEqual([]);
 });
+
+test("the goroutines of all hosts are ranked together, the unusual ones first", () => {
+  const idle = { count: 1, state: "select", calls: ["run"] };
+  const waiting = new Map(Object.entries({ n1: [idle], n2: [idle], n3: [idle, { ...idle, calls: ["apply"] }] }));
+  const recording = { outcome: { trace: [{ action: "end", timeUs: 1 }] }, waiting };
+  expect(stuckLines(recording, new Set(["n1"])).map(({ text }) => text)).toEqual([
+    "n3 has 1 goroutine in select: apply",
+    "n1, n2, n3 have 3 goroutines in select: run",
+  ]);
+});

@@ -6,10 +6,10 @@ import type { StoryLine } from "../reruns/explain.ts";
 import type { Recording } from "../reruns/recording.ts";
 import { type Message, messagesOf } from "../trace/messages.ts";
 import { groupedBy } from "./habits.ts";
-import { cut, ms } from "./words.ts";
+import { cut, listed, ms } from "./words.ts";
 
 const HOSTS_MAX = 2;
-const STACKS_MAX = 5;
+const STACKS_MAX = 8;
 const REQUEST_MAX = 60;
 /** What began this shortly before the end may still be under way, or be waiting for its back-off. */
 const RECENT_SHARE = 1 / 3;
@@ -21,12 +21,9 @@ export function stuckLines(
   named: ReadonlySet<string>,
 ): StoryLine[] {
   const messages = messagesOf(trace);
-  const ofGo = [...waiting.keys()].sort((x, y) => Number(named.has(y)) - Number(named.has(x)));
   const texts = [
     ...[...named].slice(0, HOSTS_MAX).flatMap((host) => connectionTexts(host, trace, messages)),
-    ...ofGo
-      .slice(0, named.has(ofGo[0] ?? "") ? 1 : HOSTS_MAX)
-      .flatMap((host) => goroutineTexts(host, waiting.get(host)!)),
+    ...goroutineTexts(waiting, named),
   ];
   return texts.map((text) => ({ part: "end", text, step: null }));
 }
@@ -67,13 +64,19 @@ function connectionTexts(host: string, trace: readonly TraceRecord[], messages: 
   return [...lost, `${host} has waited since ${since} for the reply of ${to} to ${cut(text!, REQUEST_MAX)}`];
 }
 
-function goroutineTexts(host: string, all: readonly Waiting[]): string[] {
-  const rest = all.length - STACKS_MAX;
-  return [
-    ...all
-      .toSorted((x, y) => Number(IDLE.test(x.state)) - Number(IDLE.test(y.state)))
-      .slice(0, STACKS_MAX)
-      .map(({ count, state, calls }) => `${host} has ${counted(count, "goroutine")} in ${state}: ${calls.join(" < ")}`),
-    ...(rest > 0 ? [`${host} has goroutines at ${counted(rest, "more place")}`] : []),
-  ];
+/** A place at which few hosts wait says more than one at which the healthy ones wait too. */
+function goroutineTexts(waiting: ReadonlyMap<string, readonly Waiting[]>, named: ReadonlySet<string>): string[] {
+  const all = [...waiting].flatMap(([host, own]) => own.map((each) => ({ ...each, host })));
+  const rankOf = (same: readonly (typeof all)[number][]): number =>
+    (IDLE.test(same[0]!.state) ? waiting.size : 0) + same.length - (same.some(({ host }) => named.has(host)) ? 0.5 : 0);
+  const places = [...groupedBy(all, ({ state, calls }) => `${state}: ${calls.join(" < ")}`)];
+  const texts = places
+    .sort(([, x], [, y]) => rankOf(x) - rankOf(y))
+    .map(([place, same]) => {
+      const who = `${listed(same.map(({ host }) => host))} ${same.length > 1 ? "have" : "has"}`;
+      const total = same.reduce((sum, { count }) => sum + count, 0);
+      return `${who} ${counted(total, "goroutine")} in ${place}`;
+    });
+  const rest = texts.splice(STACKS_MAX).length;
+  return rest === 0 ? texts : [...texts, `Goroutines wait at ${counted(rest, "more place")}`];
 }

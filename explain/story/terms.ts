@@ -9,8 +9,6 @@ const COMMON =
 const STEM = 5;
 const PROOF_TEXT_MAX = 200;
 
-type Found = readonly (readonly [term: string, weight: number])[];
-
 export class Terms {
   /** The hosts that it names. */
   readonly hosts: ReadonlySet<string>;
@@ -19,10 +17,8 @@ export class Terms {
   /** Each number, with the stems of the words before it. */
   readonly #numbers: Map<string, string[]> = new Map();
   readonly #stems: Set<string> = new Set();
-  /** The details of the report that was objected to. An earlier one that shares them is about the same thing. */
-  readonly #objected: ReadonlySet<string>;
-  /** Labels and details recur thousands of times in a long run. */
-  readonly #known: Map<string, Found> = new Map();
+  /** Details recur thousands of times in a long run. */
+  readonly #known: Map<string, boolean> = new Map();
 
   /** `last`: the step in which the violation showed, whose subject is meant even if the text does not name it. */
   constructor({ property, lines, proof }: Evidence, hosts: ReadonlySet<string>, last: Step | undefined) {
@@ -34,7 +30,6 @@ export class Terms {
         this.#numbers.set(token, [...(this.#numbers.get(token) ?? []), ...stemsOf(tokens[i - 1] ?? "")]);
       else if (!isName(token)) for (const stem of stemsOf(token)) this.#stems.add(stem);
     });
-    this.#objected = new Set(last?.facts.at(-1)?.details.map(({ name, value }) => `${name} ${value}`));
     const ofProof = proof.map(({ key, input, output }) =>
       JSON.stringify([key, input, output]).slice(0, PROOF_TEXT_MAX),
     );
@@ -43,58 +38,15 @@ export class Terms {
       if (isName(token) && !hosts.has(token)) this.#names.add(token).add(token.replace(/\/\d+$/, ""));
   }
 
-  /** The terms that occur in a step, each with how much it says: a name most, a bare number least. */
-  in({ facts, request, operation, sent, host }: Step): ReadonlyMap<string, number> {
-    const found = new Map<string, number>();
-    const asked = (operation ?? request)?.data;
-    const texts = [
-      asked === undefined ? "" : JSON.stringify([asked["key"], asked["value"]]).slice(0, PROOF_TEXT_MAX),
-      ...(facts.length === 0 ? sent.map(({ content }) => content) : facts.map(({ head }) => head)),
-    ];
-    for (const token of tokensOf(texts.join(" "))) {
-      if (this.#names.has(token)) found.set(token, 1);
-      if (this.hosts.has(token)) found.set(token, 0.6);
-    }
-    for (const { label, details, isInput } of facts) {
-      const inLabel = this.#once(label, () =>
-        stemsOf(label).flatMap((stem) => (this.#stems.has(stem) ? [[stem, 0.7] as const] : [])),
-      );
-      for (const [term, weight] of [...inLabel, ...details.flatMap((detail) => this.#inDetail(detail))])
-        found.set(term, Math.max(found.get(term) ?? 0, isInput ? weight / 2 : weight));
-    }
-    found.delete(host);
-    return found;
-  }
-
-  names(detail: Detail): boolean {
-    return this.#inDetail(detail).some(([, weight]) => weight >= 0.5);
-  }
-
-  #once(key: string, find: () => Found): Found {
-    const found = this.#known.get(key) ?? find();
-    this.#known.set(key, found);
-    return found;
-  }
-
-  #inDetail(detail: Detail): Found {
-    return this.#once(`${detail.name}\n${detail.value}\n${detail.before}`, () => this.#search(detail));
-  }
-
-  #search({ name, value, before }: Detail): Found {
-    const found: [string, number][] = [];
-    for (const token of tokensOf(`${name.replaceAll(".", " ")} ${value} ${before ?? ""}`)) {
-      if (this.#names.has(token)) found.push([token, 1]);
-      if (this.hosts.has(token)) found.push([token, 0.5]);
-      if (token !== value && token.length > 1 && this.#numbers.has(token)) found.push([token, 0.4]);
-    }
-    if (this.#objected.has(`${name} ${value}`)) found.push([`same ${name}`, 0.45]);
-    const stems = stemsOf(name);
-    const words = this.#numbers.get(value);
-    if (words !== undefined)
-      found.push(words.some((word) => stems.includes(word)) ? [`${name} ${value}`, 1] : [value, 0.4]);
-    for (const stem of stemsOf(value)) if (this.#stems.has(stem)) found.push([stem, 0.5]);
-    if (before !== null) for (const stem of stems) if (this.#stems.has(stem)) found.push([stem, 0.5]);
-    return found;
+  names({ name, value, before }: Detail): boolean {
+    const key = `${name.replaceAll(".", " ")} ${value} ${before ?? ""}`;
+    const isNamed =
+      this.#known.get(key) ??
+      (tokensOf(key).some((token) => this.#names.has(token) || this.hosts.has(token)) ||
+        stemsOf(name).some((stem) => this.#numbers.get(value)?.includes(stem)) ||
+        stemsOf(before === null ? value : `${value} ${name}`).some((stem) => this.#stems.has(stem)));
+    this.#known.set(key, isNamed);
+    return isNamed;
   }
 }
 

@@ -9,7 +9,7 @@ import { deedsOf } from "./faults.ts";
 import type { Origin, TracedLine } from "./sources.ts";
 import type { Step } from "./steps.ts";
 import type { Terms } from "./terms.ts";
-import { cut, listed, stepText, unquoted } from "./words.ts";
+import { cut, listed, STEPS_MAX, stepText, unquoted } from "./words.ts";
 
 type Entry = {
   readonly event: number;
@@ -17,12 +17,13 @@ type Entry = {
   readonly step: Step | null;
   /** The hosts that took this same step at about this time; empty if the text names its host. */
   readonly hosts: string[];
-  readonly text: string;
+  text: string;
   readonly marks: string[];
   readonly origin?: Origin;
 };
 
-const STEPS_MAX = 12;
+/** Fewer than a reader may get, since file operations and a script add theirs. */
+const CHOSEN_MAX = 20;
 const TEXT_MAX = 150;
 const BRIEF_MAX = 110;
 const STATE_MAX = 70;
@@ -95,10 +96,13 @@ export class Timeline {
   }
 
   fill(): void {
+    if (this.#steps.length + this.#entries.filter(({ step }) => step === null).length <= STEPS_MAX)
+      for (const step of this.#steps) this.add(step);
     // When the lines are used up, some more steps may still share one.
-    let spare = 3 * STEPS_MAX;
-    for (const step of this.#ranking.best(this.#entries.flatMap(({ step }) => step ?? []))) {
-      if (this.#entries.length >= STEPS_MAX && spare-- === 0) return;
+    let spare = 3 * CHOSEN_MAX;
+    for (const step of this.#ranking.best) {
+      if (this.#entries.some((entry) => entry.step === step)) continue;
+      if (this.#entries.length >= CHOSEN_MAX && spare-- === 0) return;
       const { text } = this.#text(step, TEXT_MAX);
       const same = this.#entries.find(
         (entry) =>
@@ -108,8 +112,19 @@ export class Timeline {
           !entry.hosts.includes(step.host),
       );
       if (same !== undefined) same.hosts.push(step.host);
-      else if (this.#entries.length < STEPS_MAX) this.add(step);
+      else if (this.#entries.length < CHOSEN_MAX) this.#addOnce(step);
     }
+  }
+
+  /** One line stands for all steps of its host that are the same. */
+  #addOnce(step: Step): void {
+    const keyOf = ({ received, facts, sent }: Step): string =>
+      JSON.stringify([received, sent, facts.map(({ head, details }) => [head, details])]);
+    const key = keyOf(step);
+    const same = step.operation ? [step] : this.#steps.filter((each) => each.host === step.host && keyOf(each) === key);
+    if (same.length > 2 && this.#entries.some((entry) => same.includes(entry.step!))) return;
+    this.add(step);
+    if (same.length > 2) this.#entries.at(-1)!.text += ` (one of ${same.length} such steps)`;
   }
 
   /** For a sentence about a step of this run or of another. */
@@ -138,7 +153,7 @@ export class Timeline {
     return stepText(step, {
       lengthMax,
       isWhole: isViolation,
-      worthOf: (fact) => this.#ranking.worthOf(step.host, fact) * (fact === objected ? 2.5 : 1),
+      worthOf: (fact) => this.#ranking.worthOf(fact) * (fact === objected ? 2.5 : 1),
       isNamed: (detail) => this.#terms.names(detail),
     });
   }

@@ -1,7 +1,7 @@
 /** Where guests stand at the end of a run in which something failed to happen. */
 import type { StoryLine } from "../reruns/explain.ts";
 import { groupedBy } from "./habits.ts";
-import type { Series } from "./traffic-choice.ts";
+import type { Series } from "./series.ts";
 import type { Focus } from "./traffic-focus.ts";
 import type { Line } from "./traffic-lines.ts";
 import { ms } from "./words.ts";

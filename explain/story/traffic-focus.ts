@@ -17,9 +17,7 @@ export type Focus = {
   readonly missing: readonly string[];
   /** Two values differ only in the order of their parts. */
   readonly isOfOrder: boolean;
-  /** The indexes of the records of the operations that prove it. */
-  readonly proof: readonly number[];
-  /** When each of these operations ran, and on which client. */
+  /** When each operation of the proof ran, and on which client. */
   readonly calls: readonly { readonly host: string; readonly from: number; readonly to: number }[];
   /** Records from this index on came after the violation. */
   readonly until: number;
@@ -28,7 +26,7 @@ export type Focus = {
 const VALUES_MAX = 6;
 const OPERATIONS_MAX = 3;
 const FAULTS_MAX = 5;
-const RECEIPTS_MAX = 8;
+export const RECEIPTS_MAX = 8;
 
 export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: number | null): Focus {
   const { about = [], differences = [], proof, lines, timeUs } = evidence;
@@ -40,6 +38,7 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
   );
   const partsOf = (text: string): string => text.split(/\W+/).sort().join();
   const inProof = proof.map(({ input, output }) => JSON.stringify([input, output])).join(" ");
+  const given = wordsIn(inProof);
   // The values come from the first of these sources that has one, so the most exact is first.
   const sources = [
     wordsIn(about.join(" ")),
@@ -51,9 +50,16 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
         .filter((line) => !/^\s*at /.test(line))
         .join(" "),
     ),
-    wordsIn(inProof),
+    given,
   ];
-  const values = sources.map((words) => [...words].filter(isValue)).find(({ length }) => length > 0) ?? [];
+  const found = sources.map((words) => [...words].filter(isValue)).find(({ length }) => length > 0) ?? [];
+  // A violation is often about a key, and only its text has the values. A number counts if an operation had it, or
+  // if there is nothing else.
+  const isData = (word: string): boolean =>
+    isValue(word) || (/^\d\d+$/.test(word) && (given.has(word) || proof.length + found.length === 0));
+  const values = [
+    ...new Set([...found, ...[...wordsIn(lines[0]!.replace(/[\d.,]+ m?s\b|event \d+/g, ""))].filter(isData)]),
+  ];
   const ofProof = proof
     .slice(-OPERATIONS_MAX)
     .map(({ process, callUs, returnUs }) =>
@@ -77,7 +83,6 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
     missing,
     hosts: new Set(named.filter((word) => names.has(word))),
     isOfOrder: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)),
-    proof: ofProof.flat(),
     calls,
     until: end ?? (after < 0 ? trace.length : after),
   };
@@ -101,13 +106,15 @@ export function receiptsOf(
     .slice(0, RECEIPTS_MAX);
 }
 
-/** `places`: the indexes of the records with which a fault begins and ends. */
+/** `places`: the indexes of the records with which a fault begins and ends. Those during `harmed` are preferred. */
 export function faultLinesOf(
   { trace, result }: RunOutcome,
   suspects: readonly Suspect[],
   until: number,
+  harmed: readonly number[] = [],
 ): { readonly places: readonly number[]; readonly text: string }[] {
   const strikes = suspects.flatMap((suspect) => strikesOf(suspect, trace));
+  const harm = ([from = 0, to = from]: readonly number[]): number => Number(harmed.some((at) => at > from && at < to));
   return strikes
     .map((strike) => {
       const at = trace.indexOf(strike);
@@ -126,5 +133,7 @@ export function faultLinesOf(
       return { places: [lasts === "instant" && effect >= 0 ? effect : at], text: text + remarks };
     })
     .filter(({ places }) => places[0]! < until)
-    .slice(-FAULTS_MAX);
+    .sort((x, y) => harm(x.places) - harm(y.places))
+    .slice(-FAULTS_MAX)
+    .sort((x, y) => x.places[0]! - y.places[0]!);
 }

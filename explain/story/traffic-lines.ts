@@ -1,17 +1,18 @@
-/** Everything that guests did, as lines: messages with their fates, connections, records and operations. */
+/** Everything that hosts did, as lines: messages, connections, stored data, records and operations. */
+import type { FileChange } from "../reruns/file-changes.ts";
 import type { Recording, Report } from "../reruns/recording.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../runtime/undecided.ts";
-import { shownOf } from "../../servers/decoders.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
-import { lossReasons, reconnectionsIn } from "../trace/breaks.ts";
+import { reconnectionsIn } from "../trace/breaks.ts";
 import { describeRecord } from "../trace/describe.ts";
-import { type Message, messagesOf } from "../trace/messages.ts";
 import { brief } from "./brief.ts";
 import type { Fact } from "./facts.ts";
-import { groupedBy, type Habit } from "./habits.ts";
+import type { Habit } from "./habits.ts";
+import { messageLines, shapeOf } from "./message-lines.ts";
 import type { Origin } from "./sources.ts";
 import { stepsOf } from "./steps.ts";
-import { listed, ms, stepText } from "./words.ts";
+import { storedIn } from "./stored-lines.ts";
+import { ms, stepText } from "./words.ts";
 
 export type Line = {
   /** Its place in the trace. A report comes before the record at its `at`. */
@@ -20,12 +21,26 @@ export type Line = {
   readonly timeUs: number;
   /** The host that acts, and then its peers. */
   readonly hosts: readonly string[];
-  readonly sort: "message" | "connection" | "machine" | "log" | "sentence" | "record" | "operation";
+  readonly sort:
+    | "message"
+    | "connection"
+    | "machine"
+    | "log"
+    | "sentence"
+    | "record"
+    | "stored"
+    | "receipt"
+    | "operation";
   /** Only for display: steps are chosen by the other fields. */
   readonly text: string;
   /** What the program sent, logged or observed, uncut. */
   readonly data: string;
   readonly origin?: Origin;
+  readonly caller?: Pick<FileChange, "source" | "stack">;
+  /** The hosts that did the same. */
+  readonly others?: readonly string[];
+  /** It writes data. */
+  readonly isChange?: boolean;
   /** It opens a connection: a new one, or in the place of one that ended. */
   readonly opens?: "new" | "again";
   /** A host restarts without its memory, or its disk loses or damages data. */
@@ -33,7 +48,7 @@ export type Line = {
   /** Lines with one shape differ only in their hosts, numbers and ids. */
   readonly shape: string;
   /** For a message: its beginning, its shape without its reply and its fate, and the events in which it or its reply arrived. */
-  readonly request?: { readonly head: string; readonly shape: string; readonly events: readonly number[] };
+  readonly request?: { readonly head: string; readonly shape: string; readonly events: number[] };
   /** An error, or a message that was lost or late. */
   readonly isTrouble: boolean;
   /** For a message: its shape with its reply, but without its fate. */
@@ -43,12 +58,7 @@ export type Line = {
   readonly fates?: readonly ("lost" | "late")[];
 };
 
-const REQUEST_MAX = 200;
-const HEAD_MAX = 60;
-const REPLY_MAX = 110;
 const RECORD_MAX = 200;
-/** A message is late if it took this much longer than is usual between its hosts. */
-const LATE_US = 100_000;
 /** An error, or an operation without a known outcome. A host that aborts its own connection has no trouble. */
 const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
 const WORDING = { lengthMax: RECORD_MAX, isWhole: true, worthOf: () => 1, isNamed: () => false };
@@ -80,10 +90,9 @@ export function trafficLines(
       return line({ ...report, at: report.at - 0.5 }, facts, ` ${text}`, [...partsOf(report), ...about]);
     }),
   );
-  const steps = stepsOf(
-    { outcome, reports: reports.filter(({ kind }) => !worded.has(kind) && kind !== WITHOUT_DISK) },
-    habits,
-  ).steps;
+  const isPlain = ({ kind }: Report): boolean =>
+    !worded.has(kind) && kind !== WITHOUT_DISK && !kind.endsWith(".journal-replaced");
+  const { steps } = stepsOf({ outcome, reports: reports.filter(isPlain) }, habits);
   const records = steps.flatMap((step) => {
     // Connections have lines of their own, and the checksum of a reply is there only to compare runs.
     const facts = step.facts.filter(
@@ -123,144 +132,15 @@ export function trafficLines(
     const parts = isOperation ? [action, f, key, value, result, error] : [action, opens, peer, error];
     return line({ ...record, at }, facts, ` ${describeRecord(record)}${again}`, parts);
   });
-  return [...sentences, ...records, ...others, ...messageLines(trace, values)].sort((x, y) => x.at - y.at);
+  const stored = storedIn(recording).map(({ host, parts, ...facts }): Line => {
+    const text = `${host} ${parts.with(1, brief(parts[1], RECORD_MAX, values)).join(" ")}`;
+    const [at, data] = [facts.at - 0.5, parts.join(" ")];
+    return { ...facts, at, hosts: [host], sort: "stored", text, data, shape: shapeOf(data), isTrouble: false };
+  });
+  return [sentences, records, others, stored, messageLines(recording, values)].flat().sort((x, y) => x.at - y.at);
 }
 
 function isConnectionNews({ action, data = {} }: TraceRecord): boolean {
   if (action === "net.open") return data["isAccepted"] !== true;
   return action === "net.end" || action === "net.refused" || (action === "net.close" && "error" in data);
-}
-
-/** A request shares its line with its reply, and a message with its copies for other hosts. */
-function messageLines(trace: readonly TraceRecord[], values: readonly string[]): Line[] {
-  const all = messagesOf(trace).flatMap((message) => {
-    // A `Host` program's datagram is an object, of which a long run has only the type.
-    const { content, type } = trace[message.at]!.data!;
-    const text = message.text ?? content ?? type;
-    return typeof text === "string" ? { ...message, text } : [];
-  });
-  const tookUs = ({ at, arrivals }: Message): number => trace[arrivals[0] ?? at]!.timeUs - trace[at]!.timeUs;
-  const usualUs = new Map(
-    [...groupedBy(all, ({ from, to }) => `${from} ${to}`)].map(([link, own]) => [link, medianOf(own.map(tookUs))]),
-  );
-  const fateOf = (message: Message): "lost" | "late" | null => {
-    const { at, arrivals, from, to } = message;
-    const lateUs = LATE_US + 2 * usualUs.get(`${from} ${to}`)!;
-    // At the end of the run, it may only be on its way.
-    if (arrivals.length === 0) return trace.at(-1)!.timeUs - trace[at]!.timeUs > lateUs ? "lost" : null;
-    return arrivals.length > 1 || tookUs(message) > lateUs ? "late" : null;
-  };
-  const whyLost = lossReasons(trace);
-  const fateText = (message: Message, subject = ""): string => {
-    if (fateOf(message) === null) return "";
-    const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
-    return ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
-  };
-  const shown = all.filter((message) => !message.isReply && !isCeremony(trace, message, fateOf(message) === null));
-  let requests = 0;
-  const copies = groupedBy(withTransactions(trace, shown), ({ at, from, text, isRequest }) =>
-    isRequest ? `${requests++}` : `${trace[at]!.timeUs} ${from} ${text}`,
-  );
-  const latest = new Map<string, string>();
-  const briefly = (text: string, length: number, kind: string): string => {
-    const short = brief(text, length, values, latest.get(kind));
-    latest.set(kind, text);
-    return short;
-  };
-  return [...copies.values()].map((group): Line => {
-    const { at, from, text, isRequest, reply } = group[0]!;
-    const { event, timeUs, data } = trace[at]!;
-    const sender = data!["code"] === undefined ? from : `${from} (${data!["code"]})`;
-    const fates = [...group, ...(reply === null ? [] : [reply])].flatMap((each) => fateOf(each) ?? []);
-    const receivers = listed(group.map((each) => `${each.to}${group.length > 1 ? fateText(each) : ""}`));
-    const kind = shapeOf(text!.slice(0, HEAD_MAX / 2));
-    const said = briefly(text!, REQUEST_MAX, kind);
-    const answer = reply?.text?.replace(/^\S+ reply /, "");
-    const waitedUs = reply === null ? 0 : trace[reply.at]!.timeUs - trace[group[0]!.arrivals[0] ?? at]!.timeUs;
-    const replied =
-      reply === null
-        ? `${fates.length === 0 ? " -> no reply" : ""}`
-        : ` -> ${briefly(answer!, REPLY_MAX, `${kind} ->`)}${waitedUs > LATE_US ? ` (the reply is sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateText(reply, "the reply ")}`;
-    const words = isRequest
-      ? `${sender} to ${receivers}: ${said}${fateText(group[0]!)}${replied}`
-      : `${sender} sends ${said} to ${receivers}${group.length > 1 ? "" : fateText(group[0]!)}`;
-    const arrivals = [...group, reply].flatMap((each) => each?.arrivals ?? []);
-    // Scripts and commands report success and failure as 1 and 0.
-    const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
-    // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
-    const sizes = text!.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
-    const exchange = `${shapeOf(text!)}${sizes}${outcome}`;
-    const isTrouble = fates.length > 0 || (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text!));
-    return {
-      at,
-      event,
-      timeUs,
-      hosts: [from, ...group.map(({ to }) => to)],
-      sort: "message",
-      text: words,
-      data: `${text} ${answer ?? ""}`,
-      // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
-      ...(!isRequest && sender === from && { origin: {} }),
-      shape: `${exchange} ${[...new Set(fates)]}`,
-      exchange,
-      reply: answer,
-      request: {
-        head: brief(text!, HEAD_MAX, []),
-        shape: shapeOf(text!),
-        events: arrivals.map((each) => trace[each]!.event),
-      },
-      isTrouble,
-      fates,
-    };
-  });
-}
-
-/** The commands that Redis queues from MULTI to EXEC are one request, with the reply to EXEC. */
-function withTransactions(trace: readonly TraceRecord[], messages: readonly Message[]): Message[] {
-  const joined: Message[] = [];
-  let open: Message | null = null;
-  for (const message of messages) {
-    const { event, data } = trace[message.at]!;
-    const first = open === null ? undefined : trace[open.at]!;
-    if (first?.event === event && first.data!["connection"] === data!["connection"])
-      Object.assign(open!, message, { at: open!.at, text: `${open!.text}; ${message.text}` });
-    else {
-      joined.push({ ...message });
-      open = data!["protocol"] === "redis" && message.text === "MULTI" ? joined.at(-1)! : null;
-    }
-    if (message.text === "EXEC" || message.text === "DISCARD") open = null;
-  }
-  return joined;
-}
-
-/** An HTTP status, or an error's code with its sentence. The tag of an SQL command, such as "DELETE 0", is neither. */
-function isError(reply: string): boolean {
-  return /^(?:[45]\d\d\b|ERROR\b|[A-Z]{3,}:? [A-Za-z].*[a-z])|\b[Ee]rror\b/.test(reply);
-}
-
-/** What a driver sends on each new connection, if it was answered. */
-function isCeremony(
-  trace: readonly TraceRecord[],
-  { at, text, isRequest, reply }: Message,
-  isOnTime: boolean,
-): boolean {
-  const { protocol } = trace[at]!.data!;
-  if (/^\(pushed\) \[\w*subscribe,/.test(text!)) return true;
-  if (!isRequest || typeof protocol !== "string" || !isOnTime) return false;
-  if (reply?.text === "101") return true;
-  return shownOf(protocol).statement(text!).role === "housekeeping" && reply !== null;
-}
-
-function shapeOf(text: string): string {
-  const words = text.replace(/(?<=id\\?":)\\?"[^"]*"/gi, "").match(/[\w-]+/g);
-  return [...new Set(words?.filter((word) => !isId(word)))].slice(0, 24).join(" ");
-}
-
-/** A word with a digit, or with capitals where no name in camel case has them. */
-export function isId(word: string): boolean {
-  return /\d|[a-z][A-Z]{2,}[a-z].*[A-Z]|[A-Z][a-z][A-Z].*[A-Z]|^[a-z][A-Z].*[A-Z]/.test(word);
-}
-
-export function medianOf(numbers: readonly number[]): number {
-  return numbers.toSorted((x, y) => x - y)[numbers.length >> 1] ?? 0;
 }

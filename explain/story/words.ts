@@ -19,6 +19,9 @@ export type Wording = {
 /** The mark of the step at which the share of failing reruns rises. */
 export const DECISIVE = "timing decides";
 
+/** The steps that a reader gets, unless more than these must be shown. */
+export const STEPS_MAX = 25;
+
 const DETAIL_MAX = 48;
 const REQUEST_MAX = 44;
 const CONTENT_MAX = 64;

@@ -20,6 +20,9 @@ export type Message = {
   isReply: boolean;
 };
 
+/** Follows the status of an HTTP response that its server never ended. */
+export const STILL_OPEN = "(the response is still open)";
+
 type Texts = readonly string[] | undefined;
 
 export function messagesOf(trace: readonly TraceRecord[]): readonly Message[] {
@@ -27,6 +30,7 @@ export function messagesOf(trace: readonly TraceRecord[]): readonly Message[] {
   const datagrams = new Map<string, Message>();
   /** By direction of a connection. */
   const unread = new Map<string, Message[]>();
+  const parts = new Map<string, Message[]>();
   /** By direction and stream. */
   const unanswered = new Map<string, Message[]>();
   const listIn = (map: Map<string, Message[]>, key: string): Message[] => map.get(key) ?? map.set(key, []).get(key)!;
@@ -52,6 +56,8 @@ export function messagesOf(trace: readonly TraceRecord[]): readonly Message[] {
       const first = all.length;
       const answer = (reply: Message, stream: number): boolean => {
         const request = listIn(unanswered, `${other} ${own} ${stream}`).shift();
+        // The whole response replaces its parts.
+        for (const part of listIn(parts, `${own} ${other}`).splice(0)) part.isReply = true;
         if (request !== undefined) [request.reply, reply.isReply] = [reply, true];
         return reply.isReply;
       };
@@ -67,6 +73,9 @@ export function messagesOf(trace: readonly TraceRecord[]): readonly Message[] {
         else if (/^\S* reply /.test(text)) answer(add(text), stream);
         else listIn(unanswered, `${own} ${other} ${stream}`).push(add(text, !text.endsWith(" cancelled")));
       }
+      const open = data["status"] === undefined ? undefined : unanswered.get(`${other} ${own} 0`)?.[0];
+      if (open !== undefined) open.reply = Object.assign(add(`${data["status"]} ${STILL_OPEN}`), { isReply: true });
+      if (typeof data["part"] === "string") listIn(parts, `${own} ${other}`).push(add(data["part"]));
       if (all.length === first) add(null);
       listIn(unread, `${own} ${other}`).push(...all.slice(first));
     }

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { record } from "../../explain/reruns/recording.ts";
 import { withLibraryCalls } from "../../explain/story/library-calls.ts";
+import { trafficLines } from "../../explain/story/traffic-lines.ts";
 import { execute } from "../../run/execute.ts";
 import { go } from "../../runtime/guests/go/go.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
@@ -39,7 +40,8 @@ test("a rename is followed through the callbacks and promises of a helper, also 
 
 test.runIf(has("go"))("the file operations of a Go program have their callers", async () => {
   const recording = await recorded(embedded(go(new URL("fixtures/store", import.meta.url))));
-  expect(recording.fileChanges.slice(0, 3).map((each) => `${each.verb} ${callsOf(each, recording)[0]}`)).toEqual(
+  const changes = recording.fileChanges.filter(({ verb }) => verb !== "read");
+  expect(changes.slice(0, 3).map((each) => `${each.verb} ${callsOf(each, recording)[0]}`)).toEqual(
     ["create", "write", "rename"].map((verb) => `${verb} main.store.Write`),
   );
 });
@@ -54,4 +56,22 @@ test("HTTP/2 requests of two callers that share a write are given to neither", a
     [1, "forgetful.cjs:10 < forgetful.cjs:12"],
     [2, undefined],
   ]);
+});
+
+test("a read of a file and a connection have their callers, and an open response has its status", async () => {
+  const participant = project({
+    "main.cjs": 'exports.write = () => require("store").open(); exports.read = () => null;',
+    "node_modules/store/index.js": `const http = require("http");
+      http.createServer((_, response) => response.write("hello")).listen(80);
+      function load() { return require("fs").promises.readFile("data").catch(() => {}); }
+      function dial(done) { http.get("http://n1/", () => done()); }
+      exports.open = () => load().then(() => new Promise(dial));`,
+  });
+  const recording = await recorded(embedded(participant));
+  const lines = trafficLines(recording, new Map(), []);
+  const find = (words) => lines.find(({ text }) => text.includes(words));
+  expect(callsOf(find("finds no file /app/data").caller, recording)).toContain("load");
+  expect(callsOf(find("connects to n1:80"), recording)).toContain("dial");
+  expect(find("GET /").text).toContain("-> 200 (the response is still open)");
+  expect(find("hello").text).toContain("sends hello to n1");
 });

@@ -126,9 +126,9 @@ export const CASES: { readonly [name: string]: Case } = {
     subject: subjects.journal,
     cause: [
       "renames /log.new to /log <- not synced",
-      /writes .*v1.* to \/log \(opened as/,
+      /writes .*v1.* to \/log$/,
       "syncs /log",
-      /loses power.*<- fault/,
+      /power-loss of n1.*<- fault/,
     ],
   },
   "kill-between-renames": {
@@ -145,7 +145,7 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "toy-counter-repeats": {
     subject: faultyToy("counter", "repeats requests"),
-    cause: [/c1 sends .*add.*343/, /n1 .*343.* to c1 \(never arrives/, /c1 sends .*add.*343/, /n1 .*686/],
+    cause: [/c1 .*sends .*add.*343/, /n1 .*343.* to c1 \(never arrives/, /c1 .*sends .*add.*343/, /n1 .*686/],
   },
   "toy-election-long-lease": {
     subject: faultyToy("election", "leads beyond its lease"),
