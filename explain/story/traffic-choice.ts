@@ -130,7 +130,10 @@ export function chosenOf(series: readonly Series[], choice: Choice, count: numbe
       (isOrderly(each) ? factors.orderly : 1) *
       (isOfStart(each) ? factors.startUp : 1);
     const isOrigin = (each.carries.length > 0 && origins.has(each)) || fresh.includes(each);
-    const rare = each.request || each.isChange ? points.rare / Math.sqrt(kinds.get(kindOf(each))!.length) : 0;
+    const rare =
+      each.request || each.isChange || each.sort === "machine"
+        ? points.rare / Math.sqrt(kinds.get(kindOf(each))!.length)
+        : 0;
     const about =
       rare + relevanceOf(each) + (onsets.includes(each) ? points.carries : 0) + (isOrigin ? points.first : 0);
     return { each, weight, linked: 0, score: about + general * (factors.routine + (1 - factors.routine) * rarity) };
