@@ -9,8 +9,11 @@ const SCHEDULES = 6;
 /** How many of the last faults are tried alone. */
 const LAST_COUNTS = [1, 2, 4];
 
+/** Actions are many, and most failures need none. */
+const layerOf = ({ kind, layer }: Fault): string | undefined => (kind === "action" ? kind : layer);
+
 function layersOf({ input }: Failing): (string | undefined)[] {
-  return [...new Set(input.plan.faults.map(({ layer }) => layer))];
+  return [...new Set(input.plan.faults.map(layerOf))];
 }
 
 /** With `struck`, a trigger counts the boots of its host, so it would be lost with any earlier crash. */
@@ -23,7 +26,7 @@ const fewerLayers = removing(
   (failing) => layersOf(failing).length,
   (failing, from, to) => {
     const gone = layersOf(failing).slice(from, to);
-    const kept = failing.input.plan.faults.filter(({ layer }) => !gone.includes(layer));
+    const kept = failing.input.plan.faults.filter((fault) => !gone.includes(layerOf(fault)));
     return kept.length === 0 ? null : withFaults(failing.input, anchored(kept));
   },
 );
