@@ -13,7 +13,7 @@ export type Difference = {
   readonly sides?: readonly [actual: string, expected: string];
 };
 
-/** What a violation is about. No part of it enters a failure's signature. */
+/** What a violation is about. No part of it enters a failure's signature. verdict.json has it in the evidence. */
 export type Mismatch = {
   /** Objects besides those of `differences`. An explanation shows the last changes of each. */
   readonly about?: readonly string[];

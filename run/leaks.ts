@@ -5,7 +5,7 @@ import type { Eventually, Scenario, ScenarioContext } from "./scenario.ts";
 
 export const LEAK_PROPERTY = "no-leak";
 
-/** How many of each resource one host may hold once all is quiet. */
+/** How many of each resource one host may hold once all is quiet. Tighter bounds find slower leaks. */
 export type ResourceBounds = {
   /** Open files. Default: 16. */
   readonly files?: number;

@@ -55,7 +55,8 @@ export type PlannedOperation = {
  * The outcome of an operation. Use `fail` only if it certainly had no effect and never will, and `info` if that is
  * unknown, as after a timeout. `value` is what a read returned, and defaults to the argument. `result` is the return
  * value of an operation that also has an argument, such as compare-and-set. After a timeout, `late` may resolve to the
- * real outcome, which then replaces this one in the history. `isThrown` marks an exception that the client has caught.
+ * real outcome, which then replaces this one in the history. A run waits for it for up to `limits.finalUsMax`.
+ * `isThrown` marks an exception that the client has caught. An `error` that begins like "TypeError" counts as one too.
  */
 export type Outcome =
   | { readonly type: "ok"; readonly value?: PlainJson; readonly result?: PlainJson }
@@ -79,7 +80,7 @@ export type Client = {
   readonly load?: { peers: readonly string[]; renew: ((value: PlainJson) => PlainJson) | undefined; callsMax: number };
 };
 
-/** The settings and host names of a run. `S` is the scenario's declaration of its settings. */
+/** The settings and host names of a run. Outside `scenario()`, write `ScenarioContext<typeof SETTINGS>`. */
 export type ScenarioContext<S extends SettingsSpec = SettingsSpec> = {
   /** The values of the scenario's own settings, and of the common ones (docs/simulation/scenarios.md#settings). */
   readonly settings: Settings<S>;
@@ -272,6 +273,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   /**
    * The gaps that are intended (docs/simulation/scenarios.md#the-account), such as "writes" for a read-only test,
    * "crashes", or "crashes: db" for one host. They get no remark, and do not make a campaign unknown.
+   * Three other fields also accept a gap:
+   * `floors.writes: []` accepts "writes", `faults.clientKinds: []` "clients", and `optionalMonitors` "monitors".
    */
   readonly acceptedGaps?: readonly string[];
   /**

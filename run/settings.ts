@@ -30,7 +30,10 @@ export type Setting =
       readonly inOlderRepros?: boolean;
       /** The value in the runs from which `timing: "auto"` learns. Default: drawn, with a fixed seed. */
       readonly inProfile?: boolean;
-      /** Makes it a feature: the values of other settings that it needs. With `[]`, one must not be fixed. */
+      /**
+       * Makes it a feature: the values of other settings that it needs. One that has drawn another value gets the
+       * first. With `[]`, the seed enables the feature only if `--set` does not fix that setting.
+       */
       readonly requires?: { readonly [name: string]: readonly SettingValue[] };
       readonly about: string;
     }

@@ -4,7 +4,7 @@ import type { Output } from "./loops.ts";
 /** A program that has run for this long has come back, whatever happens to it later. */
 const SOUND_US = 10_000_000;
 const LOOP_CRASHES = 3;
-/** After this many crashes in a row, each further one doubles the delay of the restart. */
+/** After this many crashes in a row, each further one doubles the delay of the restart. Healing resets it. */
 const PROMPT_RESTARTS = 4;
 export const RESTART_US_MAX = 30_000_000;
 

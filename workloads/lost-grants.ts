@@ -1,6 +1,7 @@
 /**
  * Counts the grants of a lock that are lost at once, with no fault since the grant. That is no failure: after an earlier
  * fault, the reply of a correct lock may be out of date too, and a participant cannot tell the two apart.
+ * Results have the count as `grantsLostAtOnce`.
  */
 import type { Interval } from "../checkers/holders.ts";
 import { injectedFaults } from "../nemesis/execute/injected.ts";

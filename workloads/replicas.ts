@@ -14,11 +14,14 @@ import { type Answer, outcomeOf, type Participant, toJson } from "./participant.
 import { polled } from "./polling.ts";
 
 export type ReplicaFunctions = {
-  /** Adds a new item, such as "e7". It is acknowledged when the function returns, which may be before it is sent. */
+  /**
+   * Adds a new item, such as "e7". It is acknowledged when the function returns, which may be before it is sent. A
+   * script calls it as the operation "edit" or "add".
+   */
   readonly edit: (item: string) => unknown;
   /** The items that this replica has, in any order. */
   readonly read: () => Awaitable<Iterable<string>>;
-  /** Removes an item that `read` has returned. */
+  /** Removes an item that `read` has returned. In a script, it is called only if this replica has the item. */
   readonly remove?: (item: string) => unknown;
   /**
    * Overwrites one of the keys "k0" to "k2", which replicas edit concurrently. `state` must show the result. `read`
@@ -46,6 +49,7 @@ export type ReplicasDefinition = Definition<ReplicaFunctions> & {
   /**
    * For a store that writes in the background: an edit survives a crash once this much time has passed without a fault
    * that could delay the write. Participants are then killed by default. Default: a crash may lose edits of any age.
+   * For a single participant without servers, network faults and earlier crashes excuse nothing.
    */
   readonly durableAfterUs?: number;
   /**

@@ -9,6 +9,7 @@ import type { Control } from "../sim/control.ts";
 import { type Change, faultTimes, holderOf, inEachLock, type OfLock, violated } from "./holder-watch.ts";
 import { hostOf } from "./lost-grants.ts";
 
+/** For both bounds, a fault lasts until the end of its grace period, and a `blackhole` until the end of the run. */
 export type TurnBounds = {
   /**
    * For this long after its grant, a holder is neither notified of a loss nor replaced, unless a fault has affected it

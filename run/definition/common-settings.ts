@@ -58,7 +58,7 @@ export const COMMON_SETTINGS = {
     kind: "boolean",
     truePerMillion: 1_000_000,
     inOlderRepros: false,
-    about: "goroutines can start late, and modules share the stalls; off in repros of 0.5.0",
+    about: "goroutines can start late, and stall in every Go module; off in repros of 0.5.0",
   },
   followsRedis: {
     kind: "boolean",

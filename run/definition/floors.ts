@@ -36,12 +36,14 @@ export type Floors = {
   readonly byPrefix?: { readonly [prefix: string]: number };
   /**
    * A run that would end below the floor continues its workload after healing until it reaches the floor, for at most
-   * this many microseconds of true time. Absent: the workload ends with the chaos phase.
+   * this many microseconds of true time. It needs enough remaining operations. Absent: the workload ends with the
+   * chaos phase.
    */
   readonly catchUpUsMax?: number;
   /**
    * Makes a campaign unknown if in most of its runs a host crashed in a loop, no fault had an effect, or a check saw no
-   * data. By default, its summary only reports such runs.
+   * data. By default, its summary only reports such runs. Some seeds draw no fault on purpose, or damage a disk so that
+   * its node cannot start. Without `--verbose`, the summary mentions those only if most runs had them.
    */
   readonly mustTest?: boolean;
   /**
@@ -72,6 +74,8 @@ export type Limits = {
   readonly runMsMax?: number;
   /**
    * The steps that a guest may make without waiting. More are an endless loop. Default: 5 million.
+   * - No steps are counted in a loop that only computes, in one that only calls `time.Since` in Go 1.19, or in a plain
+   *   Go build for `GOOS=js`. A loop of requests waits for each reply, so only `eventsMax` and `runMsMax` bound it.
    * - In Node, a promise reaction, microtask or tick counts 1, a clock reading 5, a print or file call 40, and the
    *   error of a file call 200 more. After 50,000 steps, a rejection counts about 40, and each promise that adds to the
    *   pending ones 8.

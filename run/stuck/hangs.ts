@@ -1,6 +1,7 @@
 /**
  * An event of a `Host` program that never ends. Unlike a guest, such a program has no steps to count, so processor time
  * and memory decide. The event is abandoned at an arbitrary point, so the run has no digest, and no check is asked.
+ * An event includes its promise reactions, but not a slow call of a monitor.
  */
 import { getHeapStatistics, promiseHooks } from "node:v8";
 import { collectGarbage } from "../../runtime/garbage.ts";

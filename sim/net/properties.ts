@@ -29,17 +29,17 @@ export type LinkProperties = {
   readonly latency: Latency;
   /** The share of packets that are lost. Default: 0. */
   readonly lossPerMillion: number;
-  /** The share of packets that arrive twice. Default: 0. */
+  /** The share of datagrams that arrive twice, each copy with its own latency. Default: 0. */
   readonly duplicatePerMillion: number;
-  /** The share of packets with flipped bits. Default: 0. */
+  /** The share of packets with 1 to 32 flipped bits. Each further bit is half as likely. Default: 0. */
   readonly corruptPerMillion: number;
   /** The share of packets that get an extra delay. Default: 0. */
   readonly reorderPerMillion: number;
-  /** The extra delay of a reordered packet is uniform from 1 to this. */
+  /** The extra delay of a reordered packet is uniform from 1 to this. Default: 10 ms. */
   readonly reorderDelayUsMax: number;
-  /** Packets queue behind each other at this rate; null is without limit. */
+  /** Packets queue behind each other at this rate. A segment counts 40 extra bytes. Default: null, for no limit. */
   readonly bytesPerSecond: number | null;
-  /** How many packets may be in flight, queued ones included. */
+  /** How many packets may be in flight, queued ones included. Default: 16,384. */
   readonly capacityPackets: number;
   /** Which packet a full link drops. Default: "tail". */
   readonly overflow: Overflow;

@@ -33,13 +33,13 @@ export const SEGMENT_CODE: { readonly [kind in SegmentKind]: number } = {
 export const HEADER_BYTES = 40;
 
 export type StreamOptions = {
-  /** write returns false from this many bytes on that the peer has not acknowledged. */
+  /** write returns false from this many bytes on that the peer has not acknowledged. Default: 64 KiB. */
   readonly sendBufferBytes: number;
   /** What a receiver keeps for a process that does not read (it is paused); then its window closes. */
   readonly receiveBufferBytes: number;
   /** The most bytes of a stream in one packet. Default: 8,192. */
   readonly segmentBytesMax: number;
-  /** The lower bound of the retransmission timer. Default: 200 ms, which is Linux's TCP_RTO_MIN. */
+  /** The lower bound of the retransmission timer, which follows the RTT and doubles. Default: 200 ms, as on Linux. */
   readonly retryUsMin: number;
   /** Its upper bound. Default: 1 s, scaled down from Linux's 120 s. */
   readonly retryUsMax: number;
@@ -52,7 +52,7 @@ export type StreamOptions = {
   readonly connectTimeoutUs: number;
   /**
    * Connections of one listener that its process has not accepted; beyond it a SYN is ignored (Node's default: 511,
-   * Linux caps).
+   * Linux caps). It also caps the `backlogMax` of `listen`. Default: 128.
    */
   readonly backlogMax: number;
 };

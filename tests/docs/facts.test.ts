@@ -7,6 +7,7 @@ import { FORMATS } from "../../checkers/formats/read-history.ts";
 import { EXIT } from "../../runtime/errors.ts";
 import { SOURCE_FOLDERS } from "../../runtime/layers.ts";
 import { COMMON_SETTINGS } from "../../run/settings.ts";
+import { isCorrection } from "../../run/definition/corrections.ts";
 import { kv } from "../../scenarios/kv/kv.ts";
 import { main } from "../../cli/program.ts";
 import { COMMANDS, FLAGS } from "../../cli/words.ts";
@@ -148,9 +149,10 @@ test("no page names a flag that does not exist", () => {
   expect(foreign).toEqual([]);
 });
 
-test("scenarios.md names every common setting", () => {
-  const page = readPage("docs/simulation/scenarios.md");
-  expect(Object.keys(COMMON_SETTINGS).filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
+test.each(Object.entries(COMMON_SETTINGS))("the setting %s is described on the right page", (name, setting) => {
+  const pages = pageNames().filter((page) => /^docs\/(?!api)/.test(page) && readPage(page).includes(`\`${name}\``));
+  if (isCorrection(name, setting)) expect(pages).toEqual(["docs/reference/store.md"]);
+  else expect(pages).toContain("docs/simulation/scenarios.md");
 });
 
 test("checkers.md names every format and every linearizable model", () => {
