@@ -23,7 +23,7 @@ export function storedIn({ journal = [], fileChanges = [] }: Recording): Stored[
     const next = journal
       .slice(i)
       .find((each) => isOutcome(each) && (each.fields["json"] === json || each.fields["verb"] === "load"));
-    const fate = next?.fields["verb"] === "apply" ? "" : " (never completes)";
+    const fate = next?.fields["verb"] === "apply" ? "" : " (not confirmed)";
     return [{ ...facts, parts: ["appends", json, `to ${folder}${fate}`] }];
   });
   const isJournaled = isOfJournal(journal);

@@ -57,9 +57,9 @@ export function focusOf(evidence: Evidence, trace: readonly TraceRecord[], end: 
   // if there is nothing else.
   const isData = (word: string): boolean =>
     isValue(word) || (/^\d\d+$/.test(word) && (given.has(word) || proof.length + found.length === 0));
-  const values = [
-    ...new Set([...found, ...[...wordsIn(lines[0]!.replace(/[\d.,]+ m?s\b|event \d+/g, ""))].filter(isData)]),
-  ];
+  const claim = lines[0]!.replace(/[\d.,]+ m?s\b|event \d+|\. [A-Z].*/g, "");
+  const said = wordsIn([claim, ...differences.map(({ field }) => field)].join(" "));
+  const values = [...new Set([...found, ...[...said].filter(isData)])];
   const ofProof = proof
     .slice(-OPERATIONS_MAX)
     .map(({ process, callUs, returnUs }) =>
