@@ -10,6 +10,8 @@ export type Assignment = {
   readonly mustSucceed: boolean;
   /** For the final operations, whose pauses are kept in full, and shortened only for a retry. */
   readonly deadlineUs?: number | undefined;
+  /** A pause from the phase before is cut short if it would end after this time. */
+  readonly beginByUs?: number | undefined;
   /** The deadline for retries that back off. */
   readonly backOffUntilUs?: number | undefined;
 };

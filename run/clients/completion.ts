@@ -54,7 +54,10 @@ export async function completeAll(
     if (workload.isIdle) control.world.pause();
   };
   const backOffUntilUs = backsOff ? endUs : undefined;
-  workload.assign(operations, { mustSucceed: true, deadlineUs: isFinal ? endUs : undefined, backOffUntilUs });
+  const deadlineUs = isFinal ? endUs : undefined;
+  // A client's own think time must not use up the system's deadline.
+  const beginByUs = control.world.hasFixes07 ? control.nowUs + withinUs / 4 : undefined;
+  workload.assign(operations, { mustSucceed: true, deadlineUs, backOffUntilUs, beginByUs });
   let goesOn = true;
   while (goesOn && !workload.isIdle && control.nowUs < endUs) goesOn = await runUntil(endUs);
   workload.onIdle = null;

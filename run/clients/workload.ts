@@ -93,7 +93,7 @@ export class Workload {
       slot.next = 0;
       slot.phase++;
       slot.mustSucceed = options.mustSucceed;
-      if (wasIdle) this.#scheduleNext(slot);
+      if (wasIdle || slot.dueUs > (options.beginByUs ?? Infinity)) this.#scheduleNext(slot);
     });
     this.#offerShared();
   }
