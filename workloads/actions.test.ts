@@ -53,6 +53,17 @@ test("an action that hangs, throws or needs an argument is reported", async () =
   expect(tested.operations["actions.wrong"]).toMatchObject({ threw: 1, error: expect.stringMatching(/^SyntaxError/) });
 });
 
+test("an action is retried until it no longer throws, within the plan's limit", async () => {
+  const scenario = ids((own) => ({ third: () => JSON.parse((own.tries = (own.tries ?? 0) + 1) < 3 ? "" : "1") }));
+  const input = calling("third");
+  const countsWith = async (retries) => {
+    const plan = { format: 1, faults: [{ ...input.plan.faults[0], retries }] };
+    return (await run(scenario, { ...input, plan })).tested.operations["actions.third"];
+  };
+  expect(await countsWith(1)).toMatchObject({ threw: 2, succeeded: 0 });
+  expect(await countsWith(9)).toMatchObject({ threw: 2, succeeded: 1 });
+});
+
 test.each([
   ["a Host program", async () => ({ actions: { compact() {} } })],
   ["a guest", project({ "s.mjs": "setInterval(() => {}, 1e6); await 0; export const actions = { compact() {} };" })],

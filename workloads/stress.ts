@@ -57,7 +57,9 @@ export function stressed(operations: Scenario["operations"], { bulks = [] }: Str
   return (random, context) => {
     const { hasBursts, hasBulk, bulkItems, chaosUs } = context.settings;
     const planned = operations(random, context);
-    if (hasBulk) return withBulks(planned, { bulks, length: Number(bulkItems), chaosUs });
+    // After a late bulk, less work follows that could repair its damage.
+    const eighths = bulks.length === 1 && context.settings["hasFixes07"] ? random.fork("bulk").pick([1, 4, 5]) : 1;
+    if (hasBulk) return withBulks(planned, { bulks, length: Number(bulkItems), chaosUs }, eighths);
     return hasBursts ? inBursts(random.fork("bursts"), planned) : planned;
   };
 }
@@ -79,9 +81,10 @@ function inBursts(random: Random, operations: readonly PlannedOperation[]): Plan
 function withBulks(
   operations: readonly PlannedOperation[],
   { bulks, length, chaosUs }: Required<Pick<Stressed, "bulks">> & { readonly length: number; readonly chaosUs: number },
+  eighths: number,
 ): PlannedOperation[] {
   const own = bulks.flatMap((stepOf, i) => {
-    const afterUs = Math.ceil(i === 0 ? chaosUs / 8 : chaosUs / bulks.length);
+    const afterUs = Math.ceil(i === 0 ? (eighths * chaosUs) / 8 : chaosUs / bulks.length);
     const timeOf = (item: number) => (item === 0 ? { afterUs } : { afterUs: 0, isConcurrent: true });
     return Array.from({ length }, (_, item) => ({ process: 0, ...timeOf(item), ...stepOf(item) }));
   });

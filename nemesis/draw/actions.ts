@@ -8,6 +8,7 @@ import type { Stage } from "./stage.ts";
 const ENABLED_PER_MILLION = 800_000;
 /** An action may also repair what a fault has broken. */
 const NONE_PER_MILLION = 100_000;
+const INSISTS_PER_MILLION = 333_000;
 const COUNT_MAX = { alone: 24, atFaults: 12 };
 /** From less than a message's latency to a usual timeout. */
 const GAP_US = { min: 100, max: 300_000 };
@@ -23,7 +24,9 @@ export function drawActions(random: Random, stage: Stage, faults: readonly Fault
     if (when !== undefined) return { when: { ...when, delayUs: Math.max(0, (when.delayUs ?? 0) + shiftUs) } };
     return { atUs: Math.max(startUs, Math.min(endUs - 1, atUs + shiftUs)) };
   };
-  const length = random.logarithmic(2, COUNT_MAX.alone);
+  // An operator who insists meets what a failed attempt has left behind.
+  const insists = random.fork("insists").chance(INSISTS_PER_MILLION);
+  const length = insists ? 2 * COUNT_MAX.alone : random.logarithmic(2, COUNT_MAX.alone);
   const alone = Array.from({ length }, () => ({ atUs: random.between(startUs, busyUntilUs - 1) }));
   const chosen = random.shuffle([...faults]).slice(0, random.between(1, COUNT_MAX.atFaults));
   return [...alone, ...chosen.map(near)].map((time) => {
@@ -32,6 +35,7 @@ export function drawActions(random: Random, stage: Stage, faults: readonly Fault
     const one = [random.pick(able)];
     // Many actions work only on a leader.
     const leader = isMesh(stage) && nodes.every((node) => able.includes(node)) ? [BUSIEST] : one;
-    return { kind: "action", name, hosts: random.pick([one, leader, able]), ...time, forUs: 1 };
+    const calls = insists ? { hosts: able, retries: 2 } : { hosts: random.pick([one, leader, able]) };
+    return { kind: "action", name, ...calls, ...time, forUs: 1 };
   });
 }

@@ -24,7 +24,8 @@ export const callbackPauses: Layer = (random, stage) => {
       // Healing cannot end such a pause.
       const beforeUs = Math.min(afterUs + roundUs, stage.endUs - forUs);
       const name = names[random.logarithmic(1, names.length) - 1]!;
-      const when = { on: "code", name, target, count: random.logarithmic(1, 6), afterUs, beforeUs } as const;
+      const count = random.logarithmic(1, sort === "goroutines" ? 2 : 6);
+      const when = { on: "code", name, target, count, afterUs, beforeUs } as const;
       return beforeUs > afterUs ? [{ kind: "pause", hosts: [target], when, forUs }] : [];
     });
   });

@@ -25,6 +25,7 @@ import { type Stage, whileBusy } from "./stage.ts";
 import type { Layer } from "./storms/rounds.ts";
 import { lateRequests, lostReplies, noise } from "./storms/silences.ts";
 import { drawLayer, isReplacedByStorm, isStorageTested, THEMES, type Theme } from "./storms/storm.ts";
+import { STRANDED_BULK } from "./stranded-bulk.ts";
 import { drawSwarm } from "./swarm.ts";
 import { interruptedWork, longOutage } from "./timing.ts";
 
@@ -109,6 +110,7 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "actions", needs: (it) => it.hasActions, draw: drawActions },
   soleCondition("quiet-period"),
   soleCondition("missed-bulk"),
+  STRANDED_BULK,
 
   ROLLOUT,
 ];

@@ -6,7 +6,7 @@ import type { Machine } from "../../sim/machine.ts";
 import { type OnHosts, onHosts } from "./fields.ts";
 import type { RecordsOf } from "./record.ts";
 
-export type ActionFaults = { action: OnHosts & { readonly name: string } };
+export type ActionFaults = { action: OnHosts & { readonly name: string; readonly retries?: number } };
 
 type End = { readonly endUs: number; readonly error?: string; readonly isThrown?: true };
 type ActionCall = { readonly name: string; readonly owner: Incarnation; readonly startUs: number; end?: End };
@@ -23,12 +23,12 @@ export const actionKind: RecordsOf<ActionFaults> = {
     isOptIn: true,
     lane: "own",
     strikesWhen: ["up"],
-    fields: () => ({ ...onHosts, name: z.string().min(1) }),
+    fields: () => ({ ...onHosts, name: z.string().min(1), retries: z.int().min(0).max(100).exactOptional() }),
     frequency: { perMille: 0, minUs: 1, maxUs: 1 },
     draw: needsName,
     directed: needsName,
-    strike: ({ name }, { hosts }, active, { control }) => {
-      for (const host of hosts) begin(control, control.host(host), name, active);
+    strike: ({ name, retries = 0 }, { hosts }, active, { control }) => {
+      for (const host of hosts) begin(control, control.host(host), name, active, retries);
       return () => {};
     },
   },
@@ -57,7 +57,7 @@ export function runningActions(control: Control): ActionCall[] {
   return actionCalls(control).filter(({ owner, end }) => owner.isAlive && end === undefined);
 }
 
-function begin(control: Control, machine: Machine, name: string, active: ActiveFault): void {
+function begin(control: Control, machine: Machine, name: string, active: ActiveFault, retries: number): void {
   const { world } = control;
   // The selector has found the host up, with this action.
   const [owner, action] = [machine.incarnation!, actionsOf(machine).get(name)!];
@@ -72,6 +72,8 @@ function begin(control: Control, machine: Machine, name: string, active: ActiveF
       call.end = { error: String(error).split("\n")[0]!, isThrown: true, endUs: world.nowUs };
     }
     world.trace("action.end", machine.name, { name, error: call.end.error });
+    if (retries > 0 && call.end.isThrown && owner.isAlive && actionsOf(machine).has(name))
+      begin(control, machine, name, active, retries - 1);
   };
   world.at(world.nowUs, { owner, kind: CALL, a: act });
 }
