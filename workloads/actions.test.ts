@@ -43,7 +43,7 @@ test("healing waits for an action, which runs alone and is no fault", async () =
   const { result, faultWindows } = await execute({ ...scenario, watch }, calling("pause", "n1", [2e6, 2.5e6]), {});
   expect([result.verdict, result.faults, excuses]).toEqual(["held", {}, []]);
   expect(faultWindows).toMatchObject([{ kind: "action", name: "pause" }]);
-  expect(result.unstruck[0].reason).toContain("no host that could begin the action pause");
+  expect(result.unstruck[0].reason).toContain('no host that has an action "pause"');
 });
 
 test("an action that hangs, throws or needs an argument is reported", async () => {

@@ -18,10 +18,12 @@ const participant = projects()({
 });
 
 test("names the public functions that were not called, and changes no digest", async () => {
-  const scenario = uniqueIds({ participant, participants: 1, faults: { participants: [] } });
-  const { digest } = await run(scenario, { seed: "1" });
+  const ids = uniqueIds({ participant, participants: 1, faults: { participants: [] } });
+  const { digest, input } = await run(ids, { seed: "1" });
   expect(measureCalls("ids")).toEqual({});
-  expect((await run(scenario, { seed: "1" })).digest).toBe(digest);
+  await run({ ...ids, livenessOperations: () => [], finalOperations: () => [] }, { ...input, workload: [] });
+  expect(measureCalls("ids").functions["classes Ids.take"]).toBe(0);
+  expect((await run(ids, { seed: "1" })).digest).toBe(digest);
   expect(uncalledLine([{ tested: measureCalls("ids") }])).toEqual([
     "not called in 1 sampled run (add actions): pause of factory; Ids.skip, Ids.close, parse of classes",
   ]);

@@ -25,11 +25,12 @@ export function measureCalls(scenario: string | null): Pick<Tested, "functions" 
     session = new Session();
     session.connect();
     post(session, "Profiler.enable");
-    post(session, "Profiler.startPreciseCoverage");
+    // Without counts, V8 never reports a function that it had compiled before, and that the next run does not call.
+    post(session, "Profiler.startPreciseCoverage", { callCount: true });
     return {};
   }
   measured.set(scenario, (measured.get(scenario) ?? 0) + 1);
-  // V8 reports a call only once, so this adds up the runs of the process.
+  // V8 resets its counts at each report, so this adds up the runs of the process.
   for (const script of post<Profiler.TakePreciseCoverageReturnType>(session, "Profiler.takePreciseCoverage").result) {
     const guest = guestScriptsByName.get(script.url.replace("file://", ""));
     if (guest === undefined) continue;

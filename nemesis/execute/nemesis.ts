@@ -225,7 +225,8 @@ export class Nemesis {
     }
     const untilUs = deadlineUs ?? stage.nowUs() + this.#waitUsMax;
     if (stage.nowUs() + RETRY_US > untilUs) {
-      const able = strike.fault.kind === "action" ? ` that could begin the action ${strike.fault.name}` : "";
+      const able =
+        strike.fault.kind === "action" ? ` that has an action "${strike.fault.name}" and is in no other` : "";
       const reason = `its target matched no host${able} for ${this.#waitUsMax / 1000} ms`;
       this.#miss(strike, { code: "no-target", reason });
       return;
