@@ -59,8 +59,11 @@ export class Candidates {
   }
 
   /** The whole run of one that may fail; null when it does not fail in the same way, undefined when the search ended. */
-  async confirm(input: WholeInput): Promise<Failing | null | undefined> {
+  async confirm(input: WholeInput, smallest: Failing): Promise<Failing | null | undefined> {
     const [result] = await this.#laboratory.run(this.#as, [input]);
-    return result === undefined ? undefined : failingIn(result, this.#kept);
+    const found = result && failingIn(result, this.#kept);
+    if (!found || found.details.result.virtualUs <= smallest.details.result.virtualUs * TIMES_MAX) return found;
+    const [isInTime] = await this.mayFail([input], smallest);
+    return isInTime === false ? null : isInTime && found;
   }
 }

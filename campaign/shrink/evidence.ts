@@ -59,7 +59,7 @@ function anchored(input: WholeInput): WholeInput {
   return withFaults(input, faults);
 }
 
-const noFaults = replacing(
+export const noFaults: Pass = replacing(
   "faults",
   () => 1,
   ({ input }) => (input.plan.faults.length === 0 ? [] : [withFaults(input, [])]),
@@ -119,12 +119,16 @@ const touchingFaults = replacing(
   },
 );
 
-/** Its attempts have `isFirstStep`. */
-export const byEvidence: Pass = (failing, then) => {
-  let rest: Attempt | null | undefined;
-  const marked = (attempt: Attempt | null): Attempt | null =>
-    attempt === null || attempt === rest
-      ? attempt
-      : { ...attempt, isFirstStep: true, next: (found) => marked(attempt.next(found)) };
-  return marked(inTurn([noFaults, namedOperations, touchingFaults])(failing, (left) => (rest = then(left))));
-};
+export const byEvidence: Pass = inTurn([noFaults, namedOperations, touchingFaults]);
+
+/** Gives the attempts of a pass `isFirstStep`. */
+export const asFirstStep =
+  (pass: Pass): Pass =>
+  (failing, then) => {
+    let rest: Attempt | null | undefined;
+    const marked = (attempt: Attempt | null): Attempt | null =>
+      attempt === null || attempt === rest
+        ? attempt
+        : { ...attempt, isFirstStep: true, next: (found) => marked(attempt.next(found)) };
+    return marked(pass(failing, (left) => (rest = then(left))));
+  };

@@ -1,7 +1,7 @@
 /**
  * What is made smaller, and in which order: what takes the most away, or makes later removals easier, comes first.
  *
- * 1. Whole layers and time ranges of a storm, and everything after the failure.
+ * 1. Everything after the failure, all but the moments before it, and whole rounds and layers of a storm.
  * 2. Timing noise, where the failure allows. Otherwise removing an operation would change every later latency.
  * 3. Faults, duration, operations, clients and nodes, in ever smaller groups. Remaining operations keep their times.
  * 4. The same under other schedules, because a removal can hide a failure merely by shifting its timing.
@@ -24,14 +24,14 @@ import {
 } from "./attempts.ts";
 import { bluntFault } from "./blunt.ts";
 import { ownEpisodes } from "./episodes.ts";
-import { byEvidence } from "./evidence.ts";
+import { asFirstStep, byEvidence, noFaults } from "./evidence.ts";
 import { calledIn, type Failing, withFaults, withSettings, workloadOf } from "./failing.ts";
 import { clients, fewerNodes, mergedClients } from "./hosts.ts";
 import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
 import { anchoredFaults, milderFaults } from "./plans.ts";
 import { calmerStorm } from "./storms.ts";
-import { aroundFailure, chaos, lateFaults, lately, sooner } from "./time.ts";
+import { aroundFailure, chaos, lastMoments, lateFaults, lately, sooner, untilFailure } from "./time.ts";
 
 function fewerFaults(piecesMax?: number): Pass {
   return removing(
@@ -91,6 +91,12 @@ const PLAIN_SETTINGS: { readonly [name: string]: SettingValue } = {
   isBuggified: false,
   healing: "all",
 };
+
+const allPlain = replacing(
+  "settings",
+  () => 1,
+  ({ input }) => (input.settings["isSteady"] === true ? [] : [withSettings(input, PLAIN_SETTINGS)]),
+);
 
 const plainSettings = replacing(
   "settings",
@@ -207,12 +213,31 @@ const halves = untilNothingChanges(
   inTurn([where(({ workload }) => workload.length > FEW, fewerOperations(2)), fewerFaults(4)]),
 );
 
+/** With fewer events, attempts are so cheap that their order hardly matters. */
+const QUICK_EVENTS = 2000;
+
 export function everyPass(scenario: Scenario): Pass {
   const [ofEpisodes, ofFaults] = [inTurn([ownEpisodes, fewerOperations()]), passesOfFaults(scenario)];
-  const ofGuests = inTurn([byEvidence, calmerStorm, halves, ofFaults]);
-  const ofHosts = inTurn([calmerStorm, ofFaults]);
+  const isLong = ({ workload }: WholeInput): boolean => workload.length > MANY;
+  const shorter = inTurn([
+    ...[lastMoments, lately].map((pass) =>
+      where(
+        isLong,
+        stubbornly(pass, () => FEW),
+      ),
+    ),
+    calmerStorm,
+  ]);
+  const ofGuests = inTurn([asFirstStep(inTurn([where(isLong, untilFailure), byEvidence])), shorter, halves, ofFaults]);
+  const ofLong = inTurn([
+    where(isLong, inTurn([untilFailure, noFaults])),
+    shorter,
+    where(isLong, inTurn([allPlain, fewerOperations(1)])),
+    ofFaults,
+  ]);
   return (failing, then) => {
-    const { episodes, programs = {} } = failing.details.result;
+    const { episodes, events, programs = {} } = failing.details.result;
+    const ofHosts = events > QUICK_EVENTS ? ofLong : inTurn([calmerStorm, ofFaults]);
     return (episodes !== undefined ? ofEpisodes : Object.keys(programs).length > 0 ? ofGuests : ofHosts)(failing, then);
   };
 }

@@ -45,7 +45,7 @@ function faultWithHosts(fault: Fault, rename: Rename): Fault | null {
  * The plan from `fromUs` on, moved so that this moment comes at `startUs`. Of a fault that struck before, what was left
  * of it then; not where a trigger had chosen its host, as it would wait for the next one.
  */
-export function planSince(plan: Plan, fromUs: number, startUs: number): Plan {
+export function planSince(plan: Plan, fromUs: number, startUs: number, keepsTargets = false): Plan {
   const earlierUs = fromUs - startUs;
   const faults = plan.faults.flatMap((fault): Fault | readonly [] => {
     const { atUs, when, forUs, struck } = fault;
@@ -58,7 +58,10 @@ export function planSince(plan: Plan, fromUs: number, startUs: number): Plan {
     if (goneUs > 0 || (before && before.beforeUs <= afterUs)) return [];
     return { ...fault, when: { ...when, afterUs, ...before } } as Fault;
   });
-  return aimedAnew({ ...plan, faults });
+  if (!keepsTargets) return aimedAnew({ ...plan, faults });
+  const moved = ({ struck, ...fault }: Fault): Fault | readonly [] =>
+    struck ? ({ ...fault, struck: { ...struck, timeUs: Math.max(startUs, struck.timeUs - earlierUs) } } as Fault) : [];
+  return { ...plan, faults: faults.flatMap(moved) };
 }
 
 /** The same faults, each of which has to find its targets anew: where the leader was struck, the leader of another schedule. */
@@ -117,6 +120,11 @@ export function anchoredFaults(fault: Fault): readonly Fault[] {
   const named = (host: string): string =>
     host === "trigger" ? at.host : host === "sender" ? (where.hosts[0] ?? at.host) : host;
   return [faultWithHosts(timed, named) ?? timed, ...LEEWAYS_US.map(soon)];
+}
+
+/** With `struck`, a trigger counts the boots of its host, so it would be lost with any earlier crash. */
+export function anchored(faults: readonly Fault[]): Fault[] {
+  return faults.map((fault) => anchoredFaults(fault).at(-1) ?? fault);
 }
 
 /** A run notes the number of the point at which a trigger fired. Anchored faults find theirs without it. */

@@ -196,3 +196,17 @@ test("a run with an anchored trigger is the run that it was", async () => {
   expect([details.result.input, input].map(({ plan }) => "at" in plan!.faults[0]!.struck!)).toEqual([true, false]);
   expect((await execute(lessonStaleRead, input)).result.digest).toBe(details.result.digest);
 });
+
+test("a long run is first cut to the time of its failure, with one run for each cut", async () => {
+  const subject = writes([failsWhen("never", () => false)]);
+  const client = (host) => ({
+    invoke: async ({ value }) => {
+      host.always(value !== 2500, "in range");
+      return { type: "ok", value };
+    },
+  });
+  const workload = Array.from({ length: 3000 }, (_, value) => ({ process: 0, afterUs: 10_000, f: "write", value }));
+  const input = { seed: "1", settings: { hasFaults: false, chaosUs: 40_000_000 }, workload };
+  const { record } = await shrunkOf({ ...subject, client }, input, { interruptedAfter: 2 });
+  expect(record.after.operations).toBeLessThan(100);
+});

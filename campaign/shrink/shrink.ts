@@ -41,6 +41,8 @@ export async function shrink(
   const tried: Record<string, { attempts: number; smaller: number }> = {};
   let smallest = failing;
   let attempts = 0;
+  // Successes come in series, so the attempt after one is run whole at once, instead of twice.
+  let isLikely = true;
   const conclude = (isComplete: boolean): Shrunk => {
     const [before, after] = [sizeOf(failing.input), sizeOf(smallest.input)];
     return { smallest, record: { signatures: kept, attempts, isComplete, before, after, tried } };
@@ -52,15 +54,14 @@ export async function shrink(
   const hasTime = ({ isFirstStep }: Attempt): boolean => performance.now() < (isFirstStep ? firstUntilMs : untilMs);
   while (next !== null && attempts < attemptsMax && hasTime(next)) {
     onProgress?.({ attempts, size: sizeOf(smallest.input) });
-    const ahead = lookAhead(next, Math.min(laboratory.workers, attemptsMax - attempts), refused);
-    const mayFail = await candidates.mayFail(
-      ahead.map(({ input }) => input),
-      smallest,
-    );
+    const ahead = lookAhead(next, isLikely ? 1 : Math.min(laboratory.workers, attemptsMax - attempts), refused);
+    const inputs = ahead.map(({ input }) => input);
+    const mayFail: readonly (boolean | undefined)[] = isLikely ? [true] : await candidates.mayFail(inputs, smallest);
     for (const [i, attempt] of ahead.entries()) {
-      const found = mayFail[i] === true ? await candidates.confirm(attempt.input) : null;
+      const found = mayFail[i] === true ? await candidates.confirm(attempt.input, smallest) : null;
       if (mayFail[i] === undefined || found === undefined) return conclude(false);
       attempts++;
+      isLikely = found !== null;
       const count = (tried[attempt.part] ??= { attempts: 0, smaller: 0 });
       count.attempts++;
       if (found === null) refused.add(hashJson(attempt.input));

@@ -2,10 +2,10 @@
 import type { Fault } from "../../nemesis/index.ts";
 import { inTurn, type Pass, removing, replacing, stubbornly } from "./attempts.ts";
 import { type Failing, failedUs, withFaults } from "./failing.ts";
-import { anchoredFaults } from "./plans.ts";
+import { anchored } from "./plans.ts";
 
 /** Removing a layer changes the whole schedule, but the other layers get as many tries under a new one. */
-const SCHEDULES = 6;
+const SCHEDULES = 2;
 /** How many of the last faults are tried alone. */
 const LAST_COUNTS = [1, 2, 4];
 
@@ -14,11 +14,6 @@ const layerOf = ({ kind, layer }: Fault): string | undefined => (kind === "actio
 
 function layersOf({ input }: Failing): (string | undefined)[] {
   return [...new Set(input.plan.faults.map(layerOf))];
-}
-
-/** With `struck`, a trigger counts the boots of its host, so it would be lost with any earlier crash. */
-function anchored(faults: readonly Fault[]): Fault[] {
-  return faults.map((fault) => anchoredFaults(fault).at(-1) ?? fault);
 }
 
 const fewerLayers = removing(
@@ -49,5 +44,5 @@ const lastRounds = replacing(
 
 export const calmerStorm: Pass = (failing, then) =>
   layersOf(failing).some((layer) => layer !== undefined)
-    ? inTurn([stubbornly(fewerLayers, () => SCHEDULES), lastRounds])(failing, then)
+    ? inTurn([lastRounds, stubbornly(fewerLayers, () => SCHEDULES)])(failing, then)
     : then(failing);
