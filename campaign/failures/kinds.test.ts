@@ -80,3 +80,8 @@ test("a campaign that has used its whole time limit still shrinks, within its bu
   expect(shrinkMs(60_000, 30_000, 1_000)).toBe(30_000);
   expect(shrinkMs(4_000, 0, 1_000)).toBe(0);
 });
+
+test("the example of a kind is its cheapest run, and among cheap ones the first", () => {
+  const lines = [50_000, 9000, 3000, 100].map((events, seed) => failed(seed, ["a"], { events }));
+  expect([2, 4].map((count) => grouped(lines.slice(0, count)).list()[0].first.seed)).toEqual(["1", "2"]);
+});

@@ -7,7 +7,7 @@ import { compareSeeds } from "../runs/seed-order.ts";
 export type FailureKind = {
   readonly kind: string;
   readonly formerKinds?: readonly string[];
-  /** The example: a run with a repro and with as few other kinds as possible; of those, the first by seed. */
+  /** The example: a run with a repro and with as few other kinds as possible; of those, the cheapest. */
   readonly first: RunLine;
   readonly runs: number;
   /** How many of the runs are entries of the corpus. */
@@ -137,11 +137,18 @@ function keyOf(line: RunLine, kind: string): string {
   return JSON.stringify([line.scenario, kind, knownReason(line, kind) !== undefined]);
 }
 
+/** Runs with fewer events all shrink quickly. */
+const CHEAP_EVENTS = 4096;
+
+/** In doublings, so that few repros are written for a kind. Among equals, the first seed is the example. */
+const costOf = ({ events }: RunLine): number => 32 - Math.clz32(events / CHEAP_EVENTS);
+
 function isBetter(line: RunLine, than: RunLine): boolean {
   const order =
     Number(line.repro === null) - Number(than.repro === null) ||
     kindsOfLine(line).length - kindsOfLine(than).length ||
     Number(line.knownWithFaults === undefined) - Number(than.knownWithFaults === undefined) ||
+    costOf(line) - costOf(than) ||
     compareSeeds(line.seed, than.seed) ||
     compareText(line.corpusId ?? "", than.corpusId ?? "");
   return order < 0;
