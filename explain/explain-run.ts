@@ -15,10 +15,11 @@ import { counted } from "../runtime/numbers.ts";
 import { storingHosts } from "./story/file-steps.ts";
 import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
-import { type Contrast, failedIn, storyOf } from "./story/story.ts";
+import { type Contrast, FAULTS_TOLD_MAX, failedIn, storyOf } from "./story/story.ts";
 import { planWithout } from "../nemesis/execute/scripted.ts";
 import { unplannedIn } from "../run/unplanned-faults.ts";
 import { scriptCaveats, withScriptSteps } from "./story/script-steps.ts";
+import { failsLike } from "../run/script/records.ts";
 import { knownLoopOf } from "../run/stuck/hangs.ts";
 
 /** A run with its trace, and how others are run like it. */
@@ -95,19 +96,24 @@ export async function explainIn(
     onProgress?.(`explaining: ${counted(reruns, "rerun")}, ${Math.round(spent * 100)}% of the budget`);
   const explanation = await explain(laboratory, { scenario, as, failing, trace: recording.outcome.trace }, { onRerun });
   if (explanation === null) return null;
+  const broken = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
   const contrasts: Contrast[] = [];
-  let spent = 0;
+  const faults = [...explanation.faults];
+  let [spent, passing] = [0, 0];
   const needsNoFault = await failsWithoutFaults(laboratory, as, failing, explanation);
   for (const suspect of needsNoFault ? [] : suspectsOf(explanation, recording.outcome).slice(0, CONTRASTS_MAX)) {
     if (signal.aborted) return null;
-    if (spent > CONTRAST_EVENTS_MAX) break;
+    if (spent > CONTRAST_EVENTS_MAX || passing === FAULTS_TOLD_MAX) break;
     onProgress?.(`explaining: comparing with the run without fault ${contrasts.length + 1}`);
     const without = await recorded(inputWithout(failing, suspect), { eventsMax: events + CONTRAST_EVENTS_MAX });
     contrasts.push({ suspect, recording: without });
     onTraced?.(without.outcome, suspect);
     spent += without.outcome.result.events;
+    const failsWithout = without.outcome.result.properties.some((each) => failsLike(broken, each));
+    passing += Number(!failsWithout);
+    if (suspect !== "messages" && suspect.length === 1) faults[suspect[0]!] = { ...faults[suspect[0]!]!, failsWithout };
   }
-  const story = storyOf({ ...explanation, needsNoFault }, recording, contrasts, scenario, hasAllSteps);
+  const story = storyOf({ ...explanation, faults, needsNoFault }, recording, contrasts, scenario, hasAllSteps);
   const [heading, ...calls] = originIn(failedIn(recording.outcome).evidence.lines).map((line) => line.trim());
   const origin =
     heading === undefined ? [] : [{ part: "fault", text: `${heading} ${calls.join(", ")}`, step: null } as const];
@@ -116,6 +122,7 @@ export async function explainIn(
   const told = sourced.toSpliced(afterFaults, 0, ...scriptCaveats(recording.outcome, contrasts));
   return {
     ...explanation,
+    faults,
     ...(needsNoFault && { needsNoFault }),
     story: [...origin, ...withScriptSteps(told, recording.outcome.trace, hasAllSteps)],
   };

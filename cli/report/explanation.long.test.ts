@@ -183,3 +183,14 @@ test("of many faults in a run that is not shrunk, the steps mark the one that lo
     /^linearizable fails: lost write: .*partition of n3 [^\n]*<- fault.*"copy","value":"v35"[^#]*n3\s+\(never\s+arrives/s,
   );
 });
+
+test("if no rerun fails, none is spent on faults, and the same run answers for each", async () => {
+  const scenario = counterScenario(true);
+  const spare = { kind: "duplicate", perMillion: 1_000_000, atUs: 260_000, forUs: 60_000 };
+  const outcome = await execute(scenario, counterInput(spare, KILL), { isTracing: true });
+  const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
+  const correct = localLaboratory(execute, counterScenario(false));
+  const explanation = (await explainIn(correct, run, { signal: new AbortController().signal }))!;
+  expect(explanation.faults).toMatchObject([true, false].map((failsWithout) => ({ failsWithout, without: { of: 0 } })));
+  expect(explanationLines(explanation, outcome).join(" ")).toMatch(/Needs the kill.*also fails without the 1 other/);
+});

@@ -8,18 +8,20 @@
  */
 import type { Plan } from "../../nemesis/index.ts";
 import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";
+import { violationUs } from "../../run/verdict/violation-time.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
-import type { Failing } from "../../campaign/shrink/failing.ts";
+import { type Failing, withFaults } from "../../campaign/shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
 import { type CurvePoint, type Decision, decide, type FuturesAfter, LOOK_FUTURES, rerunsToDecide } from "./decision.ts";
 import { type FaultAnswers, neededFaults } from "./faults.ts";
 import { type Effort, Futures, Interrupted, type RerunOptions, type Share, UNMEASURED } from "./futures.ts";
+import { isTelling } from "./without.ts";
 
 /** Why a run failed, measured by running it under other schedules (docs/campaigns/explaining.md). */
 export type Explanation = FaultAnswers & {
-  /** How many schedules fail with every fault present. */
+  /** How many schedules fail with every fault that was injected before the violation. */
   readonly whole: Share;
   /** If choices lose or delay individual messages: the failing share with and without those choices. */
   readonly messages?: { readonly with: Share; readonly without: Share };
@@ -31,7 +33,7 @@ export type Explanation = FaultAnswers & {
   readonly wrong: FirstWrong | null;
   /** The same input fails in the same way without any of its faults. */
   readonly needsNoFault?: boolean;
-  /** How many reruns were made. A share that the budget left unmeasured is 0 of 0. */
+  /** How many reruns were made. A share that was too costly to measure, or could not tell anything, is 0 of 0. */
   readonly effort?: Effort;
   /** What the text says below the violated property, sentence by sentence and step by step. */
   readonly story?: readonly StoryLine[];
@@ -76,8 +78,14 @@ export async function explain(
   subject: Subject,
   options: RerunOptions = {},
 ): Promise<Explanation | null> {
+  // A fault that came after the violation, or never, is no cause. In a rerun, it could stand in for the one that is.
+  const { input, details } = subject.failing;
+  const faults = input.plan.faults.map((fault) =>
+    fault.struck && fault.struck.timeUs <= (violationUs(details) ?? Infinity) ? fault : { ...fault, isDummy: true },
+  );
+  const failing = { details, input: withFaults(input, faults) };
   try {
-    return await explainBy(new Futures(laboratory, subject.as, subject.failing, options), subject);
+    return await explainBy(new Futures(laboratory, subject.as, failing, options), { ...subject, failing });
   } catch (error) {
     if (error instanceof Interrupted) return null;
     throw error;
@@ -89,7 +97,7 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const { events } = failing.details.result;
   const whole = await futures.whole();
   const others = choices.filter((choice) => !isFate(choice));
-  const hasFaults = plan.faults.length > 0 || others.length < choices.length;
+  const hasFaults = plan.faults.some(({ isDummy }) => !isDummy) || others.length < choices.length;
   // A search that its part of the budget cannot finish is not begun.
   const search = (): ReturnType<typeof decide> => {
     const isAffordable = futures.affords(rerunsToDecide(events) + 2 * whole.of, SEARCH_SHARE);
@@ -104,14 +112,14 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const begin = (i: number): number =>
     decided === null ? 1 : decided + Math.floor((i * (events - decided)) / whole.of);
   const all = decided === null ? whole : await futures.ask({}, begin);
+  const compare = async (changes: Parameters<Futures["ask"]>[0]): Promise<Share> =>
+    isTelling(all, all) ? futures.ask(changes, begin) : UNMEASURED;
   // A dummy separates a fault's effect from the shift that its removal causes. A fully reseeded rerun needs none.
   const ask = async (changed: Plan, hasDummy = false): Promise<Share> =>
-    hasDummy && decided === null ? UNMEASURED : futures.ask({ plan: changed }, begin);
+    hasDummy && decided === null ? UNMEASURED : compare({ plan: changed });
   const answers = await neededFaults(plan, all, ask);
   const messages =
-    others.length === choices.length
-      ? {}
-      : { messages: { with: all, without: await futures.ask({ choices: others }, begin) } };
+    others.length === choices.length ? {} : { messages: { with: all, without: await compare({ choices: others }) } };
   const { curve, decision } = early ?? (await search());
   const wrong = firstWrong(scenario, failing.details);
   return { whole, curve, decision, ...answers, ...messages, wrong, effort: futures.effort };

@@ -18,6 +18,8 @@ export type FaultPart = {
   readonly withDummy: Share | null;
   /** Clearly fewer schedules fail without it, and also with the harmless replacement. */
   readonly isNeeded: boolean;
+  /** Whether the same run, with its own timing, fails without this fault. Absent if that was not tried. */
+  readonly failsWithout?: boolean;
 };
 
 /** A group of faults of which the failure needs at least one, but no particular one. */
@@ -70,7 +72,8 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
     if (!first && !second) together.push(group);
     return true;
   };
-  await search(plan.faults.map((_, index) => index));
+  await search(plan.faults.flatMap(({ isDummy }, index) => (isDummy ? [] : index)));
+  parts.push(...plan.faults.flatMap(({ isDummy }, index) => (isDummy ? part(index, all, null) : [])));
   parts.sort((x, y) => x.index - y.index);
   const isAnyNeeded = parts.some(({ isNeeded }) => isNeeded);
   const [group] = together;

@@ -117,11 +117,14 @@ export function otherFaultsSentence(
   const idle = others.filter(({ index }) => !hasEffect(index, outcome.trace));
   const effective = others.filter((part) => !idle.includes(part));
   const needed = effective.filter(({ isNeeded }) => isNeeded);
-  const open = effective.filter((part) => !part.isNeeded && !isTelling(part.with, part.without));
-  const spare = effective.filter((part) => !needed.includes(part) && !open.includes(part));
+  const untold = effective.filter((part) => !part.isNeeded && !isTelling(part.with, part.without));
+  const [tried, open] = [untold.filter((part) => part.failsWithout), untold.filter((part) => !part.failsWithout)];
+  const any = tried.length > 1 ? "any one of" : "the";
+  const spare = effective.filter((part) => !needed.includes(part) && !untold.includes(part));
   return [
     ...(needed.length === 0 ? [] : [`Also needs ${named(needed)}.`]),
     ...(spare.length === 0 ? [] : [`Reruns also fail without the ${named(spare)}.`]),
+    ...(tried.length === 0 ? [] : [`The same run also fails without ${any} ${named(tried)}.`]),
     ...(idle.length === 0 ? [] : [`${named(idle)} had no observable effect before the failure.`]),
     ...(open.length === 0 ? [] : [`The reruns could not tell whether the failure depends on ${named(open)}.`]),
     ...(fates === null ? [] : [`The failure was not shown to depend on its ${fates}.`]),

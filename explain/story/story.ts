@@ -41,7 +41,7 @@ import { failsLike } from "../../run/script/records.ts";
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
 
 const ADVICE = "The programs report no state. host.observe, or a guest's option `channels`, adds it to these steps.";
-const FAULTS_TOLD_MAX = 3;
+export const FAULTS_TOLD_MAX = 3;
 
 /** The first property that failed. */
 export function failedIn({ verdicts }: RunOutcome): { readonly name: string; readonly evidence: Evidence } {
@@ -236,7 +236,8 @@ function notesOf(explanation: Explanation, decisive: Step | undefined, { reports
 
 /** Only if a question got no reruns. The answer to any other says how many it had. */
 function effortNotes({ effort, whole, faults, messages }: Explanation): readonly string[] {
-  const shares = [whole, ...[...faults, ...(messages === undefined ? [] : [messages])].map(({ without }) => without)];
+  const open = faults.filter(({ failsWithout }) => failsWithout === undefined);
+  const shares = [whole, ...[...open, ...(messages === undefined ? [] : [messages])].map(({ without }) => without)];
   if (effort?.isCutShort !== true || shares.every(({ of }) => of > 0)) return [];
   const what =
     effort.reruns === 0
