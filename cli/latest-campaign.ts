@@ -25,7 +25,7 @@ export function latestCampaign(command: string): string {
  * A number, or no argument, is a failure of the last campaign: its shrunk repro if it has one. With a seed, the argument
  * is a scenario. Throws UsageError.
  */
-export function targetOf(command: string, given: string | undefined, seed?: string): Target {
+export function targetOf(command: string, given: string | undefined, seed?: string, isOriginal = false): Target {
   if (given === undefined && seed !== undefined)
     throw new UsageError(`${command}: --seed needs a scenario, as in: ${command} kv --seed 7`);
   if (given !== undefined && (seed !== undefined || !/^\d+$/.test(given) || fs.existsSync(given)))
@@ -43,5 +43,6 @@ export function targetOf(command: string, given: string | undefined, seed?: stri
   if (given === undefined)
     makeTerminal({}).err(`failure 1 of ${repros.length} in the last campaign that had no --out\n`);
   const failure = stored.failureOf(repro);
+  if (isOriginal && failure.has("shrunk")) return targetOf(command, failure.path("repro"));
   return { target: failure.path(failure.has("shrunk") ? "shrunk" : "repro"), name: String(number), isNumbered: true };
 }

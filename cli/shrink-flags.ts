@@ -11,7 +11,7 @@ export type ShrinkFlags = {
 };
 
 /** For all failures of a campaign together. */
-const BUDGET_MS = 30_000;
+export const BUDGET_MS = 30_000;
 /** Unless the user has set a limit, each failure gets its first step within this time. */
 const FIRST_STEPS_MS = 300_000;
 

@@ -3,6 +3,7 @@ import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
 import { optimizeLate } from "../../runtime/spawn.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { workerCount } from "../arguments.ts";
+import { explainShrunk } from "../explain-shrunk.ts";
 import { targetOf } from "../latest-campaign.ts";
 import { explainAs, explainOutcome, type ExplainOptions, type ExplainResult } from "../library/explain.ts";
 import { noticePrinter } from "../print-notice.ts";
@@ -17,6 +18,7 @@ export type ExplainArguments = Partial<InputFlags> & {
   readonly target?: string | undefined;
   readonly scenario?: string | undefined;
   readonly workers?: string | undefined;
+  readonly shrink?: boolean | undefined;
   readonly all?: boolean | undefined;
   readonly json: boolean;
   readonly quiet?: boolean | undefined;
@@ -26,14 +28,16 @@ export type ExplainArguments = Partial<InputFlags> & {
 export async function explainCommand(args: ExplainArguments): Promise<number> {
   optimizeLate();
   const terminal = makeTerminal(args);
-  const { target, name, isNumbered } = targetOf("explain", args.target, args.seed);
+  const { target, name, isNumbered } = targetOf("explain", args.target, args.seed, args.shrink === false);
+  // The indexes in the JSON refer to the given run.
+  const shrinks = args.shrink === true && !args.json;
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
   try {
     const result = await withProgress(terminal, (onProgress, clear) =>
       explain(
         name,
-        { ...args, target, set: args.set ?? [] },
+        { ...args, target, set: args.set ?? [], shrinks, isNumbered },
         {
           scenarioFile: args.scenario,
           workers: workerCount(args.workers),
@@ -63,9 +67,15 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
   }
 }
 
-async function explain(name: string, args: TracedArguments, options: ExplainOptions): Promise<ExplainResult> {
+type Request = TracedArguments & { readonly shrinks: boolean; readonly isNumbered: boolean };
+
+async function explain(name: string, args: Request, options: ExplainOptions): Promise<ExplainResult> {
   const { target, seed } = args;
-  if ((seed ?? args.plan ?? args.set[0] ?? args.strategy) === undefined) return explainAs(name, target, options);
+  if ((seed ?? args.plan ?? args.set[0] ?? args.strategy) === undefined)
+    return (
+      (args.shrinks && (await explainShrunk(target, options, args.isNumbered && name))) ||
+      explainAs(name, target, options)
+    );
   if (seed === undefined || isReproFile(target))
     throw new UsageError("explain takes either a repro alone, or a scenario with --seed, as in: explain kv --seed 7");
   const { scenario } = await oneScenario(target);
@@ -76,5 +86,6 @@ async function explain(name: string, args: TracedArguments, options: ExplainOpti
     isTracing: episodeNumber(seed) === null,
     isTracingContents: false,
   });
-  return explainOutcome({ ...run, as: { ...run.as, isValidating } }, run.replay, options);
+  const shrunk = args.shrinks && (await explainShrunk(run, options));
+  return shrunk || explainOutcome({ ...run, as: { ...run.as, isValidating } }, run.replay, options);
 }

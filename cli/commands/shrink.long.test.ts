@@ -6,6 +6,7 @@ import { selectScenarios } from "../../campaign/catalog.ts";
 import { makeRepro, Provenance, type Repro, readRepro } from "../../campaign/failures/repro.ts";
 import { execute } from "../../run/execute.ts";
 import { main } from "../program.ts";
+import { explainCommand } from "./explain.ts";
 import { replayCommand } from "./replay.ts";
 import { type ShrinkArguments, shrinkCommand } from "./shrink.ts";
 
@@ -147,4 +148,15 @@ test("a truncated repro, an unknown scenario and a file that is not a repro are 
   await expect(shrinkOf(unknown)).rejects.toThrow(/^unknown\.json: scenario: /);
   await expect(shrinkOf("mine.scenario.mjs")).rejects.toThrow(/give the path of a repro\.json/);
   await expect(shrinkOf("gone.json")).rejects.toMatchObject({ name: "UsageError" });
+});
+
+test("explain shrinks first and drops needless faults, except with --no-shrink or --json", async () => {
+  const explain = async (more) =>
+    (await captured(() => explainCommand({ target: "repro.json", workers: "1", shrink: true, ...looks, ...more }))).out;
+  const small = /^shrunk from.* to 0 faults, 2 operations.*without any injected fault.*replay \S*\.seedbed.shrunk/s;
+  expect(await explain({})).toMatch(small);
+  expect(await explain({ target: "mine.scenario.mjs", seed: "1" })).toMatch(small);
+  expect(await explain({ shrink: false })).toMatch(/^pair fails.*replay repro.json/s);
+  const { faults } = JSON.parse(await explain({ json: true }));
+  expect(faults).toHaveLength(readRepro("repro.json").input.plan!.faults.length);
 });

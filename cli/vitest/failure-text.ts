@@ -83,7 +83,7 @@ async function detailsOf(
   if (repro === null) return [`${runLabel({ seed, isCorpus })}: ${reason}`];
   const stored = new StoredFailure(path.dirname(repro));
   const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
-  const { code, stdout } = await runTool(["explain", path.resolve(smallest)], context);
+  const { code, stdout } = await runTool(["explain", path.resolve(smallest), "--no-shrink"], context);
   // A finding of an episode is short, and needs all its lines.
   const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
   const explanation = episodeNumber(seed) === null ? withinOneScreen(text, smallest, linesMax) : text;

@@ -57,7 +57,10 @@ test.each(CAUSES)(
     const seed = /FAIL .* seed "(.*)"/.exec(
       await folder.expect(`${campaign} --seeds 30 --strategy swarm --bail --no-shrink ${flags}`, 1),
     )![1];
-    const explained = await folder.expect("seedbed explain .seedbed/runs/latest/failures/*/repro.json --workers 1", 1);
+    const explained = await folder.expect(
+      "seedbed explain .seedbed/runs/latest/failures/*/repro.json --no-shrink -j 1",
+      1,
+    );
     expect(explained.replace(/\s+/g, " ")).toMatch(cause);
     const [, fixed, wrong] = /With `([^`]*)` in place of\s`([^`]*)`/.exec(section)!;
     replaceIn(name === "shop" ? "server.js" : "worker.js", wrong!, fixed!);

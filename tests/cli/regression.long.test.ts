@@ -81,7 +81,7 @@ test("aimed runs and those of the corpus are not called seeds, and --seed names 
 
 test("explain takes a seed and a plan", async () => {
   fs.writeFileSync(path.join(cwd, "plan.json"), '{ "format": 1, "faults": [] }');
-  const { code, stdout } = await tool("explain two.mjs --seed 1 --plan plan.json -j 1", { BUGS: "always" });
+  const { code, stdout } = await tool("explain two.mjs --seed 1 --plan plan.json -j 1 --no-shrink", { BUGS: "always" });
   expect([code, stdout]).toEqual([1, expect.stringMatching(/it is always.*replay two.mjs --seed 1 --plan plan.json/s)]);
   expect((await tool("explain two.mjs --plan plan.json")).code).toBe(64);
 });

@@ -1,0 +1,47 @@
+/** The first step of `seedbed explain`: an unshrunk failure is made smaller, so that it has few steps to choose from. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { failureRepro, hashJson, Provenance, readRepro } from "../campaign/failures/repro.ts";
+import { type ExplainableRun, failingIn } from "../explain/explain-run.ts";
+import { episodeNumber } from "../run/episodes/episodes.ts";
+import { shellPath } from "../runtime/shell.ts";
+import { isReproFile } from "./input.ts";
+import type { Notice } from "./library/options.ts";
+import { explainAs, type ExplainOptions, type ExplainResult } from "./library/explain.ts";
+import { shrinkRepro } from "./library/shrink.ts";
+import { shrunkLines } from "./report/shrunk.ts";
+import { BUDGET_MS } from "./shrink-flags.ts";
+
+const FOLDER = path.join(".seedbed", "shrunk");
+
+/** Null if the original is to be explained. A campaign's failure, which has a `number`, is stored as `shrink` does it. */
+export async function explainShrunk(
+  given: string | ExplainableRun,
+  options: ExplainOptions,
+  number: string | false = false,
+): Promise<ExplainResult | null> {
+  const isFile = typeof given === "string";
+  if (isFile ? !isReproFile(given) : failingIn(given.outcome) === null) return null;
+  const repro = isFile ? readRepro(given) : failureRepro(given.as.scenario, given.outcome, new Provenance());
+  const { seed, plan, workload = [] } = repro.input;
+  const isScripted = workload.length === 0 && plan?.faults.every(({ step }) => step !== undefined);
+  if (repro.shrunk !== undefined || episodeNumber(seed) !== null || isScripted) return null;
+  const out = number ? undefined : path.join(FOLDER, `${hashJson([repro.scenario, repro.input]).slice(0, 8)}.json`);
+  try {
+    if (!number) fs.mkdirSync(FOLDER, { recursive: true });
+    fs.accessSync(path.dirname(out ?? String(given)), fs.constants.W_OK);
+    if (!isFile) fs.writeFileSync(out!, JSON.stringify(repro));
+  } catch (error) {
+    options.onNotice?.({ kind: "info", message: `The failure was not shrunk: ${(error as Error).message}` });
+    return null;
+  }
+  // An explanation of the original would repeat them.
+  const notices: Notice[] = [];
+  const { hasAllSteps: _, ...common } = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
+  const shrunk = await shrinkRepro(isFile ? given : out!, { ...common, timeLimitMs: BUDGET_MS });
+  if (shrunk.kind !== "shrunk") return null;
+  for (const notice of notices) options.onNotice?.(notice);
+  const result = await explainAs(number || shellPath(shrunk.file), shrunk.file, options);
+  const lines = [...shrunkLines(shrunk.repro.shrunk), "With --no-shrink, the original run is explained."];
+  return result.kind === "explained" ? { ...result, lines: [...lines, ...result.lines] } : null;
+}
