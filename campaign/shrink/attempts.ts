@@ -175,6 +175,11 @@ export function replacing(
   return (failing, then) => from(failing, 0, 0, then);
 }
 
+/** `replacing` with the whole input as its only place. */
+export function trying(part: string, alternatives: (failing: Failing) => readonly WholeInput[]): Pass {
+  return replacing(part, () => 1, alternatives);
+}
+
 export function inTurn(passes: readonly Pass[]): Pass {
   return passes.reduceRight<Pass>(
     (rest, pass) => (failing, then) => pass(failing, (left) => rest(left, then)),

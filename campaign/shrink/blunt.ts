@@ -4,7 +4,7 @@
  */
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { type Pass, replacing } from "./attempts.ts";
+import { type Pass, trying } from "./attempts.ts";
 import { type Failing, failedUs, withFaults, withSettings } from "./failing.ts";
 
 const BLUNT = [{ kind: "partition", shape: "isolate" }, { kind: "kill" }] as const;
@@ -16,23 +16,19 @@ const LATELY_US = 600_000;
 /** Only kinds that the scenario draws: it claims nothing of others, and a directed one nothing of other plans. */
 export function bluntFault({ faults, plan, nodeNames }: Pick<Scenario, "faults" | "plan" | "nodeNames">): Pass {
   const forms = plan === undefined ? BLUNT.filter(({ kind }) => faults.kinds.includes(kind)) : [];
-  return replacing(
-    "plan",
-    () => 1,
-    (failing) => {
-      const { input } = failing;
-      const [first, ...others] = input.plan.faults;
-      const isBlunt = others.length === 0 && BLUNT.some(({ kind }) => kind === first?.kind);
-      if (first === undefined || (isBlunt && input.settings["isSliced"] === true)) return [];
-      // The schedule is another one anyway.
-      const sliced = withSettings(input, { isSliced: true });
-      const count = Math.min(NODES_MAX, Number(input.settings["nodes"]));
-      const nodes = Array.from({ length: count }, (_, i) => nodeNames?.[i] ?? `n${i + 1}`);
-      return windowsOf(failing).flatMap((window) =>
-        forms.flatMap((form) => nodes.map((node) => withFaults(sliced, [{ ...form, ...window, hosts: [node] }]))),
-      );
-    },
-  );
+  return trying("plan", (failing) => {
+    const { input } = failing;
+    const [first, ...others] = input.plan.faults;
+    const isBlunt = others.length === 0 && BLUNT.some(({ kind }) => kind === first?.kind);
+    if (first === undefined || (isBlunt && input.settings["isSliced"] === true)) return [];
+    // The schedule is another one anyway.
+    const sliced = withSettings(input, { isSliced: true });
+    const count = Math.min(NODES_MAX, Number(input.settings["nodes"]));
+    const nodes = Array.from({ length: count }, (_, i) => nodeNames?.[i] ?? `n${i + 1}`);
+    return windowsOf(failing).flatMap((window) =>
+      forms.flatMap((form) => nodes.map((node) => withFaults(sliced, [{ ...form, ...window, hosts: [node] }]))),
+    );
+  });
 }
 
 /** From the first fault on, or only lately, until shortly before the failure or half way there. */

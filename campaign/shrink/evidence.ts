@@ -5,7 +5,7 @@
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
-import { type Attempt, inTurn, type Pass, replacing } from "./attempts.ts";
+import { type Attempt, inTurn, type Pass, trying } from "./attempts.ts";
 import { type CalledOperation, calledIn, type Failing, failedUs, withFaults, workloadOf } from "./failing.ts";
 import { anchoredFaults } from "./plans.ts";
 
@@ -59,10 +59,8 @@ function anchored(input: WholeInput): WholeInput {
   return withFaults(input, faults);
 }
 
-export const noFaults: Pass = replacing(
-  "faults",
-  () => 1,
-  ({ input }) => (input.plan.faults.length === 0 ? [] : [withFaults(input, [])]),
+export const noFaults: Pass = trying("faults", ({ input }) =>
+  input.plan.faults.length === 0 ? [] : [withFaults(input, [])],
 );
 
 /** The selections that take something away, each once. */
@@ -71,53 +69,45 @@ function smaller<T>(all: readonly T[], selections: readonly (readonly T[])[]): (
   return [...new Map(fewer.map((kept) => [kept.map((each) => all.indexOf(each)).join(), kept])).values()];
 }
 
-const namedOperations = replacing(
-  "operations",
-  () => 1,
-  (failing) => {
-    const [called, named] = [calledIn(failing), namedIn(failing)];
-    const items = called.filter((each) => isItem(each, named));
-    const hasKey = ({ planned: { key } }: CalledOperation): boolean => key === undefined || named.words.has(key);
-    const isOwn = ({ planned }: CalledOperation): boolean =>
-      named.processes.size === 0 || named.processes.has(planned.process);
-    const timesUs = items.length > 0 ? items.map(({ calledUs }) => calledUs) : [named.atUs];
-    const isNear = ({ calledUs }: CalledOperation): boolean => timesUs.some((us) => Math.abs(calledUs - us) <= NEAR_US);
-    // The first operation of a participant often sets up what the failure needs, such as a connection.
-    const isFirst = (each: CalledOperation): boolean =>
-      called.find(({ planned }) => planned.process === each.planned.process) === each;
-    const selections = [
-      items,
-      called.filter((each) => items.includes(each) || isFirst(each)),
-      called.filter((each) => items.includes(each) || isFirst(each) || (hasKey(each) && isNear(each))),
-      called.filter((each) => items.includes(each) || (hasKey(each) && isOwn(each))),
-      called.filter((each) => each.calledUs <= named.atUs),
-    ];
-    return smaller(called, selections).map((kept) => ({
-      ...anchored(failing.input),
-      workload: workloadOf(called, kept),
-    }));
-  },
-);
+const namedOperations = trying("operations", (failing) => {
+  const [called, named] = [calledIn(failing), namedIn(failing)];
+  const items = called.filter((each) => isItem(each, named));
+  const hasKey = ({ planned: { key } }: CalledOperation): boolean => key === undefined || named.words.has(key);
+  const isOwn = ({ planned }: CalledOperation): boolean =>
+    named.processes.size === 0 || named.processes.has(planned.process);
+  const timesUs = items.length > 0 ? items.map(({ calledUs }) => calledUs) : [named.atUs];
+  const isNear = ({ calledUs }: CalledOperation): boolean => timesUs.some((us) => Math.abs(calledUs - us) <= NEAR_US);
+  // The first operation of a participant often sets up what the failure needs, such as a connection.
+  const isFirst = (each: CalledOperation): boolean =>
+    called.find(({ planned }) => planned.process === each.planned.process) === each;
+  const selections = [
+    items,
+    called.filter((each) => items.includes(each) || isFirst(each)),
+    called.filter((each) => items.includes(each) || isFirst(each) || (hasKey(each) && isNear(each))),
+    called.filter((each) => items.includes(each) || (hasKey(each) && isOwn(each))),
+    called.filter((each) => each.calledUs <= named.atUs),
+  ];
+  return smaller(called, selections).map((kept) => ({
+    ...anchored(failing.input),
+    workload: workloadOf(called, kept),
+  }));
+});
 
-const touchingFaults = replacing(
-  "faults",
-  () => 1,
-  (failing) => {
-    const { input } = failing;
-    const { hosts, atUs } = namedIn(failing);
-    const startOf = ({ struck }: Fault): number => struck?.timeUs ?? Infinity;
-    const isTouching = ({ struck }: Fault): boolean => {
-      const targets = [...struck!.hosts, ...(struck!.links ?? []).flatMap((link) => link.split(">"))];
-      // Every participant depends on the servers.
-      return targets.length === 0 || targets.some((host) => hosts.has(host) || !/^c\d+$/.test(host));
-    };
-    const { faults } = input.plan;
-    const touching = faults.filter((fault) => startOf(fault) <= atUs + NEAR_US && isTouching(fault));
-    const latest = touching.filter((fault) => startOf(fault) + fault.forUs >= atUs - NEAR_US);
-    const selections = [latest, touching].filter(({ length }) => length > 0);
-    return smaller(faults, selections).map((kept) => withFaults(input, kept));
-  },
-);
+const touchingFaults = trying("faults", (failing) => {
+  const { input } = failing;
+  const { hosts, atUs } = namedIn(failing);
+  const startOf = ({ struck }: Fault): number => struck?.timeUs ?? Infinity;
+  const isTouching = ({ struck }: Fault): boolean => {
+    const targets = [...struck!.hosts, ...(struck!.links ?? []).flatMap((link) => link.split(">"))];
+    // Every participant depends on the servers.
+    return targets.length === 0 || targets.some((host) => hosts.has(host) || !/^c\d+$/.test(host));
+  };
+  const { faults } = input.plan;
+  const touching = faults.filter((fault) => startOf(fault) <= atUs + NEAR_US && isTouching(fault));
+  const latest = touching.filter((fault) => startOf(fault) + fault.forUs >= atUs - NEAR_US);
+  const selections = [latest, touching].filter(({ length }) => length > 0);
+  return smaller(faults, selections).map((kept) => withFaults(input, kept));
+});
 
 export const byEvidence: Pass = inTurn([noFaults, namedOperations, touchingFaults]);
 

@@ -19,6 +19,7 @@ import {
   partsOf,
   removing,
   replacing,
+  trying,
   stubbornly,
   untilNothingChanges,
 } from "./attempts.ts";
@@ -45,15 +46,11 @@ function fewerFaults(piecesMax?: number): Pass {
 const faults = fewerFaults();
 
 /** Operations that the run never came to change nothing: one attempt takes them all. */
-const uncalled = replacing(
-  "operations",
-  () => 1,
-  (failing) => {
-    const called = calledIn(failing);
-    if (called.length === failing.input.workload.length) return [];
-    return [{ ...failing.input, workload: workloadOf(called, called) }];
-  },
-);
+const uncalled = trying("operations", (failing) => {
+  const called = calledIn(failing);
+  if (called.length === failing.input.workload.length) return [];
+  return [{ ...failing.input, workload: workloadOf(called, called) }];
+});
 
 /** `piecesMax`: how fine the pieces get that are taken away. */
 function fewerOperations(piecesMax?: number): Pass {
@@ -92,10 +89,8 @@ const PLAIN_SETTINGS: { readonly [name: string]: SettingValue } = {
   healing: "all",
 };
 
-const allPlain = replacing(
-  "settings",
-  () => 1,
-  ({ input }) => (input.settings["isSteady"] === true ? [] : [withSettings(input, PLAIN_SETTINGS)]),
+const allPlain = trying("settings", ({ input }) =>
+  input.settings["isSteady"] === true ? [] : [withSettings(input, PLAIN_SETTINGS)],
 );
 
 const plainSettings = replacing(
@@ -108,15 +103,11 @@ const plainSettings = replacing(
 );
 
 /** Settings under which a removal moves no later draw. They change the schedule, so the failure has to be found again. */
-const localDraws = replacing(
-  "settings",
-  () => 1,
-  ({ input }) => {
-    if (input.settings["isSliced"] === true) return [];
-    const sliced = withSettings({ ...input, reseeds: [] }, { isSliced: true });
-    return [withSettings(sliced, { isSteady: true, isFifo: true }), sliced];
-  },
-);
+const localDraws = trying("settings", ({ input }) => {
+  if (input.settings["isSliced"] === true) return [];
+  const sliced = withSettings({ ...input, reseeds: [] }, { isSliced: true });
+  return [withSettings(sliced, { isSteady: true, isFifo: true }), sliced];
+});
 
 function simplerFaults(part: string, formsOf: (fault: Fault) => readonly Fault[]): Pass {
   return replacing(
@@ -128,20 +119,16 @@ function simplerFaults(part: string, formsOf: (fault: Fault) => readonly Fault[]
 }
 
 /** Operations of which neither can go alone: a write and the read of it. */
-const pairs = replacing(
-  "operations",
-  () => 1,
-  (failing) => {
-    const called = calledIn(failing);
-    if (called.length > PAIRED_MAX) return [];
-    return called.flatMap((one, i) =>
-      called.slice(i + 1).map((other) => {
-        const kept = called.filter((each) => each !== one && each !== other);
-        return { ...failing.input, workload: workloadOf(called, kept) };
-      }),
-    );
-  },
-);
+const pairs = trying("operations", (failing) => {
+  const called = calledIn(failing);
+  if (called.length > PAIRED_MAX) return [];
+  return called.flatMap((one, i) =>
+    called.slice(i + 1).map((other) => {
+      const kept = called.filter((each) => each !== one && each !== other);
+      return { ...failing.input, workload: workloadOf(called, kept) };
+    }),
+  );
+});
 
 /** Pairs of more operations would cost more runs than all that went before. */
 const PAIRED_MAX = 10;
@@ -219,22 +206,11 @@ const QUICK_EVENTS = 2000;
 export function everyPass(scenario: Scenario): Pass {
   const [ofEpisodes, ofFaults] = [inTurn([ownEpisodes, fewerOperations()]), passesOfFaults(scenario)];
   const isLong = ({ workload }: WholeInput): boolean => workload.length > MANY;
-  const shorter = inTurn([
-    ...[lastMoments, lately].map((pass) =>
-      where(
-        isLong,
-        stubbornly(pass, () => FEW),
-      ),
-    ),
-    calmerStorm,
-  ]);
+  const endings = [lastMoments, lately].map((pass) => stubbornly(pass, () => FEW));
+  const shorter = inTurn([...endings.map((pass) => where(isLong, pass)), calmerStorm]);
   const ofGuests = inTurn([asFirstStep(inTurn([where(isLong, untilFailure), byEvidence])), shorter, halves, ofFaults]);
-  const ofLong = inTurn([
-    where(isLong, inTurn([untilFailure, noFaults])),
-    shorter,
-    where(isLong, inTurn([allPlain, fewerOperations(1)])),
-    ofFaults,
-  ]);
+  const thinner = where(isLong, inTurn([allPlain, fewerOperations(1)]));
+  const ofLong = inTurn([where(isLong, inTurn([untilFailure, noFaults])), shorter, thinner, ofFaults]);
   return (failing, then) => {
     const { episodes, events, programs = {} } = failing.details.result;
     const ofHosts = events > QUICK_EVENTS ? ofLong : inTurn([calmerStorm, ofFaults]);

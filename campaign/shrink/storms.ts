@@ -1,6 +1,6 @@
 /** A storm has dozens of faults, and its failure mostly needs one layer and one or two rounds. Other plans pass unchanged. */
 import type { Fault } from "../../nemesis/index.ts";
-import { inTurn, type Pass, removing, replacing, stubbornly } from "./attempts.ts";
+import { inTurn, type Pass, removing, trying, stubbornly } from "./attempts.ts";
 import { type Failing, failedUs, withFaults } from "./failing.ts";
 import { anchored } from "./plans.ts";
 
@@ -27,20 +27,16 @@ const fewerLayers = removing(
 );
 
 /** Only the faults of the time just before the failure, or else all that were injected before it. */
-const lastRounds = replacing(
-  "faults",
-  () => 1,
-  (failing) => {
-    const { faults } = failing.input.plan;
-    const injected = faults.filter(({ struck }) => struck !== undefined);
-    const before = injected.filter(({ struck }) => struck!.timeUs <= failedUs(failing));
-    const startsUs = before.map(({ struck }) => struck!.timeUs).sort((x, y) => y - x);
-    const since = (fromUs = 0): Fault[] => before.filter(({ struck, forUs }) => struck!.timeUs + forUs > fromUs);
-    return [[], ...LAST_COUNTS.map((count) => since(startsUs[count - 1])), before, injected]
-      .filter(({ length }) => length < faults.length)
-      .map((kept) => withFaults(failing.input, anchored(kept)));
-  },
-);
+const lastRounds = trying("faults", (failing) => {
+  const { faults } = failing.input.plan;
+  const injected = faults.filter(({ struck }) => struck !== undefined);
+  const before = injected.filter(({ struck }) => struck!.timeUs <= failedUs(failing));
+  const startsUs = before.map(({ struck }) => struck!.timeUs).sort((x, y) => y - x);
+  const since = (fromUs = 0): Fault[] => before.filter(({ struck, forUs }) => struck!.timeUs + forUs > fromUs);
+  return [[], ...LAST_COUNTS.map((count) => since(startsUs[count - 1])), before, injected]
+    .filter(({ length }) => length < faults.length)
+    .map((kept) => withFaults(failing.input, anchored(kept)));
+});
 
 export const calmerStorm: Pass = (failing, then) =>
   layersOf(failing).some((layer) => layer !== undefined)
