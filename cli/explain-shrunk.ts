@@ -27,19 +27,22 @@ export async function explainShrunk(
   const isScripted = workload.length === 0 && plan?.faults.every(({ step }) => step !== undefined);
   if (repro.shrunk !== undefined || episodeNumber(seed) !== null || isScripted) return null;
   const out = number ? undefined : path.join(FOLDER, `${hashJson([repro.scenario, repro.input]).slice(0, 8)}.json`);
+  const giveUp = (reason: string): null => {
+    options.onNotice?.({ kind: "info", message: `The failure was not shrunk: ${reason}` });
+    return null;
+  };
   try {
     if (!number) fs.mkdirSync(FOLDER, { recursive: true });
     fs.accessSync(path.dirname(out ?? String(given)), fs.constants.W_OK);
     if (!isFile) fs.writeFileSync(out!, JSON.stringify(repro));
   } catch (error) {
-    options.onNotice?.({ kind: "info", message: `The failure was not shrunk: ${(error as Error).message}` });
-    return null;
+    return giveUp((error as Error).message);
   }
   // An explanation of the original would repeat them.
   const notices: Notice[] = [];
   const { hasAllSteps: _, ...common } = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
   const shrunk = await shrinkRepro(isFile ? given : out!, { ...common, timeLimitMs: BUDGET_MS });
-  if (shrunk.kind !== "shrunk") return null;
+  if (shrunk.kind !== "shrunk") return shrunk.kind === "held" ? null : giveUp(shrunk.reason);
   for (const notice of notices) options.onNotice?.(notice);
   const result = await explainAs(number || shellPath(shrunk.file), shrunk.file, options);
   const lines = [...shrunkLines(shrunk.repro.shrunk), "With --no-shrink, the original run is explained."];

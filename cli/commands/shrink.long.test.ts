@@ -151,8 +151,12 @@ test("a truncated repro, an unknown scenario and a file that is not a repro are 
 });
 
 test("explain shrinks first and drops needless faults, except with --no-shrink or --json", async () => {
-  const explain = async (more) =>
-    (await captured(() => explainCommand({ target: "repro.json", workers: "1", shrink: true, ...looks, ...more }))).out;
+  const explain = async (more) => {
+    // The time limit must not decide.
+    vi.spyOn(AbortSignal, "timeout").mockReturnValue(new AbortController().signal);
+    const args = { target: "repro.json", workers: "1", shrink: true, ...looks, ...more };
+    return (await captured(() => explainCommand(args))).out;
+  };
   const small = /^shrunk from.* to 0 faults, 2 operations.*without any injected fault.*replay \S*\.seedbed.shrunk/s;
   expect(await explain({})).toMatch(small);
   expect(await explain({ target: "mine.scenario.mjs", seed: "1" })).toMatch(small);
