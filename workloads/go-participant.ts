@@ -20,6 +20,7 @@ type Call = (...args: unknown[]) => unknown;
 export type Served = { readonly workload: string; readonly timeoutUs: number };
 
 const VERSION = 1;
+const FIRST_ID_WITH_REASON = 0x1_0000_0000;
 const PAGE = "docs/simulation/go.md#libraries";
 
 const serveOf = (workload: string): string =>
@@ -44,7 +45,7 @@ function load(
   const replies = new Map<number, (reply: Reply) => void>();
   const callbacks = new Map<number, Call>();
   const offers = {};
-  let count = 0;
+  let count = host.hasFixes07 === false ? 0 : FIRST_ID_WITH_REASON;
   let reason: string | undefined;
   const send: Send = (f, given, onReply) => {
     const id = ++count;
@@ -62,7 +63,7 @@ function load(
         const done = callbacks.get(callback)!(text); // Go calls only what it was given
         if (waiter !== undefined) host.spawn("callback", () => Promise.resolve(done).then(() => write({ id: waiter })));
       } else {
-        if (message.value === "refused" && host.hasFixes07 !== false) reason = message.reason;
+        if (message.value === "refused") reason = message.reason;
         replies.get(message.id)?.(message);
         replies.delete(message.id);
       }

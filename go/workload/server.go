@@ -18,6 +18,8 @@ import (
 const (
 	devicePath = "/dev/seedbed"
 	version    = 1
+	// Older repros have lower IDs. Any further allocation, even for a new field, can change their interleaving.
+	firstIDWithReason = 1 << 32
 )
 
 type functions map[string]func(call) (any, error)
@@ -96,7 +98,7 @@ func (s *server) answer(asked request) {
 	defer cancel()
 	value, err := s.functions[asked.F](call{ctx, asked, s})
 	switch {
-	case err == ErrRefused:
+	case err == ErrRefused || asked.ID < firstIDWithReason && errors.Is(err, ErrRefused):
 		s.send(map[string]any{"id": asked.ID, "value": "refused"})
 	case errors.Is(err, ErrRefused):
 		s.send(map[string]any{"id": asked.ID, "value": "refused", "reason": err.Error()})
