@@ -4,19 +4,17 @@
  */
 import { AGREE } from "./agreement.ts";
 import { assertDelay, logDetails } from "./arguments.ts";
+import { buggifier } from "./buggify.ts";
 import { HostChannel } from "./channel.ts";
 import type { HostGlobals } from "./engine.ts";
-import { hashText, scale } from "./hash.ts";
+import { hashText } from "./hash.ts";
 import type { Boot, Clock, Disk, Host, HostRandom, Net, PlainData, Timer, TimerOptions, Timers } from "./host.ts";
-import { type EventKind, type Incarnation, PURPOSE } from "./kernel.ts";
+import type { EventKind, Incarnation } from "./kernel.ts";
 import { LOOP_PAUSE_US, type Loop, type LoopWatch, type Output } from "./loops.ts";
 import type { Machine, MachineParts } from "./machine.ts";
 import { type PendingTimer, PendingTimers } from "./pending-timers.ts";
 import { Random } from "./random.ts";
 import type { World } from "./world.ts";
-
-const SITES_ACTIVE_PER_MILLION = 250_000;
-const VISITS_TRUE_PER_MILLION = 250_000;
 
 export class SimulatedHost {
   readonly incarnation: Incarnation & { readonly globals: HostGlobals };
@@ -27,7 +25,7 @@ export class SimulatedHost {
   readonly #machine: Machine;
   readonly #timers: PendingTimers = new PendingTimers();
   readonly #random: Random;
-  readonly #buggifyVisits: Map<string, number> = new Map();
+  readonly #buggify: (site: string) => boolean;
   #hasCoarseClock: boolean;
   #guestDelaysUs: () => readonly number[] = () => [];
 
@@ -37,6 +35,7 @@ export class SimulatedHost {
     this.#output = machine.output;
     this.#machine = machine;
     this.#boot = boot;
+    this.#buggify = parts.isBuggified ? buggifier(parts.world, `${parts.name}/${boot.incarnation}`) : () => false;
     this.#world = parts.world;
     this.#random = parts.world.stream(`host/${parts.name}/${boot.incarnation}`);
     this.incarnation = {
@@ -207,17 +206,6 @@ export class SimulatedHost {
     const shown = details?.() ?? null;
     world.trace("property.violated", name, { property, details: shown });
     world.properties.violate({ property, ...event, details: shown });
-  }
-
-  #buggify(site: string): boolean {
-    if (!this.#parts.isBuggified) return false;
-    const world = this.#world;
-    const siteConsumer = world.consumer(`buggify/${site}`);
-    if (!world.chance(SITES_ACTIVE_PER_MILLION, siteConsumer, 0, PURPOSE.buggifySite)) return false;
-    const visit = (this.#buggifyVisits.get(site) ?? 0) + 1;
-    this.#buggifyVisits.set(site, visit);
-    const visits = world.consumer(`buggify/${site}/${this.#parts.name}/${this.incarnation.number}`);
-    return scale(world.outcome(visits, visit, PURPOSE.buggifyVisit), 1_000_000) < VISITS_TRUE_PER_MILLION;
   }
 
   #gatedRandom(): HostRandom {
