@@ -26,7 +26,8 @@ export function measureCalls(scenario: string | null): Pick<Tested, "functions" 
     session.connect();
     post(session, "Profiler.enable");
     // Without counts, V8 never reports a function that it had compiled before, and that the next run does not call.
-    post(session, "Profiler.startPreciseCoverage", { callCount: true });
+    // With counts of functions alone, it turns its optimizer off.
+    post(session, "Profiler.startPreciseCoverage", { callCount: true, detailed: true });
     return {};
   }
   measured.set(scenario, (measured.get(scenario) ?? 0) + 1);
