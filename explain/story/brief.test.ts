@@ -15,3 +15,7 @@ test("a cut keeps each value, and not a longer word that begins like it", () => 
   expect(text).toMatch(/^put .* k1 .* v7 /);
   expect(text.length).toBeLessThanOrEqual(80);
 });
+
+test("a time in microseconds stays whole, unlike a long fraction", () => {
+  expect(brief("until 1700000003581969, id 0.5407676812345678", 80, [])).toBe("until 1700000003581969, id 0.54076768…");
+});

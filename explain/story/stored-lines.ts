@@ -16,10 +16,11 @@ export function storedIn({ journal = [], fileChanges = [] }: Recording): Stored[
   const records = journal.flatMap((step, i): Stored[] => {
     const { verb, folder, json = "" } = step.fields;
     const facts = { ...step, origin: { worded: step }, isChange: verb === "append" };
-    if (verb !== "append")
-      return verb === "load" && json !== "[]" ? [{ ...facts, parts: ["loads", json, `from ${folder}`] }] : [];
     const isOutcome = ({ host, fields }: typeof step): boolean =>
       host === step.host && fields["folder"] === folder && fields["verb"] !== "append";
+    // An empty journal is news only after a restart.
+    const isShown = verb === "load" && (json !== "[]" || journal.findIndex(isOutcome) < i);
+    if (verb !== "append") return isShown ? [{ ...facts, parts: ["loads", json, `from ${folder}`] }] : [];
     const next = journal
       .slice(i)
       .find((each) => isOutcome(each) && (each.fields["json"] === json || each.fields["verb"] === "load"));
