@@ -76,6 +76,8 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
     loadMax: LOAD_MAX,
+    // These histories need the general search, whose time is exponential in the open calls.
+    ...((hasCas || guarantee === "sequential") && { callsMax: 3 }),
     // A compare-and-set expects a planned value, so half of them stay.
     renew: (value) => (hasCas && /[02468]$/.test(`${value}`) ? value : renewed(value)),
     ...(!isCache && { bulks: [(item) => ({ f: "write", key: `b${item}`, value: `b${item}` })] }),
