@@ -20,7 +20,7 @@ export function applyChecker(
   if (!hasCompletion(history, checker)) return emptyVerdict(history, checker.name, "no operation completed with ok");
   const budget = request.budget ?? DEFAULT_BUDGET;
   try {
-    return forPeople(checker.check(history, { options, budget, isShrinking: request.isShrinking ?? true }));
+    return forPeople(checker.check(history, { ...request, options, budget, isShrinking: request.isShrinking ?? true }));
   } catch (error) {
     if (error instanceof OptionError) throw new CheckUsageError(error.message);
     throw error;

@@ -4,6 +4,7 @@
 import type { Budget } from "./budget.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
 import { type Operation, pairOperations, type PlainJson } from "./history.ts";
+import type { Hint } from "./linearizability/guided.ts";
 import type { Verdict } from "./verdict.ts";
 
 export type CheckOptions = {
@@ -12,6 +13,8 @@ export type CheckOptions = {
   readonly budget: Budget;
   /** Whether to minimize the evidence of an invalid history. Default: true; false is faster. */
   readonly isShrinking: boolean;
+  /** If the search for a linearization spends the budget, these orders and two usual ones get a second budget. */
+  readonly hints?: readonly Hint[];
 };
 
 export type HistoryChecker = {

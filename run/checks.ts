@@ -1,4 +1,5 @@
 /** Checks for scenarios: verdicts, and checkers with the budget of the run. It imports no model (named-checks.ts does). */
+import type { Insight } from "../checkers/linearizability/plain/checker.ts";
 import { applyChecker } from "../checkers/apply.ts";
 import type { HistoryChecker } from "../checkers/checker.ts";
 import { type Comparison, compare, type Mismatch } from "../checkers/differences.ts";
@@ -33,7 +34,12 @@ export function checkRun(run: RunData, checker: HistoryChecker, options: ModelOp
     init: undefined,
   } as const;
   try {
-    return applyChecker(checker, history, { options, budget: { stepsMax: run.stepsMax, bytesMax: BYTES_MAX } });
+    const budget = { stepsMax: run.stepsMax, bytesMax: BYTES_MAX };
+    return applyChecker(checker, history, {
+      options,
+      budget,
+      hints: (run.insight as Insight | undefined)?.hints ?? [],
+    });
   } catch (error) {
     // A client of the scenario recorded what no model can read: that is not a verdict about the system.
     if (error instanceof HistoryError)

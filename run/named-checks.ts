@@ -29,6 +29,8 @@ export function linearizable(model: string | object, options: ModelOptions = {})
   return {
     name: "linearizable",
     needsFinal: readsTheEnd(model, options),
+    // To follow the calls slows every event. Reads of registers and keys show which writes took effect without that.
+    ...(!/register|^kv/.test(model) && { needsInsight: true }),
     check: (run) => checkRun(run, checker, options),
   };
 }

@@ -113,7 +113,7 @@ export type Check<S extends SettingsSpec = SettingsSpec> = {
   readonly check: (run: RunData<S>) => Verdict;
   /** Whether it is unknown in a run that fails before its final operations complete. Default: `checksNeedFinal`. */
   readonly needsFinal?: boolean;
-  /** Set by `linearizable` with a plain model, so that the run collects `insight`. */
+  /** Set by `linearizable` for most models, so that the run collects `insight`. */
   readonly needsInsight?: boolean;
 };
 

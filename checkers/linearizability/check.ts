@@ -57,7 +57,7 @@ export function checkByKey(
     if (verdict.kind === "invalid") return { ...verdict, operations: operations.length };
     if (verdict.kind === "unknown") unknown ??= { ...verdict, operations: operations.length };
     else for (const id of verdict.linearization ?? []) linearization.push(id);
-    if (meter.steps >= meter.budget.stepsMax) break;
+    if (unknown !== undefined && meter.steps >= meter.budget.stepsMax) break;
   }
   if (unknown !== undefined) return unknown;
   const checker = checkers.size === 0 ? "frontier" : [...checkers].join(", ");

@@ -4,7 +4,9 @@ import { type HistoryChecker, operationsOf } from "../checker.ts";
 import { HistoryError, type Operation, show } from "../history.ts";
 import { booleanOption, type CheckerOptions } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
-import { checkLinearizability } from "./check.ts";
+import { checkByKey, checkLinearizability } from "./check.ts";
+import type { Hint } from "./guided.ts";
+import { decideWithHints } from "./hinted.ts";
 import { INDEPENDENT, looksIndependent, splitIndependent } from "./independent.ts";
 import type { Model } from "./model.ts";
 import type { Special } from "./special/special.ts";
@@ -43,10 +45,19 @@ export function linearizable<S>(
           isShrinking: given.isShrinking && weaker === undefined,
           ...(special === undefined ? {} : { special }),
         });
-      return weaker === undefined ? check(given.budget) : weaker(given.budget, check);
+      const verdict = weaker === undefined ? check(given.budget) : weaker(given.budget, check);
+      if (verdict.kind !== "unknown" || weaker !== undefined || given.hints === undefined) return verdict;
+      const hints = [...given.hints, ...LIKELY_ORDERS];
+      return checkByKey(operations, model, given.budget, (part, meter) => {
+        const decision = decideWithHints(part, model, hints, meter);
+        return decision.kind === "valid" ? { ...decision, checker: "frontier", operations: part.length } : verdict;
+      });
     },
   };
 }
+
+/** A call without an answer took effect at once, or never. */
+const LIKELY_ORDERS: readonly Hint[] = [(it) => (it.isPending ? it.call : it.return), (it) => it.return];
 
 function keyOfOperation(operation: Operation): string {
   return operation.key ?? "";

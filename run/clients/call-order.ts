@@ -1,6 +1,6 @@
 /**
  * When the servers probably carried out each call, judging by the events that it caused. This only guides a checker, so
- * it may be wrong. It draws nothing and schedules nothing, and only a run with a plain model has it.
+ * it may be wrong. It draws nothing and schedules nothing, and only a run whose check asks for it has it.
  */
 import type { HistoryEvent, Operation } from "../../checkers/history.ts";
 import type { Hint } from "../../checkers/linearizability/guided.ts";

@@ -82,6 +82,6 @@ export type Limits = {
    * - In Go, a channel operation or lock counts 1, a system call or clock reading 10, and a print 20 more.
    */
   readonly loopStepsMax?: number;
-  /** The total number of steps that the checks may take. Default: 5 million. */
+  /** The total number of steps that the checks may take, apart from a second try at likely orders. Default: 5 million. */
   readonly checkerStepsMax: number;
 };
