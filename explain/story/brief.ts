@@ -20,7 +20,9 @@ function plainOf(text: string, values: readonly string[]): string {
   const isLongId = (word: string): boolean => /[a-z].*\d.*[a-z].*\d|^\d+$/i.test(word) && !values.includes(word);
   // A time in microseconds has 16 digits, and differs from others in the last ones.
   const isTime = (word: string, at: number): boolean => /^\d{16}$/.test(word) && text[at - 1] !== ".";
-  const short = text.replace(/[\w-]{16,}/g, (word, at) => (isLongId(word) && !isTime(word, at) ? `${word.slice(0, 8)}…` : word));
+  const short = text.replace(/[\w-]{16,}/g, (word, at) =>
+    isLongId(word) && !isTime(word, at) ? `${word.slice(0, 8)}…` : word,
+  );
   const isJson = /[[{]\\?"|\{\w+:/.test(short) && short.length > QUOTED_MAX;
   return isJson ? unquoted(short.replaceAll('\\"', '"')).replace(/,(?=\S+:|[[{])/g, ", ") : short;
 }
