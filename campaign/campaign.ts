@@ -10,7 +10,7 @@ import { assertInvariant } from "../sim/invariant.ts";
 import { Aggregate } from "./summary/aggregate.ts";
 import { type CampaignReport, conclude, type StopReason } from "./summary/campaign-report.ts";
 import type { ConductedOptions } from "./campaign-options.ts";
-import { isLongLived } from "../runtime/spawn.ts";
+import { earlyRunsOf, isLongLived } from "../runtime/spawn.ts";
 import { ENTRY_PROPERTY } from "./corpus/report.ts";
 import { CorpusSearch, isSearchable } from "./corpus/search.ts";
 import { Crew, type Task } from "./workers/crew.ts";
@@ -144,11 +144,13 @@ export class Campaign {
 
   /** All that are left, or as many as can be looked after at once. */
   async #someRuns(rounds: Iterable<Iterable<Task>>): Promise<void> {
-    const { elsewhere, workers, scenarios, timeLimitMs, measurement } = this.#options;
+    const { elsewhere, workers, scenarios, timeLimitMs, measurement, failuresMax } = this.#options;
     const load = { runs: this.#plan.size - this.#done, scenarios: scenarios.length, runners: workers, timeLimitMs };
+    const earlyRuns = failuresMax === undefined ? 0 : Math.max(0, earlyRunsOf(load) - this.#done);
+    const tuning = isLongLived({ ...load, runs: load.runs - earlyRuns }) && { isLongLived: true, earlyRuns };
     const take = this.#onResult;
     if (elsewhere === undefined)
-      await this.#crew.runRounds({ workers, isLongLived: isLongLived(load), measurement, use: "seeds" }, rounds, take);
+      await this.#crew.runRounds({ workers, ...tuning, measurement, use: "seeds" }, rounds, take);
     else
       for (const tasks of rounds)
         await elsewhere.run(tasks, {

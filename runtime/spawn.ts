@@ -44,6 +44,11 @@ export function isLongLived({ runs, scenarios, runners, timeLimitMs = LONG_MS_MI
   return runs >= LONG_RUNS_MIN * scenarios * runners && timeLimitMs >= LONG_MS_MIN;
 }
 
+/** A campaign that ends at a failure may be short whatever its plan says. After so many runs it has proved to be long. */
+export function earlyRunsOf({ scenarios, runners }: RunnerLoad): number {
+  return LONG_RUNS_MIN * scenarios * runners;
+}
+
 export function spawnRunner(options: SpawnOptions): ChildProcess {
   const boot = fileURLToPath(new URL("./boot.mjs", import.meta.url));
   const isOwn = /\.[jt]s$/.test(options.entry.pathname);

@@ -60,7 +60,7 @@ export class Crew {
 
   /** As `run`, with the same processes for all rounds. A round is asked for when the one before has its results. */
   async runRounds<T extends Task>(
-    runners: Pick<PoolOptions, "workers" | "isLongLived" | "measurement" | "use" | "loop">,
+    runners: Pick<PoolOptions, "workers" | "isLongLived" | "earlyRuns" | "measurement" | "use" | "loop">,
     rounds: Iterable<Iterable<T>>,
     onResult: (task: T, result: PoolResult) => void,
   ): Promise<void> {

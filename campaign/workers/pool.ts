@@ -25,6 +25,8 @@ export type PoolOptions = RunnerLimits & {
   readonly execPath?: string;
   /** See SpawnOptions. Default false. */
   readonly isLongLived?: boolean;
+  /** The first so many runs go to runners that start quickly, which long-lived ones then replace. Default 0. */
+  readonly earlyRuns?: number;
   /** Within a campaign, its runners come from and go to other pools of this use. Default: they are its own. */
   readonly use?: Use | undefined;
   /** The runner of another build of the tool; default: our own. */
@@ -44,6 +46,7 @@ type Runner = WatchedRunner & {
   readonly sent: Job[];
   /** Families of scenarios that it has run: their code is loaded and compiled there. */
   readonly families: Set<string>;
+  readonly isEarly: boolean;
   /** Of the present run. */
   settings: RunSettings | null;
 };
@@ -66,6 +69,7 @@ export class Pool {
   #source: Iterator<Job> | null = null;
   /** The next of them, and what came back from a runner that was killed. */
   #waiting: Job[] = [];
+  #earlyRunsLeft: number;
   #isClosing = false;
   #isPaused = false;
   #onIdle: (() => void) | null = null;
@@ -74,6 +78,7 @@ export class Pool {
 
   constructor(options: PoolOptions) {
     this.#options = options;
+    this.#earlyRunsLeft = options.earlyRuns ?? 0;
     this.#watch = setInterval(() => this.#check(), WATCH_MS);
   }
 
@@ -140,11 +145,13 @@ export class Pool {
 
   #spawn(): Runner {
     const { measurement } = this.#options;
-    const child = startRunner(this.#options);
+    const isEarly = this.#earlyRunsLeft > 0;
+    const child = startRunner({ ...this.#options, ...(isEarly && { isLongLived: false }) });
     const runner: Runner = {
       process: child,
       sent: [],
       families: new Set(),
+      isEarly,
       clock: loadingClock(),
       settings: null,
       killing: null,
@@ -231,12 +238,14 @@ export class Pool {
     runner.settings = null;
     // An abandoned event may have left the state of a module half changed.
     const isSpoiled = message.type === "done" && job.knownLoop === undefined && hasHung(message.summary);
-    if (isSpoiled) {
+    this.#earlyRunsLeft--;
+    const isReplaced = isSpoiled || (runner.isEarly && this.#earlyRunsLeft <= 0);
+    if (isReplaced) {
       this.#waiting.unshift(...runner.sent.splice(0));
       runner.process.removeAllListeners("message").kill("SIGKILL");
     }
     this.#options.onResult(job, message);
-    if (isSpoiled) this.#onExit(runner);
+    if (isReplaced) this.#onExit(runner);
     else this.#feed(runner);
     this.#settleIfIdle();
   }

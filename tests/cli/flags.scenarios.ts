@@ -1,8 +1,13 @@
 /** A quick scenario. Each process that loads it adds a line with its flags to the file that FLAGS_FILE names. */
 import { appendFileSync } from "node:fs";
-import { type Scenario, scenario, selectScenarios } from "seedbed";
+import { type Scenario, scenario } from "seedbed";
 
 appendFileSync(process.env["FLAGS_FILE"]!, `${process.execArgv.join(" ")}\n`);
 
-const [lesson] = await selectScenarios({ arguments: ["lesson-stale-read"] });
-export const flagged: Scenario = scenario({ ...lesson!.scenario, name: "flagged" });
+export const flagged: Scenario = scenario({
+  name: "flagged",
+  title: "Every boot has a name",
+  node: () => (host) => host.always(host.name !== "", "named"),
+  watch: () => ({}),
+  faults: { kinds: ["kill"] },
+});
