@@ -2,13 +2,13 @@
  * `npm run bench -- search COMMIT…`: how soon the default campaigns find catalogued bugs of the core.
  * It takes the 40 bugs whose ids have the lowest SHA-256; tune with `--others` or `--bug ID`. Needs Linux.
  */
-import { execFileSync, execSync, spawn, spawnSync } from "node:child_process";
+import { execFile, execSync, spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
+import { parseArgs, promisify } from "node:util";
 import { applyPatch } from "../../campaign/bugs/patch.ts";
 import { integerOf } from "../../runtime/command/values.ts";
 import { UsageError } from "../../runtime/errors.ts";
@@ -32,7 +32,7 @@ export async function benchSearch(args: string[]): Promise<void> {
     options: {
       others: { type: "boolean", default: false },
       bug: { type: "string", multiple: true },
-      base: { type: "string", default: "bench" },
+      base: { type: "string", multiple: true, default: ["bench"] },
       seconds: { type: "string", default: "60" },
     },
     allowPositionals: true,
@@ -48,12 +48,15 @@ export async function benchSearch(args: string[]): Promise<void> {
   const copies = commits.map(copyOf);
   const rows: (number | null)[][] = [];
   for (const { bug, scenarios } of chosen) {
-    // At the same time, so that all commits meet the same load.
-    const found = await Promise.all(
-      copies.map((copy) => search(copy, { bug, scenarios, base: values.base, secondsMax })),
-    );
-    rows.push(found.map(({ seconds }) => seconds));
-    console.log([bug.id, ...found.map(({ seconds, what }) => `${seconds?.toFixed(1) ?? "missed"} ${what}`)].join("\t"));
+    const undos = await Promise.all(copies.map((copy) => plant(copy, bug)));
+    for (const base of values.base) {
+      // At the same time, so that all commits meet the same load.
+      const found = await Promise.all(copies.map((copy) => search(copy, { bug, scenarios, base, secondsMax })));
+      rows.push(found.map(({ seconds }) => seconds));
+      const cells = found.map(({ seconds, what }) => `${seconds?.toFixed(1) ?? "missed"} ${what}`);
+      console.log([bug.id, base, ...cells].join("\t"));
+    }
+    for (const undo of undos) undo();
   }
   for (const [i, commit] of commits.entries()) {
     const sum = (some: typeof rows): string =>
@@ -63,6 +66,9 @@ export async function benchSearch(args: string[]): Promise<void> {
     console.log(
       `${commit}: ${count} of ${rows.length} in ${sum(rows)} s; the ${common.length} common in ${sum(common)} s`,
     );
+    const logs = rows.reduce((total, row) => total + Math.log((row[i] ?? secondsMax) / (row[0] ?? secondsMax)), 0);
+    if (i > 0)
+      console.log(`  geometric mean of the ratios to ${commits[0]}: ${Math.exp(logs / rows.length).toFixed(2)}`);
   }
 }
 
@@ -84,14 +90,21 @@ type Search = {
 };
 type Found = { readonly seconds: number | null; readonly what: string };
 
-async function search(copy: string, { bug, scenarios, base, secondsMax }: Search): Promise<Found> {
+/** Returns a function that removes the bug. */
+async function plant(copy: string, bug: Bug): Promise<() => void> {
   const read = (file: string): string => fs.readFileSync(path.join(copy, file), "utf8");
   const patched = applyPatch(read(patchPath(bug)), read);
   const originals = [...patched.keys()].map((file) => [file, read(file)] as const);
   for (const [file, text] of patched) fs.writeFileSync(path.join(copy, file), text);
   // The first command builds the bundle, which is not a part of the search. It keeps none of sources that are brand new.
   await sleep(100);
-  execFileSync(process.execPath, [...SEEDBED, "--version"], { cwd: copy });
+  await promisify(execFile)(process.execPath, [...SEEDBED, "--version"], { cwd: copy });
+  return () => {
+    for (const [file, text] of originals) fs.writeFileSync(path.join(copy, file), text);
+  };
+}
+
+async function search(copy: string, { bug, scenarios, base, secondsMax }: Search): Promise<Found> {
   const flags = "--seeds unlimited --time-limit 1h --bail --no-shrink --workers 1 --out out".split(" ");
   const command = [...SEEDBED, "campaign", ...scenarios, ...flags, "--base", `${base}-${bug.id}`];
   // The shell outlives the campaign, and so keeps the processor time of all its processes.
@@ -116,11 +129,10 @@ async function search(copy: string, { bug, scenarios, base, secondsMax }: Search
     const why = exitCode === "" ? `did not start in ${secondsMax} s` : `exited with ${exitCode.trim()}`;
     throw new Error(`${bug.id}: the campaign ${why}, and has no results`);
   }
-  const lines = read("out/results.jsonl").trim().split("\n");
+  const lines = fs.readFileSync(path.join(copy, "out/results.jsonl"), "utf8").trim().split("\n");
   const failed = lines.find((line) => line.includes('"verdict":"failed"'));
   const property = failed === undefined ? "" : JSON.parse(failed.slice(failed.indexOf("{"))).properties[0]?.name;
   fs.rmSync(path.join(copy, "out"), { recursive: true, force: true, maxRetries: 5 });
-  for (const [file, text] of originals) fs.writeFileSync(path.join(copy, file), text);
   const isFound = failed !== undefined && seconds < secondsMax;
   return { seconds: isFound ? seconds : null, what: `(${lines.length} runs) ${property}` };
 }
