@@ -28,6 +28,10 @@ test.each([
   ["failed", Uint8Array.of(200), Uint8Array.of(201)],
   ["failed", new Map([["a", 1]]), new Map([["a", 2]])],
   ["failed", [1, 2], [2, 1]],
+  ["held", {}, Object.create(null)],
+  ["held", new Error("full"), new Error("full")],
+  ["failed", new Error("full"), new Error("missing")],
+  ["failed", Uint8Array.of(1).buffer, Uint8Array.of(2).buffer],
   ["failed", 1n, "1"],
   ["failed", Number.NaN, null],
   ["failed", new Date(1), new Date(2)],
@@ -51,6 +55,11 @@ test("a function is no value, and keys that never meet check nothing", async () 
   expect((await withValues(() => 1, 1)).properties[0]!.reason).toContain("the value must be data");
   const { verdict, tested } = await resultOf((host) => host.agree?.(host.name, 1));
   expect([verdict, tested?.properties]).toEqual(["unknown", { agree: 0 }]);
+});
+
+test("an object without public fields is refused", async () => {
+  const { properties } = await withValues({ pattern: /a/ }, { pattern: /b/ });
+  expect(properties[0]!.reason).toContain("this RegExp has no public fields");
 });
 
 test("nested hosts and composed programs have their own keys", async () => {

@@ -35,10 +35,21 @@ function textOf(value: unknown): string {
   if (typeof value === "bigint" || Number.isFinite(value)) return `${value}`;
   if (typeof value !== "object" || value === null)
     return JSON.stringify(typeof value === "number" ? `${value}` : value) ?? "null";
-  if (value instanceof ArrayBuffer) return textOf(new Uint8Array(value));
+  if (Object(value)[Symbol.toStringTag] === "ArrayBuffer") return textOf(new Uint8Array(value as ArrayBuffer));
   const items = iterator && Array.from(value as Iterable<unknown>, textOf);
   if (items) return `[${has ? items.sort() : items}]`;
   if (typeof toJSON === "function") return textOf(toJSON.call(value));
-  const fields = Object.entries(value).filter(([, each]) => each !== undefined);
+  const fields = fieldsOf(value).filter(([, each]) => each !== undefined);
   return `{${fields.map(([name, each]) => `${textOf(name)}:${textOf(each)}`).sort()}}`;
+}
+
+/** Any two objects that hide their content would agree, so they are refused. */
+function fieldsOf(value: object): [string, unknown][] {
+  const fields = Object.entries(value);
+  // A guest has its own `Error` and `Object`, so `instanceof` would miss them.
+  if (Object.prototype.toString.call(value) === "[object Error]") return [["error", String(value)], ...fields];
+  const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
+  if (isPlain || fields.length > 0) return fields;
+  const name = value.constructor?.name || "object";
+  throw new TypeError(`agree(key, value): this ${name} has no public fields to compare. Pass its data instead.`);
 }
