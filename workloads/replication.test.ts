@@ -1,6 +1,7 @@
 /** Load that follows the leader, `state()`, a minority that stays down, and a lock within one process. */
 import { expect, test } from "vitest";
 import { calledIn } from "../campaign/shrink/failing.ts";
+import { compose } from "../run/compose/compose.ts";
 import { execute } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import type { Host } from "../sim/host.ts";
@@ -149,6 +150,28 @@ test("without failover, the claim fails if the one server in use stays down", as
     found.add(`${result.verdict} ${faultWindows.flatMap(({ hosts }) => hosts)}`);
   }
   expect(found).toEqual(new Set(["held ", "failed a"]));
+});
+
+test.each([
+  ["n1 n2 n3", false],
+  ["n4 n5 n6", true],
+])("composed with a claim for %s, the claim for n1 to n3 is named as untested: %s", async (other, isUntested) => {
+  const part = (nodes: string) =>
+    uniqueIds({
+      ...BRIEF,
+      servers: 6,
+      server: () => {},
+      participant: (host) => ids(host),
+      survivesMinorityDown: nodes.split(" "),
+    });
+  const both = compose({
+    name: "both",
+    title: "both",
+    network: () => ({}),
+    parts: { a: part("n1 n2 n3"), b: part(other) },
+  });
+  const { result } = await execute(both, { seed: "1", settings: { healing: "core", hasFaults: false } });
+  expect([result.verdict, /minority/.test(`${result.happened!.leftOut}`)]).toEqual(["held", isUntested]);
 });
 
 test("participants that stay down owe nothing, and what a cluster does not test is named", async () => {

@@ -19,6 +19,7 @@ export function composeWatches(parts: readonly Part[], watches: readonly Watch[]
   const conditions = (field: "eventually" | "silently"): Eventually[] =>
     each((watch, part) => watch[field]?.map((condition) => ({ ...condition, name: propertyOf(part, condition.name) })));
   const endOf = (part: Part, run: RunEnd): RunEnd => ({ ...run, history: part.history(run.history) });
+  const claims = watches.flatMap(({ replicas }) => (replicas ? [replicas] : []));
   return {
     targets: table(({ targets }) => targets),
     monitors: each(({ monitors }, part) =>
@@ -29,7 +30,8 @@ export function composeWatches(parts: readonly Part[], watches: readonly Watch[]
     ),
     silently: conditions("silently"),
     eventually: conditions("eventually"),
-    replicas: watches.find(({ replicas }) => replicas)?.replicas,
+    // A node runs all parts, so it may stay down only if each claim includes it.
+    replicas: claims[0]?.filter((node) => claims.every((nodes) => nodes.includes(node))),
     canRecover: (core) => watches.every(({ canRecover }) => canRecover?.(core) !== false),
     counts: () => table(({ counts }) => counts?.()),
     sometimes: (run) => table(({ sometimes }, part) => sometimes?.(endOf(part, run))),
