@@ -20,6 +20,7 @@ import type { TracedLine } from "./sources.ts";
 import { finalLines, type Track, tracksAbout, tracksOf } from "./values.ts";
 import { cut, DECISIVE, listed, STEPS_MAX, unquoted } from "./words.ts";
 import { causesOf, FIRST_WRONG, fileChanges, flawsIn, foldersOf, logsOf, rejectedLine } from "./wrong-steps.ts";
+import { CHOSEN_MAX } from "./timeline.ts";
 
 export type Failure = {
   readonly evidence: Evidence;
@@ -39,7 +40,6 @@ export type Failure = {
 
 /** After these, a host has only what was on its disk. */
 const LOSS = /^(host\.(boot|wipe)|disk\.(power-loss|harm))$/;
-const CHOSEN_MAX = 20;
 const TEXT_MAX = 400;
 const LAYERS_MAX = 5;
 /** The weight of the host on which the violation showed, for sentences that are about it. */

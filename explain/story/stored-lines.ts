@@ -21,10 +21,11 @@ export function storedIn({ journal = [], fileChanges = [] }: Recording): Stored[
     // An empty journal is news only after a restart.
     const isShown = verb === "load" && (json !== "[]" || journal.findIndex(isOutcome) < i);
     if (verb !== "append") return isShown ? [{ ...facts, parts: ["loads", json, `from ${folder}`] }] : [];
-    const next = journal
-      .slice(i)
-      .find((each) => isOutcome(each) && (each.fields["json"] === json || each.fields["verb"] === "load"));
-    const fate = next?.fields["verb"] === "apply" ? "" : " (not confirmed)";
+    const settles = (each: typeof step): boolean =>
+      isOutcome(each) && (each.fields["json"] === json || each.fields["verb"] === "load");
+    let next = i;
+    while (next < journal.length && !settles(journal[next]!)) next++;
+    const fate = journal[next]?.fields["verb"] === "apply" ? "" : " (not confirmed)";
     return [{ ...facts, parts: ["appends", json, `to ${folder}${fate}`] }];
   });
   const isJournaled = isOfJournal(journal);

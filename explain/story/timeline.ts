@@ -23,7 +23,7 @@ type Entry = {
 };
 
 /** Fewer than a reader may get, since file operations and a script add theirs. */
-const CHOSEN_MAX = 20;
+export const CHOSEN_MAX = 20;
 const TEXT_MAX = 150;
 const BRIEF_MAX = 110;
 const STATE_MAX = 70;
