@@ -23,7 +23,7 @@ import { enforceProductionLimits } from "./production-limits.ts";
 import { clientHostsOf, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
 import type { SimulationOptions } from "./run-options.ts";
 import type { Limits, Scenario, ScenarioContext, Watch } from "./scenario.ts";
-import type { Settings } from "./settings.ts";
+import { hasFixes07, type Settings } from "./settings.ts";
 import type { RunValidation, ValidateRun } from "./specification/validation.ts";
 import { followStates, type StateVisit } from "./states.ts";
 import { LOOP_STEPS_MAX } from "./stuck/endless-loops.ts";
@@ -133,7 +133,7 @@ export class Run {
     world.followsLinux = context.settings["followsLinux"] === true;
     if (context.settings["followsRedis"] !== true) world.redisSeed = null;
     world.spreadsStalls = context.settings["spreadsStalls"] === true;
-    world.hasFixes07 = context.settings["hasFixes07"] === true;
+    world.hasFixes07 = hasFixes07(context.settings);
     const { copyingRunsPerMillion = 1_000_000 } = scenario;
     world.isCopying =
       world.hasFixes07 && world.chance(copyingRunsPerMillion, world.consumer("run"), 0, PURPOSE.copying);

@@ -6,7 +6,7 @@ import { linkOf } from "../run/environment.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
 import { FEW_STORMS } from "../run/definition/storm-settings.ts";
-import { COMMON_SETTINGS, type Setting } from "../run/settings.ts";
+import { hasFixes07, COMMON_SETTINGS, type Setting } from "../run/settings.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
 import { atRest } from "./at-rest.ts";
 import {
@@ -96,7 +96,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     });
     register(context, participant);
     const invoke = parts.invoker(participant, context);
-    const peers = context.settings["hasFixes07"] === true ? neighbors.peers : [];
+    const peers = hasFixes07(context.settings) ? neighbors.peers : [];
     const load = { peers, renew: parts.renew, callsMax: callsMaxOf(parts, context) };
     return { ...(typeof invoke === "function" ? { invoke } : invoke), load };
   };
@@ -173,7 +173,7 @@ const attempts: WeakMap<ScenarioContext, Map<string, number>> = new WeakMap();
 
 /** Those of the whole run. In older repros, each boot counts its own. */
 function attemptsOf(context: ScenarioContext): Map<string, number> {
-  if (!attempts.has(context) || context.settings["hasFixes07"] !== true) attempts.set(context, new Map());
+  if (!attempts.has(context) || !hasFixes07(context.settings)) attempts.set(context, new Map());
   return attempts.get(context)!;
 }
 

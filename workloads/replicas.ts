@@ -12,6 +12,7 @@ import { spread } from "./load.ts";
 import { storedUntilUs } from "./loss-bound.ts";
 import { type Answer, outcomeOf, type Participant, toJson } from "./participant.ts";
 import { polled } from "./polling.ts";
+import { hasFixes07 } from "../run/settings.ts";
 
 export type ReplicaFunctions = {
   /**
@@ -192,7 +193,7 @@ function invoker(
     return (await reading).has(item) ? item : undefined;
   };
   return async (operation) => {
-    const hasFixes = context.settings["hasFixes07"] === true;
+    const hasFixes = hasFixes07(context.settings);
     const { value } = operation;
     const f = hasFixes && operation.f === "edit" && "isScripted" in operation ? "add" : operation.f;
     const onlyRemoves = hasFixes && f === "remove";

@@ -8,6 +8,7 @@ import { type Definition, hasServers, nodesOf } from "./definition.ts";
 import { providedHosts } from "./faults.ts";
 import { type Answer, describe } from "./participant.ts";
 import { type Problem, polled, running, type Stage } from "./polling.ts";
+import { hasFixes07 } from "../run/settings.ts";
 
 const NAME = "states-converge";
 
@@ -43,7 +44,7 @@ export function statesConverge(stage: Stage & { definition: Definition<never> },
       return asked.length === 0 ? [] : { text: "state() returns nothing on any replica.", kinds: ["no state"] };
     })[0] ?? null;
   const condition = polled(stage, { name: NAME, askHost, problemWith, begin: () => groups().flat() });
-  return context.settings["hasFixes07"] === true ? [{ ...condition, applies: () => groups().length > 0 }] : [];
+  return hasFixes07(context.settings) ? [{ ...condition, applies: () => groups().length > 0 }] : [];
 }
 
 /** A system counts as replicated if several nodes run the same program. */

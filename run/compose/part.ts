@@ -3,7 +3,7 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import { guarded } from "../definition/checked-scenario.ts";
 import type { Client, PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
 import { CORE_STORMS } from "../definition/storm-settings.ts";
-import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../settings.ts";
+import { hasFixes07, COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../settings.ts";
 
 export class Part {
   readonly name: string;
@@ -57,7 +57,7 @@ export class Part {
     const { settings, nodes } = whole;
     const clients = whole.clients.filter((_, process) => process % this.#count === this.#index);
     const own = this.#contexts.get(whole) ?? { settings: this.settings(settings), nodes, clients };
-    if (settings["hasFixes07"] === true) this.#contexts.set(whole, own);
+    if (hasFixes07(settings)) this.#contexts.set(whole, own);
     return own;
   }
 

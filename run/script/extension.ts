@@ -10,6 +10,7 @@ import { SCRIPT_PROPERTY } from "./records.ts";
 import type { Script } from "./script.ts";
 import { lineOf, Steps } from "./steps.ts";
 import { isMistake } from "../verdict/text-kinds.ts";
+import { hasFixes07 } from "../settings.ts";
 
 export function script({ script }: Scenario): Extension | null {
   if (script === undefined) return null;
@@ -21,7 +22,7 @@ export function script({ script }: Scenario): Extension | null {
       async (host) => {
         const boot: Boot = { host, isReady: !("hasHandle" in program) };
         boots.set(host.name, boot);
-        handleOf(host).isScripted = settings["hasFixes07"] === true;
+        handleOf(host).isScripted = hasFixes07(settings);
         boot.handle = await program(host);
         boot.isReady = true;
       },

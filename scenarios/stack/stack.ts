@@ -18,6 +18,7 @@ import { listed } from "./index.ts";
 import { plainNode } from "../membership/program.ts";
 import { MEMBERSHIP_SETTINGS } from "../membership/settings.ts";
 import { watchMembership } from "../membership/watch.ts";
+import { hasFixes07 } from "../../run/settings.ts";
 
 const kinds = [...FAULT_KINDS, "reader-stall", ...CONNECTION_KINDS] as const;
 const { keys, keysDrift, thinkUsMax, clientPace } = MEMBERSHIP_SETTINGS;
@@ -41,7 +42,7 @@ const membership: Scenario = {
   ...membershipScenario({ ...listed("stack"), kinds }),
   settings: { keys, keysDrift, thinkUsMax, clientPace },
   node: (_name, { nodes, settings }) =>
-    plainNode(servedOptions(nodes), (host, started) => startBalancer(host, started, settings["hasFixes07"] === true)),
+    plainNode(servedOptions(nodes), (host, started) => startBalancer(host, started, hasFixes07(settings))),
   finalOperations: () => [],
   sentences: async (): Promise<Sentences> => ({
     ...(await import("../membership/sentences.ts")).membershipSentences(),
