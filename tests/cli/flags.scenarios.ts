@@ -6,8 +6,8 @@ appendFileSync(process.env["FLAGS_FILE"]!, `${process.execArgv.join(" ")}\n`);
 
 export const flagged: Scenario = scenario({
   name: "flagged",
-  title: "Every boot has a name",
-  node: () => (host) => host.always(host.name !== "", "named"),
+  title: "All nodes agree",
+  node: () => (host) => host.agree?.("answer", 42),
   watch: () => ({}),
   faults: { kinds: ["kill"] },
 });
