@@ -35,7 +35,7 @@ const isolated = [
   "cli/{commands/!(init),report/dashboard/board,vitest/hold}.test.ts",
   "runtime/{barrier,packages,real/**/*}.test.ts",
   "sim/machine.test.ts",
-  "tests/{engines/invariants,guards/*,stuck/hangs}.test.ts",
+  "tests/{engines/invariants,guards/*}.test.ts",
   "tla/runner/*.test.ts",
 ];
 
