@@ -105,9 +105,9 @@ describe.each([
       await project.expect("cp -r node_modules/seedbed/examples/workloads node_modules/seedbed/examples/maelstrom .");
       const source = `import { simulate } from "seedbed/vitest";
       for (const file of Object.values(import.meta.glob("./{workloads,maelstrom}/*.scenario.mjs", { eager: true })))
-        for (const each of Object.values(file)) simulate(each.name, each, { seeds: ["1"] });`;
+        for (const each of Object.values(file)) if (each !== file.model) simulate(each.name, each, { seeds: ["1"] });`;
       project.write({ "ready.test.mjs": source });
-      expect(await vitest("ready.test")).toMatch(/13 passed.*exit 0/s);
+      expect(await vitest("ready.test")).toMatch(/14 passed.*exit 0/s);
     }, 600_000);
 
   test("it holds in projects of each pool, with coverage, and keeps results with the project", async () => {
