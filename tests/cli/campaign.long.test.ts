@@ -137,7 +137,7 @@ test.runIf(process.versions.node.startsWith("20.")).each([
   const scenarios = path.join(import.meta.dirname, "flags.scenarios.ts");
   const words = ["campaign", scenarios, "--seeds", `1..${seeds}`, "--workers", "1", flag];
   const { stdout } = await seedbed(words, { env: { FLAGS_FILE: file } });
-  expect(stdout).toContain(`${seeds} held`);
+  expect(stdout).toContain(`held: ${seeds} runs`);
   const runners = fs.readFileSync(file, "utf8").match(/.*inlined.*/g);
   const areTuned = runners.map((flags) => flags.includes(tierFlags(process.versions.node, true).join(" ")));
   expect([areTuned[0], areTuned.includes(true)]).toEqual([isLongLived && flag !== "--bail", isLongLived]);
