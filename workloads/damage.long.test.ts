@@ -78,11 +78,12 @@ const refusing = (host) => {
 test("a refusal that stops the system is named in the failure, and its restarts back off", async () => {
   let boots = 0;
   const counted = (host) => host.timers.sleep(++boots).then(() => refusing(host));
-  const scenario = keyValue({ server: counted, participant, faults: { also }, limits: { overtimeUs: 0 } });
+  const scenario = keyValue({ server: counted, participant, faults: { also } });
   const result = await run(scenario, given([{ kind: "wipe", hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]));
   expect(result.verdict).toBe("failed");
   expect(JSON.stringify(result)).toContain("n1 never came back from a crash loop: Error: the data is missing");
-  expect(boots).toBeLessThan(50);
+  // The run waits for 600 s, and the longest delay is a tenth of its deadline of 120 s.
+  expect(boots).toBeLessThan(100);
 });
 
 test("only a damaged server may refuse to start", async () => {

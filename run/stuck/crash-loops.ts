@@ -54,9 +54,8 @@ export function judgeCrashLoops(control: Control, { nodes, deadlineUs }: CrashLo
   const notes = machines.filter((machine) => machine !== failing).map(sentenceOf);
   if (failing !== undefined) return { verdict: cannotRestart(control, failing), notes };
   const verdict = notes[0] === undefined ? undefined : unknownVerdict(CRASH_LOOP_PROPERTY, 0, notes[0]);
-  // A refusal is no failure, but it may explain one.
   const refusing = control.hosts.filter(({ crashes }) => crashes.mayRefuse() && crashes.isLooping(control.nowUs));
-  return { verdict, notes: isOverdue ? [...notes, ...refusing.map(sentenceOf)] : notes };
+  return { verdict, notes, refusals: refusing.map(sentenceOf) };
 }
 
 function sentenceOf({ name, crashes }: Machine): string {

@@ -8,6 +8,8 @@ export type Stuck = {
   readonly verdict: Verdict | undefined;
   /** About the programs that are stuck and do not fail the run. */
   readonly notes: readonly string[];
+  /** About the programs that rightly refuse a damaged disk. That is no failure, but it may explain one. */
+  readonly refusals?: readonly string[];
 };
 
 /** `kind` is what the failure has in common with others of the same cause. */

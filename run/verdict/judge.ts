@@ -107,7 +107,7 @@ export function judge(evidence: Evidence): Judgement {
       ...whatIsVacuous(evidence, named),
     );
   }
-  const stuckNotes = (evidence.stuck ?? []).flatMap((each) => each.notes);
+  const stuckNotes = (evidence.stuck ?? []).flatMap((each) => [...each.notes, ...(each.refusals ?? [])]);
   const notes = [...denialNotes(evidence.properties), ...stuckNotes, ...(evidence.notes ?? [])];
   return { ...withNotes(judgedBy(named), notes), counts, sometimes };
 }
