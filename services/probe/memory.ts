@@ -20,8 +20,10 @@ const LEAK_BYTES_MIN = 24;
 /** What expires is gone by then, as connections and timers must be (rest.ts). */
 const REST_US = 400_000_000;
 const PATIENCE_US = 5_000_000;
-/** Real time for all paths: a handler may compute for long. */
+/** Processor time for all paths: a handler may compute for long. */
 const BUDGET_MS = 80_000;
+/** On a busy machine, the measurement must still end before cli/try/look.ts kills this process. */
+const UPTIME_MS_MAX = 240_000;
 /** A round that keeps more needs no confirmation, and the next ones might exhaust the heap. */
 const ROUND_BYTES_MAX = 100_000_000;
 /** After a collection, V8 sometimes reports up to 250 KB too much. The least of several readings counts. */
@@ -51,7 +53,7 @@ class MemoryProbe {
   readonly #control: Control;
   readonly #service: Address;
   readonly #collect: () => void = vm.runInNewContext("gc");
-  readonly #endMs: number = performance.now() + BUDGET_MS;
+  readonly #usedBefore: NodeJS.CpuUsage = process.cpuUsage();
   #path = "/";
   #left = 0;
 
@@ -104,7 +106,8 @@ class MemoryProbe {
   }
 
   get #hasTime(): boolean {
-    return performance.now() < this.#endMs;
+    const { user, system } = process.cpuUsage(this.#usedBefore);
+    return (user + system) / 1000 < BUDGET_MS && performance.now() < UPTIME_MS_MAX;
   }
 
   /** Without the output of the service, which the simulation keeps. */
