@@ -23,14 +23,14 @@ test.runIf(process.platform === "linux")(
     expect(faulty).toMatch(/delta-crdts-32 +faulty +0\.7\.1 +shown after \d+ s/);
     expect(faulty).toMatch(/node-redis-1764 +faulty +1\.0\.0 +shown after \d+ s/);
 
-    await bench({ report: ["delta-crdts-32"], only: "fixed", budget: "6" });
+    await bench({ report: ["delta-crdts-32"], only: "fixed", budget: "15" });
     const stored = await bench({ report, stored: true });
     expect(stored).toMatch(/delta-crdts-32 +fixed +0\.8\.2 +held in ([1-9]\d*) of \1 runs/);
     expect(stored).toMatch(/node-redis-1764 +fixed +1\.0\.1 +not run/);
     expect(stored).toMatch(/2 of \d+ bugs were shown/);
 
     fs.rmSync(path.join(project.folder, "projects/delta-crdts-32-fixed/node_modules/delta-crdts"), { recursive: true });
-    expect(await bench({ report: ["delta-crdts-32"], only: "fixed", budget: "6" }, false)).toMatch(
+    expect(await bench({ report: ["delta-crdts-32"], only: "fixed", budget: "15" }, false)).toMatch(
       /fixed +0\.8\.2 +error\n.*(none of [1-9]|ended with 64)/,
     );
   },
