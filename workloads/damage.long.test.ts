@@ -75,15 +75,18 @@ const refusing = (host) => {
   return server(host);
 };
 
-test("a refusal that stops the system is named in the failure, and its restarts back off", async () => {
+// By default the run waits for 600 s instead of 120 s, so it has more restarts.
+test.each([
+  [{ limits: { overtimeUs: 0 } }, 50],
+  [{}, 100],
+])("a refusal that stops the system is named in the failure, and its restarts back off: %j", async (more, bootsMax) => {
   let boots = 0;
   const counted = (host) => host.timers.sleep(++boots).then(() => refusing(host));
-  const scenario = keyValue({ server: counted, participant, faults: { also } });
+  const scenario = keyValue({ server: counted, participant, faults: { also }, ...more });
   const result = await run(scenario, given([{ kind: "wipe", hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]));
   expect(result.verdict).toBe("failed");
   expect(JSON.stringify(result)).toContain("n1 never came back from a crash loop: Error: the data is missing");
-  // The run waits for 600 s, and the longest delay is a tenth of its deadline of 120 s.
-  expect(boots).toBeLessThan(100);
+  expect(boots).toBeLessThan(bootsMax);
 });
 
 test("only a damaged server may refuse to start", async () => {
