@@ -5,12 +5,16 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { GrpcClient, grpcFrame } from "../../cli/targets/etcd/grpc-client.ts";
+import { HEALTH_CHECK_PATH } from "../../systems/etcd/node/paths.ts";
 import { stablePort } from "../ports.ts";
 
 export type Flags = { readonly [name: string]: string | number };
 
 export const ETCD: readonly string[] = ["etcd", "--logger=zap", "--log-level=warn"];
 const PATIENCE_MS = 120_000;
+/** The HealthCheckResponse of a member that is ready. */
+const SERVING = grpcFrame("\x08\x01");
 
 /** The first result that is not false or undefined. An attempt may throw; the last error is reported. */
 export async function until<T>(
@@ -88,12 +92,19 @@ export class Member {
     return this.exited;
   }
 
+  /** `/health` can pass before the member has written its name and URLs to the log. gRPC's health service waits for that. */
   async healthy(): Promise<void> {
+    const client = new GrpcClient(this.url);
     const isHealthy = async (): Promise<boolean> =>
-      (await (await fetch(`${this.url}/health`)).text()).includes('"true"');
-    await until(`${this.name} is healthy`, isHealthy).catch((error: Error) => {
-      throw new Error(`${error.message}\n${this.log}`);
-    });
+      (await (await fetch(`${this.url}/health`)).text()).includes('"true"') &&
+      (await client.send(HEALTH_CHECK_PATH, grpcFrame(""))).body.equals(SERVING);
+    try {
+      await until(`${this.name} is healthy`, isHealthy);
+    } catch (error) {
+      throw new Error(`${(error as Error).message}\n${this.log}`);
+    } finally {
+      client.close();
+    }
   }
 }
 
