@@ -40,8 +40,9 @@ export type RunnerLoad = {
 };
 
 /** Whether runners with this much to do gain from a slower start. It changes no digest. */
-export function isLongLived({ runs, scenarios, runners, timeLimitMs = LONG_MS_MIN }: RunnerLoad): boolean {
-  return runs >= LONG_RUNS_MIN * scenarios * runners && timeLimitMs >= LONG_MS_MIN;
+export function isLongLived(load: RunnerLoad): boolean {
+  const { runs, timeLimitMs = LONG_MS_MIN } = load;
+  return runs >= earlyRunsOf(load) && timeLimitMs >= LONG_MS_MIN;
 }
 
 /** A campaign that ends at a failure may be short whatever its plan says. After so many runs it has proved to be long. */
