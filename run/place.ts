@@ -38,8 +38,17 @@ export function callingUserCode(): string | null {
 const CALLERS_SHOWN = 3;
 /** Below the code of a guest lie its packages and the library of Node. */
 const FRAMES_MAX = 50;
-/** The tool's files that only watch a built-in system, or only carry the user's calls. */
-const BYSTANDER = /^(checkers\/|systems\/kit\/(rpc|json-journal)\.|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
+/** The tool's files that only watch a built-in system. */
+const BYSTANDER = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
+/** These only carry the user's calls, and so does the rest of the kit while it works for them. */
+const CARRIER = /^systems\/kit\/(rpc|json-journal)\./;
+
+/** Which frames of this stack are the code under test. */
+function actingIn(stack: readonly Frame[]): (frame: Frame) => boolean {
+  const isCarried = stack.some((frame) => CARRIER.test(nameOf(frame)));
+  return (frame) =>
+    isOfContent(frame) && !BYSTANDER.test(nameOf(frame)) && !(isCarried && nameOf(frame).startsWith("systems/kit/"));
+}
 
 /**
  * A function that says which code under test called the simulator: "transport.ts:40 < node.ts:212", the innermost first.
@@ -75,7 +84,7 @@ function callersIn(error: Error): string | undefined {
   const frames = framesOf(error);
   // Above the simulator are its listeners. For a patched copy of the tool, those of the original would pass for content.
   const simulator = frames.findIndex(({ file }) => file.startsWith(path.join(TOOL, "sim", path.sep)));
-  const acting = frames.slice(simulator + 1).filter((frame) => isOfContent(frame) && !BYSTANDER.test(nameOf(frame)));
+  const acting = frames.slice(simulator + 1).filter(actingIn(frames));
   // A built-in scenario is named only where it acts by itself, as an operator does.
   const ofSystem = acting.filter((frame) => !nameOf(frame).startsWith("scenarios/"));
   const callers = (ofSystem.length > 0 ? ofSystem : acting).slice(0, CALLERS_SHOWN);
@@ -121,11 +130,12 @@ export function ownFramesOf(error: unknown): Frame[] {
 
 /** The calls of the code under test in a stack, innermost first: "Leader.advance (leader.ts:40)". */
 export function callsOf(error: Error): string[] {
+  const isActing = actingIn(framesOf(error));
   return String(error.stack)
     .split("\n")
     .flatMap((text) => {
       const frame = frameAt(text);
-      if (frame === null || !isOfContent(frame) || BYSTANDER.test(nameOf(frame))) return [];
+      if (frame === null || !isActing(frame)) return [];
       const name = /^\s*at (?:async )?(.*?) \(/.exec(text)?.[1] ?? "a callback";
       return `${name} (${frame.file.startsWith(TOOL + path.sep) ? nameOf(frame) : shownPath(frame.file)}:${frame.line})`;
     });

@@ -38,6 +38,8 @@ test("the steps are the calls and records with the violation's key, whoever made
   const recording = await record(traced, subject, new Set(), 0, new Set(["n1"]));
   expect(recording.outcome.result.digest).toBe((await execute(subject, input)).result.digest);
   expect(isOfTraffic(recording, [])).toBe(true);
+  // The code of `rpc` and of the journal is no place in the user's system.
+  expect(recording.sites.flatMap(({ callers }) => callers).filter((it) => it.includes("systems/kit/"))).toEqual([]);
   const evidence = { property: "kept", lines: ['n2 misses "k7"'], proof: [] };
   const steps = trafficSteps({ recording, habits: new Map(), evidence, end: null, suspects: [] });
   const text = steps.flatMap(({ step, text }) => (step === null ? [] : text)).join("\n");
