@@ -159,3 +159,11 @@ test("a composed workload asks its participants after healing", async () => {
   const { properties } = await run(compose({ name: "one", title: "one part", parts: { part } }), input);
   expect(properties.map(({ reason }) => reason).join()).toContain("a connection is checked out");
 });
+
+test.each([
+  [{ also: { servers: ["kill", "upgrade"] } }, 'faults.also.servers[1]: "upgrade" needs a scenario'],
+  [{ also: { participants: ["http-429"] } }, 'faults.also.participants[0]: "http-429" applies only to servers'],
+  [{ participants: ["group-crash"] }, 'faults.participants[0]: "group-crash" applies only to servers'],
+])("a kind that a workload cannot have is refused where it is named: %j", (faults, message) => {
+  expect(() => ready([], { server: serve, faults })).toThrow(message);
+});

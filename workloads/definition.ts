@@ -3,6 +3,7 @@ import { z } from "zod";
 import { describeIssue, formatPath, suggestion, valueAt } from "../nemesis/issue.ts";
 import { type FaultKind, isLasting, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import type { Spared } from "../nemesis/reach.ts";
+import { isOnlyForNodes } from "../run/definition/faults-schema.ts";
 import { LATENCIES, type LatencyPreset } from "../run/definition/latencies.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
@@ -187,12 +188,27 @@ export function requireDefinition(workload: string, definition: Definition<never
   if (typeof servers === "object" && server !== undefined) complain("server", "is not used if servers has names.");
   if (!hasServers(definition) && (faults?.servers ?? faults?.also?.servers) !== undefined)
     complain("faults", "names faults of servers, but there is no server.");
+  requireKinds(definition, complain);
   if (faults?.lastingHarmMax !== undefined && !namesDamage(faults))
     complain("faults.lastingHarmMax", 'needs a kind that causes permanent damage, such as "wipe" or "disk-rot".');
   const [nodes, claim] = [nodesOf(definition), definition.survivesMinorityDown];
   const named = claim === true ? nodes : claim || [];
   if (claim && nodes.filter((node) => named.includes(node)).length < Math.max(3, named.length))
     complain("survivesMinorityDown", `needs at least three of the nodes, which are ${nodes.join(", ")}.`);
+}
+
+/** The scenario would refuse these kinds too, but it would name fields that a workload does not have. */
+function requireKinds(definition: Definition<never>, complain: (path: string, what: string) => never): void {
+  const { faults } = definition;
+  for (const [path, named] of Object.entries({ faults, "faults.also": faults?.also }))
+    for (const side of ["servers", "participants"] as const)
+      for (const [i, kind] of (named?.[side] ?? []).entries()) {
+        const place = `${path}.${side}[${i}]`;
+        if (kind === "upgrade")
+          complain(place, '"upgrade" needs a scenario with an old version (docs/services/upgrades.md).');
+        if (side === "participants" && hasServers(definition) && isOnlyForNodes(kind))
+          complain(place, `"${kind}" applies only to servers.`);
+      }
 }
 
 /** The servers, or without any the participants. */

@@ -62,6 +62,10 @@ type Faults = {
   readonly points?: { readonly disk?: readonly string[] | undefined } | undefined;
 };
 
+export function isOnlyForNodes(kind: string): boolean {
+  return kind === "upgrade" || kind === "group-crash" || kind.startsWith("http-");
+}
+
 export function requireFaults(
   { clientKinds = [], spared, points, conditions = [], timing, learnsTiming }: Faults,
   nodeNames: readonly string[] | undefined,
@@ -75,8 +79,7 @@ export function requireFaults(
     complain(`faults.points.disk[${i}]`, `no disk operation ${showValue(name)}.`, suggestion(name, disk, "Operations"));
   });
   clientKinds.forEach((kind, i) => {
-    if (kind === "upgrade" || kind === "group-crash" || kind.startsWith("http-"))
-      complain(`faults.clientKinds[${i}]`, `${showValue(kind)} applies only to nodes.`, SEE);
+    if (isOnlyForNodes(kind)) complain(`faults.clientKinds[${i}]`, `${showValue(kind)} applies only to nodes.`, SEE);
   });
   for (const host of sparedHostsOf(spared)) {
     if (nodeNames?.includes(host) || (nodeNames ? /^c[1-9]\d*$/ : /^[nc][1-9]\d*$/).test(host)) continue;
