@@ -260,7 +260,7 @@ export class Control {
     const machine = this.#machines[incarnation.hostIndex]!;
     if (!machine.crashes.mayRefuse())
       world.properties.recordUncaught({ host: machine.name, incarnation: incarnation.number, ...event, error: text });
-    machine.end("kill", `uncaught ${name}`);
+    machine.end("kill", `uncaught ${name}`, text.split("\n", 1)[0]);
     this.#exited(machine, `uncaught ${name}`, false, text);
   }
 

@@ -59,7 +59,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
     return incarnation === 1 ? `boots${on}` : `restarts${on} (boot ${incarnation})`;
   },
   "host.upgrade": ({ to }) => (to === "old" ? "is rolled back" : "is upgraded"),
-  "host.kill": ({ reason }) => `is killed${because(reason)}`,
+  "host.kill": ({ reason, error }) => `is killed${because(error === undefined ? reason : `uncaught ${error}`)}`,
   "host.power-loss": ({ reason }) => `loses power${because(reason)}`,
   "host.pause": () => "is paused",
   "host.resume": ({ waited }) => `resumes (${counted(Number(waited), "queued event")})`,

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { linearizable } from "../named-checks.ts";
 import { type Scenario, scenario } from "../scenario.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
-import { run } from "../execute.ts";
+import { execute, run } from "../execute.ts";
 
 type Message = { readonly type: string; readonly value: string | null };
 
@@ -72,4 +72,10 @@ test("fails the run at once, unless the scenario is built for it", async () => {
   ]);
   expect(held.virtualUs).toBeGreaterThan(failed.virtualUs);
   expect(held.operations.ok).toBeGreaterThan(20);
+});
+
+test("the trace has the message of an error that is no failure", async () => {
+  const { trace } = await execute(crashing(false), { seed: "1" }, { isTracing: true });
+  const { data } = trace.find(({ action }) => action === "host.kill");
+  expect(data).toEqual({ reason: "uncaught Error", error: "Error: the third", incarnation: 1 });
 });
