@@ -258,9 +258,10 @@ export class Control {
     world.noteText(name);
     const text = error instanceof Error ? (error.stack ?? `${error.name}: ${error.message}`) : String(error);
     const machine = this.#machines[incarnation.hostIndex]!;
-    if (!machine.crashes.mayRefuse())
+    const isRefusal = machine.crashes.mayRefuse();
+    if (!isRefusal)
       world.properties.recordUncaught({ host: machine.name, incarnation: incarnation.number, ...event, error: text });
-    machine.end("kill", `uncaught ${name}`, text.split("\n", 1)[0]);
+    machine.end("kill", `uncaught ${name}`, { error: text.split("\n", 1)[0]!, ...(isRefusal && { isRefusal }) });
     this.#exited(machine, `uncaught ${name}`, false, text);
   }
 

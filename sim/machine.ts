@@ -173,9 +173,9 @@ export class Machine {
   /**
    * Ends the incarnation immediately. After "kill", the page cache survives and the OS closes connections. After
    * "power-loss", peers are not notified and unsynced data may be lost, even if the process was already dead. Returns
-   * false if no process was running. `error` is the first line of the uncaught error that ended it.
+   * false if no process was running. `uncaught` describes, for the trace, an error that ended it.
    */
-  end(how: "kill" | "power-loss", reason: string, error?: string): boolean {
+  end(how: "kill" | "power-loss", reason: string, uncaught?: { error: string; isRefusal?: true }): boolean {
     const incarnation = this.#incarnation;
     if (incarnation === null) {
       // The operating system was still there, with its cached pages.
@@ -196,7 +196,7 @@ export class Machine {
     this.#host = null;
     this.#handle = null;
     world.note(how === "kill" ? 0x6b111 : 0x10551);
-    world.trace(`host.${how}`, this.name, { reason, incarnation: incarnation.number, ...(error && { error }) });
+    world.trace(`host.${how}`, this.name, { reason, incarnation: incarnation.number, ...uncaught });
     network.detach(incarnation, how);
     if (how === "power-loss") this.disk.powerLoss();
     else this.disk.kill();

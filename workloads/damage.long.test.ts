@@ -1,8 +1,9 @@
 /** A workload injects the permanent damage that its definition names. */
 import { expect, test } from "vitest";
+import { wrongRecord } from "../explain/story/leads.ts";
 import { openJournal, rpc } from "../index.ts";
 import { isLasting } from "../nemesis/kinds/registry.ts";
-import { learnTiming, run } from "../run/execute.ts";
+import { execute, learnTiming, run } from "../run/execute.ts";
 import { resolvePlan } from "../run/resolve.ts";
 import { sweep } from "../tests/sweep.ts";
 import { keyValue } from "./index.ts";
@@ -93,6 +94,21 @@ test("only a damaged server may refuse to start", async () => {
   const scenario = keyValue({ server: refusing, servers: 4, participant, faults: { also } });
   const after = async (kind) => (await run(scenario, given([{ kind, hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]))).verdict;
   expect([await after("wipe"), await after("kill")]).toEqual(["held", "failed"]);
+});
+
+test.each([
+  ["an assertion", (host) => host.always(false, "sound")],
+  ["an uncaught error", () => JSON.parse("{")],
+])("an earlier refusal is not taken for the violation, which is %s", async (_, fail) => {
+  const failing = (host) => {
+    if (host.name === "n2") host.timers.after(2.8e6, () => fail(host));
+    return refusing(host);
+  };
+  const scenario = keyValue({ server: failing, servers: 4, participant, faults: { also } });
+  const input = given([{ kind: "wipe", hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]);
+  const outcome = await execute(scenario, input, { isTracing: true });
+  expect(outcome.trace.find(({ data }) => data?.reason === "uncaught Error").host).toBe("n1");
+  expect(outcome.trace[wrongRecord(outcome, null)].host).toBe("n2");
 });
 
 test("an older repro gets no damage", async () => {

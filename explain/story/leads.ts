@@ -2,6 +2,7 @@
 import type { Explanation } from "../reruns/explain.ts";
 import type { Operation } from "../../checkers/history.ts";
 import type { RunOutcome } from "../../run/result.ts";
+import { CRASH_LOOP_PROPERTY } from "../../run/stuck/crash-loops.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type CausalTrace, type ChainLine, chainTo, recordsTo } from "../trace/chain.ts";
 import { messagesOf, operationsOf } from "../trace/messages.ts";
@@ -43,14 +44,31 @@ export function callsOf({ history }: RunOutcome, workloadEndUs: number, isStalle
  * The record with which the run became wrong: an answer to a client, a violation, or an uncaught error. Null
  * where something should have happened and did not.
  */
-export function wrongRecord({ trace, history }: RunOutcome, wrong: Explanation["wrong"]): number | null {
+export function wrongRecord(outcome: RunOutcome, wrong: Explanation["wrong"]): number | null {
+  const { trace, history } = outcome;
   const entry = wrong === null ? undefined : history.find(({ index }) => index === wrong.entry);
-  const found = trace.findIndex(({ action, timeUs, data }) =>
+  const found =
     entry === undefined
-      ? action === "property.violated" || (action === "host.kill" && String(data!["reason"]).startsWith("uncaught"))
-      : action === `client.${entry.type}` && timeUs === entry.timeUs && data!["process"] === entry.process,
-  );
+      ? violationIn(outcome)
+      : trace.findIndex(
+          ({ action, timeUs, data }) =>
+            action === `client.${entry.type}` && timeUs === entry.timeUs && data!["process"] === entry.process,
+        );
   return found < 0 ? null : found;
+}
+
+/** An index into the trace, or -1. An error that the scenario tolerates counts only where the system did not recover. */
+function violationIn({ trace, result }: RunOutcome): number {
+  const failed = result.properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));
+  const isCrash = ({ action, data }: TraceRecord): boolean =>
+    action === "host.kill" && String(data!["reason"]).startsWith("uncaught");
+  const found = trace.findIndex((record) =>
+    isCrash(record)
+      ? failed.includes("no-uncaught-error") && !record.data!["isRefusal"]
+      : record.action === "property.violated",
+  );
+  const isStuck = failed.includes("liveness") || failed.includes(CRASH_LOOP_PROPERTY);
+  return found < 0 && isStuck ? trace.findIndex(isCrash) : found;
 }
 
 /** `proof`: the operations that prove the violation. `others`: from `callsOf`. */
