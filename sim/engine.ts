@@ -32,6 +32,15 @@ export type Engine = {
 /** The `code` point after each reading of a clock by a Node guest. Those of Go are named after functions. */
 export const CLOCK_POINT = "clock";
 
+/** What Seedbed has refused to do for a Node guest. */
+export type Refusal = {
+  readonly cause: string;
+  /** What the program can do instead. */
+  readonly advice: string;
+  /** The program is ending by this error, or by one that it has caused. */
+  readonly isUncaught?: boolean;
+};
+
 /** The host state that the guarded globals use during an event of that host. */
 export type HostGlobals = {
   /** The host's name, or a description of the scenario code for error messages. */
@@ -53,7 +62,7 @@ export type HostGlobals = {
   /** Whether the run has a host of this name. */
   readonly hasHost?: ((name: string) => boolean) | undefined;
   /** Records something that the host's program asked for and did not get. It does not change the run. */
-  readonly deny?: (kind: "refused" | "optional" | "unresolved", what: string) => void;
+  readonly deny?: (kind: "refused" | "optional" | "unresolved", what: string, refusal?: Refusal) => void;
   /** A Node or Go program begins. Returns null if the run does not look for stuck guests. */
   readonly startGuest?: (kind: "service" | "script") => LoopWatch | null;
   /** Offers a `code` point, and returns the length of the pause that begins there, or 0. Absent if none is awaited. */

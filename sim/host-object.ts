@@ -247,6 +247,7 @@ export class SimulatedHost {
   }
 
   #globals(boot: Boot): HostGlobals {
+    const bootUs = this.#world.nowUs;
     return {
       hostName: this.#parts.name,
       incarnation: boot.incarnation,
@@ -269,8 +270,10 @@ export class SimulatedHost {
       listTimersWith: (delaysUs) => {
         this.#guestDelaysUs = delaysUs;
       },
-      deny: (kind, what) =>
-        this.#world.properties.deny({ kind, what, host: this.#parts.name, eventIndex: this.#world.eventCount }),
+      deny: (kind, what, refusal) => {
+        const { properties, eventCount: eventIndex, nowUs: lastUs } = this.#world;
+        properties.deny({ kind, what, refusal, host: this.#parts.name, eventIndex, lastUs, bootUs });
+      },
     };
   }
 }

@@ -5,6 +5,7 @@
  * A violation is recorded, never thrown: the system's bugs end in a verdict, not in an exception of ours.
  */
 import { Agreement } from "./agreement.ts";
+import type { Refusal } from "./engine.ts";
 import type { PlainData } from "./host.ts";
 
 export type Violation = {
@@ -31,8 +32,13 @@ export type Denial = {
   /** The message of the refusal, or the name. */
   readonly what: string;
   readonly host: string;
+  readonly refusal?: Refusal | undefined;
   /** The latest event in which it happened. */
   readonly eventIndex: number;
+  readonly firstUs: number;
+  readonly lastUs: number;
+  /** When the boot began in which it happened last. */
+  readonly bootUs: number;
 };
 
 const VIOLATIONS_MAX = 100;
@@ -63,9 +69,12 @@ export class Properties {
     this.onUncaught();
   }
 
-  deny(denial: Denial): void {
+  deny(denial: Omit<Denial, "firstUs">): void {
     const key = `${denial.host} ${denial.what}`;
-    if (this.denials.size < VIOLATIONS_MAX || this.denials.has(key)) this.denials.set(key, denial);
+    const earlier = this.denials.get(key);
+    if (earlier === undefined && this.denials.size >= VIOLATIONS_MAX) return;
+    const refusal = denial.refusal ?? earlier?.refusal;
+    this.denials.set(key, { ...denial, refusal, firstUs: earlier?.firstUs ?? denial.lastUs });
   }
 
   see(name: string, isTrue: boolean, distance: number = Number.NaN): void {

@@ -79,3 +79,18 @@ test("a program that works without the add-on still fails for its own error", as
   expect(result.verdict).toBe("failed");
   expect(text).toMatch(/no-uncaught-error.*fast-store/);
 });
+
+test.each([
+  ["a guarded function", 'require("crypto").generatePrimeSync(64);'],
+  ["a function whose advice for a Host program names the host", "Atomics.waitAsync();"],
+  [
+    "a refusal that other errors wrap",
+    `try { require("child_process").spawn("ls"); } catch (cause) {
+      throw new AggregateError([new Error("no helper", { cause })], "cannot start");
+    }`,
+  ],
+])("a program that ends by %s is unknown, with advice for a guest", async (_, code) => {
+  const { result, text } = await outcomeOf(code);
+  expect(result).toMatchObject({ verdict: "unknown", properties: [{ name: "unsupported" }] });
+  expect(text).not.toMatch(/\bhost\.[a-z]/);
+});

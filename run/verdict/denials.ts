@@ -1,7 +1,12 @@
 /** What Seedbed did not give to the programs of a run: add-ons, APIs and names. A failure may be its consequence. */
 import { showValue } from "../../nemesis/issue.ts";
 import type { Undecided } from "../../runtime/undecided.ts";
-import type { Properties } from "../../sim/properties.ts";
+import type { Exit } from "../../sim/control.ts";
+import type { Refusal } from "../../sim/engine.ts";
+import type { Denial, Properties } from "../../sim/properties.ts";
+import type { CallFate } from "../clients/call-fates.ts";
+import { CRASH_LOOP_PROPERTY } from "../stuck/crash-loops.ts";
+import { WORKLOAD_START_US } from "../timeline.ts";
 
 /** The property of a run in which a program ended because it cannot be simulated. */
 export const UNSUPPORTED_PROPERTY = "unsupported";
@@ -9,8 +14,8 @@ export const UNSUPPORTED_PROPERTY = "unsupported";
 /** Begins each line that is added to the reason of a run that did not hold. */
 export const NOTE = "note: ";
 
-/** Separates what a guest was refused from the advice, in the message of a GuestError. */
-const REFUSAL = /^(.* cannot run in a simulation): (.*)$/s;
+/** The properties that fail if a system makes no progress. */
+const PROGRESS: readonly string[] = ["liveness", "final-reads", CRASH_LOOP_PROPERTY];
 const SHOWN_MAX = 3;
 
 /** One sentence for each of the first refusals, and one for all names. */
@@ -37,18 +42,63 @@ export function denialNotes({ denials }: Properties): string[] {
  */
 export function endedByRefusal({ denials, uncaught, violations }: Properties): Undecided | undefined {
   const [[crash], [violation]] = [uncaught, violations];
-  for (const { kind, what, host, eventIndex } of [...denials.values()].toReversed()) {
-    const [, subject, advice] = REFUSAL.exec(what) ?? [];
-    if (kind === "unresolved" || subject === undefined) continue;
-    const hasCrashed = crash?.host === host && crash.error.includes(what);
+  for (const { refusal, what, host, eventIndex } of [...denials.values()].toReversed()) {
+    if (refusal === undefined) continue;
+    // A package may copy the message into an error of its own, without a cause.
+    const hasCrashed = crash?.host === host && (refusal.isUncaught === true || crash.error.includes(what));
     const hasExited =
       violation?.property === "guest-runs" && violation.host === host && violation.eventIndex === eventIndex;
     if (!hasExited && !(hasCrashed && violation === undefined)) continue;
-    return {
-      property: UNSUPPORTED_PROPERTY,
-      cause: `${subject}, and the program on ${host} ended${hasExited ? `: ${String(violation.details)}` : "."}`,
-      remedy: advice!.charAt(0).toUpperCase() + advice!.slice(1),
-    };
+    return unsupported(refusal, `the program on ${host} ended${hasExited ? `: ${String(violation.details)}` : "."}`);
   }
   return undefined;
+}
+
+/** What the clients and programs of a simulated run did. */
+export type Course = { readonly calls: readonly CallFate[]; readonly exits: readonly Exit[] };
+
+/** Frameworks turn a refusal into a status 500, or an exit. `failed` are the properties that the run has violated. */
+export function stalledByRefusal(
+  { denials }: Properties,
+  { calls, exits }: Course,
+  failed: readonly string[],
+): Undecided | undefined {
+  if (failed.length === 0 || !failed.every((name) => PROGRESS.includes(name))) return undefined;
+  const hasOpenCalls = failed.some((name) => name !== CRASH_LOOP_PROPERTY);
+  for (const denial of [...denials.values()].toSorted((x, y) => y.lastUs - x.lastUs)) {
+    const { kind, refusal, host } = denial;
+    if (kind !== "refused" || refusal === undefined) continue;
+    const hasExitedAt = (atUs: number): boolean => exits.some((exit) => exit.host === host && exit.timeUs === atUs);
+    if (failed.includes(CRASH_LOOP_PROPERTY) && hasExitedAt(denial.firstUs) && hasExitedAt(denial.lastUs))
+      return unsupported(refusal, `the program on ${host} ended.`);
+    if (hasOpenCalls && blocksCalls(denial, calls))
+      return unsupported(refusal, `the program on ${host} used it during calls that never completed.`);
+  }
+  return undefined;
+}
+
+/** Whether the refusal came during a call that failed, and a client has been unable to go on since. */
+function blocksCalls({ firstUs, lastUs, bootUs }: Denial, calls: readonly CallFate[]): boolean {
+  // What a package tries at its start, it tries again at each restart, whichever calls are open then.
+  const startLengthUs = Math.max(WORKLOAD_START_US, calls[0]?.startUs ?? 0);
+  if (firstUs < startLengthUs && lastUs - bootUs < startLengthUs) return false;
+  const openAt = (atUs: number): CallFate[] =>
+    calls.filter(({ startUs, endUs, isOk }) => startUs <= atUs && (isOk === undefined || atUs <= endUs));
+  // The program has shown that it can do without.
+  const earliest = openAt(firstUs);
+  if (earliest.length > 0 && earliest.every(({ isOk }) => isOk)) return false;
+  const affected = openAt(lastUs).flatMap(({ isOk, operation }) => (isOk ? [] : operation.f));
+  if (affected.length === 0) return false;
+  const lastCalls = new Map(calls.map((call) => [call.operation.process, call]));
+  return [...lastCalls.values()].some(({ isOk, operation: { process, f } }) => {
+    // A program that keeps a rejected promise also fails other operations, from then on.
+    const sinceUs = affected.includes(f) ? lastUs : firstUs;
+    const later = calls.filter(({ startUs, operation }) => startUs > sinceUs && operation.process === process);
+    return !isOk && !later.some((call) => call.isOk && call.operation.f === f);
+  });
+}
+
+function unsupported({ cause, advice }: Refusal, consequence: string): Undecided {
+  const remedy = advice.charAt(0).toUpperCase() + advice.slice(1);
+  return { property: UNSUPPORTED_PROPERTY, cause: `${cause}, and ${consequence}`, remedy };
 }

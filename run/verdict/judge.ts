@@ -10,7 +10,7 @@ import type { Undecided } from "../../runtime/undecided.ts";
 import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import { claims, type NamedVerdict } from "./claims.ts";
-import { denialNotes, endedByRefusal, NOTE } from "./denials.ts";
+import { type Course, denialNotes, endedByRefusal, NOTE, stalledByRefusal } from "./denials.ts";
 import { withErrors } from "./errors.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "../definition/optional-parts.ts";
@@ -71,6 +71,8 @@ type Evidence = {
   readonly notes?: readonly string[];
   /** About programs that cannot restart, and about loops that never wait. */
   readonly stuck?: readonly Stuck[];
+  /** Absent in a live run. */
+  readonly course?: Course;
   /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
   readonly undecided?: Undecided | undefined;
 };
@@ -89,8 +91,9 @@ export function judge(evidence: Evidence): Judgement {
   // First, as the cause of what else has failed.
   named.unshift(...runErrors.map(verdictOfError), ...stuckIn(evidence, "invalid"));
   const { soleProperty } = evidence;
-  const hasFailed = named.some(({ verdict }) => verdict.kind === "invalid");
-  const refusal = runErrors.length === 0 ? endedByRefusal(evidence.properties) : undefined;
+  const failed = named.flatMap(({ name, verdict }) => (verdict.kind === "invalid" ? name : []));
+  const hasFailed = failed.length > 0;
+  const refusal = runErrors.length === 0 ? refusalBehind(evidence, failed) : undefined;
   const undecided = evidence.undecided ?? refusal ?? doubtOfSharing(evidence.properties, hasFailed);
   if (undecided !== undefined) {
     const { property: name, cause, remedy } = undecided;
@@ -110,6 +113,10 @@ export function judge(evidence: Evidence): Judgement {
   const stuckNotes = (evidence.stuck ?? []).flatMap((each) => [...each.notes, ...(each.refusals ?? [])]);
   const notes = [...denialNotes(evidence.properties), ...stuckNotes, ...(evidence.notes ?? [])];
   return { ...withNotes(judgedBy(named), notes), counts, sometimes };
+}
+
+function refusalBehind({ properties, course }: Evidence, failed: readonly string[]): Undecided | undefined {
+  return endedByRefusal(properties) ?? (course && stalledByRefusal(properties, course, failed));
 }
 
 function stuckIn({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVerdict[] {

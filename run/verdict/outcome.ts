@@ -74,6 +74,7 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
       ...halfOpenNotes(control),
     ],
     stuck,
+    course: { calls: workload.fates, exits: control.exits },
     undecided: run.undecided() ?? (run.isOutOfEvents && limits.isEventsMaxUnknown === true ? bounded : undefined),
   });
 }

@@ -23,6 +23,18 @@ export class GuardError extends Error {
   }
 }
 
+/** What to use instead. A guest has no `Host`, so advice that names one has a second form. */
+export type Advice = string | { readonly host: string; readonly guest: string };
+
+/** The boots that run a guest, each with the maker of its refusals. */
+export const guestRefusals: WeakMap<HostGlobals, (what: string, instead: string) => Error> = new WeakMap();
+
+/** The error of a forbidden call. In a guest, that call is a limit of Seedbed, and no mistake of the program. */
+export function refusalOf(what: string, by: HostGlobals, instead: Advice): Error {
+  const { host, guest } = typeof instead === "string" ? { host: instead, guest: instead } : instead;
+  return guestRefusals.get(by)?.(what, guest) ?? new GuardError(what, by, host);
+}
+
 export type SwitchListener = (from: HostGlobals | null, to: HostGlobals | null) => void;
 
 /** The boots whose event was abandoned from outside. The ticks that they have queued would continue the loop. */
@@ -98,10 +110,10 @@ export function disguise<T extends object>(replacement: T, real: object): T {
 }
 
 /** Throws in an event, in a call and in a construction; passes through otherwise. */
-export function forbid(what: string, instead: string): (real: AnyFunction) => unknown {
+export function forbid(what: string, instead: Advice): (real: AnyFunction) => unknown {
   return (real) => {
     const guarded = function (this: unknown, ...args: unknown[]): unknown {
-      if (present !== null) throw new GuardError(what, present, instead);
+      if (present !== null) throw refusalOf(what, present, instead);
       return new.target === undefined
         ? real.apply(this, args)
         : Reflect.construct(real, args, new.target === guarded ? real : new.target);
@@ -148,7 +160,7 @@ export function makeReplace(): { readonly replace: Replace; readonly undo: () =>
       });
       return;
     }
-    Object.defineProperty(owner, key, replaced(descriptor, make));
+    Object.defineProperty(owner, key, replaced(key, descriptor, make));
     undo.push(() => {
       if (own === undefined) delete (owner as Owner)[key];
       else Object.defineProperty(owner, key, own);
@@ -163,12 +175,21 @@ export function makeReplace(): { readonly replace: Replace; readonly undo: () =>
 }
 
 /** Of an accessor the getter is guarded; of a value that is not a function, the reading. */
-function replaced(descriptor: PropertyDescriptor, make: (real: AnyFunction) => unknown): PropertyDescriptor {
+function replaced(
+  key: PropertyKey,
+  descriptor: PropertyDescriptor,
+  make: (real: AnyFunction) => unknown,
+): PropertyDescriptor {
   const { enumerable = false, get, set, value } = descriptor;
   if (get !== undefined) {
     const guarded = { configurable: true, enumerable, get: make(get as AnyFunction) as () => unknown };
     return set === undefined ? guarded : { ...guarded, set };
   }
-  if (typeof value !== "function") return { configurable: true, enumerable, get: make(() => value) as () => unknown };
-  return { configurable: true, enumerable, writable: true, value: make(value as AnyFunction) };
+  const plain = { configurable: true, enumerable, writable: true };
+  if (typeof value === "function") return { ...plain, value: make(value as AnyFunction) };
+  function assign(this: object, given: unknown): void {
+    Object.defineProperty(this, key, { ...plain, value: given });
+  }
+  const read = make(() => value) as () => unknown;
+  return { configurable: true, enumerable, get: read, ...(descriptor.writable === true && { set: assign }) };
 }

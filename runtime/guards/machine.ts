@@ -8,7 +8,7 @@ import {
   type AnyFunction,
   current,
   disguise,
-  GuardError,
+  refusalOf,
   nodeRequire,
   type Owner,
   type Replace,
@@ -45,7 +45,7 @@ export function guardMachine(replace: Replace): void {
       process,
       name,
       simulate((owner, _self, [event]) => {
-        throw new GuardError(
+        throw refusalOf(
           `process.${name}(${JSON.stringify(String(event))})`,
           owner,
           "a simulated process gets no signals and no events; a crash runs no code. Register outside of the program.",

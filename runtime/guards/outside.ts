@@ -2,16 +2,26 @@
  * The outside: whatever the surface forbids throws, and so does every function of the modules that reach files, names
  * and threads.
  */
-import { type AnyFunction, current, disguise, forbid, nodeRequire, type Owner, type Replace, runAs } from "./kit.ts";
-import { SURFACES, words } from "./surface.ts";
+import {
+  type Advice,
+  type AnyFunction,
+  current,
+  disguise,
+  forbid,
+  nodeRequire,
+  type Owner,
+  type Replace,
+  runAs,
+} from "./kit.ts";
+import { DISK, NET, SURFACES, words } from "./surface.ts";
 
-const WHOLE_MODULES: readonly (readonly [string, string])[] = [
-  ["node:fs", "use host.disk."],
-  ["node:fs/promises", "use host.disk."],
-  ["node:dns/promises", "use host.net."],
+const WHOLE_MODULES: readonly (readonly [string, Advice])[] = [
+  ["node:fs", DISK],
+  ["node:fs/promises", DISK],
+  ["node:dns/promises", NET],
   ["node:zlib", "use the synchronous function of node:zlib."],
   ["node:cluster", "a simulated host has no processes: give each its own host."],
-  ["node:sqlite", "use host.disk."],
+  ["node:sqlite", DISK],
 ];
 
 /** Constructors that open files or names. The other classes of those modules are values. */
@@ -29,7 +39,7 @@ export function guardOutside(replace: Replace): void {
 }
 
 /** Forbids every function of a module that reaches outside; the synchronous ones of zlib are pure and stay. */
-function guardModule(replace: Replace, name: string, instead: string): void {
+function guardModule(replace: Replace, name: string, instead: Advice): void {
   let module: Owner;
   try {
     module = requireQuietly(name);

@@ -7,7 +7,7 @@ import {
   type AnyFunction,
   current,
   disguise,
-  GuardError,
+  refusalOf,
   nodeRequire,
   type Owner,
   perHost,
@@ -58,7 +58,7 @@ class Observer {
     const types = options.entryTypes ?? [options.type ?? ""];
     const other = types.find((type) => !OBSERVED.includes(type));
     if (other !== undefined)
-      throw new GuardError(
+      throw refusalOf(
         `PerformanceObserver.observe of ${JSON.stringify(other)}`,
         this.#owner,
         "observe marks and measures.",
@@ -178,7 +178,7 @@ function measured(owner: HostGlobals, [, startOrOptions, endMark]: unknown[]): u
   const timeOf = (point: unknown): unknown => {
     if (typeof point !== "string") return point;
     if (point in (nodeTiming ?? {}))
-      throw new GuardError(`performance.measure from ${point}`, owner, "measure from a mark.");
+      throw refusalOf(`performance.measure from ${point}`, owner, "measure from a mark.");
     return entries.findLast(({ entryType, name }) => entryType === "mark" && name === point)?.startTime ?? point;
   };
   if (startOrOptions !== null && typeof startOrOptions === "object") {
@@ -212,7 +212,7 @@ function guardUse(replace: Replace, prototype: Owner, hooks: Owner): void {
       disguise(function (this: unknown, ...args: unknown[]) {
         const host = current();
         if (host !== null && (args[1] as { histogram?: unknown } | undefined)?.histogram !== undefined)
-          throw new GuardError(
+          throw refusalOf(
             "performance.timerify with a histogram",
             host,
             "it records real durations: use performance.now.",
@@ -226,7 +226,7 @@ function guardUse(replace: Replace, prototype: Owner, hooks: Owner): void {
     Object.getPrototypeOf(createHistogram()) as object,
     "recordDelta",
     simulate((owner) => {
-      throw new GuardError(
+      throw refusalOf(
         "recordDelta",
         owner,
         "it records real durations: call record with a difference of performance.now.",

@@ -7,7 +7,7 @@
  * The forbidden ones are installed from this table. A test goes over everything that the running Node exports and fails
  * for what is not listed, so that a new major cannot add a clock unseen. Names that a major does not have are no error.
  */
-import { nodeRequire, type Owner } from "./kit.ts";
+import { type Advice, nodeRequire, type Owner } from "./kit.ts";
 
 export type Surface = {
   /** What stands in front of the names of its members in messages. */
@@ -15,7 +15,7 @@ export type Surface = {
   readonly find: () => object | undefined;
   readonly simulated?: string;
   /** Members, and what to use instead. */
-  readonly forbidden?: readonly (readonly [members: string, instead: string])[];
+  readonly forbidden?: readonly (readonly [members: string, instead: Advice])[];
   /** Members, and why they are harmless. */
   readonly harmless?: readonly (readonly [members: string, why: string])[];
 };
@@ -34,14 +34,27 @@ const prototypeOf = (name: string, type: string) => (): object | undefined =>
 const globalOf = (name: string) => (): object | undefined =>
   (globalThis as unknown as Owner)[name] as object | undefined;
 
-const NET = "use host.net.";
-const TIMERS = "use host.timers.";
-const RANDOM = "it draws from a generator without a seed: use host.random, or fixed input.";
+/** A guest has its own form of such a member, and reaches the real one only by a detour. */
+const DETOUR = "it was reached through eval, new Function or a module that all hosts share: call it from the program.";
+export const NET: Advice = { host: "use host.net.", guest: DETOUR };
+export const DISK: Advice = { host: "use host.disk.", guest: DETOUR };
+const TIMERS: Advice = { host: "use host.timers.", guest: "wait with setTimeout." };
+const RANDOM: Advice = {
+  host: "it draws from a generator without a seed: use host.random, or fixed input.",
+  guest: "it draws from a generator without a seed: use fixed input.",
+};
 const THREAD = "its result comes from another thread at an unknown time: use node:crypto's synchronous functions.";
 const GARBAGE = "garbage collection must not change a run: hold the object, or drop it.";
 const PROCESS = "it is of the process that simulates all hosts: keep count in the program.";
 const MACHINE = "it is of the machine that simulates: hand it in as a setting.";
-const EXIT = "it would end the process that simulates all hosts: use host.exit, which ends this boot.";
+const EXIT: Advice = {
+  host: "it would end the process that simulates all hosts: use host.exit, which ends this boot.",
+  guest: "it would end the process that simulates all hosts: use process.exit.",
+};
+const NO_PARENT: Advice = {
+  host: "a simulated process has no terminal and no parent: use host.net.",
+  guest: "a simulated process has no terminal and no parent: use process.stdin, or a socket.",
+};
 const CHANGES = "it would change the process that simulates all hosts.";
 const INTERNAL = "it reaches behind the guards.";
 const ONE_THREAD = "a simulated host has one thread.";
@@ -62,7 +75,10 @@ export const SURFACES: readonly Surface[] = [
       ["MessageChannel BroadcastChannel", TIMERS],
       ["WeakRef FinalizationRegistry", GARBAGE],
       ["CompressionStream DecompressionStream", "use the synchronous functions of node:zlib."],
-      ["localStorage sessionStorage caches", "use host.disk."],
+      [
+        "localStorage sessionStorage caches",
+        { host: "use host.disk.", guest: "use node:fs, or the option isBrowser." },
+      ],
     ],
     harmless: [
       [
@@ -310,7 +326,7 @@ export const SURFACES: readonly Surface[] = [
         CHANGES,
       ],
       ["dlopen binding _linkedBinding _rawDebug", INTERNAL],
-      ["stdin openStdin send disconnect", "a simulated process has no terminal and no parent: use host.net."],
+      ["stdin openStdin send disconnect", NO_PARENT],
     ],
     harmless: [
       [

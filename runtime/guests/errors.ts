@@ -1,4 +1,5 @@
 /** How a guest ends by itself, and what it cannot have: by name, with what to do instead. */
+import type { Refusal } from "../../sim/engine.ts";
 import { current } from "../guards/kit.ts";
 import { packageOf } from "./project/project.ts";
 
@@ -10,13 +11,31 @@ export class GuestExit extends Error {
   }
 }
 
+const refusals = new WeakMap<object, { readonly what: string; readonly refusal: Refusal }>();
+
 /** Thrown when a guest uses a Node feature that cannot be simulated. The message suggests an alternative. */
 export class GuestError extends Error {
   readonly code = "ERR_SEEDBED_GUEST";
   constructor(what: string, instead: string) {
     super(`${what} cannot run in a simulation: ${instead}`);
     this.name = "GuestError";
-    current()?.deny?.("refused", this.message);
+    const refusal = { cause: `${what} cannot run in a simulation`, advice: instead };
+    refusals.set(this, { what: this.message, refusal });
+    current()?.deny?.("refused", this.message, refusal);
+  }
+}
+
+/** Records the refusals in an error that ends the program: the error itself, its causes, and those that it gathers. */
+export function noteUncaught(error: unknown): void {
+  // A set that grows while it is walked, since causes may form a cycle.
+  const errors = new Set([error]);
+  for (const each of errors) {
+    if (!(each instanceof Error)) continue;
+    const found = refusals.get(each);
+    if (found !== undefined) current()?.deny?.("refused", found.what, { ...found.refusal, isUncaught: true });
+    errors.add(each.cause);
+    if (each instanceof AggregateError && Array.isArray(each.errors))
+      for (const inner of each.errors) errors.add(inner);
   }
 }
 
@@ -30,11 +49,16 @@ export function noteRefusal(what: string, instead: string): void {
  */
 export function refusing(what: string, instead: string, real?: { readonly prototype?: object }): () => never {
   function refuse(): never {
-    const name = callingPackage();
-    throw new GuestError(what, name === null ? instead : `${instead} The package ${name} has called it.`);
+    throw refusedCall(what, instead);
   }
   if (real?.prototype !== undefined) refuse.prototype = real.prototype;
   return refuse;
+}
+
+/** The error for a call that the program or one of its packages is making. */
+export function refusedCall(what: string, instead: string): GuestError {
+  const name = callingPackage();
+  return new GuestError(what, name === null ? instead : `${instead} The package ${name} has called it.`);
 }
 
 /** Null if the program's own code is running. The stack of a guest has no frames of Seedbed. */

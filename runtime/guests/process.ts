@@ -6,7 +6,7 @@ import { runAs } from "../guards.ts";
 import { countStep, STEPS } from "../guards/steps.ts";
 import type { Boot } from "./boot.ts";
 import { originOf } from "./call-site.ts";
-import { GuestExit, refusing } from "./errors.ts";
+import { GuestExit, noteUncaught, refusing } from "./errors.ts";
 import { folderOf } from "./files/folder.ts";
 import { canonical } from "./files/paths.ts";
 import { processFigures } from "./machine.ts";
@@ -131,6 +131,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   });
   host.onUncaught((error, rejected) => {
     if (hearOfError(events, error, rejected)) return true;
+    noteUncaught(error);
     uncaughtOrigins.set(bootKey(host.name, host.boot.incarnation), originOf(error, rejected));
     if (error instanceof Error) Reflect.set(error, "stack", toldToPeople(error));
     return false;
