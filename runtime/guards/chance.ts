@@ -4,10 +4,12 @@
  * forbidden. What is slow but pure (pbkdf2, scrypt, ...) is computed at once where it has a callback, and the callback
  * is an event of its own.
  */
+import { createPrivateKey, KeyObject, type webcrypto } from "node:crypto";
+import { isCryptoKey, isKeyObject } from "node:util/types";
 import type { HostGlobals } from "../../sim/engine.ts";
 import { wallMs } from "./clocks.ts";
 import { bindContext } from "./contexts.ts";
-import { type AnyFunction, GuardError, nodeRequire, type Owner, perHost, type Replace, simulate } from "./kit.ts";
+import { type AnyFunction, refusalOf, nodeRequire, type Owner, perHost, type Replace, runAs, simulate } from "./kit.ts";
 
 const BYTES_MAX = 2 ** 31 - 1;
 const RANDOM_VALUES_BYTES_MAX = 65_536;
@@ -23,7 +25,7 @@ function fill(owner: HostGlobals, target: Uint8Array): Uint8Array {
 export const pendingJobsOf: (owner: HostGlobals) => { count: number } = perHost(() => ({ count: 0 }));
 
 /** Calls back with the result in the next event, as a result of Node's thread pool would come at some later time. */
-function later(owner: HostGlobals, callback: unknown, ...results: unknown[]): void {
+export function later(owner: HostGlobals, callback: unknown, ...results: unknown[]): void {
   const bound = bindContext(callback as (...args: unknown[]) => unknown);
   pendingJobsOf(owner).count++;
   owner.after(0, () => {
@@ -182,11 +184,11 @@ const NO_PADDING = 3;
 
 function guardSignatures(replace: Replace, crypto: Owner): void {
   const refuse = (owner: HostGlobals, what: string, instead: string): never => {
-    throw new GuardError(what, owner, instead);
+    throw refusalOf(what, owner, instead);
   };
   const pureKey = "sign with Ed25519, or with RSA and PKCS#1 padding, which draw nothing.";
   const checkKey = (owner: HostGlobals, what: string, key: unknown): void => {
-    const type = drawnBy(crypto, key);
+    const type = drawnBy(key);
     if (type !== null) refuse(owner, `${what} with a key of type ${type}`, pureKey);
   };
   const Sign = crypto["Sign"] as AnyFunction;
@@ -231,26 +233,30 @@ function guardSignatures(replace: Replace, crypto: Owner): void {
   );
 }
 
+/** The key in an argument of `crypto.sign`; null where Node has an error for it. */
+export function privateKeyOf(given: unknown): KeyObject | null {
+  const inner = Object(given).key ?? given;
+  try {
+    if (isKeyObject(inner)) return inner;
+    // Node warns of some keys once in a process, which must not show in a run.
+    if (isCryptoKey(inner)) return runAs(null, () => KeyObject.from(inner as webcrypto.CryptoKey));
+    return createPrivateKey(given as string);
+  } catch {
+    return null;
+  }
+}
+
 /**
  * The type of a private key whose signatures have a random part; null for the others, and where Node has an error for
  * the key.
  */
-function drawnBy(crypto: Owner, key: unknown): string | null {
-  type KeyObject = { readonly asymmetricKeyType?: string };
-  const KeyObject = crypto["KeyObject"] as (new () => KeyObject) & { from(key: unknown): KeyObject };
-  const given = key as { key?: unknown; padding?: number; saltLength?: number } | null;
-  const inner = given !== null && typeof given === "object" && "key" in given ? given.key : key;
-  let object: KeyObject;
-  try {
-    if (inner instanceof KeyObject) object = inner;
-    else if (Object.prototype.toString.call(inner) === "[object CryptoKey]") object = KeyObject.from(inner);
-    else object = (crypto["createPrivateKey"] as (key: unknown) => KeyObject)(key);
-  } catch {
-    return null;
-  }
+function drawnBy(key: unknown): string | null {
+  const object = privateKeyOf(key);
+  if (object === null) return null;
+  const { padding, saltLength } = Object(key);
   const type = object.asymmetricKeyType ?? "secret";
   if (type === "ed25519" || type === "ed448") return null;
-  const isPss = type === "rsa-pss" || given?.padding === PKCS1_PSS;
-  if (type.startsWith("rsa")) return isPss && given?.saltLength !== 0 ? "rsa-pss" : null;
+  const isPss = type === "rsa-pss" || padding === PKCS1_PSS;
+  if (type.startsWith("rsa")) return isPss && saltLength !== 0 ? "rsa-pss" : null;
   return type;
 }

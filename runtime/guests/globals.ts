@@ -8,10 +8,10 @@ import { simulate } from "../guards/kit.ts";
 import { CHANNEL_NAMES } from "./browser/channels.ts";
 import { GuestError } from "./errors.ts";
 import type { Internal } from "./internals.ts";
-import type { Library } from "./library/library.ts";
+import { COMPRESSION, type Library } from "./library/library.ts";
 import type { MachineOptions } from "./machine.ts";
 import type { GuestProcess } from "./process.ts";
-import { guestWebAssembly } from "./wasm.ts";
+import { makeWebAssembly } from "./wasm.ts";
 
 /** When memory is collected must not change a run: what is referred to weakly stays. */
 class StrongRef<T extends object> {
@@ -46,16 +46,12 @@ function makePerformance(): object {
   const own: Internal = Object.create(performance);
   for (const name of Object.getOwnPropertyNames(Object.getPrototypeOf(performance))) {
     if (name === "constructor") continue;
-    const value = (): unknown => performance[name as "now"];
-    const get = (): unknown => {
-      const found = value();
+    defineLazily(own, name, () => {
+      const found = performance[name as "now"];
       return typeof found === "function" ? found.bind(performance) : found;
-    };
-    const set = (value: unknown) => Object.defineProperty(own, name, { value, configurable: true, writable: true });
-    Object.defineProperty(own, name, { configurable: true, get, set });
+    });
   }
-  for (const name of ["markResourceTiming", "clearResourceTimings"])
-    Object.defineProperty(own, name, { configurable: true, value: () => {} });
+  for (const name of ["markResourceTiming", "clearResourceTimings"]) defineValue(own, name, () => {});
   return own;
 }
 
@@ -65,6 +61,7 @@ function makeNavigator(real: Internal, cpus: number): object {
   for (const name in real)
     Object.defineProperty(own, name, {
       configurable: true,
+      enumerable: true,
       get: () => (name === "hardwareConcurrency" ? cpus : name === "platform" ? "Linux x86_64" : real[name]),
     });
   return own;
@@ -73,17 +70,11 @@ function makeNavigator(real: Internal, cpus: number): object {
 /** What Node's library needs before it can be loaded; `completeGlobals` adds what is made of it. */
 export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions, webCrypto: Internal): Internal {
   const globals: Internal = Object.create(globalThis);
-  const define = (name: PropertyKey, value: unknown): void => {
-    Object.defineProperty(globals, name, { value, configurable: true, writable: true });
-  };
+  const define = (name: PropertyKey, value: unknown): void => defineValue(globals, name, value);
   // An inherited setter would change the global of the process.
   for (const name of Object.getOwnPropertyNames(globalThis))
     if (Object.getOwnPropertyDescriptor(globalThis, name)!.set !== undefined)
-      Object.defineProperty(globals, name, {
-        configurable: true,
-        get: () => Reflect.get(globalThis, name),
-        set: (value) => define(name, value),
-      });
+      defineLazily(globals, name, () => Reflect.get(globalThis, name));
   define("process", process);
   define("globalThis", globals);
   define("global", globals);
@@ -95,7 +86,7 @@ export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions,
   define("FinalizationRegistry", SilentRegistry);
   define("performance", makePerformance());
   define("AbortSignal", AbortSignal);
-  define("WebAssembly", guestWebAssembly);
+  define("WebAssembly", makeWebAssembly());
   define("crypto", webCrypto);
   define("structuredClone", (value: unknown, options?: { transfer?: ArrayBuffer[] }) => {
     const transfer = [...(options?.transfer ?? [])];
@@ -132,20 +123,30 @@ export function libraryGlobals(globals: Internal): Internal {
 
 export function completeGlobals(globals: Internal, library: Library, channels: () => Internal): void {
   const timers = library.load("timers");
-  for (const name of TIMERS)
-    Object.defineProperty(globals, name, { value: timers[name], configurable: true, writable: true });
+  for (const name of TIMERS) defineValue(globals, name, timers[name]);
   const undici = (): Internal => library.load("internal/deps/undici/undici");
   const fetch = (...args: unknown[]): unknown => undici()["fetch"](...args);
-  Object.defineProperty(globals, "fetch", { value: fetch, configurable: true, writable: true });
+  defineValue(globals, "fetch", fetch);
   for (const name of HAS_WEB_SOCKET ? [...OF_FETCH, "WebSocket"] : OF_FETCH)
     defineLazily(globals, name, () => undici()[name]);
   for (const name of CHANNEL_NAMES) defineLazily(globals, name, () => channels()[name]);
+  for (const name of COMPRESSION.names) defineLazily(globals, name, () => library.load(COMPRESSION.id)[name]);
   const webCrypto = globals["crypto"];
   defineLazily(globals, "SubtleCrypto", () => webCrypto.subtle.constructor);
 }
 
-/** A global that is computed when it is read, and that the program may assign. */
-export function defineLazily(globals: Internal, name: string, get: () => unknown): void {
-  const set = (value: unknown) => Object.defineProperty(globals, name, { value, configurable: true, writable: true });
-  Object.defineProperty(globals, name, { configurable: true, get, set });
+/** A member that is computed when it is read, and that the program may assign. */
+export function defineLazily(owner: Internal, name: string, get: () => unknown): void {
+  const set = (value: unknown): void => defineValue(owner, name, value);
+  Object.defineProperty(owner, name, { configurable: true, enumerable: isListed(owner, name), get, set });
+}
+
+function defineValue(owner: Internal, name: PropertyKey, value: unknown): void {
+  Object.defineProperty(owner, name, { value, configurable: true, enumerable: isListed(owner, name), writable: true });
+}
+
+/** Whether the member of this name, which is usually Node's and inherited, is enumerable. */
+function isListed(owner: object | null, name: PropertyKey): boolean {
+  if (owner === null) return false;
+  return Object.getOwnPropertyDescriptor(owner, name)?.enumerable ?? isListed(Object.getPrototypeOf(owner), name);
 }

@@ -30,13 +30,15 @@ function moduleOf(source: ArrayBuffer | ArrayBufferView): object {
   return module;
 }
 
-export const guestWebAssembly: object = Object.create(engine, {
-  compile: { value: async (source: ArrayBuffer) => moduleOf(source) },
-  instantiate: {
-    value: async (source: object, imports?: object) => {
+/** One for each boot, which may replace its members. */
+export function makeWebAssembly(): object {
+  const own = {
+    compile: async (source: ArrayBuffer) => moduleOf(source),
+    instantiate: async (source: object, imports?: object) => {
       if (source instanceof engine.Module) return new engine.Instance(source, imports);
       const module = moduleOf(source as ArrayBuffer);
       return { module, instance: new engine.Instance(module, imports) };
     },
-  },
-});
+  };
+  return Object.create(engine, Object.getOwnPropertyDescriptors(own));
+}

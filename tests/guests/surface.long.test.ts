@@ -11,7 +11,7 @@ import { expect, test } from "vitest";
 import { GuestError, guestClient } from "../../servers/index.ts";
 import type { Internal } from "../../runtime/guests/internals.ts";
 import { simulate } from "../../runtime/guests/run.fixture.ts";
-import { GuardError, nodeRequire, runAs } from "../../runtime/guards/kit.ts";
+import { nodeRequire, runAs } from "../../runtime/guards/kit.ts";
 import { SURFACES, words } from "../../runtime/guards/surface.ts";
 
 type Member = {
@@ -145,7 +145,8 @@ test("what is refused is absent, or throws an error that says what to do instead
       owner[name]("/app", () => {});
       return true;
     } catch (error) {
-      return !(error instanceof GuestError || error instanceof GuardError);
+      // A guest has no `Host`.
+      return !(error instanceof GuestError) || /\bhost\.[a-z]/.test(error.message);
     }
   };
   expect(await findMembers((member) => member.kind === "refused" && works(member))).toEqual([]);
@@ -157,6 +158,34 @@ test("a function that is listed as virtual or fixed is not the one of the proces
     typeof owner[name] === "function" &&
     owner[name] === runAs(null, () => real?.[name]);
   expect(await findMembers(isReal)).toEqual([]);
+});
+
+/** Follows the prototypes, as an assignment does. */
+function descriptorOf(object: unknown, name: string): PropertyDescriptor | undefined {
+  if (Object(object) !== object) return undefined;
+  return Object.getOwnPropertyDescriptor(object, name) ?? descriptorOf(Object.getPrototypeOf(object), name);
+}
+
+/** What a package may do with a member. */
+function abilitiesOf(owner: unknown, name: string): string[] {
+  const { writable, set, configurable, enumerable } = descriptorOf(owner, name) ?? {};
+  const all = { assign: writable || set, define: configurable, list: enumerable };
+  return Object.entries(all).flatMap(([ability, has]) => (has ? ability : []));
+}
+
+test("a member can be assigned, redefined and listed wherever it can in Node, and a fixed one is noticed", async () => {
+  const members: (Member & { readonly abilities: string[] })[] = [];
+  const note = (member: Member): boolean => {
+    const { owner, name } = member;
+    if (descriptorOf(owner, name) !== undefined) members.push({ ...member, abilities: abilitiesOf(owner, name) });
+    return false;
+  };
+  await findMembers(note, (globals) => Object.defineProperty(globals["process"], "cwd", { writable: false }));
+  // The run is over, so the real objects have no guards.
+  const lacking = members.flatMap(({ place, name, real, abilities }) =>
+    abilitiesOf(real, name).flatMap((each) => (abilities.includes(each) ? [] : `${each} ${place} ${name}`)),
+  );
+  expect(lacking).toEqual(["assign process cwd"]);
 });
 
 test("every member of a nested object has a class too, and a new one is noticed", async () => {

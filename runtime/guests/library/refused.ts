@@ -29,7 +29,6 @@ const REFUSED: readonly (readonly [ids: string, members: string, instead: string
     "ZipBuffer ZipEntry ZipFile createZipArchive createZipArchiveSync zipFiles setMaxZipContentSize getMaxZipContentSize",
     NATIVE,
   ],
-  ["stream/web", "CompressionStream DecompressionStream", "it works in a thread: use the streams of node:zlib."],
 ];
 
 /** Merely loading one of these changes the process or prints a warning, so guests never get the real one. */

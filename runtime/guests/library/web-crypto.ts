@@ -1,18 +1,33 @@
 /**
- * `crypto.subtle` of a guest: Node's own, over bindings/crypto-jobs.ts. Secret keys are drawn from the seed. What would
- * draw from OpenSSL's generator, which has no seed, is refused.
+ * `crypto.subtle` of a guest: Node's own, over bindings/crypto-jobs.ts. Keys and signatures are drawn from the seed.
+ * Whatever else would draw from OpenSSL's generator, which has no seed, is refused.
  */
+import { constants, KeyObject, type webcrypto } from "node:crypto";
+import { isAnyArrayBuffer } from "node:util/types";
+import type { AnyFunction } from "../../guards/kit.ts";
 import { GuestError } from "../errors.ts";
-import type { Internal } from "../internals.ts";
+import { type Internal, internals } from "../internals.ts";
+import { drawKeys, FIXED_KEY } from "./key-pairs.ts";
+import { bytesOf } from "./node-crypto.ts";
+import { signerOf } from "./signatures.ts";
 
 type Algorithm = {
   readonly name?: unknown;
   readonly length?: number;
+  readonly modulusLength?: number;
+  readonly publicExponent?: Uint8Array;
+  readonly namedCurve?: string;
   readonly saltLength?: number;
   readonly hash?: unknown;
 };
 
-const FIXED_KEY = "its key would not depend on the seed: import a fixed key.";
+/** The algorithms with key pairs, and their types in node:crypto. */
+const KEY_TYPES: readonly (readonly [names: RegExp, type: string])[] = [
+  [/^RSA/, "rsa"],
+  [/^ECD(?:SA|H)$/, "ec"],
+  ...["ed25519", "ed448", "x25519", "x448"].map((type) => [new RegExp(`^${type}$`, "i"), type] as const),
+];
+const PUBLIC_USAGES: readonly string[] = ["verify", "encrypt", "wrapKey"];
 const PURE_SIGNATURE = "its signatures are random: sign with HMAC, Ed25519 or RSASSA-PKCS1-v1_5.";
 const RANDOM_PADDING = "its padding is random: use AES.";
 const ENCAPSULATION: readonly string[] = ["encapsulateBits", "encapsulateKey", "decapsulateBits", "decapsulateKey"];
@@ -28,7 +43,19 @@ const BLOCK_BITS: { readonly [hash: string]: number } = {
 /** The global `crypto`. `load` gives the boot's own copy of a module of Node. */
 export function makeWebCrypto(load: (id: string) => Internal): Internal {
   let subtle: Internal | undefined;
-  const method = (value: unknown): PropertyDescriptor => ({ value, configurable: true, writable: true });
+  const method = (value: unknown): PropertyDescriptor => ({
+    value,
+    configurable: true,
+    enumerable: true,
+    writable: true,
+  });
+  const makeSubtle = (): Internal => {
+    const own = load("internal/crypto/webcrypto")["crypto"].subtle;
+    const { sign } = own;
+    withoutChance(own);
+    seedKeyPairs(own, sign);
+    return own;
+  };
   // The guarded methods accept no other receiver than the real object.
   return Object.create(Object.getPrototypeOf(crypto), {
     getRandomValues: method((array: Uint8Array) => crypto.getRandomValues(array)),
@@ -36,7 +63,7 @@ export function makeWebCrypto(load: (id: string) => Internal): Internal {
     subtle: {
       configurable: true,
       enumerable: true,
-      get: () => (subtle ??= withoutChance(load("internal/crypto/webcrypto")["crypto"].subtle)),
+      get: () => (subtle ??= makeSubtle()),
     },
   });
 }
@@ -57,7 +84,7 @@ function nameOf(algorithm: unknown): string {
 }
 
 /** Changes the prototype, which belongs to the boot. */
-function withoutChance(subtle: Internal): Internal {
+function withoutChance(subtle: Internal): void {
   const prototype: Internal = Object.getPrototypeOf(subtle);
   const refuse = (method: string, at: number, isRandom: (algorithm: Algorithm) => boolean, instead: string): void => {
     const real = prototype[method];
@@ -75,7 +102,55 @@ function withoutChance(subtle: Internal): Internal {
   refuse("encrypt", 0, isOaep, RANDOM_PADDING);
   refuse("wrapKey", 3, isOaep, RANDOM_PADDING);
   for (const method of ENCAPSULATION) refuse(method, 0, () => true, "its secret is random: use deriveKey.");
-  return subtle;
+}
+
+/** Replaces the refusals of key pairs and signatures. `importKey` and `realSign` still validate the arguments. */
+function seedKeyPairs(subtle: Internal, realSign: AnyFunction): void {
+  const prototype: Internal = Object.getPrototypeOf(subtle);
+  const { generateKey, importKey, sign } = prototype;
+  prototype["generateKey"] = async (algorithm: Algorithm, isExtractable: boolean, usages: string[]) => {
+    const type = KEY_TYPES.find(([names]) => names.test(nameOf(algorithm)))?.[1];
+    if (type === undefined) return generateKey.call(subtle, algorithm, isExtractable, usages);
+    const { publicKey, privateKey } = drawKeyPair(type, algorithm);
+    const ofPublic = [...usages].filter((usage) => PUBLIC_USAGES.includes(usage));
+    const ofPrivate = [...usages].filter((usage) => !PUBLIC_USAGES.includes(usage));
+    return {
+      publicKey: await importKey.call(subtle, "spki", publicKey, algorithm, true, ofPublic),
+      privateKey: await importKey.call(subtle, "pkcs8", privateKey, algorithm, isExtractable, ofPrivate),
+    };
+  };
+  const signSeeded = async (algorithm: Algorithm, key: webcrypto.CryptoKey, data: ArrayBuffer): Promise<unknown> => {
+    const bytes = ArrayBuffer.isView(data) || isAnyArrayBuffer(data) ? bytesOf(data) : data;
+    await realSign.call(subtle, algorithm, key, bytes);
+    const { saltLength = 0, hash } = algorithm;
+    const options = { dsaEncoding: "ieee-p1363", padding: constants.RSA_PKCS1_PSS_PADDING, saltLength };
+    const signer = signerOf(keyObjectOf(key), options)!; // Web Crypto has only curves that can be seeded
+    return new Uint8Array(signer(nameOf((key.algorithm as Algorithm).hash ?? hash), bytes)).buffer;
+  };
+  prototype["sign"] = (...args: Parameters<typeof signSeeded>): Promise<unknown> =>
+    /^(?:ECDSA|RSA-PSS)$/.test(nameOf(args[0])) && hasRandomSignatures(args[0])
+      ? signSeeded(...args)
+      : sign.apply(subtle, args);
+}
+
+function drawKeyPair(type: string, { namedCurve, modulusLength, publicExponent: bytes }: Algorithm): Internal {
+  const publicExponent = bytes?.reduce((sum, byte) => sum * 256 + byte, 0);
+  try {
+    const { publicKey, privateKey } = drawKeys(type, { namedCurve, modulusLength, publicExponent });
+    return {
+      publicKey: publicKey.export({ type: "spki", format: "der" }),
+      privateKey: privateKey.export({ type: "pkcs8", format: "der" }),
+    };
+  } catch (cause) {
+    const name = type === "ec" ? "NotSupportedError" : "OperationError";
+    throw new DOMException((cause as Error).message, { name, cause });
+  }
+}
+
+/** In new versions of Node, `KeyObject.from` warns of a key that is not extractable. */
+function keyObjectOf(key: webcrypto.CryptoKey): KeyObject {
+  const { getCryptoKeyHandle, PrivateKeyObject } = internals().requireBuiltin("internal/crypto/keys");
+  return getCryptoKeyHandle === undefined ? KeyObject.from(key) : new PrivateKeyObject(getCryptoKeyHandle(key));
 }
 
 function hasRandomSignatures(algorithm: Algorithm): boolean {

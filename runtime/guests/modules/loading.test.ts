@@ -72,14 +72,14 @@ test("crypto.subtle draws secret keys from the seed, and refuses what it cannot 
       const key = await subtle.generateKey({ name: "AES-GCM", length: 128 }, true, ["encrypt"]);
       const iv = require("node:crypto").getRandomValues(webcrypto.getRandomValues(new Uint8Array(12)));
       console.log(hex(await subtle.encrypt({ name: "AES-GCM", iv }, key, iv)), crypto.randomUUID());
-      for (const refused of [subtle.generateKey("Ed25519", true, ["sign"]), subtle.sign({ name: "ecdsa" }, key, iv)])
+      for (const refused of [subtle.generateKey("ML-DSA-44", true, ["sign"]), subtle.encrypt("RSA-OAEP", key, iv)])
         await refused.catch((error) => console.log(error.message));
     })();`;
   const lines = await printedBy({ "main.js": program });
   expect(lines).toEqual([
     expect.stringMatching(/^[\da-f]{56} [\da-f-]{36}$/),
-    expect.stringContaining("crypto.subtle.generateKey with ED25519 cannot run in a simulation"),
-    expect.stringContaining("crypto.subtle.sign with ECDSA cannot run in a simulation"),
+    expect.stringContaining("crypto.subtle.generateKey with ML-DSA-44 cannot run in a simulation"),
+    expect.stringContaining("crypto.subtle.encrypt with RSA-OAEP cannot run in a simulation"),
   ]);
   expect(await printedBy({ "main.js": program })).toEqual(lines);
 });

@@ -8,7 +8,7 @@ import { runAs } from "../../guards.ts";
 import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
-import { guestWebAssembly } from "../wasm.ts";
+import { makeWebAssembly } from "../wasm.ts";
 
 /** About what the usual costs take. Other requests run meanwhile, as they do while the thread pool computes. */
 const HASH_US = 50_000;
@@ -100,7 +100,7 @@ async function argon2({ password, salt, secret, data, hashLength, m, t, p, versi
   argon2Functions ??= runAs(null, () => {
     const exports = {};
     const text = fs.readFileSync(require.resolve("hash-wasm/dist/argon2.umd.min.js"), "utf8");
-    new Function("exports", "module", "WebAssembly", text)(exports, { exports }, guestWebAssembly);
+    new Function("exports", "module", "WebAssembly", text)(exports, { exports }, makeWebAssembly());
     return exports;
   });
   const options = { password, salt, secret, hashLength, memorySize: m, iterations: t, parallelism: p };

@@ -5,6 +5,7 @@ import net from "node:net";
 import { Readable, Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
+import * as webStreams from "node:stream/web";
 import zlib from "node:zlib";
 import { calledBack, cross, eventsOf, HOST, listen, outcomeOf } from "./kit.mjs";
 
@@ -63,4 +64,16 @@ const USES = {
   "destroyed while it works": (_, __, create) => outcomeOf(() => once(create().end(TEXT).destroy(), "close")),
 };
 
-export const zlibCases = cross(FORMATS, USES, (format, use) => use(...format));
+const through = (bytes, transform) => buffer(new Blob([bytes]).stream().pipeThrough(transform));
+const WEB_USES = {
+  "in web streams": async (format) => {
+    const packed = await through(TEXT, new CompressionStream(format));
+    return [packed, String(await through(packed, new webStreams.DecompressionStream(format))) === TEXT];
+  },
+  "of garbage in a web stream": (format) => through(Buffer.alloc(20, 255), new DecompressionStream(format)),
+};
+
+export const zlibCases = {
+  ...cross(FORMATS, USES, (format, use) => use(...format)),
+  ...cross({ gzip: "gzip", deflate: "deflate", raw: "deflate-raw", unknown: "none" }, WEB_USES, (format, use) => use(format)),
+};

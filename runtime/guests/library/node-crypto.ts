@@ -1,0 +1,118 @@
+/** The members of a guest's `node:crypto` that would draw from OpenSSL's generator. Those left out stay refused. */
+import crypto, { type KeyObject } from "node:crypto";
+import { isKeyObject } from "node:util/types";
+import { later, privateKeyOf } from "../../guards/chance.ts";
+import { type AnyFunction, current, disguise, runAs } from "../../guards/kit.ts";
+import { refusedCall } from "../errors.ts";
+import type { Internal } from "../internals.ts";
+import { curveOf, drawKeys, drawScalar } from "./key-pairs.ts";
+import { signerOf } from "./signatures.ts";
+
+/** It takes any arguments, so that Node reports the wrong ones. Its functions are guarded. */
+const node: Internal = crypto;
+const { Sign: NodeSign, ECDH: NodeEcdh } = node;
+
+export function seededCryptoMembers(): Internal {
+  class Sign extends NodeSign {
+    readonly #hash: string;
+    readonly #chunks: Buffer[] = [];
+    constructor(hash: string, options?: unknown) {
+      super(hash, options);
+      this.#hash = hash;
+    }
+    update(data: string | ArrayBufferView, encoding?: BufferEncoding): this {
+      super["update"](data, encoding);
+      this.#chunks.push(bytesOf(data, encoding));
+      return this;
+    }
+    sign(key: unknown, encoding?: BufferEncoding | "buffer"): unknown {
+      const made = signAfter(
+        () => super["sign"](key, encoding),
+        this.#hash,
+        () => Buffer.concat(this.#chunks),
+        key,
+      );
+      return Buffer.isBuffer(made) && encoding && encoding !== "buffer" ? made.toString(encoding) : made;
+    }
+  }
+  class ECDH extends NodeEcdh {
+    readonly #curve: string;
+    constructor(curve: string) {
+      super(curve);
+      this.#curve = curve;
+    }
+    generateKeys(...args: unknown[]): unknown {
+      const curve = curveOf(this.#curve);
+      if (curve === undefined) return super["generateKeys"](...args);
+      this["setPrivateKey"](drawScalar(curve));
+      return this["getPublicKey"](...args);
+    }
+  }
+  const functions = {
+    createSign: (hash: string, options?: unknown) => new Sign(hash, options),
+    createECDH: (curve: string) => new ECDH(curve),
+    sign: (...args: unknown[]) =>
+      typeof args[3] === "function" ? later(current()!, args[3], null, sign(...args)) : sign(...args),
+    generateKeySync,
+    generateKeyPairSync,
+    generateKey: withCallback("generateKey", (type, options) => [generateKeySync(type, options)]),
+    generateKeyPair: withCallback("generateKeyPair", (type, options) =>
+      Object.values(generateKeyPairSync(type, options)),
+    ),
+  };
+  // `util.promisify` reads the names of the results from the real function.
+  for (const [name, each] of Object.entries(functions)) disguise(each, node[name]);
+  return functions;
+}
+
+function withCallback(name: string, compute: (type: string, options?: Internal) => unknown[]): AnyFunction {
+  return (...args) => {
+    const callback = args.at(-1);
+    if (typeof callback !== "function") return runAs(null, () => node[name](...args));
+    return later(current()!, callback, null, ...compute(...(args.slice(0, -1) as [string])));
+  };
+}
+
+function generateKeySync(type: string, options?: Internal): KeyObject {
+  const model: KeyObject = runAs(null, () => node["generateKeySync"](type, options));
+  return crypto.createSecretKey(crypto.randomBytes(model.symmetricKeySize!));
+}
+
+function generateKeyPairSync(type: string, options?: Internal): Internal {
+  const { publicKeyEncoding, privateKeyEncoding, ...others } = options ?? {};
+  if (privateKeyEncoding?.cipher)
+    throw refusedCall("crypto.generateKeyPair with a cipher", "its salt is random: leave the key unencrypted.");
+  const { publicKey, privateKey } = drawKeys(type, options && others);
+  return {
+    publicKey: publicKeyEncoding ? publicKey.export(publicKeyEncoding) : publicKey,
+    privateKey: privateKeyEncoding ? privateKey.export(privateKeyEncoding) : privateKey,
+  };
+}
+
+function sign(...[hash, data, key]: unknown[]): unknown {
+  // OpenSSL's default for both kinds of key.
+  const name = (hash ?? "sha256") as string;
+  return signAfter(
+    () => node["sign"](hash, data, key),
+    name,
+    () => bytesOf(data as string),
+    key,
+  );
+}
+
+/** Node signs first in any case, so that it reports wrong arguments in its own way. */
+function signAfter(signInNode: () => unknown, hash: string, data: () => Uint8Array, given: unknown): unknown {
+  const key = privateKeyOf(given);
+  const signer = key && signerOf(key, isKeyObject(given) ? {} : Object(given));
+  if (signer === null) return signInNode();
+  runAs(null, signInNode);
+  return signer(hash, data());
+}
+
+/** A copy, since the program may reuse its buffer. */
+export function bytesOf(data: string | ArrayBuffer | ArrayBufferView, encoding?: string): Buffer {
+  if (typeof data === "string")
+    return Buffer.from(data, Buffer.isEncoding(encoding ?? "") ? (encoding as "hex") : "utf8");
+  const view = ArrayBuffer.isView(data) ? data : new Uint8Array(data);
+  return Buffer.from(new Uint8Array(view.buffer, view.byteOffset, view.byteLength));
+}
